@@ -300,7 +300,7 @@ impl AnswerStream {
             let message = format!(
                 "the calotype that runs here answered in a way that this one does not understand: {e}"
             );
-            Failure::new(Code::Internal, message, "it may be another version: end it and start it again")
+            Failure::new(Code::Internal, message, node::other_version_hint())
         })
     }
 }
@@ -334,7 +334,7 @@ pub fn ended_before_reply() -> Failure {
 
 pub fn unexpected_reply() -> Failure {
     let why = "the calotype that runs here gave an answer that does not fit the question";
-    Failure::new(Code::Internal, why, "it may be another version: end it and start it again")
+    Failure::new(Code::Internal, why, node::other_version_hint())
 }
 
 /// The node's process is suspended, so no request can be answered.

@@ -254,7 +254,7 @@ impl Host {
 /// Prints the warning about the user's photos that nobody else is known to have, if there are any.
 #[doc(hidden)]
 pub async fn print_unsent(control: &Control, request: Unsent, ui: &Ui) {
-    if let Ok(reply) = control.ask_at_once(request.into()).await {
+    if let Ok(reply) = control.reading_keys().ask_at_once(request.into()).await {
         ui.print_message(&render_reply(&reply, ui.err, None).notes);
     }
 }

@@ -108,7 +108,7 @@ pub use web::gallery;
 #[doc(hidden)]
 pub use {
     changes::overruled::OverruledKeys, common::persons_report::PersonsReport, common::safety::CautionKeys,
-    editing::nobody::NobodyFound, system::offline::OfflineKey,
+    editing::nobody::NobodyFound, system::offline::OfflineKey, system::other_version::OtherVersion,
 };
 
 pub use arguments::check::did_you_mean;

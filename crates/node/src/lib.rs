@@ -136,6 +136,8 @@ pub use account::{EMBEDDED, account_central, account_device_name, has_account};
 pub use albums::entering::{keep_album, note_seen};
 pub use code::invite_words::normalize_code;
 pub use common::ProgressSender;
+#[doc(hidden)]
+pub use common::{RESTART_ADVICE, other_version_hint};
 pub use config::{CentralChoice, Config, StartChoices, strategy_name};
 pub use control::{Requests, Sockets};
 pub use fsck::check;
@@ -144,9 +146,9 @@ pub use signing_in::{SignedOut, begin_account, confirm_account, forget_account, 
 pub use socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };
-#[doc(hidden)]
-pub use startup::start_for;
 pub use startup::{RunningNode, start, start_with};
+#[doc(hidden)]
+pub use startup::{prepare_home, start_for};
 
 /// The port by which a program lets the system choose a free one.
 const ANY_PORT: u16 = 0;

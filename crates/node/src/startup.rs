@@ -207,6 +207,16 @@ pub(crate) async fn keep_running(mut tasks: JoinSet<()>) {
     while tasks.join_next().await.is_some() {}
 }
 
+/// Makes the home folder if it is new, and refuses a folder that is no home. Unlike a node that was stopped, this has given up the
+/// home's lock when it returns.
+pub async fn prepare_home(path: PathBuf) -> Result<(), Failure> {
+    match open_home(path, Duration::ZERO).await {
+        // Whoever has it open has checked it.
+        Err(failure) if failure.code == Code::Busy => Ok(()),
+        opened => opened.map(drop),
+    }
+}
+
 /// Opens the home folder and takes its lock. If another process has the lock, waits at most `lock_wait`.
 async fn open_home(path: PathBuf, lock_wait: Duration) -> Result<Home, Failure> {
     if path.exists() && !path.is_dir() {

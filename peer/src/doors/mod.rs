@@ -73,6 +73,10 @@ mod up;
 /// The exit code after Ctrl-C, as shells have it: 128 and the number of the signal, 2.
 const CANCELLED: u8 = 130;
 
+/// What one `-v` logs: our own crates, but no library.
+const OWN_LOGS: &str =
+    "central=info,commands=info,household=info,net=info,node=info,peer=info,store=info,web=info";
+
 /// Twice the usual size. Without optimisation, each request that carries out another one takes several hundred kilobytes of stack.
 const THREAD_STACK_BYTES: usize = 4 << 20;
 
@@ -266,7 +270,7 @@ fn start_logging(verbosity: u8, default_filter: Option<&str>) {
             Some(filter) => filter.to_owned(),
             None => return,
         },
-        (None, 1) => "info".to_owned(),
+        (None, 1) => format!("{},{OWN_LOGS}", default_filter.unwrap_or("off")),
         (None, _) => "debug".to_owned(),
     };
     let _ = tracing_subscriber::fmt()

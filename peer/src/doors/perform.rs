@@ -398,7 +398,16 @@ pub(super) async fn ask_with_progress(
     // The recipe that comes with a picture for `preview` is still to be applied.
     let needs_hashes = ui.json || matches!(&request, Request::Picture(picture) if picture.recipe.is_some());
 
-    match ask(request, control, ui, stop).await.and_then(fail_if_incomplete) {
+    let answer = match ask(request, control, ui, stop).await {
+        Ok(reply) => {
+            let (reply, warning) = Box::pin(commands::OtherVersion::add_to(reply, control)).await;
+            ui.print_message(&ui.spell_offers(&warning.unwrap_or_default()));
+            fail_if_incomplete(reply)
+        }
+        Err(failure) => Err(failure),
+    };
+
+    match answer {
         answer if needs_hashes => answer,
         Ok(reply) if is_list_without_hashes(&reply) => Ok(reply),
         Ok(reply) => Ok(with_image_names(reply, control).await),

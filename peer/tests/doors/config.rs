@@ -123,8 +123,8 @@ fn the_reply_says_what_keeps_a_change_from_taking_effect() {
     );
 
     let _node = world.up("alice", &["--register"]);
-    assert!(home.run(&["config", "unset", "verify"], "").err.contains("after you restart it"));
-    assert!(home.run(&[], "/config set verify false\n").err.contains("after you restart it"));
+    assert!(home.run(&["config", "unset", "verify"], "").err.contains("calotype service restart"));
+    assert!(home.run(&[], "/config set verify false\n").err.contains("calotype service restart"));
     assert_eq!(home.json(&["config", "set", "verify", "false"])["needs_restart"], false);
 }
 

@@ -13,9 +13,14 @@ fn script_of_adds(count: usize) -> String {
     (0..count).map(line).collect()
 }
 
-/// Makes the home `name`, whose socket leads to this node. It acts as a node that knows no groups if `is_old`. Passes on each
-/// request that it gets.
-fn home_before(world: &World, name: &str, node: &Up, is_old: bool) -> mpsc::Receiver<String> {
+/// Makes the home `name`, whose socket leads to this node. It acts as an older node for requests that contain the word
+/// `unknown`. Passes on each request that it gets.
+pub(super) fn home_before(
+    world: &World,
+    name: &str,
+    node: &Up,
+    unknown: Option<&'static str>,
+) -> mpsc::Receiver<String> {
     let real_socket = node.ready["control"].as_str().unwrap().to_owned();
     let home = world.path(name);
     std::fs::create_dir(&home).unwrap();
@@ -34,14 +39,15 @@ fn home_before(world: &World, name: &str, node: &Up, is_old: bool) -> mpsc::Rece
             }
             let _ = sender.send(request.clone());
 
-            if is_old && request.contains("entries") {
+            if unknown.is_some_and(|word| request.contains(word)) {
                 let message = "the calotype that runs here does not understand this request: unknown variant";
                 let answer = Answer::<()>::Failure(Failure::new(Code::Usage, message, ""));
                 writeln!(door, "{}", serde_json::to_string(&answer).unwrap()).unwrap();
             } else {
                 let mut node = UnixStream::connect(&real_socket).unwrap();
                 node.write_all(request.as_bytes()).unwrap();
-                let _ = std::io::copy(&mut node, &mut door);
+                // The news of a prompt never end, and must not hold up its other requests.
+                std::thread::spawn(move || std::io::copy(&mut node, &mut door));
             }
         }
     });
@@ -59,7 +65,7 @@ fn a_script_sends_its_entries_in_groups_to_a_running_node_that_knows_them() {
     let mut outputs = Vec::new();
     for (album, is_old) in [("new", false), ("old", true)] {
         alice.ok(&["create-album", album]);
-        let requests = home_before(&world, album, &node, is_old);
+        let requests = home_before(&world, album, &node, is_old.then_some("entries"));
         let run = world.home(album).run(&[], &script);
         let request_count = requests.try_iter().count();
 

@@ -2,6 +2,7 @@
 //!
 //! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
+mod advice;
 mod browse;
 mod cli;
 mod config;

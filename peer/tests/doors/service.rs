@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::process::Command;
 
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::readers::are_installed;
 use crate::world::output::Capture as _;
@@ -81,6 +81,60 @@ fn a_service_takes_over_outlives_a_crash_and_is_removed() {
     assert_eq!(node_of(&world, "alice"), None);
     assert_eq!(alice.json(&["service", "remove"])["removed"], false);
     assert_eq!(other.json(&["service", "status"])["state"], "running");
+}
+
+#[test]
+fn a_service_keeps_its_flags_over_a_stop_and_a_restart_and_names_those_that_it_drops() {
+    let world = world_with_systemd();
+    let alice = world.home("alice");
+    let _removes = Removes(&alice);
+    assert_eq!(alice.run(&["service", "restart"], "").code, 4);
+
+    // The tests give every command two more flags.
+    let flags = json!(["--no-lan", "--no-mdns", "--no-internet"]);
+    assert_eq!(alice.json(&["service", "install", "--no-internet"])["flags"], flags);
+    let first = node_of(&world, "alice").unwrap();
+
+    let restarted = alice.json(&["service", "restart"]);
+    assert_eq!((&restarted["state"], &restarted["flags"]), (&json!("running"), &flags));
+    assert_ne!(node_of(&world, "alice").unwrap(), first);
+
+    let stopped = alice.run(&["service", "stop"], "");
+    assert!(
+        stopped.err.contains("calotype service restart") && stopped.err.contains("do not get its flags"),
+        "{stopped:?}"
+    );
+    assert_eq!(alice.json(&["service"])["state"], "stopped");
+    assert_eq!(node_of(&world, "alice"), None);
+
+    // A flag beside `restart` is not ignored in silence.
+    assert_eq!(
+        alice.json(&["--replication", "delta", "service", "restart"])["dropped"],
+        json!(["--replication=delta"])
+    );
+    let arguments =
+        std::fs::read_to_string(format!("/proc/{}/cmdline", node_of(&world, "alice").unwrap())).unwrap();
+    assert!(arguments.contains("\0up\0--no-lan\0--no-mdns\0--no-internet\0"), "{arguments}");
+
+    let again = alice.run(&["service", "install"], "");
+    assert!(again.out.contains("dropped  --no-internet\n"), "{again:?}");
+    assert!(again.err.contains("calotype service install --no-lan --no-mdns --no-internet\n"), "{again:?}");
+    assert_eq!(alice.json(&["service", "remove"])["dropped"], json!(["--no-lan", "--no-mdns"]));
+}
+
+/// A node of its own could still hold the home's lock when the service starts.
+#[test]
+fn installing_makes_the_home_without_a_node_and_refuses_another_folder() {
+    let world = world_with_systemd();
+    std::fs::create_dir(world.path("papers")).unwrap();
+    world.image("papers/a.bmp", 1);
+    assert_eq!(world.home("papers").run(&["service", "install"], "").code, 5);
+    assert_eq!(world.path("papers").read_dir().unwrap().count(), 1);
+
+    // Without `systemctl` nothing is started, so only the command itself could have made a database.
+    std::fs::remove_file(world.path("system/bin/systemctl")).unwrap();
+    assert_eq!(world.home("alice").run(&["service", "install"], "").code, 5);
+    assert!(world.path("alice/lock").exists() && !world.path("alice/calotype.db").exists());
 }
 
 /// Puts a script in the place of the browser, which copies the page that it gets to the file `opened`. Gives `command` a screen.

@@ -24,7 +24,7 @@ impl AddedKeys {
     pub fn read<K: ReplyKeys>(&self) -> Result<K> {
         self.0.read().map_err(|error| {
             let message = format!("a part of the answer is not understood by this calotype: {error}");
-            Failure::new(Code::Internal, message, "another version may be running: end it and start it again")
+            Failure::new(Code::Internal, message, node::other_version_hint())
         })
     }
 

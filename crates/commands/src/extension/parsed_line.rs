@@ -68,6 +68,11 @@ impl ParsedLine {
         &self.command
     }
 
+    /// The name of the command's own subcommand, such as `stop` in `service stop`.
+    pub(crate) fn subcommand(&self) -> Option<&str> {
+        self.matches.subcommand_name()
+    }
+
     /// Whether this command was typed with `--yes`.
     pub(crate) fn says_yes_to(&self, command: &str) -> bool {
         self.command == command && self.matches.get_flag("yes")

@@ -37,7 +37,7 @@ async fn compare(node: &Handle, files: &LinkFiles, link: &Link) -> Result<Option
             return Err(Failure::new(
                 Code::Busy,
                 "the restored links are not set up yet",
-                "check the disk, and start calotype again",
+                format!("check the disk, and {}", node::RESTART_ADVICE),
             ));
         }
         return Ok(None);

@@ -134,6 +134,9 @@ impl Requests for Request {
 
     fn need(&self) -> Need {
         match self {
+            Request::Extended(extended) if matches!(*extended.request, Request::Unsent(_)) => {
+                extended.request.need()
+            }
             Request::Unsent(unsent) if unsent.only_new => Need::WhateverIsLoaded,
             request => request.only_album().map_or(Need::WholeHome, Need::OneAlbum),
         }

@@ -58,6 +58,17 @@ impl Launch {
         }
         Launch { program, flags, variables }
     }
+
+    /// The flags of this one that `other` lacks.
+    pub(super) fn flags_lacking_in(&self, other: &Launch) -> Vec<String> {
+        self.flags.iter().filter(|flag| !other.flags.contains(flag)).cloned().collect()
+    }
+
+    /// The same for variables with settings. Only their names are returned, since the address of a proxy may contain a password.
+    pub(super) fn variables_lacking_in(&self, other: &Launch) -> Vec<String> {
+        let is_lacking = |name: &&String| !other.variables.contains_key(*name);
+        self.variables.keys().filter(is_lacking).cloned().collect()
+    }
 }
 
 pub struct ServiceFolder(PathBuf);

@@ -1,4 +1,4 @@
-//! Installs, shows and removes the service of a home.
+//! Installs, shows, restarts, stops and removes the service of a home.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,10 +8,10 @@ use launcher::{Launcher, Target};
 use platform::dirs::{UserFolders, canonical};
 use platform::service::{Service, Starts};
 
-use super::{Launch, ServiceFolder, ServiceReport, ServiceStart, ServiceState};
+use super::answer::{as_typed, install_line};
+use super::{Launch, ServiceAnswer, ServiceFolder, ServiceReport, ServiceStart, ServiceState};
 use crate::api::{Code, Failure, Result};
 use crate::control::Control;
-use crate::host::Host;
 use crate::settings::Settings;
 
 /// How long the keeper has to start the node, or to end.
@@ -21,6 +21,21 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Installs the service and starts it. Returns when its node runs, or waits for the home.
 pub async fn install(settings: &Settings, album: Option<&str>) -> Result<ServiceReport> {
+    Ok(install_and_name_flags(settings, album).await?.report)
+}
+
+/// For a switch, by which nobody can give flags: a service that is installed already keeps those that it has.
+pub async fn switch_on(settings: &Settings) -> Result<ServiceReport> {
+    let own = HomeService::of(settings);
+    let Ok((service, launch)) = own.service_and_launch() else { return install(settings, None).await };
+
+    let launch = Launch { program: own_program()?, ..launch };
+    own.register(service, &launch)?;
+    own.start_again(service, &launch).await
+}
+
+/// As [`install`], and says which flags of an earlier installation are gone.
+pub async fn install_and_name_flags(settings: &Settings, album: Option<&str>) -> Result<ServiceAnswer> {
     let Some(service) = HomeService::of(settings).service else {
         let home = terminal::as_argument(&settings.home.value.to_string_lossy()).to_string();
         let hint =
@@ -39,40 +54,28 @@ pub async fn install(settings: &Settings, album: Option<&str>) -> Result<Service
             hint,
         ));
     }
-    // This makes the home if it is new, and refuses a folder that is none.
-    Host::open(settings).await?.close().await;
+    node::prepare_home(settings.home.value.clone()).await?;
+
     let own = HomeService::of(settings);
-    let program = plain_text(&platform::service::lasting_program_path().map_err(failed)?)?;
-    let words = own.keeper_words(&program)?;
-    let launch = Launch::new(program, settings, album);
-    // The system may start the keeper as soon as it knows of it.
-    let former = own.folder.launch().ok();
-    own.folder.write_launch(Some(&launch)).map_err(failed)?;
-    if let Err(error) = service.install(&words) {
-        let _ = own.folder.write_launch(former.as_ref());
-        return Err(failed(error));
+    let launch = Launch::new(own_program()?, settings, album);
+    let (mut dropped, mut way_back) = (Vec::new(), None);
+    if let Ok(former) = own.folder.launch() {
+        dropped = former.flags_lacking_in(&launch);
+        if !dropped.is_empty() {
+            way_back = Some(format!("to have the earlier flags again: {}", install_line(&former.flags)));
+        }
+        dropped.extend(former.variables_lacking_in(&launch));
     }
-    // The service is of use without a launcher. The report names the launcher only if it is there.
-    if let Err(error) = own.install_launcher(&launch.program) {
-        tracing::warn!("the launcher cannot be added to the desktop's menu: {error}");
+
+    own.register(&*service, &launch)?;
+    match own.start_again(&*service, &launch).await {
+        Ok(report) => Ok(ServiceAnswer { dropped, remark: way_back, ..own.answer_with(report) }),
+        Err(failure) if dropped.is_empty() => Err(failure),
+        Err(failure) => {
+            let message = format!("{}; it no longer has {}", failure.message, as_typed(&dropped));
+            Err(Failure { message, ..failure })
+        }
     }
-    own.end_keeper().await?;
-    if !service.start(&words).map_err(failed)? {
-        let next = Some("it starts when you log in at this computer's screen".to_owned());
-        return Ok(ServiceReport { next, ..own.report().await? });
-    }
-    wait_until(|| !matches!(own.folder.state().0, ServiceState::Stopped | ServiceState::Starting)).await;
-    let report = own.report().await?;
-    if matches!(report.state, ServiceState::Stopped | ServiceState::Failing) {
-        let why = report.problem.unwrap_or_else(|| format!("{} has not started it", service.manager()));
-        let hint = "mend that and install it again, or end its tries: calotype service remove";
-        return Err(Failure::new(
-            Code::Partial,
-            format!("the service is installed, and does not run: {why}"),
-            hint,
-        ));
-    }
-    Ok(report)
 }
 
 /// The service of one home, installed or not.
@@ -100,6 +103,122 @@ impl HomeService {
 
     fn installed(&self) -> Result<Option<platform::service::Installed>> {
         self.service.as_ref().map_or(Ok(None), |service| service.installed()).map_err(failed)
+    }
+
+    /// Fails unless the service was installed by `service install`.
+    fn service_and_launch(&self) -> Result<(&dyn Service, Launch)> {
+        let (Some(service), Some(_)) = (&self.service, self.installed()?) else {
+            let hint = "end the calotype that runs here and start it again, or install one: calotype service install";
+            return Err(Failure::new(Code::NotFound, "no service is installed for this home", hint));
+        };
+
+        let launch = self.folder.launch().map_err(|_| {
+            let message = "this service is the unit of a package, or its home is not there";
+            let hint =
+                "for the unit, use `systemctl --user restart calotype` or `systemctl --user stop calotype`";
+            Failure::new(Code::NotFound, message, hint)
+        })?;
+        Ok((&**service, launch))
+    }
+
+    /// Stores how the node is to be started, and makes the service known to the system.
+    fn register(&self, service: &dyn Service, launch: &Launch) -> Result<()> {
+        let words = self.keeper_words(&launch.program)?;
+
+        // The system may start the keeper as soon as it knows of it.
+        let former = self.folder.launch().ok();
+        self.folder.write_launch(Some(launch)).map_err(failed)?;
+        if let Err(error) = service.install(&words) {
+            let _ = self.folder.write_launch(former.as_ref());
+            return Err(failed(error));
+        }
+
+        // The service is of use without a launcher. The report names the launcher only if it is there.
+        if let Err(error) = self.install_launcher(&launch.program) {
+            tracing::warn!("the launcher cannot be added to the desktop's menu: {error}");
+        }
+        Ok(())
+    }
+
+    /// Ends the keeper if one runs, and has the system start a new one. Returns when its node runs, or waits for the home.
+    async fn start_again(&self, service: &dyn Service, launch: &Launch) -> Result<ServiceReport> {
+        self.end_keeper().await?;
+        if !service.start(&self.keeper_words(&launch.program)?).map_err(failed)? {
+            let next = Some("it starts when you log in at this computer's screen".to_owned());
+            return Ok(ServiceReport { next, ..self.report().await? });
+        }
+
+        wait_until(|| !matches!(self.folder.state().0, ServiceState::Stopped | ServiceState::Starting)).await;
+        let report = self.report().await?;
+        if !matches!(report.state, ServiceState::Stopped | ServiceState::Failing) {
+            return Ok(report);
+        }
+
+        let why = report.problem.unwrap_or_else(|| format!("{} has not started it", service.manager()));
+        let hint = "mend that and type `calotype service restart`, or end its tries: calotype service stop";
+        Err(Failure::new(Code::Partial, format!("the service is installed, and does not run: {why}"), hint))
+    }
+
+    /// Starts the service again, with the flags and variables that it has. `settings` are those of this command.
+    #[doc(hidden)]
+    pub async fn restart(&self, settings: &Settings) -> Result<ServiceAnswer> {
+        let (service, mut launch) = self.service_and_launch()?;
+
+        // An upgrade may have put the program into another folder.
+        let program = own_program()?;
+        if without_links(Path::new(&program)) != without_links(Path::new(&launch.program)) {
+            launch.program = program;
+            self.register(service, &launch)?;
+        }
+        let report = self.start_again(service, &launch).await?;
+
+        let no_album = None;
+        let dropped = Launch::new(String::new(), settings, no_album).flags_lacking_in(&launch);
+        let mut remark = None;
+        if !dropped.is_empty() {
+            remark = Some(
+                "a restart takes no new flags; to change them: calotype service install FLAGS".to_owned(),
+            );
+        }
+        Ok(ServiceAnswer { dropped, remark, ..self.answer_with(report) })
+    }
+
+    /// Ends the service's node. The system starts it again when it next starts its services.
+    #[doc(hidden)]
+    pub async fn stop(&self) -> Result<ServiceAnswer> {
+        // The unit of a package has no keeper to end.
+        if self.installed()?.is_some() {
+            self.service_and_launch()?;
+        }
+        self.end_keeper().await?;
+
+        let mut answer = self.status().await?;
+        if Control::for_home(&self.home).is_reachable().await {
+            answer.remark = Some("another calotype still runs in this home, such as a prompt".to_owned());
+        }
+        Ok(answer)
+    }
+
+    /// As [`HomeService::report`], with the flags.
+    #[doc(hidden)]
+    pub async fn status(&self) -> Result<ServiceAnswer> {
+        Ok(self.answer_with(self.report().await?))
+    }
+
+    /// As [`HomeService::remove`], with the flags that are gone.
+    #[doc(hidden)]
+    pub async fn remove_and_name_flags(&self) -> Result<ServiceAnswer> {
+        let dropped = self.flags();
+        let report = self.remove().await?;
+        Ok(ServiceAnswer { dropped, ..self.answer_with(report) })
+    }
+
+    fn answer_with(&self, report: ServiceReport) -> ServiceAnswer {
+        ServiceAnswer { report, flags: self.flags(), dropped: Vec::new(), remark: None }
+    }
+
+    fn flags(&self) -> Vec<String> {
+        self.folder.launch().map(|launch| launch.flags).unwrap_or_default()
     }
 
     /// The command line that the system starts.
@@ -194,14 +313,16 @@ impl HomeService {
         if is_moved {
             report.problem = Some("its program was moved or deleted, so it cannot start again".to_owned());
         }
-        report.next =
-            if is_moved || report.state == ServiceState::Stopped || installed.starts == Starts::Never {
-                Some("to mend that: calotype service install".to_owned())
-            } else {
-                installed
-                    .to_start_at_boot
-                    .map(|command| format!("to keep it running while you are logged out: {command}"))
-            };
+        let is_down = is_moved || report.state == ServiceState::Stopped;
+        report.next = if installed.starts == Starts::Never || (is_down && report.program.is_none()) {
+            Some(format!("to mend that: {}", install_line(&self.flags())))
+        } else if is_down {
+            Some("to start it again: calotype service restart".to_owned())
+        } else {
+            installed
+                .to_start_at_boot
+                .map(|command| format!("to keep it running while you are logged out: {command}"))
+        };
         Ok(report)
     }
 
@@ -252,6 +373,10 @@ fn without_links(path: &Path) -> PathBuf {
         (Some(parent), Some(name)) => without_links(parent).join(name),
         _ => path.to_owned(),
     })
+}
+
+fn own_program() -> Result<String> {
+    plain_text(&platform::service::lasting_program_path().map_err(failed)?)
 }
 
 fn plain_text(path: &Path) -> Result<String> {

@@ -1,13 +1,18 @@
 //! `service`: has the system keep a node running in this home. This file has the arguments and shows the report;
 //! `home_service.rs` does the work, and `peer/src/doors/service` has what the system starts.
 
+mod answer;
 mod folder;
 mod home_service;
 
 use clap::Subcommand;
 
+#[doc(hidden)]
+pub use self::answer::ServiceAnswer;
 pub use self::folder::{Launch, ServiceFolder};
 pub use self::home_service::{HomeService, install};
+#[doc(hidden)]
+pub use self::home_service::{install_and_name_flags, switch_on};
 use crate::arguments::flags::NodeFlags;
 use crate::prelude::*;
 
@@ -17,9 +22,10 @@ use crate::prelude::*;
 /// It uses systemd on Linux and launchd on macOS. On Windows, it starts when you log in. Each home has its own service. On
 /// Linux and macOS, a launcher that opens the gallery is installed too.
 #[derive(Debug, Args)]
-#[command(after_help = "Example:
+#[command(subcommands = AddedAction::definitions(), after_help = "Example:
   calotype service install
   calotype --home ~/attic service install --listen 0.0.0.0:7441
+  calotype service restart
   calotype service status --json
   calotype service remove")]
 pub struct Service {
@@ -30,10 +36,9 @@ pub struct Service {
 
 #[derive(Debug, Subcommand)]
 pub enum ServiceAction {
-    /// Start the service now and automatically from now on, with these flags; run it again to change the flags or to
-    /// restart the service
+    /// Start the service now and automatically from now on, with these flags in place of its earlier ones
     Install(NodeFlags),
-    /// Show whether the service is installed, and whether it is running
+    /// Show whether the service is installed and running, and its flags
     Status,
     /// Stop the service permanently; your albums are kept
     #[command(alias = "uninstall")]
@@ -42,6 +47,38 @@ pub enum ServiceAction {
     Run,
     /// What the launcher starts: open the gallery, and start calotype if needed
     Open,
+}
+
+/// The actions that [`ServiceAction`] lacks, because it is released and cannot get more variants. For these, [`Service::action`] is
+/// `None`.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy)]
+pub enum AddedAction {
+    Restart,
+    Stop,
+}
+
+impl AddedAction {
+    fn definitions() -> [clap::Command; 2] {
+        let actions = [
+            clap::Command::new("restart").about(
+                "Start the service again with the flags that it has, as after an upgrade or a new setting",
+            ),
+            clap::Command::new("stop").about("Stop the service until it or the computer is restarted"),
+        ];
+
+        // The help lists them beside `status`, the second action.
+        actions.map(|action| action.display_order(1))
+    }
+
+    /// The one that was typed in this line of `service`, if any.
+    pub fn of(line: &ParsedLine) -> Option<Self> {
+        match line.subcommand()? {
+            "restart" => Some(Self::Restart),
+            "stop" => Some(Self::Stop),
+            _ => None,
+        }
+    }
 }
 
 /// The answer to each action.
@@ -118,10 +155,12 @@ impl Show for ServiceReport {
             ("log", self.log.as_deref()),
         ];
         for (name, value) in rows {
-            out.extend(
-                value.map(|value| format!("  {} {}\n", paint.dim(&format!("{name:8}")), clean(value))),
-            );
+            out.extend(value.map(|value| row(name, value, paint)));
         }
         Page { out, notes: self.next.iter().map(|next| format!("{}\n", clean(next))).collect(), next: None }
     }
+}
+
+fn row(name: &str, value: &str, paint: Paint) -> String {
+    format!("  {} {}\n", paint.dim(&format!("{name:8}")), clean(value))
 }

@@ -299,7 +299,7 @@ impl ChangedSetting {
             notes.push_str(&format!("the {} goes before the file as long as it is given\n", clean(origin)));
         }
         if self.needs_restart {
-            notes.push_str("calotype is running, and uses this only after you restart it\n");
+            notes.push_str(&format!("this takes effect when you {}\n", node::RESTART_ADVICE));
         }
         if key == "export_folder" && self.is_set && !self.needs_restart {
             notes.push_str("the folder is kept current while the service, the prompt or the gallery runs\n");

@@ -18,6 +18,7 @@ pub(crate) mod net;
 pub(crate) mod notices;
 pub(crate) mod offline;
 pub(crate) mod online;
+pub(crate) mod other_version;
 pub(crate) mod peers;
 pub(crate) mod prompt;
 pub(crate) mod replicas;

@@ -3,6 +3,7 @@
 
 use crate::prelude::*;
 use crate::system::offline::OfflineKey;
+use crate::system::other_version::VersionKey;
 
 pub struct Prompt {}
 
@@ -63,7 +64,7 @@ impl Prompt {
             }
         };
         let facts = node.with(read_facts).await?;
-        Ok(Reply::Prompt(facts).with_keys(&OfflineKey::of(node)))
+        Ok(Reply::Prompt(facts).with_keys(&OfflineKey::of(node)).with_keys(&VersionKey::own()))
     }
 }
 

@@ -6,6 +6,7 @@ use node::delivery::{Delivery, ImageFilter, is_new};
 use tokio::time::{Instant, sleep};
 
 use crate::prelude::*;
+use crate::system::offline::OfflineKey;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -54,7 +55,7 @@ impl Command for Unsent {
                 albums.extend((images > 0).then(|| UnsentInAlbum { album: album.clone(), images }));
             }
             if !may_change || Instant::now() >= deadline {
-                return Ok(Reply::NotSent(UnsentImages { albums }));
+                return Ok(Reply::NotSent(UnsentImages { albums }).with_keys(&OfflineKey::of(node)));
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -78,18 +79,36 @@ fn may_be_unsent(node: &Snapshot, view: &ImageView) -> bool {
         && !node::custody::is_in_any_vault(node, &view.image.hash)
 }
 
-impl Show for UnsentImages {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+impl UnsentImages {
+    /// A line for each album, and then the advice. Empty if all is sent.
+    fn page_with_advice(&self, advice: &str) -> Page {
         let line = |UnsentInAlbum { album, images }: &UnsentInAlbum| {
             let images = human::count(*images, "image", "images");
             format!("{}: nobody else is known to have {images} of yours yet\n", clean(album))
         };
+
         let mut notes: String = self.albums.iter().map(line).collect();
         if !notes.is_empty() {
-            notes.push_str(
-                "files leave only while calotype runs here: calotype up, or calotype sync --timeout 1h\n",
-            );
+            notes.push_str(advice);
         }
         Page { notes, ..Page::default() }
+    }
+}
+
+impl Show for UnsentImages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.page_with_advice(
+            "files leave only while calotype runs here: calotype up, or calotype sync --timeout 1h\n",
+        )
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let key: OfflineKey = keys.read()?;
+        if key.offline {
+            return Ok(
+                self.page_with_advice("no file leaves while this computer is offline: calotype online\n")
+            );
+        }
+        Ok(self.page(paint, columns))
     }
 }

@@ -102,6 +102,15 @@ impl Ui {
         self.print_page(&local::render(answer, self.out))
     }
 
+    /// Prints the answer to an action of `service`.
+    #[doc(hidden)]
+    pub fn print_service_answer(&self, answer: &crate::service::ServiceAnswer) -> io::Result<()> {
+        if self.json {
+            return write_out(&json::to_line(answer));
+        }
+        self.print_page(&answer.page(self.out))
+    }
+
     /// Shows a failure, and the part of the work that was done.
     pub fn print_failure(&self, failure: &Failure) -> io::Result<()> {
         let failure = &Failure { hint: self.scope().apply(&failure.hint), ..failure.clone() };

@@ -90,7 +90,18 @@ impl Scope {
             }
         }
 
-        out + &text[copied..]
+        self.with_home_in_shell_lines(out + &text[copied..])
+    }
+
+    /// Lines that work only in the shell have no spelling with a slash, so they are recognised by their beginning.
+    fn with_home_in_shell_lines(&self, mut text: String) -> String {
+        let Some(home) = &self.home else { return text };
+
+        for beginning in ["service ", "--central embedded "] {
+            let with_home = format!("calotype {} {beginning}", flag_with_value("home", home));
+            text = text.replace(&format!("calotype {beginning}"), &with_home);
+        }
+        text
     }
 }
 
@@ -140,6 +151,7 @@ mod tests {
         let scope = Scope { album: None, home: Some("my home".into()) };
 
         assert_eq!(scope.apply("/list"), "/list --home 'my home'");
+        assert_eq!(scope.apply("calotype service restart"), "calotype --home 'my home' service restart");
         assert_eq!(scope.apply("bob enters it with /enterAlbum trip"), "bob enters it with /enterAlbum trip");
     }
 }

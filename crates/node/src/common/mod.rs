@@ -7,6 +7,7 @@ mod listed_album;
 pub(crate) mod name_to_show;
 mod own_computers;
 mod quits;
+mod restart;
 mod whole_home;
 
 use messages::Progress;
@@ -20,6 +21,7 @@ pub use listed_album::ListedAlbum;
 pub(crate) use own_computers::is_own_computer;
 pub(crate) use quits::{Step, step_of, was_deleted_by_quitting};
 pub use quits::{has_quit, quitters};
+pub use restart::{RESTART_ADVICE, other_version_hint};
 pub use whole_home::WholeHome;
 pub(crate) use whole_home::{Loading, Stage};
 

@@ -146,8 +146,7 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
         Err(error) => {
             let message =
                 format!("the calotype that runs here {}: {error}", messages::wording::NOT_UNDERSTOOD);
-            let hint = "it may be another version: end it and start it again";
-            let failure = Failure::new(Code::Usage, message, hint);
+            let failure = Failure::new(Code::Usage, message, crate::common::other_version_hint());
             return drop(send_answer(&mut write_half, &Answer::<R::Reply>::Failure(failure)).await);
         }
     };

@@ -18,7 +18,7 @@ use crate::responses::{Answer, json_response, or_failure, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{Access, Result};
 use commands::host::run_blocking;
-use commands::service::{HomeService, ServiceReport, install};
+use commands::service::{HomeService, ServiceReport, switch_on};
 use commands::sharing::Browser;
 use commands::ui::json::to_line;
 
@@ -71,7 +71,7 @@ async fn service(gallery: Arc<Gallery>, on: Option<bool>) -> Result<ServiceRepor
     run_blocking(move || {
         let (settings, runtime) = (gallery.node.settings(), tokio::runtime::Handle::current());
         match on {
-            Some(true) => runtime.block_on(install(settings, None)),
+            Some(true) => runtime.block_on(switch_on(settings)),
             Some(false) => runtime.block_on(HomeService::of(settings).remove()),
             None => runtime.block_on(HomeService::of(settings).report()),
         }

@@ -151,6 +151,10 @@ impl<'a> Prompt<'a> {
         self.ui.print_remark(&format!(
             "calotype {version}, home {home}{node_note}. /help lists the commands, Ctrl-D ends."
         ));
+        if let Some(other) = commands::OtherVersion::of(&self.host.control).await {
+            self.ui.print_message(&other.warning());
+        }
+
         let facts = self.prompt_facts().await.unwrap_or_default();
         match (&facts.user, &facts.album) {
             (None, _) => self.ui.print_message("Type /register NAME to begin, or /join CODE if a friend gave you a code.\n"),

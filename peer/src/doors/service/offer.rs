@@ -7,7 +7,7 @@ use commands::api::{Request, Result};
 use commands::host::{Host, run_blocking};
 use commands::settings::Settings;
 use commands::ui::Ui;
-use commands::{DoorTask, GlobalFlags, LocalAnswer};
+use commands::{DoorTask, GlobalFlags};
 
 use super::HomeService;
 use crate::doors::password;
@@ -44,9 +44,9 @@ pub async fn ask(settings: &Settings, ui: &Ui) -> Result<()> {
     let text = "Others can join and get your pictures only while calotype runs here.";
     let question = "Keep it running in the background, also after a restart? [y/N] ";
     if run_blocking(|| password::is_confirmed(text, question)).await? {
-        let report = super::install(settings, None).await?;
+        let answer = super::install_and_name_flags(settings, None).await?;
         // This fails only if the terminal is gone.
-        let _ = ui.print_local_answer(&LocalAnswer::Service(report));
+        let _ = ui.print_service_answer(&answer);
         ui.print_remark("To undo that, in the shell: calotype service remove");
     } else {
         ui.print_remark("To do it later, in the shell: calotype service install");

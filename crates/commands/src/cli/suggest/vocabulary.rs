@@ -82,6 +82,7 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     ("du df space usage size disk quota", &["storage", "free-space"]),
     ("commands ?", &["help all"]),
     ("start run daemon", &["up", "service install"]),
+    ("restart", &["service restart"]),
     ("bye q stop end", &["quit"]),
 ];
 

@@ -20,8 +20,9 @@ pub(super) async fn claim(node: &Handle, config_file: &Path, dir: &Path) -> Resu
     let unclear = |other_home: &Path| {
         let message = format!("the setting is meant for the home {}", other_home.display());
         let hint = format!(
-            "to export this home instead, type /config set export_folder {}, and restart calotype",
-            as_argument(&dir.to_string_lossy())
+            "to export this home instead, type /config set export_folder {}, and {}",
+            as_argument(&dir.to_string_lossy()),
+            node::RESTART_ADVICE
         );
         Err(Failure::new(Code::Ambiguous, message, hint))
     };

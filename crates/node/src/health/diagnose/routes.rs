@@ -105,7 +105,8 @@ fn explain_changing_ports(routes: &Routes, ip: Ipv4Addr, report: &mut Diagnosis)
 
     let next = match (routes.listen_port, &routes.mapping) {
         (None, _) => format!(
-            "give calotype a port that the router can forward, and start it again: calotype config set listen 0.0.0.0:{SUGGESTED_PORT}"
+            "give calotype a port that the router can forward: calotype config set listen 0.0.0.0:{SUGGESTED_PORT}; then {}",
+            crate::common::RESTART_ADVICE
         ),
         (Some(_), MappingState::NotAsked) if routes.settings.may_map => {
             "make a code with /invite: calotype then asks the router for a port, and /doctor shows the answer"

@@ -9,6 +9,7 @@ use net::DialError;
 
 use super::Diagnosis;
 use super::facts::{AccountState, CentralCheck, Contact, DiskSpace, Facts, Member};
+use crate::common::RESTART_ADVICE;
 
 /// `doctor` warns if the home's disk has fewer free bytes than this.
 pub const DISK_FREE_MIN: u64 = 64 * 1024 * 1024;
@@ -76,7 +77,7 @@ pub(super) fn check_machine(facts: &Facts, report: &mut Diagnosis) {
         report.find("home", "open", None).explain(
             "other users of this computer can read your keys and albums",
             "the permissions of the home's folder allow it; a disk with FAT or exFAT cannot restrict access",
-            "restart calotype, which corrects the permissions; if the problem remains, move the home to another disk",
+            format!("to correct the permissions, {RESTART_ADVICE}; if the problem remains, move the home to another disk"),
         );
     }
     match facts.open_files_max {
@@ -153,7 +154,7 @@ pub(super) fn check_lan_permission(facts: &Facts, report: &mut Diagnosis) {
         report.find("permission", "local-network", None).explain(
             "macOS may be blocking calotype's access to the local network",
             "nothing there answers; a program that is not allowed gets \"No route to host\", as a service does until you allow it",
-            "switch on calotype, or your terminal, in System Settings > Privacy & Security > Local Network; then start calotype again",
+            format!("switch on calotype, or your terminal, in System Settings > Privacy & Security > Local Network; then {RESTART_ADVICE}"),
         );
     }
 }
@@ -166,7 +167,7 @@ pub(super) fn check_guests(facts: &Facts, report: &mut Diagnosis) {
         return report.find("central", "loopback", Some(&code.to_string())).explain(
             format!("the code {code} works on this computer only"),
             why.clone(),
-            "allow connections from the network (lan = true, without --no-lan and --listen), start calotype again and make a new code with /invite",
+            format!("allow connections from the network (lan = true, without --no-lan and --listen), {RESTART_ADVICE} and make a new code with /invite"),
         );
     }
     if !access.has_network {
