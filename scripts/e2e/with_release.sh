@@ -433,6 +433,7 @@ if "$released" rehearse --help >/dev/null 2>&1; then
   while_off new old old
   while_off new old new
   while_off new new old
+  CALOTYPE="$today" bash scripts/net/on_a_visit.sh "$released"
 fi
 if "$released" guest-link --help >/dev/null 2>&1 && ! "$released" web-space --help >/dev/null 2>&1; then chosen_photos; fi
 
