@@ -110,8 +110,7 @@ impl Engine {
         for (album, new_ids) in new_ids {
             self.judge_members(now, album);
 
-            let mut wanted = self.verdict(&album).into_iter().flat_map(|verdict| &verdict.wanted);
-            if wanted.any(|op| new_ids.contains(&op.id)) {
+            if self.ops_about_returning_members(&album).any(|op| new_ids.contains(&op.id)) {
                 self.attach_for_returning_members(now, album);
             }
             self.sync_with_members(now, album);
@@ -223,23 +222,33 @@ impl Engine {
         }
     }
 
-    /// A detached op about such a member whose parents are in the copy. One of a doubted signer waits for a member to bring it.
+    /// The detached ops that count, and that are about such a member.
+    fn ops_about_returning_members(&self, id: &AlbumId) -> impl Iterator<Item = &Arc<MemberOp>> {
+        self.album(id).zip(self.verdict(id)).into_iter().flat_map(|(album, verdict)| {
+            let is_returning = move |change: &RoleChange| {
+                verdict.carriers.contains(&change.user) && album.was_named(&change.user)
+            };
+            verdict.wanted.iter().filter(move |op| op.changes.iter().any(is_returning))
+        })
+    }
+
+    /// One of those ops whose parents are in the copy. One of a doubted signer waits for a member to bring it. One that is overruled
+    /// stays detached, because in the copy it would win against the grant that overrules it.
     fn attachable_op(&self, id: &AlbumId, tried: &BTreeSet<Digest>) -> Option<Arc<MemberOp>> {
         let (album, verdict) = (self.album(id)?, self.verdict(id)?);
 
-        let is_returning =
-            |change: &RoleChange| verdict.carriers.contains(&change.user) && album.was_named(&change.user);
+        let overruled: BTreeSet<&HeaderHash> = verdict.wanted.iter().flat_map(|op| &op.overruled).collect();
         let has_parents = |op: &Op| {
             op.header.prev.is_none_or(|prev| album.knows(&prev))
                 && album.ops_by_refs(&op.header.deps).len() == op.header.deps.len()
         };
         let is_attachable = |op: &&Arc<MemberOp>| {
             !tried.contains(&op.id)
-                && op.changes.iter().any(is_returning)
+                && !overruled.contains(&op.hash)
                 && !verdict.doubts(op.by, op.text.by.device)
                 && Op::decode(&op.text.op).is_ok_and(|op| has_parents(&op))
         };
-        verdict.wanted.iter().find(is_attachable).cloned()
+        self.ops_about_returning_members(id).find(is_attachable).cloned()
     }
 
     fn has_member_op(&self, op: &MemberOp) -> bool {

@@ -51,7 +51,7 @@ fn check(seed: u64, mut steps: Vec<Step>) -> bool {
 }
 
 /// Histories that each need one clause of the rule. The owner has to answer only in those that are marked.
-const STORIES: [(&str, bool); 17] = [
+const STORIES: [(&str, bool); 19] = [
     // A removal reaches a computer that was off through the central, also if it was uploaded by somebody else.
     ("laptop removes dave; laptop visits; bob visits; bob crashes; meet bob dave; bob photo", false),
     (
@@ -109,6 +109,13 @@ const STORIES: [(&str, bool); 17] = [
     ),
     // The past of a removal is lost.
     ("laptop photo; laptop removes dave; laptop visits; laptop restore", true),
+    // The owner answers such a removal, and the member hears of the answer before its past.
+    (
+        "laptop removes dave; laptop visits; dave visits; laptop restore; laptop visits; laptop photo; laptop adds dave; laptop visits; dave visits",
+        false,
+    ),
+    // A forged op about somebody else does not bring a withheld grant into the copy.
+    ("desktop revokes; laptop adds eve; bob adds eve withheld", false),
 ];
 
 #[test]
