@@ -343,12 +343,19 @@ while_off() {
   "$a" does "$owner" add-user "$invited"
   "$b" does "$invited" enter-album trip
   "$a" does "$owner" revoke-device laptop --yes --password-file "$WORLD/password"
+  meet "$a" "$owner" "$b" "$invited"
   if [ "$a$3" = newold ]; then has_warned "$owner" '"older_central":true' || fail "status does not name the old central"; fi
   down "$owner"
+  down "$invited"
 
-  # The released program goes by the central's list. Today's gets no signed op here, and has to say so.
+  # The released program goes by the central's list. Today's needs the signed op, which the new member has given to today's central.
+  # The released central does not keep it, and then `status` has to say so.
   "$b" up "$member"
-  if [ "$b" = new ]; then
+  if [ "$b$3" = newnew ]; then
+    until_true "the removal travels through the central" has_warned "$member" "\"paused\":\\[{\"user\":\"$removed\""
+    new does "$member" add-image "$(picture early.bmp 8 8 8)"
+    stays_out new "$removed" early.bmp
+  elif [ "$b" = new ]; then
     until_true "status names the removal that has not travelled" has_warned "$member" "\"unlisted\":\\[{\"users\":\\[\"$removed\""
   else
     old does "$member" add-image "$(picture early.bmp 8 8 8)"
@@ -356,6 +363,7 @@ while_off() {
   fi
 
   "$a" up "$owner"
+  "$b" up "$invited"
   meet "$a" "$owner" "$b" "$member"
   "$b" does "$member" add-image "$(picture later.bmp 9 9 9)"
   meet "$a" "$owner" "$b" "$member"
