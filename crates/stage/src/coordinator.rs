@@ -81,7 +81,7 @@ impl Stage {
             };
             let decision = if !self.is_in_use() {
                 EntryKind::End {}
-            } else if is_voting && (is_over || self.have_all_voted(now)) {
+            } else if is_voting && (is_over || self.have_all_voted()) {
                 EntryKind::Decide {}
             } else if !is_voting && is_next_turn_due {
                 EntryKind::Turn { user: show.queue.first().copied() }
@@ -95,9 +95,10 @@ impl Stage {
     }
 
     /// Whether each member who is here has voted, and has had a moment to change their mind. It needs no timer: beats come oftener.
-    fn have_all_voted(&self, now: u64) -> bool {
+    /// A device that is silent counts until its link ends, since a busy computer or a gap in the Wi-Fi must not cost a vote.
+    fn have_all_voted(&self) -> bool {
         let Some(round) = self.show().and_then(|show| show.round.as_ref()) else { return false };
-        let others = self.peers.values().filter(|peer| peer.is_live(now)).map(|peer| peer.user);
+        let others = self.peers.values().map(|peer| peer.user);
         self.wall_ms.saturating_sub(self.acted_at) >= LAST_WORD_MS
             && others.chain([self.author.user()]).all(|user| round.ballots.contains_key(&user))
     }

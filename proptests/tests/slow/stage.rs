@@ -222,6 +222,35 @@ fn a_vote_ends_once_all_who_are_here_have_voted() {
 }
 
 #[test]
+fn a_vote_waits_for_a_silent_member_until_the_link_ends() {
+    for silent in 0..3 {
+        let mut world = World::new(3, 3, PERFECT_NET);
+        world.open_stage(0);
+        world.run(1_500);
+        world.act(0, MemberAct::Ask {});
+        world.run(10);
+        world.act(0, MemberAct::Propose { recipes: vec!["sepia".into()], vote_ms: 300_000 });
+        world.run(10);
+
+        let voters = [(silent + 1) % 3, (silent + 2) % 3];
+        let style =
+            |world: &World| world.actors[voters[0]].stage.as_ref().unwrap().show().unwrap().style.clone();
+        for voter in voters {
+            world.act(voter, vote("sepia"));
+        }
+        world.run(100);
+
+        world.sleep(silent, 60_000);
+        world.run(5 * LAST_WORD_MS);
+        assert_eq!(style(&world), None, "device {silent} is still linked");
+
+        world.crash(silent);
+        world.run(3 * LAST_WORD_MS);
+        assert_eq!(style(&world).as_deref(), Some("sepia"), "device {silent} has gone");
+    }
+}
+
+#[test]
 fn a_device_that_starts_later_shows_the_same_events() {
     let mut world = World::new(5, 4, PERFECT_NET);
     world.crash(3);
