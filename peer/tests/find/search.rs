@@ -120,7 +120,15 @@ fn guesses_follow_the_hits_by_words_within_the_place_and_date() {
 
     let nothing = alice.run(&["search", "yellow"], "");
     assert_eq!((nothing.code, nothing.out.as_str()), (0, ""));
-    assert!(nothing.err.contains("none of 4 images") && !nothing.err.contains("index"), "{nothing:?}");
+    assert_eq!(nothing.err, "no good match among 4 images in trip\n--more adds 4 weaker guesses\n");
+
+    // The hits by words stay, and so do the guesses for the words that the model can read.
+    for (line, expected) in [("search 東京", "d"), ("search 狗", ""), ("search blue 狗", "d")] {
+        let found = alice.json(&words(line));
+        let word = line.rsplit(' ').next().unwrap();
+        assert_eq!(found["content_failure"], format!("the model cannot read {word}; try it in English"));
+        assert_eq!((names(&alice, line).as_str(), found.get("unmatched")), (expected, None), "{line}");
+    }
     alice.ok(&["remove-image", "c.jpg"]);
     assert_eq!(names(&alice, "search red"), "d b a");
 }
@@ -139,9 +147,9 @@ fn weak_guesses_are_offered_and_similar_photos_leave_out_their_own_stack() {
     std::fs::write(world.path("speck.png"), file.bytes).unwrap();
     alice.ok(&["add-image", "speck.png"]);
     let run = alice.run(&["search", "green"], "");
-    assert!(run.out.is_empty() && run.err.contains("--more adds 1 weaker guess\n"), "{run:?}");
-    assert_eq!(names(&alice, "search green --more"), "speck.png");
-    assert_eq!(alice.json(&words("search green --place Rome"))["weaker"], 0);
+    assert!(run.out.is_empty() && run.err.contains("--more adds 5 weaker guesses\n"), "{run:?}");
+    assert_eq!(names(&alice, "search green --more --limit 1"), "speck.png");
+    assert_eq!(alice.json(&words("search green --place Rome"))["weaker"], 3);
 
     alice.ok(&words("filter c.jpg blur:1 --as soft.jpg"));
     assert_eq!(names(&alice, "similar c.jpg"), "b a");
@@ -253,7 +261,7 @@ fn the_prompt_shows_hits_in_pages_and_completes_places() {
     person.above("matched");
     person.does("/more", "images 3 to 3 of 3");
     person.above("a.jpg");
-    person.does("/search Anna's dog", "none of 4 images");
+    person.does("/search Anna's dog", "no good match among 4 images");
     person.does("/search 'red wine' --place='Rome, Italy'", "caption");
     person.does("/places", "France");
     person.does("/info c.jpg", "Paris, France");

@@ -112,6 +112,10 @@ impl Show for FoundImages {
         if in_album == 0 {
             return Page { notes, next, ..Page::default() };
         }
+        if total == 0 && self.weaker > 0 {
+            let among = human::count(in_album, "image", "images");
+            notes = format!("no good match among {among} in {}\n", clean(album));
+        }
         let Explanation { read, unmatched } = &self.explanation;
         for Reading { words, meaning } in read.iter().filter(|_| offset == 0) {
             notes += &format!("\"{}\": {}\n", shorten(words, 60), shorten(meaning, 200));

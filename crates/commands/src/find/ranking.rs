@@ -10,6 +10,12 @@ use node::find::words::{self, Explanation, Fields};
 use crate::prelude::*;
 use crate::selection::all_albums::{Meant, Shelf};
 
+/// So many weaker guesses are offered whatever their cosines. For a broad word such as `people`, even the right photos stay below
+/// any cut-off that suits other words.
+const WEAKER_GUESSES_MIN: usize = 50;
+/// No two vectors have a lower cosine.
+const ANY_COSINE: f32 = -1.0;
+
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Query {
@@ -39,6 +45,8 @@ pub struct Ranking {
     pub weaker_files: Vec<BlobHash>,
     /// Why the hits are by words alone, although the model is here.
     pub content_failure: Option<String>,
+    /// The words that the model cannot read. `content_failure` names them too.
+    pub unreadable: Vec<String>,
     pub explanation: Explanation,
     /// What the query leaves out, as it was typed but without the negation.
     pub unwanted: Vec<String>,
@@ -78,14 +86,13 @@ pub(crate) async fn search(
         return Ok(Ranking { indexed: Some(Indexed { model: false, images: 0, of }), ..ranking });
     }
 
-    let cut_off = if query.more { content::CUT_OFF_MORE } else { content::CUT_OFF };
     let mut seen_wanted = Vec::new();
     let mut seen_unwanted = Vec::new();
     let wanted_texts = subjects.iter().map(|text| (text, true));
     let texts: Vec<_> = wanted_texts.chain(unwanted_subjects.iter().map(|text| (text, false))).collect();
     for (text, is_wanted) in texts {
         // A weak guess is no reason to leave a photo out.
-        let weakest = if is_wanted { content::CUT_OFF_MORE } else { content::CUT_OFF };
+        let weakest = if is_wanted { ANY_COSINE } else { content::CUT_OFF };
         let matches = match content::by_text(node, meant.scope.clone(), text, weakest, progress_sender).await
         {
             Ok(matches) => matches,
@@ -96,16 +103,17 @@ pub(crate) async fn search(
             }
         };
 
-        // Words that the model has seen in a picture have matched.
-        if matches.hits.iter().any(|(_, cosine)| *cosine >= cut_off) {
-            ranking
-                .explanation
-                .unmatched
-                .retain(|words| !format!(" {text} ").contains(&format!(" {words} ")));
-        }
+        // The model can miss what a picture shows, so nobody knows that no photo has these words.
+        ranking.explanation.unmatched.retain(|words| !format!(" {text} ").contains(&format!(" {words} ")));
+        ranking.unreadable.extend(unreadable_words(node, text).await);
         ranking.indexed = Some(matches.indexed);
         let seen = if is_wanted { &mut seen_wanted } else { &mut seen_unwanted };
         seen.extend(matches.hits);
+    }
+
+    if !ranking.unreadable.is_empty() {
+        let words = human::list_names(&ranking.unreadable, 10);
+        ranking.content_failure = Some(format!("the model cannot read {words}; try it in English"));
     }
 
     if !seen_unwanted.is_empty() {
@@ -123,8 +131,24 @@ pub(crate) async fn search(
         let position = within.binary_search_by_key(&file, |hit| hit.file).ok()?;
         Some(Hit { score: Some(cosine), ..hit_by_words(&within[position]) })
     };
-    ranking.add_guesses(best_guesses(seen_wanted, left_out).into_iter().filter_map(guess), cut_off);
+    let guesses = best_guesses(seen_wanted, left_out).into_iter().filter_map(guess);
+    ranking.add_guesses(guesses, CutOffs { good: content::CUT_OFF, weak: content::CUT_OFF_MORE }, query.more);
     Ok(ranking)
+}
+
+/// The words of which the model knows no letter, such as Chinese ones. It knows all letters and digits of ASCII.
+async fn unreadable_words(node: &Handle, text: &str) -> Vec<String> {
+    let may_be_unknown = |word: &&str| {
+        word.contains(char::is_alphabetic) && !word.contains(|letter: char| letter.is_ascii_alphanumeric())
+    };
+
+    let mut unreadable = Vec::new();
+    for word in text.split_whitespace().filter(may_be_unknown) {
+        if matches!(content::model(node).text_vector(word).await, Ok(None)) {
+            unreadable.push(word.to_owned());
+        }
+    }
+    unreadable
 }
 
 /// Brings the index up to date as far as the words need it, and searches by them.
@@ -187,8 +211,8 @@ pub(crate) async fn similar(
     };
     let others = meant.read(node, without_its_stack).await?.into_iter();
     let mut ranking = Ranking { indexed: Some(matches.indexed), ..Ranking::default() };
-    let cut_off = if more { content::SIMILAR_CUT_OFF_MORE } else { content::SIMILAR_CUT_OFF };
-    ranking.add_guesses(others.map(|(file, cosine)| Hit::by_content(file, cosine)), cut_off);
+    let cut_offs = CutOffs { good: content::SIMILAR_CUT_OFF, weak: content::SIMILAR_CUT_OFF_MORE };
+    ranking.add_guesses(others.map(|(file, cosine)| Hit::by_content(file, cosine)), cut_offs, more);
     Ok(ranking)
 }
 
@@ -204,16 +228,35 @@ impl Hit {
     }
 }
 
+/// The cosines from which a guess is a good one, and from which a weak one is offered however many come before it.
+#[derive(Clone, Copy)]
+struct CutOffs {
+    good: f32,
+    weak: f32,
+}
+
 impl Ranking {
-    /// Puts guesses, which are sorted, after the hits. A file that is a hit already keeps its place.
-    fn add_guesses(&mut self, guesses: impl Iterator<Item = Hit>, cut_off: f32) {
+    /// Puts guesses, which are sorted, after the hits. A file that is a hit already keeps its place. The weak guesses become hits
+    /// only with `more`.
+    fn add_guesses(&mut self, guesses: impl Iterator<Item = Hit>, cut_offs: CutOffs, more: bool) {
         let positions: HashMap<BlobHash, usize> = self.hits.iter().map(|hit| hit.file).zip(0..).collect();
+        let cut_off = if more { cut_offs.weak } else { cut_offs.good };
+
+        let mut weaker = Vec::new();
         for guess in guesses {
-            match (positions.get(&guess.file), guess.score.filter(|cosine| *cosine >= cut_off)) {
-                (Some(&position), score) => self.hits[position].score = score,
-                (None, Some(_)) => self.hits.push(guess),
-                (None, None) => self.weaker_files.push(guess.file),
+            let reaches = |least: f32| guess.score.is_some_and(|cosine| cosine >= least);
+            match positions.get(&guess.file) {
+                Some(&position) => self.hits[position].score = guess.score.filter(|_| reaches(cut_off)),
+                None if reaches(cut_offs.good) => self.hits.push(guess),
+                None if reaches(cut_offs.weak) || weaker.len() < WEAKER_GUESSES_MIN => weaker.push(guess),
+                None => break,
             }
+        }
+
+        if more {
+            self.hits.extend(weaker);
+        } else {
+            self.weaker_files = weaker.iter().map(|guess| guess.file).collect();
         }
     }
 }
@@ -222,16 +265,36 @@ impl Ranking {
 mod tests {
     use super::*;
 
+    const CUT_OFFS: CutOffs = CutOffs { good: 0.5, weak: 0.3 };
+
+    fn file(byte: u8) -> BlobHash {
+        BlobHash([byte; 32])
+    }
+
     #[test]
     fn guesses_follow_the_hits_by_words_and_weak_ones_wait() {
-        let file = |byte| BlobHash([byte; 32]);
         let tagged = |byte| Hit { file: file(byte), fields: words::Field::Tag.into(), score: None };
         let mut ranking = Ranking { hits: vec![tagged(1), tagged(2)], ..Ranking::default() };
         let guesses = [(3, 0.9), (2, 0.8), (4, 0.5), (1, 0.4), (5, 0.4)];
-        ranking
-            .add_guesses(guesses.into_iter().map(|(byte, cosine)| Hit::by_content(file(byte), cosine)), 0.5);
+        let guesses = guesses.into_iter().map(|(byte, cosine)| Hit::by_content(file(byte), cosine));
+        ranking.add_guesses(guesses, CUT_OFFS, false);
         let (best, last) = (Hit::by_content(file(3), 0.9), Hit::by_content(file(4), 0.5));
         assert_eq!(ranking.hits, [tagged(1), Hit { score: Some(0.8), ..tagged(2) }, best, last]);
         assert_eq!(ranking.weaker_files, [file(5)]);
+    }
+
+    #[test]
+    fn the_next_guesses_are_offered_however_weak_they_are() {
+        for (cosine, offered) in [(-0.1, WEAKER_GUESSES_MIN), (0.3, 80)] {
+            let guesses = || (0..80).map(|byte| Hit::by_content(file(byte), cosine));
+            let mut without_more = Ranking::default();
+            let mut with_more = Ranking::default();
+
+            without_more.add_guesses(guesses(), CUT_OFFS, false);
+            with_more.add_guesses(guesses(), CUT_OFFS, true);
+
+            assert_eq!((without_more.hits.len(), without_more.weaker_files.len()), (0, offered));
+            assert_eq!(with_more.hits, Vec::from_iter(guesses().take(offered)));
+        }
     }
 }

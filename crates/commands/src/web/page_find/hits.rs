@@ -91,16 +91,29 @@ struct Found {
     weaker_files: Vec<BlobHash>,
     /// What the reply says about the search.
     list: HitList,
+    keys: HitKeys,
 }
+
+/// The added key of `find`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct HitKeys {
+    /// The words that the model cannot read. The page says that in its own language.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unreadable_words: Vec<String>,
+}
+
+impl ReplyKeys for HitKeys {}
 
 impl Command for FindHits {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
-        let found = match self.wanted.clone() {
+        let mut found = match self.wanted.clone() {
             None => None,
             Some(WantedPhotos::Words(text)) => {
                 let query = Query { text, more: self.more, ..Query::default() };
@@ -118,7 +131,10 @@ impl Command for FindHits {
                 Some(blocking(move || under_mark(&atlas, file_of(&hash)?, level)).await?)
             }
         };
-        meant.read(node, move |shelf| self.list(shelf, found).map(Reply::Hits)).await
+
+        let keys = found.as_mut().map(|found| std::mem::take(&mut found.keys)).unwrap_or_default();
+        let list = meant.read(node, move |shelf| self.list(shelf, found)).await?;
+        Ok(Reply::Hits(list).with_keys(&keys))
     }
 }
 
@@ -174,10 +190,11 @@ fn sorted(shelf: &Shelf<'_>, tops: &[DatedFile], sort: Sort) -> Result<Vec<Strin
 }
 
 fn ranked(node: &Handle, ranking: Ranking) -> Found {
-    let Ranking { hits, indexed, weaker_files, content_failure, explanation, unwanted } = ranking;
+    let Ranking { hits, indexed, weaker_files, content_failure, unreadable, explanation, unwanted } = ranking;
     let model_bytes = content::download_bytes(node);
     let list = HitList { indexed, model_bytes, content_failure, explanation, unwanted, ..HitList::default() };
-    Found { files: hits.into_iter().map(|hit| hit.file).collect(), weaker_files, list }
+    let keys = HitKeys { unreadable_words: unreadable };
+    Found { files: hits.into_iter().map(|hit| hit.file).collect(), weaker_files, list, keys }
 }
 
 async fn similar(
@@ -221,7 +238,7 @@ fn under_mark(atlas: &Atlas, file: BlobHash, level: u8) -> Result<Found> {
 
 fn on_map(files: Vec<BlobHash>, points: &[Point], title: String) -> Found {
     let list = HitList { title: Some(title), bounds: MapBox::around(points), ..HitList::default() };
-    Found { files, weaker_files: Vec::new(), list }
+    Found { files, weaker_files: Vec::new(), list, keys: HitKeys::default() }
 }
 
 fn file_of(hash: &str) -> Result<BlobHash> {
