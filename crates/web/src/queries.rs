@@ -18,8 +18,8 @@ use super::people_at_home::PersonAtHome;
 use super::responses::{Answer, json_response, refuse_query, response};
 use commands::LocalAnswer;
 use commands::api::{
-    Access, AlbumCards, Details, FilterChoice, FilterList, GetImages, Members, MyStanding, Request,
-    SelectFlags, Sort, Stage, StageAct, StageState, Standing, SuccessionNotes, Trash,
+    Access, AlbumCards, Details, FilterChoice, FilterList, GetImages, Members, MyStanding, Reply, Request,
+    SelectFlags, Sort, Stage, StageAct, StageKeys, StageState, Standing, SuccessionNotes, Trash,
 };
 use commands::sharing::Browser;
 use commands::ui::json;
@@ -190,14 +190,16 @@ pub async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -
     struct StageAnswer {
         #[serde(flatten)]
         stage: Box<StageState>,
+        #[serde(flatten)]
+        keys: StageKeys,
         now: String,
     }
     let request = Stage { album: Some(album), act: StageAct::Look };
-    let stage = gallery.node.ask(request.into()).await;
-    match stage.and_then(Box::<StageState>::try_from) {
-        Ok(stage) => {
+    let read = |reply: Reply| Ok((reply.keys()?, reply.try_into()?));
+    match gallery.node.reading_keys().ask(request.into()).await.and_then(read) {
+        Ok((keys, stage)) => {
             let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
-            response("application/json", Body::from(json::to_line(&StageAnswer { stage, now })))
+            response("application/json", Body::from(json::to_line(&StageAnswer { stage, keys, now })))
         }
         Err(failure) => json_response(Err(failure)),
     }

@@ -166,8 +166,12 @@ fn a_video_is_painted_by_members_without_ffmpeg() {
 
 /// Alice proposes one recipe, all vote for it, and she keeps the result under this name.
 fn vote_and_keep(world: &World, users: &[&str], recipe: &str, name: &str) {
-    let proposed = world.home("alice").json(&["stage", "propose", recipe, "--time", "10m"]);
-    together(world, users, "the vote", |it| it["round"]["deadline"].is_string());
+    world.home("alice").ok(&["stage", "propose", recipe, "--time", "10m"]);
+    vote_and_keep_what_is_proposed(world, users, name);
+}
+
+fn vote_and_keep_what_is_proposed(world: &World, users: &[&str], name: &str) {
+    let proposed = together(world, users, "the vote", |it| it["round"]["deadline"].is_string());
 
     for user in users {
         world.home(user).ok(&["stage", "vote", "1"]);
@@ -215,6 +219,39 @@ fn each_vote_starts_from_what_the_last_one_has_kept() {
     // A result that was removed is no starting point.
     alice.ok(&["remove-image", "old.png"]);
     assert_eq!(alice.json(&["stage", "propose", "invert"])["image"], "small.png");
+}
+
+#[test]
+fn a_vote_starts_from_an_edit_that_was_made_since() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let _peers = world.trip(&users);
+    let [alice, bob] = users.map(|user| world.home(user));
+    world.image("kid.bmp", 1);
+    alice.ok(&["add-image", "kid.bmp"]);
+    world.sync(&users);
+    let bob_hides = |area: &str, name: &str| {
+        bob.ok(&["filter", "kid.bmp", area, "--show", "--as", name]);
+        world.sync(&users);
+    };
+
+    // The edit is older than the result, but the result lacks its box.
+    alice.ok(&["stage", "open", "kid.bmp"]);
+    alice.ok(&["stage", "propose", "sepia", "--time", "10m"]);
+    bob_hides("hide:0,0,2,2", "covered.png");
+    assert_eq!(stage(&world, "alice").get("next_picture"), None, "an open vote keeps its picture");
+    vote_and_keep_what_is_proposed(&world, &users, "sepia.png");
+    assert_eq!(stage(&world, "alice")["next_picture"]["name"], "covered.png");
+
+    vote_and_keep(&world, &users, "invert", "negative.png");
+    assert_eq!(bob.json(&["info", "negative.png"])["source"]["name"], "covered.png");
+    assert_eq!(stage(&world, "bob")["next_picture"]["name"], "negative.png");
+
+    // The edit is newer than the result.
+    bob_hides("hide:2,0,2,2", "covered-twice.png");
+    let told = alice.run(&["stage"], "").err;
+    assert!(told.contains("the next vote starts from covered-twice.png"), "{told}");
+    assert_eq!(alice.json(&["stage", "propose", "sepia"])["image"], "covered-twice.png");
 }
 
 /// A still scene with a camera's noise.

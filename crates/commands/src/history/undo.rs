@@ -94,11 +94,14 @@ pub struct LeftEntry {
 }
 
 /// An undo may take back an edit, or the choice of the picture that is shown.
-pub(crate) fn uncovered_by_undo(undo: &Undo, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-    let (album, plan) = undo.plan(node)?;
-    let revision = plan.revision;
+/// These undos are of one album and are carried out together, so only what it shows after the last one counts.
+pub(crate) fn uncovered_by_undos(undos: &[Undo], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+    let plans: Vec<_> = undos.iter().filter_map(|undo| undo.plan(node).ok()).collect();
+    let Some(&(album, _)) = plans.first() else { return Ok(Vec::new()) };
+    let revisions: Vec<&Revision> = plans.iter().map(|(_, plan)| &plan.revision).collect();
 
-    let facts = revision.removes.iter().chain(&revision.again).filter_map(|id| album.fact(id));
+    let ids = revisions.iter().flat_map(|revision| revision.removes.iter().chain(&revision.again));
+    let facts = ids.filter_map(|id| album.fact(id));
     let touched_files: BTreeSet<BlobHash> = facts
         .filter_map(|element| match element.fact {
             Fact::Note(note) if note.field == Field::Top => note.image,
@@ -122,7 +125,11 @@ pub(crate) fn uncovered_by_undo(undo: &Undo, node: &Snapshot) -> Result<Vec<Unco
     // Which earlier choice counts again is for the album to say, so the undo is tried on a copy that is then dropped.
     let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
     let mut after = album.clone();
-    after.author_revision(&me.author, &revision).map_err(|error| edit_failure(EditError::Author(error)))?;
+    for revision in revisions {
+        after
+            .author_revision(&me.author, revision)
+            .map_err(|error| edit_failure(EditError::Author(error)))?;
+    }
     let stacks_after = Stacks::of(&after);
 
     let uncovered_in = |photo: BlobHash| {
@@ -140,7 +147,8 @@ pub(crate) fn uncovered_by_undo(undo: &Undo, node: &Snapshot) -> Result<Vec<Unco
 
 impl Command for Undo {
     const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(uncovered_by_undo);
+    const REVEALS: Reveals<Self> =
+        Reveals::CutParts(|undo, node| uncovered_by_undos(std::slice::from_ref(undo), node));
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let report = crate::history::undo_move::undo_with_other_half(node, self).await?;

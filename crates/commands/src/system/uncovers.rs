@@ -10,7 +10,7 @@ use node::stacks;
 use crate::editing::filter::EditKind;
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::sizing::recipe_for;
-use crate::history::undo::{Undo, uncovered_by_undo};
+use crate::history::undo::{Undo, uncovered_by_undos};
 use crate::images::remove_image::uncovered_by_removal;
 use crate::outsiders::cuts::Edits;
 use crate::outsiders::uncovering::UncoveredKeys;
@@ -103,14 +103,19 @@ fn by_gallery(node: &Snapshot, act: &GalleryAct) -> Result<Vec<UncoveredPhoto>> 
             uncovered_by_removal(node, album, &which.with_stacks(*stacks))
         }
         GalleryChange::Undo { commands, .. } => {
-            let mut uncovered = Vec::new();
+            let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
             for command in commands {
                 let album = node.engine.albums().find(|album| !album.ops_named(command).is_empty());
-                let undo =
-                    Undo { album: album.map(|album| album.id().hex()), command: Some(command.clone()) };
-                uncovered.extend(uncovered_by_undo(&undo, node).unwrap_or_default());
+                let album = album.map(|album| album.id().hex());
+                by_album
+                    .entry(album.clone())
+                    .or_default()
+                    .push(Undo { album, command: Some(command.clone()) });
             }
-            Ok(uncovered)
+            Ok(by_album
+                .values()
+                .flat_map(|undos| uncovered_by_undos(undos, node).unwrap_or_default())
+                .collect())
         }
         _ => Ok(Vec::new()),
     }

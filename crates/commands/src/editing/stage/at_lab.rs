@@ -219,5 +219,5 @@ pub(super) async fn with_known_background(node: &Handle, id: AlbumId, typed: Str
 }
 
 async fn photo_of_vote(node: &Handle, id: AlbumId) -> Result<Image> {
-    node.with(move |node| image_of_vote(node, id).map(|view| view.image)).await?
+    Ok(image_of_vote(node, id).await?.image)
 }

@@ -19,7 +19,8 @@ use crate::images::adding::{check_image_name, require_right_to_add};
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
 
-/// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the added keys of `filter`.
+/// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the added keys of `filter`,
+/// and the id of the command that has added the version, unless the album had it.
 pub(super) async fn keep_result(
     node: &Handle,
     id: AlbumId,
@@ -27,7 +28,7 @@ pub(super) async fn keep_result(
     new_name: Option<String>,
     lab: Option<String>,
     progress_sender: &ProgressSender,
-) -> Result<FilterKeys> {
+) -> Result<(FilterKeys, Option<String>)> {
     let find_source = move |node: &mut Node| {
         let show = node.stages.of(&id).and_then(|stage| stage.show());
         let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
@@ -42,7 +43,7 @@ pub(super) async fn keep_result(
     if AlgorithmCall::is_in(&recipe) {
         if let Some(picture) = find_picture(node, id, source.hash, recipe.clone()).await? {
             Box::pin(keep_picture(node, id, picture, new_name)).await?;
-            return Ok(FilterKeys::default());
+            return Ok((FilterKeys::default(), None));
         }
 
         // Earlier releases propose an algorithm without making its picture.
@@ -68,18 +69,19 @@ pub(super) async fn keep_result(
             Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
         };
     let keys: FilterKeys = reply.keys()?;
-    let entry = FilteredImage::try_from(reply)?.image;
+    let FilteredImage { image: entry, new: is_new, .. } = FilteredImage::try_from(reply)?;
     let image = BlobHash::from_hex(&entry.hash);
     let image =
         image.ok_or_else(|| Failure::new(Code::Internal, "the version has no hash", "please report this"))?;
     // The name in the album itself. `entry.name` may have digits added that tell equal names apart on this device.
-    let read_name = move |node: &mut Node| {
-        let view = node.engine.album(&id)?.images_of_blob(&image).into_iter().next();
-        view.map(|view| view.image.name)
-    };
-    let name = node.with(read_name).await?.unwrap_or(entry.name);
+    let read_view = move |node: &mut Node| node.engine.album(&id)?.images_of_blob(&image).into_iter().next();
+    let view = node.with(read_view).await?;
+    // One version is one op, and a command is known by its first op.
+    let command = view.as_ref().filter(|_| is_new).map(|view| view.id.header.hex());
+    let name = view.map_or(entry.name, |view| view.image.name);
+
     act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await?;
-    Ok(keys)
+    Ok((keys, command))
 }
 
 /// Keeps a result that is in the album already.

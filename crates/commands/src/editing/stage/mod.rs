@@ -17,9 +17,9 @@ use node::stage::{self, Refusal};
 use tokio::time::{Instant, sleep};
 
 use self::keep::keep_result;
-use self::next_vote::{picture_of_vote, propose};
+use self::next_vote::{is_result_removed, picture_of_vote, propose};
 use self::proposals::{fit_proposals, fit_vote};
-pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
+pub use self::state::{Coordinator, StageEvent, StageKeys, StageRound, StageState};
 use self::state::{read_keys, read_state};
 use crate::arguments::when::parse_duration;
 use crate::editing::filter::FilterKeys;
@@ -41,7 +41,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// proposes a picture that a job service makes.
 ///
 /// The stage starts from the picture that the album shows: for an edited photo that is the edit, so what was cropped or
-/// hidden stays so. The name of a version means that version. After a result was kept, the next vote starts from it.
+/// hidden stays so. The name of a version means that version. The next vote starts from the kept result, or from a later edit.
 ///
 /// Of a video, the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
 /// video needs ffmpeg and the right to add images; the others need neither.
@@ -157,6 +157,7 @@ pub enum StageAct {
 impl Command for Stage {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         let StageAct::Open { name } = &mut self.act else { return None };
@@ -226,8 +227,9 @@ impl Stage {
         let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
         node::swarm::join_stage(node, id).await?;
 
-        let picture = node.with(move |node| picture_of_vote(node, id)).await?;
+        let picture = picture_of_vote(node, id).await?;
         let mut keys = FilterKeys::default();
+        let mut command = None;
         match act {
             StageAct::Look => {}
             StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,
@@ -271,16 +273,23 @@ impl Stage {
             }
             StageAct::Keep { new_name } => {
                 let no_lab = None;
-                keys = keep_result(node, id, album_label, new_name, no_lab, progress_sender).await?;
+                (keys, command) =
+                    keep_result(node, id, album_label, new_name, no_lab, progress_sender).await?;
             }
             StageAct::KeepAtLab { new_name, lab } => {
-                keys = keep_result(node, id, album_label, new_name, Some(lab), progress_sender).await?;
+                (keys, command) =
+                    keep_result(node, id, album_label, new_name, Some(lab), progress_sender).await?;
             }
             StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
         }
 
-        let state = node.with(move |node| read_state(node, id)).await??;
-        let stage_keys = read_keys(node, id, &state).await?;
+        let mut state = node.with(move |node| read_state(node, id)).await??;
+        // A result that was undone can be kept again.
+        if is_result_removed(node, id).await? {
+            state.result = None;
+        }
+
+        let stage_keys = read_keys(node, id, &state, command).await?;
         Ok(Reply::Stage(Box::new(state)).with_keys(&keys).with_keys(&stage_keys))
     }
 }
@@ -292,8 +301,8 @@ async fn upright_proposals(
     proposals: Vec<String>,
     wording: Wording,
 ) -> Result<Vec<String>> {
+    let picture = picture_of_vote(node, id).await?.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
     let set_upright = move |node: &mut Node| {
-        let picture = picture_of_vote(node, id).ok_or_else(|| explain_refusal(Refusal::NoStage))?;
         let album = album_here(node, id)?;
 
         let upright_text = |text: String| upright_proposal(album, &picture, text, wording);

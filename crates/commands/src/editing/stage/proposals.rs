@@ -68,9 +68,8 @@ pub(super) async fn fit_vote(node: &Handle, id: AlbumId, typed: &str) -> Result<
 
 /// If the stage is empty, the act fails later with that reason.
 async fn size_on_stage(node: &Handle, id: AlbumId) -> Result<PhotoSize> {
-    let find_size = move |node: &mut Node| {
-        let image = image_of_vote(node, id).ok()?.image;
-        Some(size_of_photo(album_here(node, id).ok()?, &image))
-    };
+    let Ok(view) = image_of_vote(node, id).await else { return Ok(SMALL_PHOTO) };
+
+    let find_size = move |node: &mut Node| Some(size_of_photo(album_here(node, id).ok()?, &view.image));
     Ok(node.with(find_size).await?.unwrap_or(SMALL_PHOTO))
 }

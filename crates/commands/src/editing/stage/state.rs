@@ -5,11 +5,13 @@
 use lab_client::AlgorithmCall;
 use messages::News;
 
+use super::next_vote::next_picture;
 use crate::editing::filter::FilterKeys;
 use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
 use crate::prelude::*;
+use crate::selection::page_image::PageImage;
 
 /// How many of those who wait for the right to propose are named.
 const NAMED_IN_QUEUE_MAX: usize = 5;
@@ -148,15 +150,27 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
 /// The added keys of `stage`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct StageKeys {
+#[doc(hidden)]
+pub struct StageKeys {
     /// The photo whose edit is on the stage, if the album shows that edit.
     #[serde(skip_serializing_if = "Option::is_none")]
     edit_of: Option<String>,
+    /// The picture from which the next vote starts, unless that is the one on the stage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_picture: Option<PageImage>,
+    /// For `keep`: the id of the command that has added the result.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keep_id: Option<String>,
 }
 
 impl ReplyKeys for StageKeys {}
 
-pub(super) async fn read_keys(node: &Handle, id: AlbumId, state: &StageState) -> Result<StageKeys> {
+pub(super) async fn read_keys(
+    node: &Handle,
+    id: AlbumId,
+    state: &StageState,
+    keep_id: Option<String>,
+) -> Result<StageKeys> {
     let Some(picture) = state.hash.as_deref().and_then(BlobHash::from_hex) else {
         return Ok(StageKeys::default());
     };
@@ -171,7 +185,11 @@ pub(super) async fn read_keys(node: &Handle, id: AlbumId, state: &StageState) ->
         stacks.shown(album, &photo).filter(|edit| edit.image.hash == picture)?;
         album.images_of_blob(&photo).pop().map(|view| view.name)
     };
-    Ok(StageKeys { edit_of: node.read_snapshot(find_photo).await? })
+    let edit_of = node.read_snapshot(find_photo).await?;
+
+    let next = next_picture(node, id).await?;
+    let next_picture = next.map(|view| PageImage { hash: view.image.hash.hex(), name: view.name });
+    Ok(StageKeys { edit_of, next_picture, keep_id })
 }
 
 impl Show for StageState {
@@ -198,7 +216,7 @@ impl Show for StageState {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let StageKeys { edit_of } = keys.read()?;
+        let StageKeys { edit_of, next_picture, .. } = keys.read()?;
         let keys: FilterKeys = keys.read()?;
         let mut page = self.page(paint, columns);
 
@@ -206,6 +224,10 @@ impl Show for StageState {
             let photo = shorten(&photo, IMAGE_NAME_COLUMNS);
             page.notes
                 .insert_str(0, &format!("the stage starts from the edit that the album shows of {photo}\n"));
+        }
+        if let Some(next) = next_picture.filter(|next| Some(&next.name) != self.result.as_ref()) {
+            let name = shorten(&next.name, IMAGE_NAME_COLUMNS);
+            page.notes += &format!("the next vote starts from {name}, which the album shows now\n");
         }
         page.notes.extend(keys.warnings().iter().map(|warning| format!("{warning}\n")));
         Ok(page)
