@@ -37,6 +37,9 @@ pub struct UncoveredPhoto {
     pub edit: Option<String>,
     /// Whether a box of `hide` is lost, and not only a crop or a background.
     pub hides: bool,
+    /// For a copy: the album that has this edit. It is left out if the copy only lacks the edit of the album that it comes from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub album: Option<String>,
 }
 
 /// A [`Reveals`] whose function has been given its request, so that all requests can be treated alike.

@@ -54,6 +54,7 @@ impl Clips {
         album: &str,
         hash: &str,
         recipe: Option<String>,
+        turn: u16,
     ) -> Option<Body> {
         let permit = self.permits.clone().try_acquire_owned().ok()?;
         let has_recipe = recipe.is_some();
@@ -69,7 +70,6 @@ impl Clips {
             true => Some(final_recipe(node, &shown, &self.decoder).await.ok()?),
             false => None,
         };
-        let turn = shown.image.turn;
         let (path, bytes_max) = (shown.image.path, self.decoder.limits().codec.file_bytes_max);
         let file =
             run_blocking(move || explain::read_picture_file(Path::new(&path), bytes_max)).await.ok()?.ok()?;

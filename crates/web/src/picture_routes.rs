@@ -7,6 +7,8 @@
 //! | `filtered/HASH?recipe=…&side=…` | the image with a chain of filters applied |
 //! | `made/HASH/ROW` | a strip of the picture that has won a vote on the album's stage |
 //!
+//! The first two take `?turn=90` in place of the album's turn, since among all photos another album's may count.
+//!
 //! `pictures/` makes the JPEGs, and `clips.rs` the GIFs.
 
 use axum::body::Body;
@@ -58,7 +60,7 @@ pub async fn send_filtered_picture(
         let image = pictures.find(node, &album, &hash).await?;
         if plays_clip
             && may_move(&image)
-            && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(recipe.clone())).await
+            && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(recipe.clone()), image.turn).await
         {
             return Ok(response("image/gif", gif));
         }
@@ -91,9 +93,15 @@ pub async fn send_small_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
+    turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
-    or_failure(send_picture(&gallery, &album, &hash, Size::Small, &headers).await)
+    or_failure(send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), &headers).await)
+}
+
+#[derive(Deserialize)]
+pub struct TurnQuery {
+    turn: u16,
 }
 
 #[derive(Deserialize)]
@@ -106,11 +114,12 @@ pub async fn send_large_picture(
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
     query: Result<Query<LargeQuery>, QueryRejection>,
+    turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
     let is_zoomed = query.is_ok_and(|query| query.side > PICTURE_SIDE_MAX);
     let size = if is_zoomed { Size::Zoomed } else { Size::Large };
-    or_failure(send_picture(&gallery, &album, &hash, size, &headers).await)
+    or_failure(send_picture(&gallery, &album, &hash, size, turn.ok(), &headers).await)
 }
 
 async fn send_picture(
@@ -118,13 +127,18 @@ async fn send_picture(
     album: &str,
     hash: &str,
     size: Size,
+    turn: Option<Query<TurnQuery>>,
     headers: &HeaderMap,
 ) -> Result<Answer> {
     let Gallery { node, pictures, clips, .. } = gallery;
-    let image = pictures.find(node, album, hash).await?;
+    let mut image = pictures.find(node, album, hash).await?;
+    if let Some(Query(TurnQuery { turn: turn @ (0 | 90 | 180 | 270) })) = turn {
+        image.turn = turn;
+    }
+
     if size != Size::Small
         && may_move(&image)
-        && let Some(gif) = clips.stream_gif(node, album, hash, None).await
+        && let Some(gif) = clips.stream_gif(node, album, hash, None, image.turn).await
     {
         return Ok(response("image/gif", gif));
     }

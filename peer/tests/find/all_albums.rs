@@ -63,19 +63,85 @@ fn lists_have_each_file_once_with_its_albums() {
         ("search dog", "2.bmp 3.bmp"),
         ("search dog --reverse --limit 1", "3.bmp"),
         ("search dog --min-rating 5", "3.bmp"),
-        ("search dog sea Rome 2019", "2.bmp"),
-        ("search 2001", ""),
+        ("search dog sea Rome 2001", "2.bmp"),
+        ("search 2019", ""),
+        ("get-images --taken 2001", "2.bmp"),
+        ("get-images --taken 2001 --tag sea", "2.bmp"),
+        ("get-images --taken 2019", ""),
     ] {
         assert_eq!(names(&over_all(&home, line)["images"]).join(" "), expected, "{line}");
     }
     let counts = over_all(&home, "timeline");
-    assert_eq!(json!([counts["total"], counts["undated"], counts["years"][0]["year"]]), json!([3, 2, 2019]));
+    assert_eq!(json!([counts["total"], counts["undated"], counts["years"][0]["year"]]), json!([3, 2, 2001]));
     assert_eq!(over_all(&home, "places")["places"][0]["images"], 2);
     assert_eq!(home.run(&["get-images", "--all-albums", "--by", "carol"], "").code, 4);
     assert_eq!(home.run(&["remove-image", "2.bmp", "--all-albums"], "").code, 2);
 
     home.ok(&["delete-album", "best"]);
     assert_eq!(names(&over_all(&home, "search bmp --sort name")["images"]), ["1.bmp", "2.bmp"]);
+}
+
+#[test]
+fn the_newest_turn_and_date_count_and_a_copy_brings_no_older_ones_back() {
+    let world = World::new();
+    let _peer = world.trip(&["alice"]);
+    let home = world.home("alice");
+    world.image("1.bmp", 1);
+    let facts = |list: Value| {
+        let image = &list["images"][0];
+        json!([image["turn"].as_u64().unwrap_or(0), image["taken"], image["stack"]["shows"]["turn"]])
+    };
+    let among_all = || facts(over_all(&home, "get-images --name 1.bmp"));
+
+    run_lines(
+        &home,
+        &[
+            "add-image 1.bmp",
+            "set-date 1.bmp --to 2019-07-14",
+            "create-album club",
+            "create-album best",
+            "copy-image 1.bmp --album trip --to best",
+            "filter 1.bmp sepia --show --album trip",
+            "set-date 1.bmp --shift -7h",
+            "turn 1.bmp right",
+        ],
+    );
+    let corrected = json!([90, "2019-07-13T17:00:00", 90]);
+    assert_eq!(among_all(), corrected);
+
+    run_lines(&home, &["copy-image 1.bmp --album trip --to club"]);
+    assert_eq!(facts(home.json(&["get-images", "--album", "club", "--name", "1.bmp"])), corrected);
+    assert_eq!(among_all(), corrected);
+
+    // Turning back is a correction too. An edit that has set the photo upright is not turned once more.
+    run_lines(&home, &["turn 1.bmp left"]);
+    assert_eq!(among_all(), json!([0, "2019-07-13T17:00:00", 0]));
+    run_lines(&home, &["filter 1.bmp rotate:90+invert --show --album trip", "turn 1.bmp right"]);
+    assert_eq!(among_all(), json!([90, "2019-07-13T17:00:00", 0]));
+}
+
+#[test]
+fn a_copy_tells_of_a_part_that_another_album_hides_but_not_of_its_crop() {
+    let world = World::new();
+    let _peer = world.trip(&["alice"]);
+    let home = world.home("alice");
+    (1..=2).for_each(|seed| world.image(&format!("{seed}.bmp"), seed));
+    run_lines(
+        &home,
+        &[
+            "add-image 1.bmp 2.bmp",
+            "create-album club",
+            "create-album family",
+            "copy-image *.bmp --album trip --to family",
+            "filter 1.bmp hide:0,0,2,2 --show --as covered.png",
+            "filter 2.bmp crop:0,0,2,2 --show",
+        ],
+    );
+
+    let copy = || home.json(&["copy-image", "*.bmp", "--album", "trip", "--to", "club"]);
+    let hidden = json!([{"photo": "1.bmp", "edit": "covered.png", "hides": true, "album": "family"}]);
+    assert_eq!(copy()["uncovered"], hidden);
+    assert_eq!(copy().get("uncovered"), None, "the album has the photo by now");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::ImagesAndAlbum;
 use super::transfer::{CommentsFlag, Transfer};
+use super::uncovering::Seen;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -42,7 +43,7 @@ pub struct CopyImage {
 impl Command for CopyImage {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node));
+        Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node, Seen::Pictures));
     takes_flags!();
     selects_by!(which.select);
     completes_names_in!(which.names);

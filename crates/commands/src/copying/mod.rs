@@ -6,6 +6,7 @@
 pub(crate) mod copy_image;
 pub(crate) mod move_image;
 pub(crate) mod transfer;
+mod uncovering;
 pub(crate) mod undoing;
 pub(crate) mod words;
 
@@ -14,6 +15,7 @@ use crdt::carry::Copies;
 use crdt::fact::Image;
 use messages::Progress;
 use node::blobs::discard_if_damaged;
+use node::find::photo::Photo;
 use node::stacks::Reach;
 
 use self::transfer::{Transfer, WhoseComments};
@@ -26,6 +28,7 @@ use crate::images::adding::stored_files;
 use crate::images::remove_image::{Removal, left_note, require_right_to_remove};
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
+use crate::selection::all_albums::library_with;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
 
@@ -218,9 +221,13 @@ impl Plan {
             self.renew_known_entries(node, to, Copies::new(from, to, me, now), &mut draft);
         }
         draft.facts.extend(words::people(node, from, to, files.keys(), now)?.into_iter().map(Fact::from));
+
+        let albums = library_with(node, from);
+        let stacks = node::stacks::current(node, from);
+        let Self { is_move, comments: whose, .. } = *self;
         for (&file, &is_new) in &files {
-            words::Words { node, from, to, file, is_new, is_move: self.is_move, whose: self.comments, now }
-                .add_to(&mut draft);
+            let photo = Photo::among(&albums, stacks.top_above(&file).unwrap_or(file));
+            words::Words { node, from, to, file, photo, is_new, is_move, whose, now }.add_to(&mut draft);
         }
         crdt::overruled::mark_as_typed(&mut draft.facts);
 
@@ -403,25 +410,6 @@ struct CopyKeys {
 }
 
 impl ReplyKeys for CopyKeys {}
-
-/// The other album shows a photo that comes without its edit, and a file that comes without its photo, as they are.
-fn uncovered_by_copy(node: &Snapshot, album: &Album, which: &ImageChoice) -> Result<Vec<UncoveredPhoto>> {
-    let views = which.find_stacked(node, album, Reach::Beneath)?;
-    let copied: BTreeSet<BlobHash> = views.iter().map(|view| view.image.hash).collect();
-    let stacks = node::stacks::current(node, album);
-    let edits = Edits::of(album);
-
-    let is_seen_itself = |file: &&BlobHash| match stacks.top_above(file) {
-        Some(photo) => !copied.contains(&photo),
-        None => stacks.shown(album, file).is_some_and(|edit| !copied.contains(&edit.image.hash)),
-    };
-    let pictures = copied.iter().filter(is_seen_itself);
-    let mut uncovered: Vec<_> = pictures.filter_map(|file| edits.uncovered_by_file(&stacks, *file)).collect();
-
-    uncovered.sort_by(|one, other| one.photo.cmp(&other.photo));
-    uncovered.dedup();
-    Ok(uncovered)
-}
 
 impl Show for CopiedImages {
     fn undo_id(&self) -> Option<&str> {

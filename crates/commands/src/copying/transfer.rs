@@ -5,8 +5,8 @@ use clap::ValueEnum;
 
 use super::copy_image::CopyImage;
 use super::move_image::MoveImage;
+use super::uncovering::Seen;
 use crate::command::run_boxed;
-use crate::images::remove_image::uncovered_by_removal;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -60,21 +60,12 @@ impl Transfer {
     pub(super) fn of_move(MoveImage { album, which, to }: MoveImage) -> Self {
         Transfer { album, which, to, is_move: true, comments: WhoseComments::All }
     }
-
-    pub(super) fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-        let album = node.album(self.album.as_deref())?;
-        let mut uncovered = super::uncovered_by_copy(node, album, &self.which)?;
-
-        if self.is_move {
-            uncovered.extend(uncovered_by_removal(node, album, &self.which)?);
-        }
-        Ok(uncovered)
-    }
 }
 
 impl Command for Transfer {
     const ACCESS: Access = Access::Visitor;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(Transfer::uncovered);
+    const REVEALS: Reveals<Self> =
+        Reveals::CutParts(|request, node| request.uncovered(node, Seen::OriginalsToo));
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

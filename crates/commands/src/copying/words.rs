@@ -4,6 +4,7 @@ use crdt::Draft;
 use crdt::limits::WORDS_BYTES_MAX;
 use crdt::note::people::Naming;
 use crdt::note::{self, Field, Note, NoteView};
+use node::find::photo::Photo;
 
 use super::transfer::WhoseComments;
 use crate::outsiders::cuts::Edits;
@@ -15,6 +16,8 @@ pub(super) struct Words<'a> {
     pub(super) from: &'a Album,
     pub(super) to: &'a Album,
     pub(super) file: BlobHash,
+    /// The top of its stack, among all albums of the user.
+    pub(super) photo: Photo<'a>,
     /// Whether `to` lacks the image. What it has noted while the image was there before is then replaced; otherwise only its gaps
     /// are filled.
     pub(super) is_new: bool,
@@ -43,9 +46,7 @@ impl Words<'_> {
     fn values(&self) -> impl Iterator<Item = Note> {
         [Field::Caption, Field::Taken, Field::Place, Field::Turn, Field::Top].into_iter().filter_map(
             |field| {
-                let value = self.from.noted(&self.file, field);
-                let value =
-                    if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };
+                let value = self.value(field);
                 let present = self.to.noted(&self.file, field);
 
                 // A newer value must not stay behind in the trash because an earlier copy has brought the older one. The shown
@@ -62,6 +63,26 @@ impl Words<'_> {
                 is_written.then(|| Note::of_file(self.file, field, value, self.now))
             },
         )
+    }
+
+    /// What the copy says in such a field. Its notes will be the newest of all albums, so they must not bring back a turn or a date
+    /// that somebody has corrected in another one.
+    fn value(&self, field: Field) -> Option<String> {
+        let own = self.from.noted(&self.file, field);
+        match field {
+            Field::Caption => own.and_then(fitting),
+            Field::Turn => {
+                let degrees = self.photo.turn_of(self.from, &self.file);
+                (degrees > 0).then(|| degrees.to_string())
+            }
+            Field::Taken => {
+                let top = self.photo.file();
+                let newest = self.photo.album_of_date().and_then(|album| album.noted(&top, field));
+                let date = if newest == self.from.noted(&top, field) { own } else { newest };
+                date.map(str::to_owned)
+            }
+            _ => own.map(str::to_owned),
+        }
     }
 
     /// Where its date and its place came from.

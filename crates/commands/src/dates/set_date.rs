@@ -5,6 +5,7 @@ use jiff::Span;
 use jiff::civil::DateTime;
 use node::stacks::Reach;
 
+use crate::notes::in_sight::InSight;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -68,6 +69,12 @@ impl Command for SetDate {
     completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_from(InSight::default(), node).await
+    }
+}
+
+impl SetDate {
+    pub(crate) async fn run_from(self, in_sight: InSight, node: &Handle) -> Result<Reply> {
         // clap has checked these, but anything can be written to the socket.
         let refusal =
             |hint| Failure::new(Code::Usage, "the date cannot be read", hint).because(Reason::UnreadableDate);
@@ -92,6 +99,9 @@ impl Command for SetDate {
                 let photo = stacks.photo_of_pair(&view.image.hash).filter(|_| to.is_some());
                 let taken =
                     photo.and_then(|it| times.get(&it).copied()).unwrap_or(view.image.taken.as_deref());
+                let seen = in_sight.photo_of(&stacks, view.image.hash).map(|(_, seen)| seen);
+                let taken = seen.map_or(taken, |seen| seen.taken.as_deref());
+
                 let time = match (&to, shift, taken.and_then(|taken| taken.parse::<DateTime>().ok())) {
                     (Some(day), _, Some(was)) if day.len() == DAY_LENGTH => {
                         Some(format!("{day}T{}", was.time()))
@@ -104,7 +114,12 @@ impl Command for SetDate {
                     }
                     (None, None, _) => None,
                 };
-                plan.set(album, view, time);
+
+                match seen {
+                    // It is written even if the album has that date, so that it is newer than the date of any other album.
+                    Some(_) => plan.write(view, "", time),
+                    None => plan.set(album, view, time),
+                }
             }
             Ok(())
         })

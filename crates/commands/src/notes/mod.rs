@@ -4,6 +4,7 @@
 pub(crate) mod caption;
 pub(crate) mod comment;
 pub(crate) mod comments;
+pub(crate) mod in_sight;
 pub(crate) mod naming;
 pub(crate) mod rename_image;
 pub(crate) mod set_place;

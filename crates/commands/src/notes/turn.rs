@@ -1,8 +1,10 @@
 //! `turn`: has images shown turned.
 
 use crdt::note::Field;
+use node::find::photo::turn_with_photo;
 use node::stacks::Reach;
 
+use super::in_sight::InSight;
 use super::writing::write_notes;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -75,11 +77,29 @@ impl Command for Turn {
     completes_names_in!(which.names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_from(InSight::default(), node).await
+    }
+}
+
+impl Turn {
+    pub(crate) async fn run_from(self, in_sight: InSight, node: &Handle) -> Result<Reply> {
         let Self { album, which, quarters } = self;
+        let turned = move |start: u16| {
+            let degrees = (start + u16::from(quarters) * 90) % 360;
+            (degrees > 0).then(|| degrees.to_string())
+        };
+
         write_notes(node, album, Field::Turn, move |node, album, plan| {
+            let stacks = which.select.stacks_that_count(node, album);
             for view in which.find_stacked(node, album, Reach::Beneath)? {
-                let degrees = (album.turn(&view.image.hash) + u16::from(quarters) * 90) % 360;
-                plan.set(album, &view, (degrees > 0).then(|| degrees.to_string()));
+                let file = view.image.hash;
+                match in_sight.photo_of(&stacks, file) {
+                    // It is written even if the album has that turn, so that it is newer than the turn of any other album.
+                    Some((photo, seen)) => {
+                        plan.write(&view, "", turned(turn_with_photo(album, &file, &photo, seen.turn())));
+                    }
+                    None => plan.set(album, &view, turned(album.turn(&file))),
+                }
             }
             Ok(())
         })

@@ -29,11 +29,13 @@ impl UncoveredKeys {
     pub fn lines(&self, verb: &str) -> String {
         let mut lines = String::new();
 
-        for UncoveredPhoto { photo, edit, hides } in self.uncovered.iter().take(NAMED_MAX) {
+        for UncoveredPhoto { photo, edit, hides, album } in self.uncovered.iter().take(NAMED_MAX) {
             let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
             let photo = shorten(photo, IMAGE_NAME_COLUMNS);
             let cut = if *hides { "hides in" } else { "leaves out of" };
-            lines += &format!("this {verb} what {edit} {cut} {photo}\n");
+            let place =
+                album.as_deref().map(|album| format!(", in the album {}", clean(album))).unwrap_or_default();
+            lines += &format!("this {verb} what {edit} {cut} {photo}{place}\n");
         }
 
         if self.uncovered.len() > NAMED_MAX {
@@ -65,7 +67,7 @@ impl Edits<'_> {
                 Some((new, old)) => !new.keeps_boxes_of(&old),
                 None => self.hides(edit),
             };
-            Some(UncoveredPhoto { photo: name_of(&photo)?, edit: name_of(&edit), hides })
+            Some(UncoveredPhoto { photo: name_of(&photo)?, edit: name_of(&edit), hides, album: None })
         })
     }
 

@@ -1,17 +1,39 @@
 //! The page's commands whose images or values come from the albums, and not from the page.
 
 use crdt::history::Deed;
+use node::find::photo::HEART_STARS;
 
 use super::input::Input;
 use crate::albums::only_here::photos_only_in;
-use crate::api::{GalleryAct, GalleryChange, Tiles, TilesFrom, TimelineView};
+use crate::api::{GalleryAct, GalleryChange, SetDate, Tiles, TilesFrom, TimelineView, Turn};
 use crate::copying::transfer::Transfer;
+use crate::dates::correction::{Correction, CorrectionOf};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
-/// The stars that a heart stands for.
-const FAVOURITE_STARS: u8 = 5;
+/// Turns the chosen photos. The page adds `in_sight` for those whose albums disagree.
+pub(super) fn turn(page: &mut Input<'_>) -> Result<Request> {
+    let turn = Turn { album: page.album()?, which: page.stacks()?, quarters: page.get("quarters")? };
+    let Some(in_sight) = page.get("in_sight")? else { return Ok(turn.into()) };
+
+    Ok(Correction { album: page.album()?, change: CorrectionOf::Turn(Box::new(turn)), in_sight }.into())
+}
+
+/// Changes the dates of the chosen photos, with `in_sight` as for [`turn`].
+pub(super) fn set_date(page: &mut Input<'_>) -> Result<Request> {
+    let (to, shift, clear): (Option<_>, Option<_>, _) =
+        (page.get("to")?, page.get("shift")?, page.get("clear")?);
+    if [to.is_some(), shift.is_some(), clear].iter().filter(|is_given| **is_given).count() != 1 {
+        return Err(Failure::new(Code::Usage, "a date or a shift is needed", "give one of them"));
+    }
+
+    let (album, select) = (page.album()?, page.select()?);
+    let set_date = SetDate { album, names: Vec::new(), to, shift, clear, select, stacks: Default::default() };
+    let Some(in_sight) = page.get("in_sight")? else { return Ok(set_date.into()) };
+
+    Ok(Correction { album: page.album()?, change: CorrectionOf::Date(Box::new(set_date)), in_sight }.into())
+}
 
 /// Copies or moves the chosen photos, or with `only_here` those that are in no other album.
 pub(super) fn transfer(page: &mut Input<'_>, is_move: bool) -> Result<Transfer> {
@@ -51,8 +73,8 @@ pub(super) fn take_heart_back(page: &mut Input<'_>) -> Result<GalleryAct> {
     let own_commands = album.history().filter(|command| Some(command.user) == page.node.user());
 
     let stars_before_heart = |deed: Deed| match deed {
-        Deed::Rated { image, stars: Some(FAVOURITE_STARS), before }
-            if Some(image) == file && before != Some(FAVOURITE_STARS) =>
+        Deed::Rated { image, stars: Some(HEART_STARS), before }
+            if Some(image) == file && before != Some(HEART_STARS) =>
         {
             Some(before)
         }

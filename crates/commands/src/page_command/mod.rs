@@ -24,6 +24,7 @@ use crate::albums::list::List;
 use crate::albums::members_of::CreateWithMembers;
 use crate::api::*;
 use crate::common::codes;
+use crate::dates::correction::Correction;
 use crate::editing::filter::EditKind;
 use crate::editing::versions::upright::Wording;
 use crate::people::invites::Invites;
@@ -139,22 +140,7 @@ fn request_for(command: &str) -> Option<Rule> {
         "comments" => anywhere(|page| {
             Ok(Comments { album: page.album()?, name: page.one_image()?, remove: page.get("remove")? })
         }),
-        "set-date" => at_home(|page| {
-            let (to, shift, clear): (Option<_>, Option<_>, _) =
-                (page.get("to")?, page.get("shift")?, page.get("clear")?);
-            if [to.is_some(), shift.is_some(), clear].iter().filter(|is_given| **is_given).count() != 1 {
-                return Err(Failure::new(Code::Usage, "a date or a shift is needed", "give one of them"));
-            }
-            Ok(SetDate {
-                album: page.album()?,
-                names: Vec::new(),
-                to,
-                shift,
-                clear,
-                select: page.select()?,
-                stacks: Default::default(),
-            })
-        }),
+        "set-date" => at_home_either::<SetDate, Correction>(library::set_date),
         "set-place" => at_home(|page| {
             let (to, clear) = (page.get("to")?, page.get("clear")?);
             Ok(SetPlace {
@@ -169,9 +155,7 @@ fn request_for(command: &str) -> Option<Rule> {
         "rename-image" => at_home(|page| {
             Ok(RenameImage { album: page.album()?, which: page.stacks()?, new_name: page.get("new_name")? })
         }),
-        "turn" => at_home(|page| {
-            Ok(Turn { album: page.album()?, which: page.stacks()?, quarters: page.get("quarters")? })
-        }),
+        "turn" => at_home_either::<Turn, Correction>(library::turn),
         "set-top" => {
             at_home(|page| Ok(SetTop { album: page.album()?, names: Vec::new(), select: page.select()? }))
         }

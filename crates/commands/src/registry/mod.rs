@@ -74,7 +74,7 @@ use crate::cli::properties::properties_of;
 use crate::cli::watch;
 use crate::command::{Command as _, Show};
 use crate::copying::{copy_image, move_image, transfer};
-use crate::dates::{set_date, timeline};
+use crate::dates::{correction, set_date, timeline};
 use crate::editing::{apply, filter, filters, recipe_names, stage, stage_made, verify};
 use crate::extension::{FlagReceiver, ParsedLine};
 use crate::find::faces::{index_faces, list_faces, name_faces};
@@ -191,6 +191,7 @@ commands! {
     info: in_album Info asks Info answers Info(Box<ImageInfo>);
     timeline: typed Timeline(Timeline) asks Timeline answers Timeline(ImageCounts);
     set_date: in_album SetDate changes SetDate;
+    correction: changes Correction;
     set_place: in_album SetPlace changes SetPlace;
     caption: in_album Caption changes Caption;
     tag: in_album Tag changes Tag;

@@ -1,10 +1,14 @@
 //! The flag `--all-albums`, and the albums that a request's label then stands for.
 
 use std::cell::OnceCell;
+use std::collections::HashMap;
 use std::sync::Arc;
 
+use crdt::note::Field;
 use crdt::{DatedFile, ImageView};
+use node::find::photo::Photo;
 use node::find::{Scope, scope};
+use node::stacks::{self, ShownVersion};
 use node::timeline::{self, Timeline};
 use node::view::HoldingAlbum;
 
@@ -55,6 +59,17 @@ impl AllAlbumsFlag {
     }
 }
 
+/// The albums whose photos are the user's.
+fn library(node: &Snapshot) -> impl Iterator<Item = &Album> {
+    let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
+    entered.filter(|album| album.has_genesis() && !album.is_deleted())
+}
+
+/// This album, which may be deleted or archived, and then the user's other albums.
+pub(crate) fn library_with<'a>(node: &'a Snapshot, album: &'a Album) -> Vec<&'a Album> {
+    [album].into_iter().chain(library(node).filter(|other| other.id() != album.id())).collect()
+}
+
 /// The albums that a label meant when a command began. Another album may be entered while it runs.
 #[derive(Clone)]
 pub(crate) struct Meant {
@@ -75,10 +90,7 @@ impl Meant {
             if !is_all {
                 return node.album(label.as_deref()).map(|album| album.id().into());
             }
-            let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
-            let scope =
-                entered.filter(|album| album.has_genesis() && !album.is_deleted()).map(Album::id).collect();
-            Ok(Self { scope, is_all })
+            Ok(Self { scope: library(node).map(Album::id).collect(), is_all })
         };
         node.with(find).await?
     }
@@ -150,7 +162,30 @@ impl<'a> Shelf<'a> {
         crdt::FileNumbers::of(&self.albums).count()
     }
 
-    /// The entry that speaks for a file.
+    /// What the albums together say about a file.
+    pub(crate) fn photo(&self, file: BlobHash) -> Photo<'_> {
+        Photo::among(&self.albums, file)
+    }
+
+    /// The dates of the files whose date was corrected in some album. All other files have that of their entries.
+    pub(crate) fn corrected_dates(&self) -> HashMap<BlobHash, Option<String>> {
+        let notes = self.albums.iter().flat_map(|album| album.words_in(&[Field::Taken]));
+        notes.map(|(file, ..)| (file, self.photo(file).taken())).collect()
+    }
+
+    /// The version that an album shows of a photo, turned as the photo is.
+    pub(crate) fn shown_version(&self, at: usize, photo: BlobHash) -> Option<ShownVersion> {
+        let album = self.albums[at];
+        let mut version = stacks::current(self.node, album).shown_version(album, &photo)?;
+        let turn = self.photo(photo).turn_of(album, &BlobHash::from_hex(&version.hash)?);
+
+        if turn % 180 != version.turn % 180 {
+            std::mem::swap(&mut version.width, &mut version.height);
+        }
+        Some(ShownVersion { turn, ..version })
+    }
+
+    /// The entry whose name and words a file has.
     pub(crate) fn entry_of(&self, file: &BlobHash) -> Option<Shelved> {
         scope::entries_of(&self.albums, file).into_iter().next()
     }
@@ -170,10 +205,26 @@ impl<'a> Shelf<'a> {
         let by_album = self.albums.iter().zip(views);
         let mut entries: Vec<_> =
             by_album.map(|(album, views)| placed_entries(self.node, album, views).into_iter()).collect();
-        order
-            .into_iter()
-            .filter_map(|(at, albums)| Some(ImageEntry { albums, ..entries[at].next()? }))
-            .collect()
+        let next_entry = |(at, albums): (usize, _)| {
+            let entry = ImageEntry { albums, ..entries[at].next()? };
+            Some(self.with_newest_facts(at, entry))
+        };
+        order.into_iter().filter_map(next_entry).collect()
+    }
+
+    /// Gives an entry of one album the turn and the date that its photo has among all.
+    fn with_newest_facts(&self, at: usize, mut entry: ImageEntry) -> ImageEntry {
+        let may_differ = self.is_all && (entry.albums.len() > 1 || entry.stack.is_some());
+        let Some(file) = BlobHash::from_hex(&entry.hash).filter(|_| may_differ) else { return entry };
+        let album = self.albums[at];
+
+        let mut top = file;
+        if let Some(place) = &mut entry.stack {
+            top = stacks::current(self.node, album).top_above(&file).unwrap_or(file);
+            place.shows = self.shown_version(at, top);
+        }
+
+        ImageEntry { turn: self.photo(top).turn_of(album, &file), taken: self.photo(file).taken(), ..entry }
     }
 
     /// What `find` finds in each album. A member or a name need be known in only one of them.

@@ -9,6 +9,8 @@ pub mod faces;
 pub mod index;
 mod kept;
 mod kinds;
+#[doc(hidden)]
+pub mod photo;
 pub mod places;
 pub mod scope;
 pub(crate) mod sharing;

@@ -1,5 +1,5 @@
-//! A *scope*: the albums among which photos are listed or searched, one or all. A file that several of them have counts once, and
-//! the album that had it first speaks for it.
+//! A *scope*: the albums among which photos are listed or searched, one or all. A file that several of them have counts once. It
+//! has the words of the album that had it first, and `photo` says which turn and date it has.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -11,6 +11,7 @@ use messages::Failure;
 
 use super::Kept;
 use super::index::{self, Coverage, Kind};
+use super::photo::Photo;
 use crate::ProgressSender;
 use crate::run::{Handle, Snapshot};
 use crate::timeline::Timeline;
@@ -115,7 +116,7 @@ pub(super) fn files_of(albums: &[&Album]) -> Vec<BlobHash> {
     files
 }
 
-/// The first entry of a file in each album that has it, with the album's position. The one that speaks for the file comes first.
+/// The first entry of a file in each album that has it, with the album's position. The oldest comes first.
 pub fn entries_of(albums: &[&Album], file: &BlobHash) -> Vec<(usize, ImageView)> {
     let first_entry = |at: usize| Some((at, albums[at].images_of_blob(file).into_iter().next()?));
     let mut entries: Vec<_> = (0..albums.len()).filter_map(first_entry).collect();
@@ -135,10 +136,11 @@ pub fn merged_timeline(
         let count = timelines.iter().map(|timeline| timeline.tops().len()).sum();
         let (mut tops, mut positions) =
             (Vec::<DatedFile>::with_capacity(count), HashMap::with_capacity(count));
-        for (album, timeline) in timelines.iter().enumerate() {
+        for (album, timeline) in albums.iter().zip(timelines) {
             for top in timeline.tops() {
                 let position = *positions.entry(top.file).or_insert(tops.len());
-                let speaks_for_it = || entries_of(albums, &top.file).first().is_some_and(|it| it.0 == album);
+                let speaks_for_it =
+                    || Photo::among(albums, top.file).album_of_date().is_some_and(|it| it.id() == album.id());
                 match tops.get_mut(position) {
                     None => tops.push(*top),
                     // Its date was mended in one album only.

@@ -15,7 +15,8 @@ pub use find::words::{Explanation, Field, Fields, Query, Reading};
 use messages::{Code, Failure};
 
 use super::index::LensFacts;
-use super::scope::{Marks, Scope, entries_of, files_of, marks};
+use super::photo::Photo;
+use super::scope::{Marks, Scope, files_of, marks};
 use super::{Kept, kinds, places};
 use crate::run::{Handle, Snapshot, clock_ms, rfc3339};
 use crate::stacks::{self, PhotoPeople, Reach};
@@ -152,8 +153,7 @@ fn catalog_of(node: &Snapshot, albums: &[&Album], numbers: &FileNumbers) -> Cata
             if *known == UNSEEN {
                 *known = *time;
             } else if *known != *time {
-                let first = entries_of(albums, file).into_iter().next();
-                *known = first.and_then(|(_, view)| view.image.taken).as_deref().map_or(0, time_number);
+                *known = Photo::among(albums, *file).taken().as_deref().map_or(0, time_number);
             }
         }
         for (number, (entry, ..)) in batch {

@@ -160,10 +160,11 @@ fn all_photos_are_one_timeline_in_which_nothing_can_be_changed() {
     alice.ok(&["set-date", "3.bmp", "--to", "2021-01-01"]);
     alice.ok(&["rate-image", "3.bmp", "5"]);
     alice.ok(&["rate-image", "2.bmp", "4"]);
-    assert_eq!(tiles(""), json!([["1.bmp", [trip]], ["2.bmp", [best]], ["3.bmp", [trip, best]]]));
-    assert_eq!(get("months?today=2024-07-14")["on_this_day"], 3);
+    assert_eq!(tiles(""), json!([["3.bmp", [trip, best]], ["1.bmp", [trip]], ["2.bmp", [best]]]));
+    assert_eq!(get("months?today=2024-07-14")["on_this_day"], 2);
+    assert_eq!(tiles("day=07-14&today=2024-07-14"), json!([["1.bmp", [trip]], ["2.bmp", [best]]]));
     let third = these(&alice, &["3.bmp"]);
-    assert_eq!(get(&format!("position/{}", hash_of(&third[0])))["offset"], 2);
+    assert_eq!(get(&format!("position/{}", hash_of(&third[0])))["offset"], 0);
     let removal = json!({"command": "remove", "images": third}).to_string();
     let refusal = browser.post("albums/all/api/command", JSON, removal.as_bytes());
     assert!(refusal.text().contains("not_found"), "{}", refusal.text());
@@ -172,7 +173,7 @@ fn all_photos_are_one_timeline_in_which_nothing_can_be_changed() {
     bob.ok(&["add-image", "4.bmp"]);
     bob.ok(&["rate-image", "4.bmp", "5"]);
     world.sync(&["alice", "bob"]);
-    assert_eq!(tiles("favourites=true"), json!([["3.bmp", [best, trip]]]));
+    assert_eq!(tiles("favourites=true"), json!([["3.bmp", [trip, best]]]));
     assert_eq!(tiles(&format!("new_since={mark}")), json!([["4.bmp", [trip]]]));
     assert_eq!(get(&format!("months?seen={mark}"))["new_count"], 1);
 }

@@ -18,11 +18,25 @@ impl SelectFlags {
         if let Some(files) = ranked.filter(|_| self.sort.is_none() && !unpaged.narrows()) {
             return Ok(self.page_of_ranked(shelf, files));
         }
+        let dates = shelf.corrected_dates();
         let mut found = shelf.find_in_each(&|album| {
-            let views = match ranked {
+            let mut views = match ranked {
                 Some(files) => files.iter().flat_map(|file| album.images_of_blob(file)).collect(),
                 None => unpaged.possible_images(album),
             };
+
+            // A photo is selected and sorted by its newest date, of which this album may not know.
+            if ranked.is_none() && self.taken.is_some() {
+                views.retain(|view| !dates.contains_key(&view.image.hash));
+                views.extend(dates.keys().flat_map(|file| album.images_of_blob(file)));
+                views.sort_by_key(|view| (view.lamport, view.id.seq));
+            }
+            for view in &mut views {
+                if let Some(taken) = dates.get(&view.image.hash) {
+                    view.image.taken.clone_from(taken);
+                }
+            }
+
             Ok(unpaged.select_from(shelf.node, album, views)?.views)
         })?;
         // Lamport times of two albums cannot be compared, so age goes by the clocks.

@@ -9,6 +9,7 @@ use std::collections::HashSet;
 
 use crdt::DatedFile;
 use crdt::note::is_same_tag;
+use node::find::photo::Photo;
 use node::pattern::Pattern;
 use node::stacks::{PhotoPeople, Reach};
 use node::timeline::Timeline;
@@ -55,6 +56,17 @@ impl TimelineView {
 
     /// The tops that are meant, in the timeline's order.
     pub(super) fn select<'a>(&self, shelf: &'a Shelf<'_>) -> Result<Cow<'a, [DatedFile]>> {
+        let tops = self.select_in_albums(shelf)?;
+        let Some(day) = &self.day else { return Ok(tops) };
+
+        // The day is that of the merged timeline, since a photo's albums may disagree about it. A leap year has all days.
+        let day = day_number(&format!("2000-{day}"))? % DAYS_OF_YEAR;
+        let is_of_day = earlier_years(self.today()? / DAYS_OF_YEAR * DAYS_OF_YEAR + day);
+        Ok(tops.iter().copied().filter(is_of_day).collect())
+    }
+
+    /// The tops that are meant in at least one album, whatever their day.
+    fn select_in_albums<'a>(&self, shelf: &'a Shelf<'_>) -> Result<Cow<'a, [DatedFile]>> {
         let albums = shelf.albums.iter().zip(shelf.timelines());
         let parts = albums.map(|(album, timeline)| self.select_in(shelf.node, album, timeline));
         let mut parts = parts.collect::<Result<Vec<_>>>()?;
@@ -88,15 +100,10 @@ impl TimelineView {
             keep(&new_since(self.new_since.as_deref(), album));
         }
         if self.favourites {
-            keep(&|top| is_favourite(album, &top.file, user));
+            keep(&|top| Photo::among(&[album], top.file).has_heart_of(user));
         }
         if self.films {
             keep(&|top| timeline.films(album).contains(&top.file));
-        }
-        if let Some(day) = &self.day {
-            // A leap year has all days.
-            let day = day_number(&format!("2000-{day}"))? % DAYS_OF_YEAR;
-            keep(&earlier_years(self.today()? / DAYS_OF_YEAR * DAYS_OF_YEAR + day));
         }
         let stacks = timeline.stacks();
         let is_in_stack = |top: BlobHash, matches: &dyn Fn(&BlobHash) -> bool| {
@@ -173,10 +180,6 @@ fn day_number(text: &str) -> Result<u32> {
 /// Tells what was taken on this day of an earlier year.
 fn earlier_years(day: u32) -> impl Fn(&DatedFile) -> bool {
     move |top| top.day % DAYS_OF_YEAR == day % DAYS_OF_YEAR && top.day < day
-}
-
-fn is_favourite(album: &Album, file: &BlobHash, user: Option<UserId>) -> bool {
-    album.ratings(file).any(|(rater, stars)| Some(rater) == user && stars == 5)
 }
 
 /// The number of ops that an album has received; for all albums `1a2b3c-12.4d5e6f-7`, with the first digits of each id.

@@ -6,7 +6,7 @@ use node::custody::Custody;
 use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
 
-use super::{TimelineView, is_favourite};
+use super::TimelineView;
 use crate::common::recoverable::Recoverable;
 use crate::outsiders::{OutgoingPhoto, Outside};
 use crate::prelude::*;
@@ -48,7 +48,7 @@ pub struct Tile {
     pub hash: String,
     pub name: String,
     pub author: String,
-    /// Among all photos: the ids of the albums that have it. The tile is that of the first.
+    /// Among all photos: the ids of the albums that have it. The tile has the picture and the words of the first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub album_ids: Vec<String>,
     /// In pixels, as it is shown: after the turn.
@@ -163,12 +163,7 @@ impl Tiles {
 
     fn favourites_in(&self, shelf: &Shelf<'_>, page: &TilePage) -> Vec<String> {
         let user = shelf.node.user().filter(|_| self.view.guest.is_none());
-        let has_heart = |file: &BlobHash| {
-            shelf
-                .albums
-                .iter()
-                .any(|album| is_favourite(album, file, user) && album.glances_of(file).next().is_some())
-        };
+        let has_heart = |file: &BlobHash| shelf.photo(*file).has_heart_of(user);
 
         let files = page.tiles.iter().filter_map(|tile| BlobHash::from_hex(&tile.hash));
         files.filter(has_heart).map(|file| file.hex()).collect()
@@ -176,12 +171,10 @@ impl Tiles {
 
     fn tiles(&self, shelf: &Shelf<'_>, files: &mut dyn Iterator<Item = BlobHash>) -> Vec<Tile> {
         let (albums, timelines, new_files) = (&shelf.albums, shelf.timelines(), self.view.new_files(shelf));
-        // A tile is of an album for whose sake it is in the list.
+        // A tile is of the first album in which its file lies beneath no other.
         let entry_of = |file: BlobHash| {
-            node::find::scope::entries_of(albums, &file).into_iter().min_by_key(|(at, _)| {
-                timelines[*at].stacks().is_beneath(&file)
-                    || (self.view.favourites && !is_favourite(albums[*at], &file, shelf.node.user()))
-            })
+            let entries = node::find::scope::entries_of(albums, &file).into_iter();
+            entries.min_by_key(|(at, _)| timelines[*at].stacks().is_beneath(&file))
         };
         let shelved: Vec<_> = files.take(self.limit).filter_map(entry_of).collect();
         let places: Vec<_> = shelved.iter().map(|(at, view)| (*at, view.image.hash)).collect();
@@ -203,14 +196,13 @@ impl Tiles {
             };
 
             // Among all photos a tile counts the comments of every album that has its photo.
-            let holders = albums.iter().filter(|album| album.glances_of(&file).next().is_some());
-            let comments: usize = holders.map(|album| album.comments(&file).len()).sum();
+            let comments: usize = shelf.photo(file).holders().map(|album| album.comments(&file).len()).sum();
 
             let tile = Tile {
                 comments: (comments > 0).then_some(comments as u32),
                 is_new: new_files.contains(&file),
                 copies,
-                ..tile(albums[at], &timelines[at], file, entry)
+                ..tile(&timelines[at], file, entry, shelf.shown_version(at, file))
             };
             let Some(grant) = self.view.guest.clone() else { return Some(tile) };
 
@@ -233,12 +225,11 @@ impl Tile {
     }
 }
 
-fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -> Tile {
+fn tile(timeline: &Timeline, file: BlobHash, entry: ImageEntry, shows: Option<ShownVersion>) -> Tile {
     let stacks = timeline.stacks();
     let beneath = stacks.place(&file).map(|place| place.beneath).unwrap_or_default();
     let is_film = |other: &BlobHash| stacks.place(other).is_some_and(|place| place.part == Part::Film);
     let live = (beneath.films > 0).then(|| stacks.others([file], Reach::Pair).into_iter().find(is_film));
-    let shows = stacks.shown_version(album, &file);
     let (width, height) = match (&shows, entry.turn) {
         (Some(version), _) => (Some(version.width), Some(version.height)),
         (_, 90 | 270) => (entry.height, entry.width),

@@ -147,9 +147,8 @@ async fn covers(node: &Handle, meant: &Meant, files: Vec<BlobHash>) -> Result<Ve
         let entry = shelf.entry_of(file);
         let album_ids =
             entry.iter().flat_map(|entry| shelf.albums_with(entry)).map(|album| album.id).collect();
-        let at = entry.map(|(at, _)| at);
-        let shows = at.and_then(|at| shelf.timelines()[at].stacks().shown_version(shelf.albums[at], file));
-        MapCover { hash: file.hex(), turn: at.map_or(0, |at| shelf.albums[at].turn(file)), shows, album_ids }
+        let shows = entry.and_then(|(at, _)| shelf.shown_version(at, *file));
+        MapCover { hash: file.hex(), turn: shelf.photo(*file).turn(), shows, album_ids }
     };
     meant.read(node, move |shelf| Ok(files.iter().map(|file| cover(shelf, file)).collect())).await
 }

@@ -1,0 +1,92 @@
+//! What is known about a photo itself, from all albums that have it: its turn, its date and the user's heart.
+//!
+//! Each album has its own notes about a file, and a member may correct a photo in an album that the user's other albums know
+//! nothing of. So the album in which a turn or a date was noted last speaks for it. Words about a photo are not asked here: a
+//! caption, a comment, a person or a place is meant for the members of one album.
+
+use crdt::Album;
+use crdt::id::{BlobHash, UserId};
+use crdt::note::Field;
+
+use super::scope::entries_of;
+
+/// The stars that a heart stands for.
+pub const HEART_STARS: u8 = 5;
+
+/// A file, and the albums in which it is looked up. Those that do not have it are passed over.
+#[derive(Clone, Copy)]
+pub struct Photo<'a> {
+    albums: &'a [&'a Album],
+    file: BlobHash,
+}
+
+impl<'a> Photo<'a> {
+    pub fn among(albums: &'a [&'a Album], file: BlobHash) -> Self {
+        Photo { albums, file }
+    }
+
+    pub fn file(self) -> BlobHash {
+        self.file
+    }
+
+    /// The albums that have it.
+    pub fn holders(self) -> impl Iterator<Item = &'a Album> {
+        self.albums.iter().copied().filter(move |album| album.has_file(&self.file))
+    }
+
+    /// The album whose date counts: the one in which it was corrected last, or else the one that had the photo first.
+    pub fn album_of_date(self) -> Option<&'a Album> {
+        let first_album = || entries_of(self.albums, &self.file).first().map(|(at, _)| self.albums[*at]);
+        self.noted_last_in(Field::Taken).or_else(first_album)
+    }
+
+    /// When it was taken.
+    pub fn taken(self) -> Option<String> {
+        let glance = self.album_of_date()?.glances_of(&self.file).next()?;
+        glance.taken.map(String::from)
+    }
+
+    /// By how many degrees it is shown turned, clockwise.
+    pub fn turn(self) -> u16 {
+        self.noted_last_in(Field::Turn).map_or(0, |album| album.turn(&self.file))
+    }
+
+    /// The turn of a file that belongs to this photo in one album: the photo itself, its RAW, or an edit.
+    pub fn turn_of(self, album: &Album, file: &BlobHash) -> u16 {
+        turn_with_photo(album, file, &self.file, self.turn())
+    }
+
+    /// Whether the user has given it a heart in any album.
+    pub fn has_heart_of(self, user: Option<UserId>) -> bool {
+        let is_heart = |(rater, stars)| Some(rater) == user && stars == HEART_STARS;
+        self.holders().any(|album| album.ratings(&self.file).any(is_heart))
+    }
+
+    /// A note that clears the field counts like any other. The Lamport times of two albums cannot be compared, so age goes by the
+    /// clocks of the notes' authors.
+    fn noted_last_in(self, field: Field) -> Option<&'a Album> {
+        let dated = self.holders().filter_map(|album| Some((album.noted_at(&self.file, field)?, album)));
+        dated.max_by_key(|(at, album)| (*at, album.id())).map(|(_, album)| album)
+    }
+}
+
+/// The turn that a file of a photo's stack has once the photo is turned to `photo_turn`, whatever the album says of the photo.
+pub fn turn_with_photo(album: &Album, file: &BlobHash, photo: &BlobHash, photo_turn: u16) -> u16 {
+    let own_turn = album.turn(file);
+    let further = (360 + photo_turn - album.turn(photo)) % 360;
+
+    // Whoever rotated the picture in an edit has set it upright already.
+    if further == 0 || (file != photo && is_rotated_by_recipe(album, file)) {
+        return own_turn;
+    }
+    (own_turn + further) % 360
+}
+
+fn is_rotated_by_recipe(album: &Album, file: &BlobHash) -> bool {
+    let version = album.images_of_blob(file).into_iter().find_map(|view| view.image.version);
+    let Some(version) = version else { return false };
+
+    let rotations = version.recipe.split('+').filter_map(|step| step.strip_prefix("rotate:"));
+    let degrees: u64 = rotations.filter_map(|degrees| degrees.parse::<u16>().ok()).map(u64::from).sum();
+    !degrees.is_multiple_of(360)
+}
