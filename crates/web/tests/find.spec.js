@@ -118,6 +118,18 @@ test("the model is fetched only when the user says so, and then finds by content
   await buttonOf(page, "Show 1 weaker match").click();
   await expectTiles(page, "b", "d", "a", "blue");
 
+  const field = page.getByRole("searchbox", { name: "Search" });
+  await field.fill("green");
+  await expect(page.getByText("There is no good match for “green”.")).toBeVisible();
+  await expect(buttonOf(page, "Show 4 weaker matches")).toBeVisible();
+  await shot(page, "search-weaker");
+  await field.fill("狗");
+  await expect(page.getByText("The model cannot read “狗”. Try it in English.")).toBeVisible();
+  await expect(page.getByText("No photo")).toBeHidden();
+  await shot(page, "search-unreadable");
+  await field.fill("red");
+  await expectTiles(page, "b", "d", "a");
+
   const { shows, control, viewer } = viewerOf(page);
   await page.getByRole("link", { name: /^b\.jpg/ }).click();
   await shows(hashes["b.jpg"]);

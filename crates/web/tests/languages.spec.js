@@ -51,6 +51,37 @@ for (const language of (process.env.LANGUAGES ?? "de").split(" ")) {
   });
 }
 
+test("the longest message can be read, and its buttons reached, in every language @phone", async ({ newPage, open, alice, newAlbum }) => {
+  const camera = await newAlbum({ photos: 1 });
+  const family = await newAlbum({ name: "Summer holidays with all the family", photos: 0 });
+  await camera.run(alice, "copy-image", "photo-1.jpg", "--to", family.id);
+  const hash = (await camera.hashes())["photo-1.jpg"];
+
+  for (const language of ["en", ...readdirSync(CATALOGS).map((file) => file.replace(".json", ""))]) {
+    const page = await newPage({ locale: language });
+    const texts = language === "en" ? {} : catalogOf(language);
+    const named = (/** @type {string} */ text) => ({ name: texts[text] ?? text, exact: true });
+
+    // The message after a crop has two sentences, two albums' names and two buttons.
+    await open(alice, `#/album/${camera.id}/photo/${hash}`, page);
+    await page.getByRole("button", named("Edit")).click();
+    await page.getByRole("tab", named("Crop")).click();
+    await page.getByRole("button", named("Square")).click();
+    await page.getByRole("button", named("Save")).click();
+
+    const message = page.locator(".toast:not(.news, .working)");
+    await expect(message).toContainText(family.name);
+    await shot(page, `${language}-longest-message`);
+    expect((await message.locator("p").boundingBox()).width, `the width of the text in ${language}`).toBeGreaterThan(300);
+    for (const part of [message.locator("p"), ...["Show it there too", "Undo"].map((text) => message.getByRole("button", named(text)))]) {
+      await expect(part).toBeInViewport({ ratio: 1 });
+    }
+
+    await page.close();
+    await camera.run(alice, "undo");
+  }
+});
+
 test("a guest gets the first known language of the browser, and only its catalog @desktop", async ({ newPage, alice, sample }) => {
   await alice.gallery();
   const link = await sample.run(alice, "--no-lan", "guest-link");

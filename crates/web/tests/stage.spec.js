@@ -117,6 +117,29 @@ test("the next vote starts from the kept result, in the editor too", async ({ pa
   await shot(page, "stage-second-vote");
 });
 
+test("Undo takes the kept result back, and the next vote starts from the edit that the album shows again @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: [{ name: "lake.jpg" }] });
+  await album.run(alice, "filter", "lake.jpg", "hide:100,100,100,100", "--show", "--as", "covered.jpg");
+  await album.run(alice, "stage", "open", "lake.jpg");
+  await album.run(alice, "stage", "propose", "sepia", "--time", "10m");
+  await album.run(alice, "stage", "vote", "1");
+  await open(alice, `#/album/${album.id}/stage`);
+
+  await button(page, "Keep it").click();
+  await expectHeading(page, /^Kept as covered\.sepia/);
+  await button(page, "Undo").click();
+  await expect(button(page, "Keep it")).toBeVisible();
+  expect(await namesIn(album)).toEqual(["covered.jpg", "lake.jpg"]);
+  expect((await album.run(alice, "info", "lake.jpg")).image.stack.shows.name).toBe("covered.jpg");
+
+  await album.run(alice, "filter", "lake.jpg", "crop:0,0,300,300", "--show", "--as", "cropped.jpg");
+  await page.reload();
+  const triedOnEdit = page.waitForRequest(new RegExp(`filtered/${(await album.hashes())["cropped.jpg"]}`));
+  await propose(page, "Sepia");
+  await triedOnEdit;
+  await expectHeading(page, /cropped\.jpg/);
+});
+
 test("a proposal waits for its turn, and leaving the photo as it is can win @desktop", async ({ page, open, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: [{ name: `${MARKUP}.jpg` }], members: { bob: "viewer" } });
   await album.run(bob, "stage", "open", `${MARKUP}.jpg`);
@@ -167,23 +190,24 @@ test("the stage starts from the shown edit, and asks before a winner uncovers wh
   await expectPictures(page);
   await shot(page, "stage-from-edit");
 
-  /** @param {string} recipe */
-  async function keepWinner(recipe) {
+  /** @param {string} recipe @param {() => Promise<unknown>} [duringVote] */
+  async function keepWinner(recipe, duringVote) {
     await album.run(alice, "stage", "propose", recipe, "--time", "10m");
+    await duringVote?.();
     await album.run(alice, "stage", "vote", recipe);
     await button(page, "Keep it").click();
   }
   await keepWinner("sepia");
   await expect.poll(shownName).toBe("covered.sepia.jpg");
 
-  await album.run(alice, "filter", "kid.jpg", "hide:150,20,40,40", "--show", "--as", "twice.jpg");
-  await keepWinner("invert");
+  await keepWinner("invert", () => album.run(alice, "filter", "kid.jpg", "hide:150,20,40,40", "--show", "--as", "twice.jpg"));
   const question = page.getByRole("dialog", { name: "Show what was hidden?" });
   await expect(question).toContainText("kid.jpg");
   await checkAccessible(page);
   await shot(page, "stage-uncover");
   await question.getByRole("button", { name: "Cancel" }).click();
   await expect(button(page, "Keep it")).toBeHidden();
+  await expect(page.getByText("The next vote starts from what the album shows now.")).toBeVisible();
   expect(await shownName()).toBe("twice.jpg");
 });
 

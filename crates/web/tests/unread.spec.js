@@ -88,3 +88,29 @@ test("a new browser marks what has had no answer; a comment is read at its photo
   await page.reload();
   await expect(activityTab(page)).toHaveAccessibleDescription("1 new comment");
 });
+
+test("a new comment under Activity, and the viewer's button, lead to the end of a long conversation @phone", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "contributor" } });
+  await album.run(alice, "filter", "photo-1.jpg", "sepia", "--show");
+  for (const number of [1, 2, 3]) await album.run(alice, "comment", "photo-1.jpg", `${number}: ${"A long thought. ".repeat(15)}`);
+  await album.sync();
+  await album.run(bob, "comment", "photo-1.jpg", "Who is that?");
+  await album.sync();
+
+  const details = page.getByRole("complementary", { name: "Details" });
+  const expectConversation = async () => {
+    // This row is the last to be loaded.
+    await details.locator("[data-fact=safe], [data-fact=unsafe]").waitFor();
+    await expect(details.getByText("Who is that?")).toBeInViewport({ ratio: 1 });
+    await expect(details.getByRole("textbox", { name: "Write a comment" })).toBeInViewport({ ratio: 1 });
+  };
+
+  await open(alice, `#/album/${album.id}/activity`);
+  await page.getByRole("region", { name: "New comments" }).getByRole("link").tap();
+  await expectConversation();
+  await shot(page, "unread-comment");
+
+  await page.getByRole("button", { name: "Close the details" }).tap();
+  await page.getByRole("button", { name: "4 comments" }).tap();
+  await expectConversation();
+});

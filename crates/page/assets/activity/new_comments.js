@@ -5,6 +5,7 @@ import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { ago } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
+import { openWithComments } from "../timeline/photo_address.js";
 
 /** @typedef {import("../../replies.js").UnreadComment} Comment */
 
@@ -21,7 +22,8 @@ export function newComments(api) {
   function row({ hash, turn, user, guest, at, text }) {
     const head = h("small", { class: "muted" }, h("bdi", null, guest ?? nameOf(user)), " · ", ago(at));
     const words = h("span", { class: "grows" }, head, " ", h("span", { dir: "auto" }, text));
-    return h("li", null, h("a", { class: "choice", href: `#/album/${api.id}/photo/${hash}` }, thumbnail(api, { hash, turn }), words));
+    const click = () => openWithComments(hash);
+    return h("li", null, h("a", { class: "choice", href: `#/album/${api.id}/photo/${hash}`, on: { click } }, thumbnail(api, { hash, turn }), words));
   }
 
   /** @param {import("../../replies.js").AlbumUnread} unread */

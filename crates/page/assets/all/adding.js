@@ -39,6 +39,6 @@ export function takeWish(library) {
     return [{ id: "add-here", label: t("Add to {album}", { album: album.name }), icon: "plus", onClick }];
   };
 
-  const text = [t("Choose photos for {album}.", { album: album.name }), whatGoesAlong()].join(" ");
-  return { moreActions, note: h("p", { class: "album-standing", role: "status" }, text) };
+  const invitation = h("p", null, t("Choose photos for {album}.", { album: album.name }));
+  return { moreActions, note: h("div", { class: "album-standing", role: "status" }, h("div", null, invitation, whatGoesAlong())) };
 }

@@ -2,6 +2,7 @@
 
 import { albumApi, allAlbums, home } from "../core/api.js";
 import { isAtLeast } from "../core/rights.js";
+import { tilesOf } from "../timeline/tiles.js";
 
 /** @import { Api, ImageId, Me, Tile } from "../core/types.js" */
 /** @typedef {{api: Api, me: Me}} Shown The list in sight: an album, or all photos. */
@@ -60,12 +61,15 @@ export function byAlbum(images, albumsOf) {
   return [...groups.values()];
 }
 
-/** @type {(api: Api, images: ImageId[]) => Promise<Tile[]>} */
-async function loadTiles(api, images) {
+/**
+ * The tiles that an album, or all photos, has of these photos now.
+ * @type {(api: Api, images: ImageId[]) => Promise<Tile[]>}
+ */
+export async function loadTiles(api, images) {
   const tiles = [];
   for (let first = 0; first < images.length; first += TILES_MAX) {
     const files = images.slice(first, first + TILES_MAX).map(({ hash }) => hash);
-    tiles.push(...(await api.run("tiles", { files })).tiles);
+    tiles.push(...tilesOf(await api.run("tiles", { files })));
   }
   return tiles;
 }

@@ -1,9 +1,10 @@
 // A turn and a date are facts about the photo, and not about one of its audiences. So they go to every album in which the user may
 // change the photo, with one Undo.
 
+import { allAlbums } from "../core/api.js";
 import { t } from "../core/language.js";
 import { listed } from "../core/text.js";
-import { findInLibrary, inEach, mayEditIn } from "./albums.js";
+import { findInLibrary, inEach, loadTiles, mayEditIn } from "./albums.js";
 
 /** @typedef {import("../timeline/actions.js").Targets} Targets */
 /** @typedef {Awaited<ReturnType<typeof findInLibrary>>} Holders */
@@ -37,31 +38,28 @@ function albumsToCorrect({ api, me, images }, holders) {
 }
 
 /**
- * Afterwards every album shows a photo turned as the list in sight does, also one that had it turned differently.
- * @param {Targets} targets @param {number} quarters Clockwise.
+ * Makes a correction in every album. It starts from the turn or the date in sight, also in an album that has another one.
+ * @param {Targets} targets @param {"turn" | "set-date"} command @param {object} fields
  */
-export async function turnEverywhere(targets, quarters) {
-  const holders = await findInLibrary(targets.images);
+async function correctEverywhere(targets, command, fields) {
+  const list = targets.images[0].album_ids ? allAlbums : targets.api;
+  const [holders, tilesInSight] = await Promise.all([findInLibrary(targets.images), loadTiles(list, targets.images)]);
 
-  const albumInSight = new Map(targets.images.map((image) => [image.hash, targets.api.of(image).id]));
-  const tilesInSight = holders.flatMap(({ api, images }) => images.filter(({ hash }) => albumInSight.get(hash) === api.id));
-  const turnInSight = new Map(tilesInSight.map(({ hash, turn }) => [hash, turn]));
+  const fact = command === "turn" ? "turn" : "taken";
+  const tileInSight = new Map(tilesInSight.map((tile) => [tile.hash, tile]));
+  const differing = holders.flatMap(({ images }) => images.filter((tile) => tile[fact] !== tileInSight.get(tile.hash)?.[fact]));
+  const disputed = new Set(differing.map(({ hash }) => hash));
 
-  /** @param {Targets["images"][number]} tile */
-  const quartersFor = ({ hash, turn = 0 }) => (quarters + ((turnInSight.get(hash) ?? turn) - turn) / QUARTER_DEGREES + 4) % 4;
-  const parts = albumsToCorrect(targets, holders).flatMap((holder) =>
-    [1, 2, 3].map((count) => ({ ...holder, count, images: holder.images.filter((tile) => quartersFor(tile) === count) })));
-
-  const asked = parts.filter(({ images }) => images.length > 0);
-  const answer = await inEach(asked, ({ api, count, images }) => api.run("turn", { quarters: count }, images));
-  return { ...answer, remarks: remarksOn(holders, asked, answer.succeeded) };
-}
-
-/** @param {Targets} targets @param {object} fields Those of `set-date`. */
-export async function setDateEverywhere(targets, fields) {
-  const holders = await findInLibrary(targets.images);
+  const starts = tilesInSight.filter(({ hash }) => disputed.has(hash)).map(({ hash, turn, taken }) => [hash, { quarters: turn / QUARTER_DEGREES, taken }]);
+  const inSight = starts.length > 0 ? Object.fromEntries(starts) : undefined;
 
   const asked = albumsToCorrect(targets, holders);
-  const answer = await inEach(asked, ({ api, images }) => api.run("set-date", fields, images));
+  const answer = await inEach(asked, ({ api, images }) => api.run(command, { ...fields, in_sight: inSight }, images));
   return { ...answer, remarks: remarksOn(holders, asked, answer.succeeded) };
 }
+
+/** @param {Targets} targets @param {number} quarters Clockwise. */
+export const turnEverywhere = (targets, quarters) => correctEverywhere(targets, "turn", { quarters });
+
+/** @param {Targets} targets @param {object} fields Those of `set-date`. */
+export const setDateEverywhere = (targets, fields) => correctEverywhere(targets, "set-date", fields);

@@ -102,6 +102,15 @@ async function readLines(body, { onProgress, signal }) {
   }
 }
 
+/** @typedef {{hash: string, album_ids?: string[], turn?: number | null, shows?: {hash: string, turn: number} | null}} Pictured */
+
+/**
+ * A picture's address changes with its turn, so that the browser asks again. Among all photos it also says that there is no turn,
+ * since the album that gives the picture may have an older one.
+ * @param {Pictured} image
+ */
+export const turnInAddress = (image) => (image.shows ?? image).turn || (image.album_ids ? 0 : null);
+
 /** The routes of one album, or those without an album. */
 export class Api {
   /** @param {string | null} id */
@@ -133,14 +142,13 @@ export class Api {
   }
 
   /**
-   * The address of an image's picture, or of the version that it shows. It changes with the turn, so that the browser asks again.
+   * The address of an image's picture, or of the version that it shows.
    * @param {"small" | "large"} size
-   * @param {{hash: string, album_ids?: string[], turn?: number | null, shows?: {hash: string, turn: number} | null}} image
+   * @param {Pictured} image
    * @param {Query} [query]
    */
   picture(size, image, query) {
-    const { hash, turn } = image.shows ?? image;
-    return this.of(image).url(`${size}/${hash}`, { turn: turn || null, ...query });
+    return this.of(image).url(`${size}/${(image.shows ?? image).hash}`, { turn: turnInAddress(image), ...query });
   }
 
   /**

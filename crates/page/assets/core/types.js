@@ -6,13 +6,13 @@
 /**
  * The reply to each command of `api/command`.
  * @typedef {{
- *   "stage": Rust.StageState,
+ *   "stage": Rust.StageState & Pick<Rust.AddedKeys, "keep_id">,
  *   "info": Rust.ImageInfo & Rust.AddedKeys,
  *   "verify": Rust.VersionVerdict,
  *   "set-name": Rust.ChosenName,
  *   "tags": Rust.TagList,
  *   "comments": Rust.CommentList,
- *   "find": Rust.HitList,
+ *   "find": Rust.HitList & Pick<Rust.AddedKeys, "unreadable_words">,
  *   "tiles": Rust.TilePage & {favourites?: string[]},
  *   "only-here": Rust.TilePage,
  *   "index": Rust.IndexQuestion | Rust.IndexReport,

@@ -2,6 +2,7 @@
 
 import { confirm } from "./dialogs.js";
 import { t, tn } from "./language.js";
+import { listed } from "./text.js";
 
 /** @import { Api } from "./api.js" */
 
@@ -36,5 +37,8 @@ export async function mayUncover(api, command, fields = {}, images = null) {
     photos.length === 1
       ? t("An edit leaves out a part of {name}. If you go on, other people can see that part.", { name: photos[0].photo })
       : tn(photos.length, "Edits leave out parts of {n} photo. If you go on, other people can see those parts.", "Edits leave out parts of {n} photos. If you go on, other people can see those parts.");
-  return confirm({ title, text, yes: t("Show it anyway"), danger: true });
+
+  const albums = [...new Set(photos.flatMap(({ album }) => album ?? []))];
+  const where = albums.length > 0 && t("It is hidden in {albums}.", { albums: listed(albums) });
+  return confirm({ title, text: where ? `${text} ${where}` : text, yes: t("Show it anyway"), danger: true });
 }

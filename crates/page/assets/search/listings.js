@@ -18,6 +18,7 @@ import { tilesOf } from "../timeline/tiles.js";
  * @property {Indexed | null} indexed
  * @property {number} model_bytes
  * @property {string | null} content_failure
+ * @property {string[]} [unreadable_words] Those that the model cannot read.
  * @property {{words: string, meaning: string}[]} [read] What words were taken for.
  * @property {string[]} [unwanted] What the words leave out.
  * @property {string[]} [unmatched] The words that no photo has.

@@ -45,7 +45,8 @@ export const offer = (api, size, decline) =>
 export const action = (label, click) => h("button", { type: "button", class: "chip", on: { click } }, label);
 
 /** How much of the album the model has seen. @param {import("../core/types.js").Api} api @param {import("./listings.js").Hits} hits */
-export function coverage(api, { indexed, content_failure: failure }) {
+export function coverage(api, { indexed, content_failure: failure, unreadable_words: unreadable }) {
+  if (unreadable) return h("p", { class: "problem" }, t("The model cannot read “{words}”. Try it in English.", { words: unreadable.join(" ") }));
   if (failure) return h("p", { class: "problem" }, t("The pictures themselves could not be searched."), " ", nodeText(failure));
   if (!indexed?.model || !indexed.of) return null;
   if (indexed.images >= indexed.of) return h("p", null, tn(indexed.of, "The photo is prepared", "All {n} photos are prepared"));

@@ -138,6 +138,8 @@ export class Search {
     const { words, similar } = this.#wanted;
     if (this.#name) return t("No photo here has “{words}” in its name.", { words });
     if (this.#refusal && isEnglish) return this.#refusal;
+    if (words && this.#hits?.unreadable_words) return t("Only words were searched");
+    if (words && this.#hits?.weaker) return t("There is no good match for “{words}”. Look at the weaker ones.", { words });
     if (words) return t("No photo here matches “{words}”.", { words });
     if (similar) return this.#hits?.indexed?.model === false ? t("Finding similar photos needs the model.") : t("No other photo looks like this one.");
     return t("No photo here was taken there.");

@@ -64,7 +64,7 @@ export class Proposer {
 
   /**
    * @param {import("./state.js").Stage} stage
-   * @param {{hash: string, name: string}} picture The one on the stage, or the kept result, from which the next vote starts.
+   * @param {{hash: string, name: string}} picture The one on the stage, or the one from which the next vote starts.
    */
   show(stage, picture) {
     this.#stage = stage;

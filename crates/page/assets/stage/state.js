@@ -28,6 +28,7 @@ import { isAlgorithm } from "../editor/names.js";
  * @property {{percent: number, width: number, height: number, rows: number[][]} | null} made How far members who share work are
  *   with it.
  * @property {string | null} result The name under which it was kept.
+ * @property {{hash: string, name: string}} [next_picture] From which the next vote starts, unless that is the one on the stage.
  * @property {Record<string, any>[]} events
  * @property {string} now The node's time.
  * @property {boolean} [isShownEdit] Whether the picture is the edit that the album shows of a photo. The page adds it.

@@ -97,13 +97,17 @@ const unlessMissing = (error) => (error.code === "not_found" ? null : Promise.re
  * @param {Stage} stage
  * @param {import("./proposer.js").Act} act
  */
-function noPhoto(api, { image }, act) {
+function noPhoto(api, { image, next_picture: next }, act) {
   const state = image
     ? { title: t("{name} is not in the album", { name: image }), text: t("It was removed, or has not reached this computer yet.") }
     : { title: t("Nothing is being edited together"), text: t("Open a photo and choose “Edit together”. Everybody who is here can then suggest looks for it, and vote.") };
   const back = button({ label: t("Back to the photos"), kind: "primary", onClick: () => go(`#/album/${api.id}`) });
   const close = !!image && button({ label: t("End the editing"), onClick: () => act("close") });
-  return [h("h1", { class: "visually-hidden" }, t("Edit together")), emptyState({ icon: "stage", ...state }, back, close)];
+
+  // The picture on the stage may have been an edit, which somebody has undone.
+  const reopen = async () => (await act("close")) && act({ open: { name: next?.name } });
+  const goOn = !!next && button({ label: t("Edit together"), onClick: reopen });
+  return [h("h1", { class: "visually-hidden" }, t("Edit together")), emptyState({ icon: "stage", ...state }, back, goOn, close)];
 }
 
 /**
@@ -123,20 +127,24 @@ function openStage(scene, me, act, proposer) {
   let deadline = 0;
   let hasSomethingToLose = false;
 
-  async function showResult() {
+  /** Adds the result, and shows it in the album. The answer has both commands, so that one Undo takes both back. */
+  async function keepAndShow() {
+    const { keep_id: keepId } = await api.run("stage", { act: { keep: { new_name: null } } });
     const [stage, { source, versions }] = await Promise.all([api.get("api/stage"), api.get(`api/image/${photo.hash}`)]);
     const kept = keptVersion({ ...stage, versions });
     // The clip of a film does not take the film's place.
-    return kept && !source?.media?.startsWith("video/") ? api.run("set-top", {}, [kept]) : { commands: [] };
+    const isShown = kept && !source?.media?.startsWith("video/");
+
+    const shown = isShown ? await api.run("set-top", {}, [kept]) : null;
+    return { ...shown, commands: [...(shown?.commands ?? []), ...(keepId ? [keepId] : [])] };
   }
 
   async function keep() {
     const bar = progress(t("Adding the result to the album"));
     keepButton.disabled = true;
-    const isKept = await act({ keep: { new_name: null } });
-    bar.end();
+    await change(api, keepAndShow().finally(bar.end), t("The result is in the album"));
 
-    if (isKept) await change(api, showResult(), t("The result is in the album"));
+    await act("look");
     keepButton.disabled = false;
   }
 
@@ -181,7 +189,7 @@ function openStage(scene, me, act, proposer) {
     deadline = round?.deadline ? Date.now() + Date.parse(round.deadline) - Date.parse(stage.now) : 0;
     hasSomethingToLose = isVoting || isUnkept;
     element.classList.toggle("voting", isVoting);
-    proposer.show(stage, (!isVoting && keptVersion(stage)) || photo);
+    proposer.show(stage, stage.next_picture ?? photo);
     const words = stageWords(stage, { user, here, mayKeep: mayAdd });
     if (proposer.isWaiting) words.text += ` ${t("Your suggestions come next: stay on this page.")}`;
     // A screen reader would repeat words that are set anew.

@@ -28,7 +28,11 @@ export function stageWords(stage, { user, here, mayKeep }) {
   const next = isAnothersTurn ? t("It is {who}’s turn to suggest.", { who: nameOf(performer) }) : t("Suggest a few looks, and everybody who is here votes.");
   if (!style) return { title: round ? t("Nobody voted") : t("How should it look?"), text: next };
   if (style === AS_IT_IS) return { title: t("It stays as it is"), text: next };
-  if (result) return { title: t("Kept as {name}", { name: result }), text: `${t("It is in the album, and so is its original.")} ${t("The next vote starts from it.")}` };
+  if (result) {
+    const isOutdated = stage.next_picture && stage.next_picture.name !== result;
+    const start = isOutdated ? t("The next vote starts from what the album shows now.") : t("The next vote starts from it.");
+    return { title: t("Kept as {name}", { name: result }), text: `${t("It is in the album, and so is its original.")} ${start}` };
+  }
   const look = proposalName(style);
   const text = mayKeep ? t("Keep it? The album shows it only if somebody does.") : t("A member who can add photos can keep it in the album.");
   return { title: round?.winner ? wonText(look, round.ballots[round.winner]) : t("{look} won before; this time nobody voted", { look }), text };

@@ -1,7 +1,7 @@
 // What can be done with one photo or many. Every list and the viewer offer the same, because each action is sent to the albums of its
 // photos, and not to the list.
 
-import { byAlbum, holdersOf, inEach, mayEditIn } from "../all/albums.js";
+import { byAlbum, findInLibrary, holdersOf, inEach, mayEditIn } from "../all/albums.js";
 import { h } from "../core/dom.js";
 import { change, showError, toast, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
@@ -80,13 +80,11 @@ export function actionsFor(targets) {
 }
 
 /**
- * Among all photos the stars go to each album of a photo, or it would stay a favourite for another one's sake. These albums are
- * named, since one of them may be published by its stars.
- * @param {Targets} targets @param {"rate" | "take-heart-back"} command @param {object} fields @param {string} text
- * @param {string} [remark]
+ * If the stars go to several albums, these are named, since one of them may be published by its stars.
+ * @param {{api: Api, album: string, images: Image[]}[]} groups
+ * @param {"rate" | "take-heart-back"} command @param {object} fields @param {string} text @param {string} [remark]
  */
-function changeStars(targets, command, fields, text, remark) {
-  const groups = byRatingAlbum(targets);
+function changeStars(groups, command, fields, text, remark) {
   const where = groups.length > 1 && t("This counts in {albums}", { albums: listed(groups.map(({ album }) => album)) });
 
   const rated = inEach(groups, (group) => group.api.run(command, fields, group.images));
@@ -97,7 +95,7 @@ function changeStars(targets, command, fields, text, remark) {
 export function rate(targets, stars) {
   const what = named(targets.images);
   const text = stars === null ? t("Took your stars back from {what}", { what }) : tn(stars, "{n} star for {what}", "{n} stars for {what}", { what });
-  return changeStars(targets, "rate", { stars }, text);
+  return changeStars(byRatingAlbum(targets), "rate", { stars }, text);
 }
 
 /**
@@ -105,12 +103,23 @@ export function rate(targets, stars) {
  * @param {Targets} targets One photo. @param {boolean} isOn
  */
 export function setHeart(targets, isOn) {
-  const what = named(targets.images);
-  if (!isOn) return changeStars(targets, "take-heart-back", {}, t("{what} is no longer a favourite", { what }));
+  if (!isOn) return takeHeartBack(targets).catch(showError);
 
+  const what = named(targets.images);
   const remark = recall(HEART_KEY) ? undefined : t("The album's members see a heart as five stars.");
   remember(HEART_KEY, "yes");
-  return changeStars(targets, "rate", { stars: FAVOURITE }, t("{what} is a favourite", { what }), remark);
+  return changeStars(byRatingAlbum(targets), "rate", { stars: FAVOURITE }, t("{what} is a favourite", { what }), remark);
+}
+
+/**
+ * A photo is a favourite as long as any album has its heart, whichever list is in sight. The stars in the other albums stay.
+ * @param {Targets} targets One photo.
+ */
+async function takeHeartBack({ images }) {
+  const text = t("{what} is no longer a favourite", { what: named(images) });
+  const withHeart = (await findInLibrary(images)).filter((holder) => holder.images[0]?.is_favourite);
+
+  return withHeart.length > 0 ? changeStars(withHeart, "take-heart-back", {}, text) : toast(text);
 }
 
 /**

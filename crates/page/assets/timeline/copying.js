@@ -1,8 +1,8 @@
 // Adds photos to another album, or moves them there, and decides whose comments go along.
 
 import { chooseAlbum } from "../albums/choose.js";
-import { inEach } from "../all/albums.js";
-import { home } from "../core/api.js";
+import { inEach, loadTiles } from "../all/albums.js";
+import { albumApi, home } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { change, toast, withProgress } from "../core/feedback.js";
 import { tickBox } from "../core/forms.js";
@@ -18,15 +18,24 @@ import { byOwnAlbum, named } from "./actions.js";
 async function askDestination({ api, images }, title) {
   const tick = tickBox(t("Take all comments along, also private ones and those of other people"));
   const note = [
-    h("p", { class: "muted" }, whatGoesAlong()),
-    images.some(({ shows }) => shows) && h("p", null, t("The original of an edited photo goes along too, and members can open it. To share only the edit, use “Save as a new photo” in the editor.")),
+    whatGoesAlong(images),
     images.some(({ comments, beneath }) => comments || beneath) && tick.element,
   ];
   const album = await chooseAlbum(api.id, `${title} · ${named(images)}`, note);
   return album && { album, withAllComments: tick.input.checked };
 }
 
-export const whatGoesAlong = () => t("Captions, tags, names and places go along. So do your own comments, except those in a private album.");
+/**
+ * The note that comes before photos go into another album.
+ * @param {Targets["images"]} [images] It is left out while they are still to be chosen.
+ */
+export function whatGoesAlong(images) {
+  const mayBeEdited = images?.some(({ shows }) => shows) ?? true;
+  return [
+    h("p", { class: "muted" }, t("Captions, tags, names and places go along. So do your own comments, except those in a private album.")),
+    mayBeEdited && h("p", null, t("The original of an edited photo goes along too, and members can open it. To share only the edit, use “Save as a new photo” in the editor.")),
+  ];
+}
 
 /**
  * The field `comments` of a copy or a move. What the user has written in a private album was meant for nobody else.
@@ -45,20 +54,24 @@ export async function copy(targets) {
   return wish && addToAlbum(targets, wish.album, wish.withAllComments);
 }
 
-/** @param {Targets} targets @param {{id: string, name: string}} album */
+/**
+ * A photo that the album has already is left alone, since a copy would bring its words there.
+ * @param {Targets} targets @param {{id: string, name: string}} album
+ */
 export function addToAlbum(targets, album, withAllComments = false) {
-  const lacking = targets.images.filter((image) => !image.album_ids?.includes(album.id));
-  const groups = byOwnAlbum({ ...targets, images: lacking });
+  const work = withProgress(t("Working…"), async (options) => {
+    const present = new Set((await loadTiles(albumApi(album.id), targets.images)).map(({ hash }) => hash));
+    const lacking = targets.images.filter(({ hash }) => !present.has(hash));
 
-  // A photo that is there already may get a new entry, so a command alone does not mean that anything was copied.
-  const work = withProgress(t("Working…"), (options) =>
-    inEach(groups, async (group) => {
-      const comments = await whoseComments(group.api, withAllComments);
-      const answer = await group.api.run("copy-image", { to: album.id, comments }, group.images, options);
-      return { ...answer, done: answer.copied.length ? group.images.length : 0 };
-    }),
-  );
-  return change(groups[0]?.api ?? targets.api, work, ({ done }) => {
+    return inEach(byOwnAlbum({ ...targets, images: lacking }), async ({ api, images }) => {
+      const answer = await api.run("copy-image", { to: album.id, comments: await whoseComments(api, withAllComments) }, images, options);
+
+      // The answer also names the files beneath the photos.
+      const copied = new Set(answer.copied.map(({ hash }) => hash));
+      return { ...answer, done: images.filter(({ hash }) => copied.has(hash)).length };
+    });
+  });
+  return change(albumApi(album.id), work, ({ done }) => {
     if (!done) return t("{album} has them already", { album: album.name });
     return tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album: album.name });
   });

@@ -9,6 +9,12 @@ const PHOTO_AT_END = /\/photo\/([0-9a-f]{22,64})$/;
 /** The address of the list that is shown, which may be a search. @param {string} base The timeline's address. */
 export const listInAddress = (base) => location.hash.replace(PHOTO_AT_END, "") || base;
 
+/** The photo whose comments the next viewer opens with. */
+let commentsWanted = "";
+
+/** For a link to a comment, which has the address of its photo. @param {string} hash */
+export const openWithComments = (hash) => (commentsWanted = hash);
+
 export class PhotoAddress {
   /** @type {{show(hash: string): unknown, close(): unknown} | null} */
   #viewer = null;
@@ -62,13 +68,16 @@ export class PhotoAddress {
     if (!module || signal.aborted || hash !== this.#hash || this.#viewer) return;
 
     const asSlideshow = this.#asSlideshow;
+    const withComments = commentsWanted === hash;
     this.#asSlideshow = false;
+    commentsWanted = "";
     this.#viewer = module.openViewer({
       api,
       me,
       tiles,
       hash,
       asSlideshow,
+      withComments,
       onShow: (/** @type {string} */ shown) => go(this.of((this.#hash = shown)), { replace: true }),
       onClose: (/** @type {string} */ last) => {
         [this.#viewer, this.#hash] = [null, null];

@@ -3,6 +3,7 @@
 import { button, fill, h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
 import { day } from "../core/text.js";
+import { FAVOURITE } from "../timeline/actions.js";
 import { isMember } from "./image.js";
 import { relabel } from "./player.js";
 import { canShare } from "./share.js";
@@ -126,7 +127,8 @@ export function makeBars(actions) {
     comments.hidden = stars.element.hidden && !(tile && me.may_comment);
     comments.ariaLabel = comments.title = said ? tn(said, "{n} comment", "{n} comments") : t("Comment");
     fill(comments, icon("comment"), said || null);
-    stars.show(image?.rating?.mine ?? null);
+    // Among all photos the heart may have been given in another album than that of the details.
+    stars.show(tile?.is_favourite ? FAVOURITE : (image?.rating?.mine ?? null));
   }
 
   return { element, player, draw };

@@ -108,7 +108,8 @@ export function factSection(subject, signal, onOverruled) {
   let details;
 
   function rows() {
-    const { image, is_date_mended: isMended } = details;
+    const { image, is_date_mended: isMended, isDateFromElsewhere } = details;
+    const dateSource = camera && !isDateFromElsewhere ? sourceText(camera.taken_from) : (isMended || isDateFromElsewhere) && t("set by a member");
     const { width, height } = tileOf(image);
     const pixels = width && height && `${width} × ${height}`;
     const file = joined(pixels, image.size && bytes(image.size), image.media?.split("/")[1]?.toUpperCase());
@@ -117,7 +118,7 @@ export function factSection(subject, signal, onOverruled) {
     const turned = image.turn && t("Shown turned by {degrees}°; the file is as it was added", { degrees: image.turn });
     const restored = image.restored_by && t("Restored by {who}", { who: nameOf(image.restored_by) });
     return [
-      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), camera ? sourceText(camera.taken_from) : isMended && t("set by a member"))]),
+      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), dateSource)]),
       camera?.place && placeFact(api, camera.place, sourceText(camera.place_from)),
       camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? t("Camera"), [camera.lens, exposure]),
       fact("photo", image.name, [file, turned, image.damaged && t("The file is damaged")], isMember(me, "contributor") && renameButton),

@@ -45,6 +45,9 @@ export class Panel {
   /** @type {HTMLElement | null} */
   #commentField = null;
   #visit = new AbortController();
+  /** Whether the next details that come shall be scrolled to the end of the first conversation. */
+  #wantsComments = false;
+  #hasDetails = false;
 
   /** @param {{onClose: () => unknown, onOpen: (entry: import("./image.js").Entry) => unknown}} listeners */
   constructor({ onClose, onOpen }) {
@@ -71,6 +74,7 @@ export class Panel {
     this.#visit.abort();
     this.#visit = new AbortController();
     this.#sections = [];
+    this.#wantsComments = this.#hasDetails = false;
     if (subject) {
       const [caption, comments] = [captionSection(subject), (subject.me.may_comment ? guestTalkSection : conversations)(subject)];
       const { signal } = this.#visit;
@@ -78,7 +82,8 @@ export class Panel {
       this.#commentField = comments.field;
       const overruled = overruledSection(subject);
       const facts = factSection(subject, signal, overruled.showWork);
-      this.#sections = [caption, overruled, peopleSection(subject), tagSection(subject), facts, albumSection(subject), stackSection(subject, this.#onOpen), ratingSection(), comments];
+      // The comments come before all that is loaded later, which would push them off a phone's screen.
+      this.#sections = [caption, comments, overruled, peopleSection(subject), tagSection(subject), facts, albumSection(subject), stackSection(subject, this.#onOpen), ratingSection()];
     }
     fill(this.#body, this.#sections.map((section) => section.element));
     this.#body.scrollTop = 0;
@@ -87,6 +92,14 @@ export class Panel {
   /** @param {import("./image.js").Details} details */
   show(details) {
     for (const section of this.#sections) section.show(details);
+    this.#hasDetails = true;
+    if (this.#wantsComments) this.scrollToComments();
+  }
+
+  /** Brings the newest comment into sight, with the field beneath it. */
+  scrollToComments() {
+    this.#wantsComments = !this.#hasDetails;
+    this.#commentField?.scrollIntoView({ block: "nearest" });
   }
 
   focusComment() {

@@ -1,17 +1,17 @@
 // The viewer: one image of the timeline on the whole screen.
 
-import { inAlbumOf } from "../all/albums.js";
-import { ApiError } from "../core/api.js";
+import { inAlbumOf, loadTiles } from "../all/albums.js";
+import { ApiError, allAlbums } from "../core/api.js";
 import { fill, h, icon, useStyle } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent, onNews, onReconnect } from "../core/news.js";
-import { rate, setHeart } from "../timeline/actions.js";
+import { FAVOURITE, rate, setHeart } from "../timeline/actions.js";
 import { fading, makeBars } from "./bars.js";
 import { compareSlider, useCompareStyle } from "./compare.js";
 import { followGestures } from "./gestures.js";
-import { isMember, pictureKey, shownTileOf, tileOf } from "./image.js";
+import { isMember, pictureKey, shownTileOf, tileOf, withFactsOf } from "./image.js";
 import { followKeys } from "./keys.js";
 import { imageActions, mayEdit, shortMenu } from "./menu.js";
 import { Panel } from "./panel.js";
@@ -40,6 +40,7 @@ const DETAILS_DELAY_MS = 60;
  * @property {import("../timeline/tiles.js").TileList} tiles
  * @property {string} hash of a tile, or of a file beneath it
  * @property {boolean} [asSlideshow] whether a slideshow starts at once
+ * @property {boolean} [withComments] whether the details open at the comments
  * @property {(hash: string) => unknown} onShow the user has gone to another image
  * @property {(hash: string) => unknown} onClose the user has closed the viewer; gets the top of the stack that was in sight
  */
@@ -98,7 +99,7 @@ class Viewer {
     toggleCompare: () => this.#toggleCompare(),
     toggleOriginal: () => this.#toggleOriginal(),
     showInAlbum: () => this.#showInAlbum(),
-    showComments: () => this.#showComments(),
+    showComments: () => this.#writeComment(),
     showMenu: (anchor) => this.#showMenu(anchor),
     rate: (stars) => this.#rate(stars),
     setHeart: (isOn) => this.#setHeart(isOn),
@@ -146,7 +147,11 @@ class Viewer {
     this.#dialog.showModal();
     this.#dialog.focus();
     this.#drawBars();
-    this.show(hash)?.then(() => options.asSlideshow && !signal.aborted && this.#runSlideshow(true));
+    this.show(hash)?.then(() => {
+      if (signal.aborted) return;
+      if (options.asSlideshow) this.#runSlideshow(true);
+      if (options.withComments) this.#showComments();
+    });
   }
 
   /** @param {string} hash */
@@ -253,12 +258,14 @@ class Viewer {
       const isListed = top?.hash === hash && !peeks;
       const { api, me } = inAlbumOf(this.#options, top);
       const beneath = isListed ? null : await api.get(`api/image/${hash}`).catch(nullIfNotFound);
+      const [inLibrary] = beneath && top?.album_ids ? await loadTiles(allAlbums, [beneath.image]) : [];
       // The user went on meanwhile, by the places of the list as it was.
       if (move !== this.#moves || hash !== this.#hash) return void (this.#life.signal.aborted || this.#locate());
       this.#offset = offset ?? Math.ceil(this.#offset) - 0.5;
       this.#options = { ...this.#options, api, me };
       this.#top = top?.hash ?? hash;
-      const tile = isListed ? top : beneath && { ...(peeks ? tileOf : shownTileOf)(beneath.image), album_ids: (top ?? this.#tile)?.album_ids };
+      const unlisted = beneath && (peeks ? tileOf : shownTileOf)(withFactsOf(beneath, inLibrary).image);
+      const tile = isListed ? top : unlisted && { ...unlisted, album_ids: (top ?? this.#tile)?.album_ids, is_favourite: inLibrary?.is_favourite };
       if (tile) this.#update(tile);
       else this.#showGone();
     } catch (error) {
@@ -287,6 +294,7 @@ class Viewer {
   #update(tile) {
     const slide = this.#strip.current;
     if (slide?.tile.hash !== tile.hash) return this.#present(tile);
+    if (slide.tile.turn !== tile.turn || slide.tile.taken !== tile.taken) this.#loadDetails().catch(() => {});
     if (pictureKey(slide.tile) !== pictureKey(tile)) return this.#showPicture(tile);
     const hasArrived = tile.local && !slide.tile.local;
     slide.tile = tile;
@@ -345,8 +353,8 @@ class Viewer {
     if (!hash || hash === this.#leaving) return;
     const details = await this.#options.api.get(`api/image/${hash}`).catch(nullIfNotFound);
     if (!details || load !== this.#detailLoads || hash !== this.#tile?.hash) return;
-    this.#details = details;
-    this.#panel.show(details);
+    this.#details = withFactsOf(details, this.#tile);
+    this.#panel.show(this.#details);
     this.#drawComparison();
     this.#drawBars();
   }
@@ -418,6 +426,11 @@ class Viewer {
 
   #showComments() {
     if (!this.#panel.isOpen) this.#showDetails(true);
+    this.#panel.scrollToComments();
+  }
+
+  #writeComment() {
+    this.#showComments();
     this.#panel.focusComment();
   }
 
@@ -443,6 +456,7 @@ class Viewer {
     if (!tile || !isMember(me, "viewer")) return;
     const { image, reload } = this.#subject(tile);
     if (this.#details?.image.rating) this.#details.image.rating.mine = stars;
+    tile.is_favourite = stars === FAVOURITE;
     this.#drawBars();
     await rate({ api, me, images: [{ ...tile, ...image() }] }, stars);
     await reload();
@@ -454,7 +468,7 @@ class Viewer {
     if (!tile) return;
 
     const { image, reload } = this.#subject(tile);
-    await setHeart({ api, me, images: [{ ...tile, ...image() }] }, isOn);
+    if (await setHeart({ api, me, images: [{ ...tile, ...image() }] }, isOn)) tile.is_favourite = isOn;
     await reload();
   }
 
@@ -556,7 +570,7 @@ class Viewer {
       s: () => this.#runSlideshow(!this.#slideshow.isRunning),
       "Shift+f": toggleFullScreen,
       i: () => this.#showDetails(!this.#panel.isOpen),
-      c: () => this.#showComments(),
+      c: () => this.#writeComment(),
       b: () => (this.#details?.source ? this.#toggleCompare() : this.#toggleOriginal()),
       f: () => this.#edit(),
       d: act("download"),

@@ -102,6 +102,69 @@ test("a turn and a date go to every album with one Undo, and a caption stays in 
   await expect(page.getByRole("region", { name: "Comments in Family" })).toContainText("Caption there: For all of us");
 });
 
+test("the viewer in Photos shows a member's correction, and the next one starts from it", async ({ library, bob, page, open }) => {
+  const { user, camera, family, info } = library;
+  await open(user, "#/all");
+  await tile(page, "a").click();
+  await press(page, "Details");
+
+  await family.run(bob, "set-date", "a.jpg", "--shift", "-7h");
+  await family.run(bob, "turn", "a.jpg", "right");
+  await expect(page.locator("[data-fact=calendar]")).toContainText("12:00 · set by a member");
+  await expect(page.getByText("Shown turned by 90°")).toBeVisible();
+  await shot(page, "audiences-corrected");
+
+  await fromViewerMenu(page, "Change…", "Turn left");
+  await expect(page.getByText("Shown turned by")).toBeHidden();
+  expect([(await info(camera)).turn ?? 0, (await info(family)).turn ?? 0]).toEqual([0, 0]);
+});
+
+test("a correction counts in Photos even if the album that disagrees cannot be changed @desktop", async ({ library: { user, camera }, bob, page, open }) => {
+  const club = await Album.make(bob, { name: "Club", photos: 0, members: { [user.name]: "contributor" } });
+  await camera.run(user, "copy-image", "b.jpg", "--to", club.id);
+  await club.sync();
+  await club.run(bob, "set-role", user.name, "viewer");
+  await club.run(bob, "turn", "b.jpg", "right");
+  await club.sync();
+
+  await open(user, "#/all");
+  await tile(page, "b").click();
+  await press(page, "Details");
+  await expect(page.getByText("Shown turned by 90°")).toBeVisible();
+  await fromViewerMenu(page, "Change…", "Turn left");
+
+  await expect(page.getByText("Unchanged in Club, where you can only look")).toBeVisible();
+  await expect(page.getByText("Shown turned by")).toBeHidden();
+  await page.close();
+  await club.discard();
+});
+
+test("adding from Photos warns of originals, asks about what another album hides, and counts only new photos", async ({ library, bob, page, open }) => {
+  const { user, camera, family, info } = library;
+  await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
+  await family.sync();
+  const club = await Album.make(user, { name: "Club", photos: 0 });
+
+  await open(user, `#/album/${club.id}`);
+  await press(page, "Choose from Photos");
+  await expect(page.getByText("The original of an edited photo goes along too")).toBeVisible();
+  await tile(page, "a").click();
+  await press(page, "Add to Club");
+  await expect(page.getByRole("dialog", { name: "Show what was hidden?" })).toContainText("It is hidden in Family.");
+  await shot(page, "audiences-hidden");
+  await press(page, "Cancel");
+  expect(await club.hashes()).toEqual({});
+
+  await camera.run(user, "caption", "a.jpg", "Only for me");
+  await open(user, `#/album/${camera.id}`);
+  await fromAlbumMenu(page, "Choose photos");
+  for (const name of "ab") await tile(page, name).click();
+  await press(page, "Add to an album");
+  await page.getByRole("button", { name: /^Family/ }).click();
+  await expect(page.getByText("Copied 1 photo to Family")).toBeVisible();
+  expect((await info(family)).caption).toBeFalsy();
+});
+
 test("a photo that was removed from two albums together is one photo in the trash", async ({ library: { user, camera, family }, page, open }) => {
   for (const album of [camera, family]) await album.run(user, "remove-image", "a.jpg");
   await open(user, "#/trash");

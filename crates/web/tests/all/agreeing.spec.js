@@ -1,0 +1,222 @@
+// Photos never contradicts an album: two members correct, hide, rate and add photos at random, and a plain model says what each
+// album and each member's Photos must show. SEED and STEPS choose another run.
+import { Album } from "../harness/albums.js";
+import { expect, test } from "../harness/index.js";
+import { Member } from "../harness/members.js";
+import { nextNumber } from "../harness/world.js";
+
+/** @typedef {import("@playwright/test").Page} Page */
+
+/**
+ * What the model knows of a photo in one album.
+ * @typedef {object} Copy
+ * @property {number} turn
+ * @property {string} taken
+ * @property {number} addedStep The step in which the album got the photo.
+ * @property {number} turnStep The step in which the turn was written there, or 0.
+ * @property {number} takenStep The same for the date.
+ * @property {boolean} isHidden
+ * @property {string | null} caption
+ * @property {Set<Member>} hearts
+ */
+
+/** @typedef {Album & {copies: Map<string, Copy>}} ModelAlbum */
+/** @typedef {{member: Member, page: Page, address: string, albums: ModelAlbum[]}} Person */
+/** @typedef {{person: Person, album: ModelAlbum | null, name: string, hash: string, step: number}} Move Without an album it is made in Photos. */
+
+const SEED = Number(process.env.SEED ?? 1);
+const STEPS = Number(process.env.STEPS ?? 30);
+const NAMES = ["a.jpg", "b.jpg", "c.jpg"];
+const TAKEN = "2024-07-14T12:20:00";
+const HOUR_MS = 3_600_000;
+
+let randomState = SEED;
+
+/** @type {<T>(choices: T[]) => T} */
+function pick(choices) {
+  randomState = (Math.imul(randomState, 1_664_525) + 1_013_904_223) >>> 0;
+  return choices[Math.floor((randomState / 2 ** 32) * choices.length)];
+}
+
+/** A person's copies of a photo, the oldest first. @type {(person: Person, name: string) => Copy[]} */
+const copiesOf = ({ albums }, name) => albums.flatMap(({ copies }) => copies.get(name) ?? []).sort((one, other) => one.addedStep - other.addedStep);
+
+/** What a person's Photos shows. @type {(person: Person, name: string) => {turn: number, taken: string, hasHeart: boolean}} */
+function inPhotos(person, name) {
+  const copies = copiesOf(person, name);
+  const newest = (/** @type {"turnStep" | "takenStep"} */ key) => copies.reduce((last, copy) => (copy[key] > last[key] ? copy : last));
+  return { turn: newest("turnStep").turn, taken: newest("takenStep").taken, hasHeart: copies.some(({ hearts }) => hearts.has(person.member)) };
+}
+
+/** @type {(move: Move) => {turn: number, taken: string, hasHeart: boolean}} */
+function inSight({ person, album, name }) {
+  const copy = album?.copies.get(name);
+  return copy ? { ...copy, hasHeart: copy.hearts.has(person.member) } : inPhotos(person, name);
+}
+
+/** @type {(taken: string, hours: number) => string} */
+const shifted = (taken, hours) => new Date(Date.parse(`${taken}Z`) + hours * HOUR_MS).toISOString().slice(0, 19);
+
+/** Opens the photo, and checks what the viewer says of it. @param {Move} move @param {...string} entries Those of the menus. */
+async function inViewer(move, ...entries) {
+  const { page, address } = move.person;
+  const { turn, taken, hasHeart } = inSight(move);
+  await page.goto("about:blank");
+  await page.goto(`${address}#/${move.album ? `album/${move.album.id}` : "all"}/photo/${move.hash}`);
+
+  const viewer = page.locator("dialog.viewer");
+  await expect(viewer.locator(".viewer-title p")).toContainText(taken.slice(11, 16));
+  await expect(viewer.getByRole("button", { name: "Favourite" })).toHaveAttribute("aria-pressed", String(hasHeart));
+  const isUpright = (/** @type {HTMLImageElement} */ picture) => picture.naturalWidth && picture.naturalWidth < picture.naturalHeight;
+  await expect.poll(() => viewer.locator("[data-place=current] .viewer-picture").evaluate(isUpright)).toBe(turn % 180 !== 0);
+
+  if (entries.length > 0) await viewer.getByRole("button", { name: "More", exact: true }).press("Enter");
+  for (const name of entries) await page.getByRole("menuitem", { name, exact: true }).click();
+  return page;
+}
+
+/** Each makes its move in the program and in the model. @type {Record<string, (move: Move) => Promise<void>>} */
+const MOVES = {
+  async turn(move) {
+    const turn = (inSight(move).turn + 90) % 360;
+    const page = await inViewer(move, "Change…", "Turn right");
+    await expect(page.getByText(`Turned ${move.name}`)).toBeVisible();
+
+    for (const copy of copiesOf(move.person, move.name)) Object.assign(copy, { turn, turnStep: move.step });
+  },
+
+  async shift(move) {
+    const taken = shifted(inSight(move).taken, -7);
+    const page = await inViewer(move, "Change…", "Change the date");
+    await page.getByLabel("Or shift by").fill("-7h");
+    await page.keyboard.press("Enter");
+    await expect(page.getByText(`Changed the date of ${move.name}`)).toBeVisible();
+
+    for (const copy of copiesOf(move.person, move.name)) Object.assign(copy, { taken, takenStep: move.step });
+  },
+
+  async heart(move) {
+    const { member } = move.person;
+    const { hasHeart } = inSight(move);
+    const page = await inViewer(move);
+    await page.getByRole("button", { name: "Favourite" }).press("Enter");
+    await expect(page.getByText(hasHeart ? "is no longer a favourite" : "is a favourite")).toBeVisible();
+
+    const copies = move.album && !hasHeart ? [move.album.copies.get(move.name)] : copiesOf(move.person, move.name);
+    for (const { hearts } of copies) hearts[hasHeart ? "delete" : "add"](member);
+  },
+
+  async add(move) {
+    const { person, name, step } = move;
+    const source = move.album?.copies.get(name) ?? copiesOf(person, name)[0];
+    const others = person.albums.filter(({ copies }) => copies.get(name) !== source);
+    const lacking = others.filter(({ copies }) => !copies.has(name));
+    const to = pick([...others, ...lacking, ...lacking]);
+    const page = await inViewer(move, "Add to an album");
+    await page.getByRole("button", { name: new RegExp(`^${to.name}`) }).click();
+    if (to.copies.has(name)) return expect(page.getByText(`${to.name} has them already`)).toBeVisible();
+
+    // A private album gets the covered picture without a question, since nobody else can open its original.
+    const hiding = person.albums.filter(({ copies }) => copies.get(name)?.isHidden);
+    if (hiding.length > 0 && (to.members.length > 1 || !source.isHidden)) {
+      const question = page.getByRole("dialog", { name: "Show what was hidden?" });
+      await expect(question).toContainText(new RegExp(`It is hidden in (${hiding.map((album) => album.name).join("|")})\\.`));
+
+      const agrees = pick([true, false]);
+      await question.getByRole("button", { name: agrees ? "Show it anyway" : "Cancel" }).click();
+      if (!agrees) return;
+    }
+    await expect(page.getByText(`Copied 1 photo to ${to.name}`)).toBeVisible();
+
+    const { turn, taken } = inPhotos(person, name);
+    const hearts = new Set([...source.hearts].filter((member) => to.members.includes(member)));
+    to.copies.set(name, { ...source, turn, taken, hearts, addedStep: step, turnStep: turn ? step : 0, takenStep: taken === TAKEN ? 0 : step });
+  },
+
+  // The commands of the shell change one album, so these make the albums disagree.
+  async turnInShell({ person, album, name, step }) {
+    await album.run(person.member, "turn", name, "left");
+    const copy = album.copies.get(name);
+    Object.assign(copy, { turn: (copy.turn + 270) % 360, turnStep: step });
+  },
+
+  async shiftInShell({ person, album, name, step }) {
+    await album.run(person.member, "set-date", name, "--shift", "2h");
+    const copy = album.copies.get(name);
+    Object.assign(copy, { taken: shifted(copy.taken, 2), takenStep: step });
+  },
+
+  async captionInShell({ person, album, name, step }) {
+    const caption = `Only for ${album.name}, ${step}`;
+    await album.run(person.member, "caption", name, caption);
+    album.copies.get(name).caption = caption;
+  },
+
+  async hideInShell({ person, album, name }) {
+    const copy = album.copies.get(name);
+    if (copy.isHidden) return;
+
+    // The box lies in the middle, so it is the same part however the photo is turned.
+    await album.run(person.member, "filter", name, "hide:25%,25%,50%,50%", "--show");
+    copy.isHidden = true;
+  },
+};
+
+/** Compares a person's albums and their Photos with the model. @param {Person} person */
+async function check(person) {
+  const load = (/** @type {string} */ id) => person.page.evaluate(async (url) => (await fetch(url)).json(), `${person.address}albums/${id}/api/tiles`);
+  const byName = ({ tiles, favourites = [] }, read) => Object.fromEntries(tiles.map((tile) => [tile.name, read(tile, favourites.includes(tile.hash))]));
+
+  for (const { id, name: albumName, copies } of person.albums) {
+    const found = byName(await load(id), ({ turn, taken, shows, caption }, hasHeart) => [turn, taken, Boolean(shows), caption ?? null, hasHeart]);
+    const expected = [...copies].map(([name, copy]) => [name, [copy.turn, copy.taken, copy.isHidden, copy.caption, copy.hearts.has(person.member)]]);
+    expect(found, `${albumName}, for ${person.member.name}`).toEqual(Object.fromEntries(expected));
+  }
+
+  const photos = await load("all");
+  const names = NAMES.filter((name) => copiesOf(person, name).length > 0);
+  const found = byName(photos, ({ turn, taken, shows }, hasHeart) => ({ turn: (shows ?? { turn }).turn, taken, hasHeart }));
+  expect(found, `Photos of ${person.member.name}`).toEqual(Object.fromEntries(names.map((name) => [name, inPhotos(person, name)])));
+
+  const dates = photos.tiles.map(({ taken }) => taken);
+  expect(dates, "the newest come first").toEqual(dates.toSorted().reverse());
+}
+
+test("amid random corrections, boxes, hearts and copies, each album and Photos show what was meant @desktop", async ({ page, newPage, open }) => {
+  test.setTimeout(test.info().timeout + STEPS * 30_000);
+  const [ann, ben] = [await Member.named(`ann${nextNumber()}`), await Member.named(`ben${nextNumber()}`)];
+  const members = { [ben.name]: "contributor" };
+  const camera = await Album.make(ann, { name: "Camera", photos: NAMES.map((name) => ({ name, taken: TAKEN, picture: 0 })) });
+  const family = await Album.make(ann, { name: "Family", photos: 0, members });
+  const club = await Album.make(ann, { name: "Club", photos: 0, members });
+  await camera.run(ann, "copy-image", ...NAMES.slice(0, 2), "--to", family.id);
+  await family.sync();
+
+  const untouched = { turn: 0, taken: TAKEN, turnStep: 0, takenStep: 0, isHidden: false, caption: null };
+  const copiesNamed = (names, addedStep) => new Map(names.map((name) => [name, { ...untouched, addedStep, hearts: new Set() }]));
+  [camera.copies, family.copies, club.copies] = [copiesNamed(NAMES, -1), copiesNamed(NAMES.slice(0, 2), 0), new Map()];
+
+  const bensPage = await newPage();
+  const people = [
+    { member: ann, page, address: await open(ann, "#/all"), albums: [camera, family, club] },
+    { member: ben, page: bensPage, address: await open(ben, "#/all", bensPage), albums: [family, club] },
+  ];
+  const hashes = await camera.hashes();
+
+  for (let step = 1; step <= STEPS; step++) {
+    const person = pick(people);
+    const kind = pick([...Object.keys(MOVES), "add", "shift"]);
+    const album = pick(person.albums.filter(({ copies }) => copies.size > 0));
+    const name = pick([...album.copies.keys()]);
+    const isInPhotos = !kind.endsWith("InShell") && pick([true, false]);
+
+    await test.step(`seed ${SEED}, step ${step}: ${kind} ${name} by ${person.member.name} in ${isInPhotos ? "Photos" : album.name}`, async () => {
+      await MOVES[kind]({ person, album: isInPhotos ? null : album, name, hash: hashes[name], step });
+      await Promise.all([family.sync(), club.sync()]);
+      for (const each of people) await check(each);
+    });
+  }
+
+  await Promise.all(people.map((person) => person.page.close()));
+  await Promise.all([ann.stop("SIGKILL"), ben.stop("SIGKILL")]);
+});
