@@ -132,7 +132,7 @@ pub async fn open_album(
         }
         if Instant::now() >= deadline {
             let message = format!("no member of {name} is online");
-            let hint = "the album arrives automatically as soon as one of them is; then try again";
+            let hint = "the album arrives automatically as soon as a member who knows of you is online; then try again";
             return Err(Failure::new(Code::Unreachable, message, hint)
                 .because(Reason::NoMemberOnline { album: name.to_owned() }));
         }

@@ -30,8 +30,12 @@ pub(crate) fn find_removals(
 
     let albums = albums_in_use(node);
     let Some(user) = find_member_of_any(node, &albums, name)? else {
+        let members = albums.iter().flat_map(|album| album.roles()).filter(|(_, role)| *role > Role::None);
+        let names: Vec<String> = members.map(|(user, _)| node.name_of(&user)).collect();
+
         let message = format!("no member {name:?} in any of your albums");
-        return Err(Failure::new(Code::NotFound, message, "/members lists the members of an album"));
+        let hint = did_you_mean(name, &names, "/members lists the members of an album");
+        return Err(Failure::new(Code::NotFound, message, hint));
     };
 
     let theirs: Vec<&Album> = albums.into_iter().filter(|album| album.may(&user, Role::Viewer)).collect();
