@@ -10,6 +10,7 @@
 //! | comment | all |
 //! | any other | the last of its slot in the total order |
 
+mod choices;
 mod outside;
 pub mod people;
 mod place;
@@ -24,6 +25,8 @@ use crate::fact::{Fact, is_camera_time};
 use crate::id::BlobHash;
 use crate::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crate::name::{self, NameError};
+#[doc(hidden)]
+pub use choices::{Choice, ChoiceHistory};
 pub use outside::Guest;
 pub use place::place;
 pub use source::Source;

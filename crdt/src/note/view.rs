@@ -55,16 +55,23 @@ impl Album {
             return Vec::new();
         }
 
-        let mut unreplaced: Vec<(FactPosition, Option<&str>)> = Vec::new();
-        for (note, keys) in self.live.notes.starting_at(&self.graph, *file, field, "") {
-            if !keys.key.is_empty() || unreplaced.len() == RIVALS_MAX {
+        let notes = self.live.notes.starting_at(&self.graph, *file, field, "");
+        let slot = notes.take_while(|(_, keys)| keys.key.is_empty()).map(|(note, _)| note);
+        self.unreplaced(slot).into_iter().map(|note| note_keys(&self.graph, note).value).collect()
+    }
+
+    /// Those of these notes that none of the others has seen. They are of one slot, and the newest comes first.
+    pub(super) fn unreplaced(&self, notes: impl Iterator<Item = FactPosition>) -> Vec<FactPosition> {
+        let mut unreplaced: Vec<FactPosition> = Vec::new();
+        for note in notes {
+            if unreplaced.len() == RIVALS_MAX {
                 break;
             }
-            if !unreplaced.iter().any(|(later, _)| self.follows(*later, note)) {
-                unreplaced.push((note, keys.value));
+            if !unreplaced.iter().any(|later| self.follows(*later, note)) {
+                unreplaced.push(note);
             }
         }
-        unreplaced.into_iter().map(|(_, value)| value).collect()
+        unreplaced
     }
 
     /// A file's caption.

@@ -6,6 +6,7 @@ use crate::album::Album;
 use crate::fact::Fact;
 use crate::graph::{FactPosition, OpNumber};
 use crate::history::{FirstOps, first_op_of};
+use crate::id::{BlobHash, HeaderHash};
 use crate::note::table::note_keys;
 use crate::note::{Field, Note, YES};
 use crate::packed::Class;
@@ -14,6 +15,8 @@ use crate::packed::Class;
 const IMPORT_KEY: &str = "words";
 /// The key of the one that begins the turns which a device writes by itself.
 pub(super) const UPRIGHT_KEY: &str = "upright";
+/// The key of the one that begins a command which merges edits.
+const MERGED_KEY: &str = "merged";
 
 /// Makes the facts of a command count as imported, also if they have no entry.
 pub fn mark_as_imported(facts: &mut Vec<Fact>, at: u64) {
@@ -32,13 +35,30 @@ pub fn mark_as_typed(facts: &mut [Fact]) {
     }
 }
 
+/// Makes a command known as one that merges edits. `picture` is one of its results.
+pub fn mark_as_merge(facts: &mut Vec<Fact>, picture: BlobHash, at: u64) {
+    facts.insert(0, source_note(picture, MERGED_KEY, at));
+}
+
+impl Album {
+    /// Whether a received op belongs to a command that merges edits.
+    #[doc(hidden)]
+    pub fn is_merge(&self, op: &HeaderHash) -> bool {
+        self.graph.find(op).is_some_and(|op| Imports::new(self).source_key(op) == Some(MERGED_KEY))
+    }
+}
+
 pub(super) fn begin_with_source(facts: &mut Vec<Fact>, key: &str, at: u64) {
     if let Some(&(Fact::Note(Note { image: Some(file), .. }) | Fact::Rating { image: file, .. })) =
         facts.first()
     {
-        let note = Note::of_file(file, Field::Source, Some(YES.to_owned()), at);
-        facts.insert(0, Note { key: key.to_owned(), ..note }.into());
+        facts.insert(0, source_note(file, key, at));
     }
+}
+
+fn source_note(file: BlobHash, key: &str, at: u64) -> Fact {
+    let note = Note::of_file(file, Field::Source, Some(YES.to_owned()), at);
+    Note { key: key.to_owned(), ..note }.into()
 }
 
 /// Finds the beginnings of commands, and remembers them.

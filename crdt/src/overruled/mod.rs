@@ -24,7 +24,7 @@ use crate::id::{BlobHash, HeaderHash, UserId};
 use crate::note::table::{THE_ALBUM, note_keys};
 use crate::note::{Field, NoteStanding, RIVALS_MAX};
 use finder::Finder;
-pub use imported::{mark_as_imported, mark_as_typed};
+pub use imported::{mark_as_imported, mark_as_merge, mark_as_typed};
 pub use later_work::{LaterFate, LaterWork, UndoOutcome};
 use replaced::Replacement;
 

@@ -35,7 +35,7 @@ pub(super) struct Replacement {
 /// Tells such removals from those that a person asked for.
 pub(super) struct Replacements<'a> {
     album: &'a Album,
-    /// The first ops of the commands that choose a version to show. Finding them takes a pass over all facts.
+    /// The first ops of the commands that choose a picture to show. Finding them takes a pass over all facts.
     choosing_commands: OnceCell<BTreeSet<OpNumber>>,
 }
 
@@ -73,10 +73,7 @@ impl<'a> Replacements<'a> {
 
         let choosing_commands = self.choosing_commands.get_or_init(|| {
             let is_choice = |fact: &FactPosition| {
-                graph
-                    .packed(*fact)
-                    .note_keys()
-                    .is_some_and(|keys| keys.field == Field::Top && keys.value.is_some())
+                graph.packed(*fact).note_keys().is_some_and(|keys| keys.field == Field::Top)
             };
             album
                 .all_facts()
