@@ -20,7 +20,12 @@ const LOOK_FILTERS: [&str; 13] = [
 /// The filters that count the pixels which the steps before them leave. So their order matters, and they only add up.
 const PLACED_FILTERS: [&str; 7] = ["crop", "unskew", "straighten", "rotate", "flip", "resize", "hide"];
 /// People use these to make something unrecognisable, so no other filter replaces them.
-const CONCEALING_FILTERS: [&str; 5] = ["blur", "box", "pixelate", "backdrop", "background"];
+pub(super) const CONCEALING_FILTERS: [&str; 5] = ["blur", "box", "pixelate", "backdrop", "background"];
+/// The sliders that leave a picture as it is when they stand at 0.
+const SLIDERS_FROM_ZERO: [&str; 11] = [
+    "enhance", "exposure", "highlights", "shadows", "curve", "contrast", "lightness", "brightness", "warmth",
+    "saturation", "vignette",
+];
 
 /// What a filter is in an edit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +67,7 @@ pub enum Replacing {
 
 impl Replacing {
     /// The steps of an edit after the new ones have been applied to it. It keeps all that the earlier steps crop or hide.
+    /// A step that [changes nothing](changes_nothing) only removes the earlier one of its kind, so no step may be left.
     pub fn apply<'a>(self, earlier: &[&'a str], new: &[&'a str]) -> Vec<&'a str> {
         if self == Replacing::Nothing {
             return [earlier, new].concat();
@@ -78,7 +84,7 @@ impl Replacing {
 
         // The new steps keep their own order, so each search begins after the one before.
         let mut start = steps.iter().rposition(|step| is_placed(step)).map_or(0, |position| position + 1);
-        for &step in new {
+        for &step in new.iter().filter(|step| !changes_nothing(step)) {
             let rank = Role::of(step).rank;
             let comes_later = |other: &&str| rank.is_some() && Role::of(other).rank > rank;
             let position =
@@ -111,7 +117,16 @@ pub fn is_placed(step: &str) -> bool {
     PLACED_FILTERS.contains(&filter_of(step))
 }
 
-fn filter_of(step: &str) -> &str {
+/// Whether a stored step is a look at 0 %, or a slider at its neutral value.
+pub fn changes_nothing(step: &str) -> bool {
+    match step.split_once(':') {
+        Some(("look", values)) => values.ends_with(",0"),
+        Some((filter, "0")) => SLIDERS_FROM_ZERO.contains(&filter),
+        _ => false,
+    }
+}
+
+pub(super) fn filter_of(step: &str) -> &str {
     step.split(':').next().unwrap_or(step)
 }
 
@@ -165,6 +180,35 @@ mod tests {
         ];
         check_all(Replacing::SameKinds, &rows);
         check_all(Replacing::Nothing, &[("sepia", "sepia", "sepia+sepia")]);
+    }
+
+    #[test]
+    fn a_step_that_changes_nothing_takes_the_earlier_one_off() {
+        let rows = [
+            ("crop:1,1,5,5+look:vivid", "look:classic,0", "crop:1,1,5,5"),
+            ("sepia+hide:1,1,2,2+warmth:20", "look:soft,0+warmth:0", "hide:1,1,2,2"),
+            ("resize:1500+style:ink", "look:soft,0", ""),
+            ("exposure:1", "look:soft,0", "exposure:1"),
+            ("look:vivid", "look:soft,10", "look:soft,10"),
+        ];
+        check_all(Replacing::SameKinds, &rows);
+        check_all(Replacing::Nothing, &[("warmth:20", "warmth:0", "warmth:20+warmth:0")]);
+    }
+
+    #[test]
+    fn each_slider_at_zero_leaves_all_pixels_as_they_are() {
+        use crate::{Channels, Raster, Recipe, Samples};
+
+        let samples = (0..16 * 16 * 3_u32).map(|index| (index * 7 % 200) as u8).collect();
+        let picture = Raster::new(16, 16, Channels::Rgb, Samples::U8(samples)).unwrap();
+
+        for filter in SLIDERS_FROM_ZERO {
+            let recipe: Recipe = format!("{filter}:0").parse().unwrap();
+            let result = recipe.apply(&picture, &mut |_| std::ops::ControlFlow::Continue(())).unwrap();
+
+            assert!(changes_nothing(&recipe.to_string()), "{recipe}");
+            assert_eq!(result.pixel_hash(), picture.pixel_hash(), "{recipe}");
+        }
     }
 
     #[test]

@@ -11,13 +11,15 @@
 //!
 //! [`read`] makes a [`Wording`] of typed words: `tokens.rs` cuts them up, `words.rs` and `labels.rs` say what they mean, `parts.rs`
 //! groups them by step, and `steps.rs` writes each step, unless `refusals.rs` objects. `open.rs` then completes the open form for a
-//! photo's size. `gentle.rs` keeps words from clipping light and dark shades, and `edit.rs` says how new steps change an edit.
+//! photo's size. `gentle.rs` keeps words from clipping light and dark shades, `edit.rs` says how new steps change an edit, and
+//! `merge.rs` how two edits become one.
 
 mod amounts;
 mod edit;
 mod gentle;
 mod labels;
 mod lengths;
+mod merge;
 mod open;
 mod parts;
 mod refusals;
@@ -28,10 +30,11 @@ mod tests;
 mod tokens;
 mod words;
 
-pub use self::edit::{Replacing, Role, is_placed};
-pub use self::gentle::GENTLE_FILTERS;
+pub use self::edit::{Replacing, Role, changes_nothing, is_placed};
+pub use self::gentle::{GENTLE_FILTERS, Gentler, gentler};
 pub use self::labels::{CHOICE_LABELS, FILTER_LABELS, LOOKS, Look};
 pub use self::lengths::{AUTO, EXAMPLE_SIDE, LENGTHS, Length, STYLE_SIDE};
+pub use self::merge::EditValues;
 pub use self::open::{OpenRecipe, PhotoSize, Stronger, complete, is_open, stronger, with_stand_ins};
 pub use self::sides::read_for_editor;
 use self::steps::StepWording;
@@ -128,6 +131,7 @@ pub fn read(typed_words: &[&str]) -> Result<Wording, Box<Misread>> {
     let tokens = tokens::split(typed_words);
     refusals::check_css_factors(typed_words)?;
     refusals::check_complaints(&tokens)?;
+    refusals::check_wish_for_original(typed_words)?;
 
     let mut misread = match read_tokens(&tokens) {
         Ok(wording) => return Ok(wording),
@@ -176,6 +180,7 @@ fn read_tokens(tokens: &[Token]) -> Result<Wording, Box<Misread>> {
 
     let parts = parts::group(tokens);
     refusals::check_background(&parts)?;
+    refusals::check_objects(&parts)?;
     let is_joined = parts.iter().skip(1).all(|part| part.is_joined);
 
     let mut steps = Vec::new();

@@ -74,8 +74,12 @@ impl Part {
         self.is_filter(filter) && self.numbers.is_empty() && self.words.is_empty()
     }
 
+    pub(super) fn has_no_values(&self) -> bool {
+        self.numbers.is_empty() && self.qualifiers.is_empty() && self.words.is_empty()
+    }
+
     fn is_empty(&self) -> bool {
-        self.head.is_none() && self.numbers.is_empty() && self.qualifiers.is_empty() && self.words.is_empty()
+        self.head.is_none() && self.has_no_values()
     }
 
     /// Some values say by themselves which filter is meant.

@@ -37,6 +37,13 @@ const CSS_FACTORS: [(&str, &str); 3] =
 /// In brackets, a number up to this is a factor even without a percent sign.
 const CSS_FACTOR_MAX: f32 = 3.0;
 
+/// What people type to get a photo back as it was.
+const WISHES_FOR_ORIGINAL: [&str; 4] = ["original", "none", "no filter", "no look"];
+/// Before the bare name of a filter, these are no step of their own: `auto rotate` asks to set a photo upright.
+const VERBS: [&str; 5] = ["auto", "automatic", "fix", "improve", "restore"];
+/// After one of these, `edges` means a part of the photo and not the filter that draws outlines.
+const FILTERS_APPLIED_TO_EDGES: [&str; 6] = ["sharpen", "blur", "enhance", "exposure", "brightness", "crop"];
+
 type Checked = Result<(), Box<Misread>>;
 
 /// `filter` is the one that the part names, if that is no style and no look.
@@ -88,6 +95,41 @@ pub(super) fn check_complaints(tokens: &[Token]) -> Checked {
         }
         _ => Ok(()),
     }
+}
+
+/// Fails for `no filter`, which is no step.
+pub(super) fn check_wish_for_original(typed_words: &[&str]) -> Checked {
+    let text = typed_words.join(" ");
+    if !WISHES_FOR_ORIGINAL.iter().any(|wish| wish.eq_ignore_ascii_case(text.trim())) {
+        return Ok(());
+    }
+
+    let advice = "any look at 0% takes a look off and keeps the crop, as in /filter --all classic 0% --show";
+    Err(refusal("recipe", "the wish", "a filter", &text, advice.to_owned()))
+}
+
+/// Fails for `auto rotate` and `sharpen edges`. As two steps they would lay the photo on its side, or leave only its outlines.
+pub(super) fn check_objects(parts: &[Part]) -> Checked {
+    let bare_filter = |part: &Part| match part.head {
+        Some(Head::Name(Name::Filter(filter) | Name::Directed(filter, _))) if part.has_no_values() => {
+            Some(filter)
+        }
+        _ => None,
+    };
+
+    for (first, second) in parts.iter().zip(parts.iter().skip(1)) {
+        let Some((first_filter, second_filter)) = bare_filter(first).zip(bare_filter(second)) else {
+            continue;
+        };
+
+        let is_verb = VERBS.iter().any(|verb| verb.eq_ignore_ascii_case(&first.name));
+        let is_about_edges = second_filter == "edges" && FILTERS_APPLIED_TO_EDGES.contains(&first_filter);
+        if !second.is_separated && (is_verb || is_about_edges) {
+            let advice = format!("if you mean two steps, type {} + {}", first.name, second.name);
+            return Err(refusal(first_filter, "the object", "one that it takes", &second.name, advice));
+        }
+    }
+    Ok(())
 }
 
 /// Fails for `darken the background`. As a step of its own, `background` would make it white.

@@ -118,6 +118,17 @@ fn people_get_gentle_steps_and_scripts_keep_the_steps_that_they_spell() {
 }
 
 #[test]
+fn a_recipe_that_clips_has_a_gentler_one() {
+    let gentler_of = |text: &str| gentler(text).map(|it| (it.filter, it.recipe));
+
+    let expected = ("sepia".to_owned(), "blur:auto+backdrop:look:sepia+curve:20".to_owned());
+    assert_eq!(gentler_of("blur:auto+backdrop:sepia+contrast:20"), Some(expected));
+    for text in ["look:sepia", "contrast:-15", "brightness:0", "grayscale"] {
+        assert_eq!(gentler_of(text), None, "{text}");
+    }
+}
+
+#[test]
 fn a_factor_and_a_sign_go_the_way_that_was_typed() {
     let rows = [
         ("scale 2", "resize:1200"),
@@ -174,6 +185,12 @@ fn words_that_would_give_another_picture_are_refused_with_words_that_work() {
         ("vivid 150%", "vivid 50%"),
         ("rotate a bit left", "straighten 2"),
         ("a little smaller", "resize 80%"),
+        ("auto rotate", "auto + rotate"),
+        ("fix blur", "fix + blur"),
+        ("sharpen edges", "sharpen + edges"),
+        ("soften the edges", "soften + edges"),
+        ("No filter", "classic 0%"),
+        ("original", "classic 0%"),
     ] {
         let hint = read(&[typed]).expect_err(typed).hint();
         assert!(hint.contains(advised), "{typed}: {hint}");
@@ -184,6 +201,8 @@ fn words_that_would_give_another_picture_are_refused_with_words_that_work() {
         ("sepia, background", "sepia+background:white"),
         ("very vivid", LOOKS[0].recipe),
         ("denoise 2", "median:2"),
+        ("auto rotate left", "auto+rotate:270"),
+        ("grayscale edges", "grayscale+edges"),
         ("sharpness 50%", "sharpen:0.5"),
         ("crop 50%", "crop:1000,750,2000,1500"),
         ("crop 100,50 800x600", "crop:100,50,800,600"),
