@@ -15,7 +15,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import urllib.parse
 import urllib.request
 import zipfile
 from pathlib import Path
@@ -33,6 +32,7 @@ if not all(map(shutil.which, ("exiftool", "ffmpeg", "ffprobe"))):
     skip("no exiftool or ffmpeg")
     sys.exit()
 
+from page_client import open_page
 from PIL import Image, ImageChops, ImageOps, ImageStat
 from reader import DIRECT, Visit
 
@@ -238,28 +238,42 @@ def check_dated_export(alice: Machine) -> dict[str, bytes]:
     return finished
 
 
+def check_export_for_others(alice: Machine) -> None:
+    """A small JPEG has the corrections too, and `--strip-gps` leaves the dates but no place."""
+    reply = alice("export", "small", "--size", "1000")
+    files = {path.name: path.read_bytes() for path in files_in(alice.folder / "small")}
+    check_origin("a small original", files["untouched.jpg"], TAKEN, LIMA)
+    assert reply["with_location"] == sum("Composite:GPSPosition" in read_tags(content) for content in files.values()), reply
+
+    film = "-v error -f lavfi -i testsrc=d=0.2:s=64x48 -metadata location=-33.8568+151.2153/ film.mp4"
+    subprocess.run(["ffmpeg", *film.split()], cwd=alice.folder, check=True)
+    assert "Composite:GPSPosition" in read_tags((alice.folder / "film.mp4").read_bytes())
+    alice("add-image", "film.mp4")
+
+    for folder, flags in ("no-place", []), ("small-no-place", ["--size", "50"]):
+        reply = alice("export", folder, "--strip-gps", *flags)
+        assert reply["written"] == len(files) + 1 and "with_location" not in reply, reply
+        for path in files_in(alice.folder / folder):
+            check_origin(path.name, path.read_bytes(), TAKEN if path.stem == "moved" else None, None)
+
+
 def fetch(address: str, browser: urllib.request.OpenerDirector = DIRECT) -> bytes:
     with browser.open(address) as answer:
         return answer.read()
 
 
 def check_members_gallery(alice: Machine, shown: dict[str, str], finished: dict[str, bytes]) -> None:
-    with alice.driver().start("--json", "gallery", stdout=subprocess.PIPE) as gallery:
-        try:
-            assert gallery.stdout
+    with open_page(alice) as page:
+        link, browser = page.address, page.browser
+        assert fetch(f"{link}original/{shown['scan.tif']}?finished", browser) == finished["scan.png"]
+        assert fetch(f"{link}original/{shown['moved.jpg']}?finished", browser) == finished["moved.jpg"]
 
-            # The link pairs a browser by a cookie, and its page has a link to the gallery.
-            browser = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
-            with browser.open(json.loads(gallery.stdout.readline())["url"]) as page:
-                link = urllib.parse.urljoin(page.url, page.read().decode().split('<a href="')[1].split('"')[0])
+        wish = {"images": [{"hash": shown["kept.jpg"], "name": "kept.sepia.jpg"}], "finished": True, "jpegs": {}, "strip_gps": True}
+        with browser.open(urllib.request.Request(f"{link}api/download", json.dumps(wish).encode(), page.headers)) as answer:
+            check_origin("a download without its place", fetch(link + json.load(answer)["path"], browser), SCANNED, None)
 
-            assert fetch(f"{link}original/{shown['scan.tif']}?finished", browser) == finished["scan.png"]
-            assert fetch(f"{link}original/{shown['moved.jpg']}?finished", browser) == finished["moved.jpg"]
-
-            shared = fetch(f"{link}large/{shown['moved.jpg']}?taken=1974-08-17T10:00:00", browser)
-            check_origin("a shared picture", shared, TAKEN, None)
-        finally:
-            gallery.terminate()
+        shared = fetch(f"{link}large/{shown['moved.jpg']}?taken=1974-08-17T10:00:00", browser)
+        check_origin("a shared picture", shared, TAKEN, None)
 
 
 def check_no_place_is_added_for_outsiders(alice: Machine, shown: dict[str, str]) -> None:
@@ -346,6 +360,7 @@ def check_dates_and_places(alice: Machine) -> None:
     check_members_gallery(alice, shown, check_dated_export(alice))
     check_no_place_is_added_for_outsiders(alice, shown)
     check_apply_keeps_origin(alice)
+    check_export_for_others(alice)
 
 
 def main() -> None:

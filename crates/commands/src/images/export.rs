@@ -7,10 +7,10 @@ use node::stacks::Reach;
 use crate::command::run_boxed;
 use crate::images::cut_warning::CutWarning;
 use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};
-use crate::images::export_shown::ExportShown;
+use crate::images::export_shown::{ExportShown, PlaceWarning};
 use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
-use crate::images::finished::JpegWish;
+use crate::images::finished::{FileWishes, JpegWish};
 use crate::images::watched_output::WatchedForOthers;
 use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
 use crate::prelude::*;
@@ -27,6 +27,7 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// --shown exports the photos as the album shows them, for example for a print shop. Each photo becomes one upright,
 /// full-size file with its edit applied, under the photo's name. --jpeg does the same, and converts each picture that is no
 /// JPEG. --size also makes it small enough for a message. An animation gives its first frame, and videos stay as they are.
+/// The files keep their location, unless you add --strip-gps.
 ///
 /// --sidecars writes an XMP file x.jpg.xmp next to each x.jpg. It contains the caption, tags, people, comments, rating,
 /// date, location and rotation, and who added the photo. Other photo programs can read these files, and so can add-image.
@@ -56,7 +57,7 @@ use crate::selection::select::{SelectFlags, StackFlags};
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
   calotype export ~/prints --shown --tag print
-  calotype export ~/to-send --size 2048
+  calotype export ~/to-send --size 2048 --strip-gps
   calotype export ~/library --sidecars --by-date
   calotype export ~/Pictures/trip --follow --by-date
   calotype export --web /media/usb/trip --taken 2024
@@ -88,7 +89,7 @@ pub struct Arguments {
 #[derive(Default, Args, Serialize, Deserialize)]
 #[command(mut_arg(AllAlbumsFlag::ID, |flag| {
     flag.help("Export each album to its own folder, with its metadata, comments and chat")
-        .conflicts_with_all(["zip", "web", "follow", "shown", "jpeg", "size", "lightroom"])
+        .conflicts_with_all(["zip", "web", "follow", "shown", "jpeg", "size", "strip_gps", "lightroom"])
 }))]
 #[serde(default)]
 pub(crate) struct ExportFlags {
@@ -105,19 +106,24 @@ pub(crate) struct ExportFlags {
     #[arg(value_parser = clap::value_parser!(u32).range(16..=65_535))]
     #[serde(skip_serializing_if = "Option::is_none")]
     size: Option<u32>,
+    /// As --shown, and remove the GPS location from each file
+    #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    strip_gps: bool,
     #[command(flatten)]
     #[serde(rename = "tree", skip_serializing_if = "AllAlbumsFlag::is_unset")]
     all_albums: AllAlbumsFlag,
 }
 
 impl ExportFlags {
-    fn jpeg_wish(&self) -> Option<JpegWish> {
-        (self.jpeg || self.size.is_some()).then_some(JpegWish { long_side: self.size })
+    fn wishes(&self) -> FileWishes {
+        let jpeg = (self.jpeg || self.size.is_some()).then_some(JpegWish { long_side: self.size });
+        FileWishes { jpeg, strip_gps: self.strip_gps }
     }
 
     /// A converted photo is meant to be passed on, so it must not show what an edit leaves out.
     fn wants_finished_files(&self) -> bool {
-        self.shown || self.jpeg_wish().is_some()
+        self.shown || self.wishes() != FileWishes::default()
     }
 }
 
@@ -261,7 +267,7 @@ impl TakesFlags for Export {
         if flags.all_albums.is_set() {
             run_boxed(ExportTree::instead_of(self)?, node, progress_sender).await
         } else if flags.wants_finished_files() {
-            run_boxed(ExportShown::for_folder(self, flags.jpeg_wish()), node, progress_sender).await
+            run_boxed(ExportShown::for_folder(self, flags.wishes()), node, progress_sender).await
         } else {
             run_boxed(self, node, progress_sender).await
         }
@@ -304,7 +310,7 @@ impl TakesFlags for ExportZip {
         if flags.all_albums.is_set() {
             Err(Failure::new(Code::Usage, "an archive cannot hold all albums", "export into a folder"))
         } else if flags.wants_finished_files() {
-            run_boxed(ExportShown::for_archive(self, flags.jpeg_wish()), node, progress_sender).await
+            run_boxed(ExportShown::for_archive(self, flags.wishes()), node, progress_sender).await
         } else {
             run_boxed(self, node, progress_sender).await
         }
@@ -386,10 +392,12 @@ impl Show for ExportReport {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: CutWarning = keys.read()?;
+        let cuts: CutWarning = keys.read()?;
+        let places: PlaceWarning = keys.read()?;
         let mut page = self.page(paint, columns);
 
-        page.notes += &keys.notes();
+        page.notes += &cuts.notes();
+        page.notes.extend(places.text().map(|warning| format!("{warning}\n")));
         Ok(page)
     }
 }

@@ -3,11 +3,12 @@
 use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
 use node::blobs::discard_if_damaged;
+use versions::finishing::read_place;
 
 use super::cut_warning::CutWarning;
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
-use super::finished::{FileRecipient, FinishedFile, Finishing, JpegWish};
+use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing};
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, finished_images};
 use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
@@ -29,8 +30,39 @@ pub struct ExportShown {
     is_archive: bool,
     select: SelectFlags,
     by_date: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    jpeg: Option<JpegWish>,
+    #[serde(flatten)]
+    wishes: FileWishes,
+}
+
+/// The added key that warns of locations in files which are made to be passed on.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct PlaceWarning {
+    /// How many of the files tell where they were taken.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    with_location: Option<u64>,
+}
+
+impl ReplyKeys for PlaceWarning {}
+
+impl PlaceWarning {
+    pub fn text(&self) -> Option<String> {
+        let files =
+            human::count(self.with_location?, "file tells where it was", "files tell where they were");
+        Some(format!("{files} taken; --strip-gps exports without locations"))
+    }
+
+    fn add_to(self, result: Result<Reply>) -> Result<Reply> {
+        match result {
+            Ok(reply) => Ok(reply.with_keys(&self)),
+            // Some files were written, and the reply inside a failure has no added keys.
+            Err(mut failure) if failure.code == Code::Partial => {
+                failure.hint.extend(self.text().map(|warning| format!("; {warning}")));
+                Err(failure)
+            }
+            Err(failure) => Err(failure),
+        }
+    }
 }
 
 struct Listing {
@@ -67,20 +99,25 @@ impl Command for ExportShown {
 }
 
 impl ExportShown {
-    pub(super) fn for_folder(export: Export, jpeg: Option<JpegWish>) -> Self {
+    pub(super) fn for_folder(export: Export, wishes: FileWishes) -> Self {
         let Export { album, dir, select, layout } = export;
         let select = SelectFlags { stacks: true, ..select };
-        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date, jpeg }
+        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date, wishes }
     }
 
-    pub(super) fn for_archive(export: ExportZip, jpeg: Option<JpegWish>) -> Self {
+    pub(super) fn for_archive(export: ExportZip, wishes: FileWishes) -> Self {
         let ExportZip { album, zip, select, layout } = export;
-        ExportShown { is_archive: true, ..Self::for_folder(Export { album, dir: zip, select, layout }, jpeg) }
+        ExportShown {
+            is_archive: true,
+            ..Self::for_folder(Export { album, dir: zip, select, layout }, wishes)
+        }
     }
 
     /// Whoever has asked for small JPEGs must not get another picture unnoticed. A film is no picture.
     fn may_go_as_stored(&self, album: &Album, file: &BlobHash) -> bool {
-        let Some((wish, view)) = self.jpeg.zip(album.images_of_blob(file).pop()) else { return true };
+        let Some((wish, view)) = self.wishes.jpeg.zip(album.images_of_blob(file).pop()) else {
+            return true;
+        };
 
         wish.is_met_by(&view.image) || undecoded_kind(&view).is_some_and(UndecodedMedia::is_film)
     }
@@ -118,13 +155,22 @@ impl ExportShown {
             pictures.push(picture);
         }
 
-        let mut images = finished_images(album, &stacks, &pictures, self.jpeg);
+        let mut images = finished_images(album, &stacks, &pictures, self.wishes);
         let as_stored = |(image, finishing): &mut (ImageToWrite, Option<Finishing>)| {
-            finishing.is_none() && !self.may_go_as_stored(album, &image.hash)
+            finishing.as_ref().is_none_or(Finishing::only_strips_place)
+                && !self.may_go_as_stored(album, &image.hash)
         };
         for (image, _) in images.extract_if(.., as_stored) {
             let why = "calotype cannot make a JPEG of this type of file";
             refused.push((image.shown_name, Failure::new(Code::NotAnImage, why, "/save writes it as it is")));
+        }
+
+        let keeps_place = |(_, finishing): &mut (ImageToWrite, Option<Finishing>)| {
+            self.wishes.strip_gps && finishing.is_none()
+        };
+        for (image, _) in images.extract_if(.., keeps_place) {
+            let why = "calotype cannot remove the location from a file of this size or type";
+            refused.push((image.shown_name, Failure::new(Code::TooLarge, why, "/save writes it as it is")));
         }
 
         for (image, _) in &mut images {
@@ -159,6 +205,7 @@ async fn write(
         }
     }
 
+    let mut place_count = 0;
     let mut made = make_all(node.clone(), to_make, progress_sender.clone());
     loop {
         // If the user stops the command, the files that are under way are still written.
@@ -178,6 +225,7 @@ async fn write(
             }
         };
         report.turned += u64::from(file.lacks_turn);
+        place_count += u64::from(read_place(std::io::Cursor::new(&file.bytes)).is_some());
 
         let name = image.file.name.clone();
         let outcome;
@@ -189,8 +237,22 @@ async fn write(
         }
     }
 
+    let stored_files = as_stored.iter().map(|image| image.hash).collect();
     let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
-    warning.add_to(with_refused(result, &refused))
+    place_count += count_places(node, stored_files).await;
+
+    let places = PlaceWarning { with_location: (place_count > 0).then_some(place_count) };
+    places.add_to(warning.add_to(with_refused(result, &refused)))
+}
+
+/// How many of these stored files are here and state a place.
+async fn count_places(node: &Handle, files: Vec<BlobHash>) -> u64 {
+    let blobs = node.blobs.clone();
+    let has_place = move |file: &&BlobHash| {
+        let opened = blobs.path(&file.0).and_then(|path| std::fs::File::open(path).ok());
+        opened.and_then(read_place).is_some()
+    };
+    blocking(move || files.iter().filter(has_place).count() as u64).await
 }
 
 /// Makes several files at the same time, and gives them in their order. It begins no further one once the user has stopped.

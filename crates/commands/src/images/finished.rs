@@ -4,10 +4,12 @@
 //!
 //! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
 //! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG. If the user asks for JPEGs
-//! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large.
+//! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large. An original then also gets the date
+//! and the place that a member has set. If the user asks for files without places, the place is removed last, from a file of any type.
 
 use codec::Media;
 use crdt::fact::{Image, Shape};
+use crdt::note::Field;
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use metadata::rewrite::turned_jpeg;
@@ -40,6 +42,27 @@ pub struct Finishing {
     /// Present if the picture has to be written anew to fulfil this wish.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     conversion: Option<JpegWish>,
+    #[serde(default)]
+    stripping: Stripping,
+}
+
+/// Whether the place where a photo was taken is removed from its file.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+enum Stripping {
+    #[default]
+    No,
+    AfterOtherWork,
+    /// Apart from that, the file goes out as it is stored.
+    Only,
+}
+
+/// What the user wants of finished files.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct FileWishes {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub jpeg: Option<JpegWish>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub strip_gps: bool,
 }
 
 /// The wish that all pictures go out as JPEGs.
@@ -88,8 +111,56 @@ fn media_after_turn(stored: Media) -> Option<Media> {
 
 impl Finishing {
     /// For a picture in the stack of `photo`. It gets the date and the place of `named`, which is one of the two. `None` if the stored
-    /// file is finished, or nothing can be done with it, as with a film.
+    /// file is finished, or nothing can be done with it. Such a file keeps its place, whatever the user wishes.
     pub(crate) fn of(
+        album: &Album,
+        picture: &Image,
+        photo: &Image,
+        named: &Image,
+        wishes: FileWishes,
+    ) -> Option<Self> {
+        let finishing = Self::with_place(album, picture, photo, named, wishes.jpeg);
+        if !wishes.strip_gps {
+            return finishing;
+        }
+
+        match finishing {
+            Some(finishing) => {
+                Some(Finishing { stripping: Stripping::AfterOtherWork, loses_place: false, ..finishing })
+            }
+            None => Self::only_stripping(album, picture),
+        }
+    }
+
+    /// `None` if the file is too large to be held in memory.
+    fn only_stripping(album: &Album, file: &Image) -> Option<Self> {
+        let shape = file.shape.as_ref().filter(|_| file.size <= codec::Limits::default().file_bytes_max)?;
+
+        Some(Finishing {
+            turn: album.turn(&file.hash),
+            original: None,
+            media: shape.media.clone(),
+            changes_format: false,
+            dots_per_inch: None,
+            taken: None,
+            place: None,
+            loses_place: false,
+            conversion: None,
+            stripping: Stripping::Only,
+        })
+    }
+
+    /// Whether the finished file has no place.
+    pub fn strips_place(&self) -> bool {
+        self.stripping != Stripping::No
+    }
+
+    /// Whether the picture and its format stay as they are stored.
+    pub(crate) fn only_strips_place(&self) -> bool {
+        self.stripping == Stripping::Only
+    }
+
+    fn with_place(
         album: &Album,
         picture: &Image,
         photo: &Image,
@@ -98,7 +169,12 @@ impl Finishing {
     ) -> Option<Self> {
         let turn = album.turn(&picture.hash);
         let conversion = wish.filter(|wish| !wish.is_met_by(picture));
-        if turn == 0 && picture.version.is_none() && conversion.is_none() {
+
+        // Of the JPEGs of one export, the small ones must not tell another date or place than those that are written anew.
+        let is_corrected =
+            |file: &BlobHash| album.noted(file, Field::Taken).is_some() || album.place(file).is_some();
+        let needs_corrections = wish.is_some() && (is_corrected(&named.hash) || is_corrected(&photo.hash));
+        if turn == 0 && picture.version.is_none() && conversion.is_none() && !needs_corrections {
             return None;
         }
 
@@ -138,6 +214,7 @@ impl Finishing {
             place,
             loses_place,
             conversion,
+            stripping: Stripping::No,
         })
     }
 
@@ -171,6 +248,7 @@ impl Finishing {
             place: None,
             loses_place: false,
             conversion: None,
+            stripping: Stripping::No,
         })
     }
 
@@ -180,6 +258,8 @@ impl Finishing {
 
     /// The name of `named`, with an ending that fits the finished file of `picture`.
     pub(crate) fn file_name(finishing: Option<&Self>, picture: &Image, named: &Image) -> String {
+        let finishing = finishing.filter(|finishing| !finishing.only_strips_place());
+
         match finishing.map(Self::media).or_else(|| media_of(picture)) {
             Some(media) if Some(media) != media_of(named) => {
                 let stem = named
@@ -212,8 +292,26 @@ impl Finishing {
         Ok(())
     }
 
-    /// Errors: those of the decoder, if the picture has to be written anew.
+    /// Errors: those of the decoder, if the picture has to be written anew. `not_an_image` if a place cannot be removed.
     pub async fn finish(
+        &self,
+        decoder: &Decoder,
+        bytes: Vec<u8>,
+        recipient: FileRecipient,
+    ) -> Result<FinishedFile> {
+        let file = match self.stripping {
+            Stripping::Only => FinishedFile { bytes, lacks_turn: self.turn != 0 },
+            _ => self.finish_picture(decoder, bytes, recipient).await?,
+        };
+        if !self.strips_place() {
+            return Ok(file);
+        }
+
+        let bytes = blocking(move || without_place(file.bytes)).await?;
+        Ok(FinishedFile { bytes, lacks_turn: file.lacks_turn })
+    }
+
+    async fn finish_picture(
         &self,
         decoder: &Decoder,
         mut bytes: Vec<u8>,
@@ -240,7 +338,7 @@ impl Finishing {
             }
         }
 
-        let place = self.place.filter(|_| recipient == FileRecipient::Member);
+        let place = self.place.filter(|_| recipient == FileRecipient::Member && !self.strips_place());
         let touches = LastTouches {
             resolution: self.dots_per_inch.map(Resolution),
             origin: Origin { taken: self.taken.clone(), place },
@@ -263,6 +361,28 @@ impl Finishing {
             encoded.map(|file| file.bytes).map_err(|error| error.failure())
         })
         .await
+    }
+}
+
+/// Fails if a part of the file cannot be read, and so may still tell the place.
+fn without_place(file: Vec<u8>) -> Result<Vec<u8>> {
+    let strip =
+        |file: &[u8]| codec::strip_location(file, &codec::Limits::default()).map_err(|error| error.failure());
+    let stripped = strip(&file)?;
+    let mut file = stripped.bytes.unwrap_or(file);
+    if stripped.unread.is_empty() {
+        return Ok(file);
+    }
+
+    // Mostly that part is the maker's notes, which go with the second pictures.
+    file = LastTouches { wipes_second_pictures: true, ..LastTouches::default() }.give_to(file);
+    let stripped = strip(&file)?;
+    match stripped.unread.first() {
+        None => Ok(stripped.bytes.unwrap_or(file)),
+        Some(part) => {
+            let why = format!("calotype cannot check {}, which may tell the location", clean(part));
+            Err(Failure::new(Code::NotAnImage, why, "convert a photo to JPEG, or leave this file out"))
+        }
     }
 }
 

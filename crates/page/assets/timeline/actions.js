@@ -125,7 +125,7 @@ async function takeHeartBack({ images }) {
 /**
  * Gives one file or one archive, also for the photos of several albums.
  * @param {Targets} targets
- * @param {{finished?: boolean, stacks?: boolean, jpegs?: object}} form One finished file for each photo, or all its files as stored.
+ * @param {{finished?: boolean, stacks?: boolean, jpegs?: object, strip_gps?: boolean}} form One finished file for each photo, or all its files as stored.
  */
 async function download(targets, form) {
   const filesOf = (/** @type {{images: Image[]}} */ { images }) => idsOf(form.stacks ? images : images.map(asShown));
@@ -145,8 +145,8 @@ async function download(targets, form) {
 /** @param {Targets} targets */
 async function downloadJpegs(targets) {
   const { askJpegSize } = await import("./questions.js");
-  const jpegs = await askJpegSize(named(targets.images));
-  return jpegs && download(targets, { finished: true, jpegs });
+  const wishes = await askJpegSize(named(targets.images));
+  return wishes && download(targets, { finished: true, ...wishes });
 }
 
 /** @param {Targets} targets @param {number} quarters */

@@ -1,7 +1,7 @@
 // The forms that ask for a tag, a date, a place and the size of JPEGs. Each stays open with its text if the node refuses it.
 
 import { fill, h } from "../core/dom.js";
-import { formDialog } from "../core/forms.js";
+import { formDialog, tickBox } from "../core/forms.js";
 import { t } from "../core/language.js";
 
 const TAGS_OFFERED_MAX = 16;
@@ -82,7 +82,7 @@ export function askPlace(what, note, submit) {
   });
 }
 
-/** Resolves to the field `jpegs` of `api/download`, or to null. @param {string} what */
+/** Resolves to the fields `jpegs` and `strip_gps` of `api/download`, or to null. @param {string} what */
 export function askJpegSize(what) {
   /** @type {(value: string, label: string, hint: string) => HTMLElement} */
   const choice = (value, label, hint) =>
@@ -92,10 +92,11 @@ export function askJpegSize(what) {
     choice("", t("Full size"), t("For prints")),
     choice(String(SMALL_SIDE), t("Small"), t("For a message: at most {n} pixels on the long side", { n: SMALL_SIDE })),
   ];
+  const withoutPlace = tickBox(t("Remove the place from photos and videos"));
   return formDialog({
     title: `${t("Download")} · ${what}`,
-    fields: [h("div", null, sizes), h("p", { class: "muted" }, t("The JPEGs keep their date and place. Videos stay as they are."))],
+    fields: [h("div", null, sizes), h("p", { class: "muted" }, t("The JPEGs keep their date and place. Videos stay as they are.")), withoutPlace.element],
     yes: t("Download"),
-    submit: async ({ side }) => ({ long_side: Number(side) || null }),
+    submit: async ({ side }) => ({ jpegs: { long_side: Number(side) || null }, strip_gps: withoutPlace.input.checked }),
   });
 }

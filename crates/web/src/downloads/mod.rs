@@ -28,8 +28,8 @@ use super::responses::{Answer, QUERY_HINT, or_failure, response, set_header};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{
-    Borrow, Code, Failure, FileRecipient, FinishedList, JpegWish, ListFinished, OriginalFile, OriginalFiles,
-    Originals, PageImage, Result,
+    Borrow, Code, Failure, FileRecipient, FinishedList, Finishing, JpegWish, ListFinished, OriginalFile,
+    OriginalFiles, Originals, PageImage, Result,
 };
 use commands::sharing::Guest;
 use commands::ui::json;
@@ -72,6 +72,9 @@ struct DownloadRequest {
     /// Only for finished files.
     #[serde(default)]
     jpegs: Option<JpegWish>,
+    /// Only for finished files: removes where they were taken.
+    #[serde(default)]
+    strip_gps: bool,
     /// Further images for the same archive, by the ids of their albums.
     #[serde(default)]
     others: BTreeMap<String, Vec<PageImage>>,
@@ -185,6 +188,13 @@ impl Download {
                 finishings.extend(list.finishings.remove_entry(&file));
                 other_albums.insert(file, album.clone());
             }
+        }
+
+        let keeps_place =
+            |file: &&OriginalFile| !finishings.get(&file.hash).is_some_and(Finishing::strips_place);
+        if let Some(file) = originals.files.iter().find(keeps_place).filter(|_| wish.strip_gps) {
+            let why = format!("calotype cannot remove the location from {}", file.name);
+            return Err(Failure::new(Code::TooLarge, why, "choose the images without it"));
         }
 
         let false_ones = originals.files.extract_if(.., |file| file.size > FILE_BYTES_MAX);
@@ -335,7 +345,8 @@ impl DownloadRequest {
             return Err(Failure::new(Code::Usage, "a picture needs at least one pixel", QUERY_HINT));
         }
         if self.finished {
-            let request = ListFinished { originals: originals.clone(), jpegs: self.jpegs };
+            let request =
+                ListFinished { originals: originals.clone(), jpegs: self.jpegs, strip_gps: self.strip_gps };
             match gallery.node.ask(request.into()).await {
                 // Above an older node the files are given as they are stored, as in that release.
                 Err(failure) if commands::control::was_not_understood(&failure) => {}

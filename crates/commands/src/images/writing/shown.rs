@@ -5,7 +5,7 @@ use node::stacks::Stacks;
 
 use super::{ImageToWrite, ImageWriter, WriteOutcome};
 use crate::images::file_names::file_names;
-use crate::images::finished::{Finishing, JpegWish};
+use crate::images::finished::{FileWishes, Finishing};
 use crate::prelude::*;
 
 /// A destination that also takes files which the album does not store.
@@ -18,7 +18,7 @@ pub(crate) fn finished_images(
     album: &Album,
     stacks: &Stacks,
     pictures: &[BlobHash],
-    wish: Option<JpegWish>,
+    wishes: FileWishes,
 ) -> Vec<(ImageToWrite, Option<Finishing>)> {
     let entry = |file: &BlobHash| album.images_of_blob(file).into_iter().next();
     let mut unlisted: BTreeSet<BlobHash> = pictures.iter().copied().collect();
@@ -26,7 +26,7 @@ pub(crate) fn finished_images(
     let mut listed = Vec::new();
 
     let mut list = |picture: &ImageView, photo: &ImageView, named: &ImageView, is_wanted: bool| {
-        let finishing = Finishing::of(album, &picture.image, &photo.image, &named.image, wish);
+        let finishing = Finishing::of(album, &picture.image, &photo.image, &named.image, wishes);
         let name = Finishing::file_name(finishing.as_ref(), &picture.image, &named.image);
         if is_wanted {
             listed.push((names.len(), picture.image.hash, picture.image.size, named.clone(), finishing));

@@ -2,6 +2,7 @@
 
 use super::{OriginalFile, OriginalFiles, Originals};
 use crate::common::transfers;
+use crate::images::finished::FileWishes;
 #[doc(hidden)]
 pub use crate::images::finished::{FileRecipient, FinishedFile, Finishing, JpegWish};
 use crate::images::writing::shown::finished_images;
@@ -15,6 +16,9 @@ pub struct ListFinished {
     pub originals: Originals,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub jpegs: Option<JpegWish>,
+    /// An older node ignores this, so whoever asks has to check [`Finishing::strips_place`] of each file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub strip_gps: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -31,7 +35,8 @@ impl Command for ListFinished {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let ListFinished { originals, jpegs } = self;
+        let ListFinished { originals, jpegs, strip_gps } = self;
+        let wishes = FileWishes { jpeg: jpegs, strip_gps };
         let label = originals.album.clone();
         let mut stored = OriginalFiles::try_from(originals.run(node, progress_sender).await?)?;
 
@@ -43,7 +48,7 @@ impl Command for ListFinished {
         let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
         let list = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
-            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures, jpegs))
+            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures, wishes))
         };
 
         let mut finishings = BTreeMap::new();
