@@ -38,6 +38,7 @@ mod doors {
 #[cfg(unix)]
 mod images {
     mod imaging;
+    mod merged_edits;
 }
 
 #[cfg(unix)]

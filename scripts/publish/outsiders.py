@@ -5,7 +5,7 @@
 Each picture has a colour in its corner that tells which scene it shows, and a magenta marker where a crop cuts. No outsider may get
 the marker of a cropped photo, a removed photo, one that the link never chose, or a withheld name. Each must get all the rest.
 `unskew` and `hide` cut it too, and each file has a preview of the whole photo inside. Many photos are edited at once, and a second member
-edits while offline. Votes on the stage are kept and shown. A guest with originals must not get a hidden marker.
+edits while offline, which conflicts or merges. Votes on the stage are kept and shown. A guest with originals must not get a hidden marker.
 Photos are also copied to a second album, and corrected in both as the gallery's Photos does it. That album may get no other photo, no
 marker that was cut there, and no word that was not meant for it.
 Links are changed along the way, and `published --view` must agree with what they give. Seed 0 begins with fixed steps. CALOTYPE names the program.
@@ -307,6 +307,27 @@ class Play:
         has_alice_lost = self.shown_edits().get(photo.still) != photo.edit
         photo.is_disputed = has_alice_lost or has_bob_cut
 
+    def merge_edits(self, photo: Photo) -> None:
+        """Bob hides the marker while offline, and Alice gives the photo a look. The merged edit must go out, without the marker."""
+        if self.is_released or photo.is_disputed or photo.edit:
+            return
+
+        name, number = self.names[photo.still], self.next_edit()
+        left = photo.width // 4 + number
+        hide = f"hide:{left},0,{photo.width - left},{photo.width * 2 // 3}"
+
+        self.bob.sync()
+        self.bob("offline")
+        self.story.append(f"bob, offline: filter {name} {hide} --show")
+        self.bob("filter", name, hide, "--show")
+        self.do("filter", name, f"look:soft,{number % 20 + 1}", "--show")
+        self.bob("online")
+        self.bob.sync()
+        self.alice(*SYNC)
+
+        photo.edit = self.shown_edits()[photo.still]
+        photo.cut = "hide"
+
     def keep_vote(self, photo: Photo) -> None:
         """What the gallery's "Keep it" does. The photo's cut must stay."""
         if self.is_released or photo.is_disputed or (photo.edit and photo.edit not in self.names):
@@ -522,6 +543,7 @@ class Play:
         of_photo: list[Callable[[Photo], None]] = [
             *[self.crop] * 5,
             *[self.edit_apart] * 3,
+            *[self.merge_edits] * 3,
             *[self.keep_vote] * 2,
             self.uncrop,
             self.add_version,
@@ -552,6 +574,7 @@ class Play:
         steps_of_photos: list[tuple[Callable[[Photo], None], Photo]] = [
             *((step, green) for step in (self.write_words, self.copy_to_family, self.write_words, self.correct_everywhere)),
             (functools.partial(self.crop, cut="unskew"), small_blue),
+            (self.merge_edits, red),
             (self.crop, red),
             (self.remove_still_alone, red),
             (self.crop, yellow),

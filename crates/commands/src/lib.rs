@@ -99,6 +99,8 @@ pub use arguments::paths;
 pub use cli::{aliases, bare, command_line, completions, man, names, usage};
 pub use editing::apply;
 #[doc(hidden)]
+pub use editing::filter::merging::{DueMerge, due_merges};
+#[doc(hidden)]
 pub use images::export_tree::keeping::keep_export_folder;
 pub use images::turning::turned;
 pub use system::notices::start_notifier;

@@ -89,6 +89,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await lake.run(user, "move-image", "pier.jpg", "--to", "Rome");
   await lake.run(user, "filter", "swan.jpg", "sepia+blur:2");
   await lake.run(user, "undo");
+  for (const look of ["vivid", "golden", "soft"]) await lake.run(user, "filter", "swan.jpg", look, "--show");
   for (const album of [winter, attic]) await user.run("--yes", "delete-album", album.id);
 
   await open(user, "#/albums");
@@ -103,6 +104,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await expect(removed).toHaveCount(3);
   await expect(removed.filter({ hasText: "Edit of swan.jpg" })).toContainText("From Lake");
   await expect(page.getByRole("main")).not.toContainText(/sepia|pier/);
+  await expect(page.getByText("2 earlier edits")).toBeVisible();
   await page.getByText("1 photo was moved to another album").click();
   await expect(page.getByRole("list", { name: "Moved photos", exact: true })).toContainText(/pier\.jpg.*Now in Rome/);
   await checkAccessible(page);

@@ -2,6 +2,7 @@
 //! comes in a flood. However much has happened, it takes at most nine lines.
 
 use crdt::note::Field;
+use node::news::is_note_of_edit;
 
 use crate::prelude::*;
 
@@ -27,15 +28,27 @@ pub(crate) struct Activity {
 pub(crate) struct ChangeCounts {
     pub added: u64,
     pub removed: u64,
+    #[serde(skip_serializing_if = "is_zero")]
+    pub edited: u64,
+    /// The photos whose edits the member's computer has merged.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub merged: u64,
     pub rated: u64,
     pub comments: u64,
     chat_lines: u64,
     pub other: u64,
 }
 
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 impl ChangeCounts {
     fn total(&self) -> u64 {
-        let counts = [self.added, self.removed, self.rated, self.comments, self.chat_lines, self.other];
+        let counts = [
+            self.added, self.removed, self.edited, self.merged, self.rated, self.comments, self.chat_lines,
+            self.other,
+        ];
         counts.into_iter().fold(0, u64::saturating_add)
     }
 
@@ -44,6 +57,8 @@ impl ChangeCounts {
         let parts = [
             ("added", self.added, "image", "images"),
             ("removed", self.removed, "image", "images"),
+            ("edited", self.edited, "photo", "photos"),
+            ("merged the edits of", self.merged, "photo", "photos"),
             ("rated", self.rated, "image", "images"),
             ("wrote", self.comments, "comment", "comments"),
             ("sent", self.chat_lines, "chat line", "chat lines"),
@@ -84,14 +99,39 @@ impl Activity {
         for (user, element) in album.live_after(op_count) {
             match album.guest_of(&element.fact, user) {
                 Some(guest) => activity.count_fact(&guest.signature(), &element.fact),
-                None if Some(user) != node.user() => activity.count_fact(&node.name_of(&user), &element.fact),
+                None if Some(user) != node.user() => {
+                    activity.count_own_fact(album, &node.name_of(&user), &element)
+                }
                 None => {}
             }
         }
-        for (user, _) in removals_by_others(node, album, op_count) {
-            activity.counts_of(&node.name_of(&user)).removed += 1;
+        for (user, id) in removals_by_others(node, album, op_count) {
+            if !album.entry_now(&id).is_some_and(|image| album.is_earlier_edit(&image)) {
+                activity.counts_of(&node.name_of(&user)).removed += 1;
+            }
         }
         activity
+    }
+
+    /// As [`Activity::count_fact`], for what a member wrote in their own name. An edit counts once, by the note that shows it.
+    fn count_own_fact(&mut self, album: &Album, author: &str, element: &crdt::Element) {
+        let is_edit = |image: &crdt::fact::Image| {
+            image.version.as_ref().is_some_and(|version| album.was_made_to_show(&version.source, image))
+        };
+        let is_gone = |file: Option<&str>| {
+            file.and_then(BlobHash::from_hex).is_some_and(|file| !album.names_blob(&file))
+        };
+
+        match &element.fact {
+            Fact::Image(image) if is_edit(image) => {}
+            Fact::Note(note) if is_note_of_edit(album, note) => match album.is_merge(&element.id.header) {
+                true => self.counts_of(author).merged += 1,
+                false => self.counts_of(author).edited += 1,
+            },
+            // An edit that has gone to the trash since is no news.
+            Fact::Note(note) if note.field == Field::Top && is_gone(note.value.as_deref()) => {}
+            fact => self.count_fact(author, fact),
+        }
     }
 
     fn count_fact(&mut self, author: &str, fact: &Fact) {

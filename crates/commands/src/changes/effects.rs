@@ -163,6 +163,17 @@ pub(crate) fn inherited_text(effects: &[Effect]) -> String {
     format!("brought along what members did in the old album{colon}{}", effects_text(effects))
 }
 
+/// The same for a command that has merged edits. `None` if it shows no picture.
+pub(crate) fn merge_text(effects: &[Effect]) -> Option<String> {
+    let photos = effects.iter().find_map(|effect| match effect {
+        Effect::Noted(notes) if notes.field == crdt::note::Field::Top => Some(notes.images()),
+        _ => None,
+    })?;
+
+    let added = effects.iter().find(|effect| matches!(effect, Effect::Added(_)))?;
+    Some(format!("merged the edits of {photos}: {}", effect_text(added)))
+}
+
 fn effect_text(effect: &Effect) -> String {
     match effect {
         Effect::Created { name: album } => format!("made the album {}", short_name(album)),

@@ -71,7 +71,7 @@ impl Notes {
     }
 
     /// The names of the images, or their number if they are many or not all known.
-    fn images(&self) -> String {
+    pub(crate) fn images(&self) -> String {
         let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
 
         if self.count <= 3 && names.len() as u64 == self.count {

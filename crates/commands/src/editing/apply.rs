@@ -8,7 +8,7 @@ use filters::{PictureFeature, Recipe};
 use crate::arguments::recipe_words::{failure_of, open_form};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::nobody::NobodyFound;
-use crate::editing::versions::sizing::offer_stronger;
+use crate::editing::versions::sizing::offer_better;
 use crate::prelude::*;
 #[doc(hidden)]
 pub use versions::person_search::finds_nobody;
@@ -28,12 +28,12 @@ pub const THREADS_MAX: u32 = 256;
 /// --threads and --tile affect only the time and the memory that are needed, and never the pixels.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
-  calotype apply sunset.jpg old.jpg sepia
+  calotype apply sunset.jpg old.jpg look:sepia
   calotype apply scan.tif small.webp 'grayscale+resize:1024' --json
   calotype apply sunset.jpg square.jpg 'black and white, crop square'
   calotype apply wide.png soft.png blur:20 --threads 1 --tile 64
   calotype apply dance.gif painted.gif style:starry
-  calotype apply beach.mp4 small.webp resize:480+sepia")]
+  calotype apply beach.mp4 small.webp resize:480+look:sepia")]
 pub struct Apply {
     /// Image to read
     #[arg(value_name = "IN")]
@@ -136,7 +136,7 @@ impl Show for ApplyReport {
 #[serde(default)]
 #[doc(hidden)]
 pub struct ApplyKeys {
-    /// Offers a stronger recipe, if this one hardly shows.
+    /// Offers a better recipe, if this one hardly shows or clips.
     #[serde(skip_serializing_if = "Option::is_none")]
     hint: Option<String>,
 }
@@ -152,13 +152,7 @@ impl ApplyKeys {
         // The offered line writes the same file again, so it must not bring the location back.
         let flags = Vec::from_iter(typed.strip_gps.then(|| "--strip-gps".to_owned()));
         ApplyKeys {
-            hint: offer_stronger(
-                &typed.recipe,
-                size,
-                "calotype apply",
-                &[from.as_str(), to.as_str()],
-                &flags,
-            ),
+            hint: offer_better(&typed.recipe, size, "calotype apply", &[from.as_str(), to.as_str()], &flags),
         }
     }
 }

@@ -13,6 +13,8 @@ use crate::selection::select::parse_count;
 ///
 /// The most recently removed image comes first. Nothing is deleted from the trash automatically, unless the album's owner
 /// has set --expire. /emptyTrash and /purge delete images permanently.
+///
+/// The interactive prompt only counts the edits that newer ones have replaced.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype trash --json
@@ -93,6 +95,18 @@ struct TrashKeys {
     /// The ids of the removals that only repeat what was done in an old album.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     inherited: BTreeSet<String>,
+    /// How many replaced edits are left out of the list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    earlier_edits: Option<u64>,
+}
+
+/// What the prompt adds to the request. Nobody types it.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TrashFlags {
+    /// Whether replaced edits are only counted. A few tries on an album would bury the photos that somebody has removed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    counts_earlier_edits: bool,
 }
 
 impl ReplyKeys for TrashKeys {}
@@ -101,6 +115,7 @@ impl Command for Trash {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
+    takes_flags!();
 
     fn next_page(&self, reply: &Reply) -> Option<Self> {
         let Reply::Trash(page) = reply else { return None };
@@ -108,23 +123,48 @@ impl Command for Trash {
         (!page.images.is_empty() && (offset as u64) < page.total).then(|| Self { offset, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut trash, overruled, inherited) =
-            node.read_snapshot(move |node| self.read_trash(node)).await??;
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_with_flags(TrashFlags::default(), node, progress_sender).await
+    }
+}
+
+impl TakesFlags for Trash {
+    type Flags = TrashFlags;
+    const MAY_BE_LEFT_OUT: bool = true;
+
+    fn typed_flags(line: &ParsedLine) -> Option<TrashFlags> {
+        let wants_json = line.typed_words().iter().any(|word| word == "--json");
+        let is_for_person = line.command() == "trash" && line.is_interactive() && !wants_json;
+        Some(TrashFlags { counts_earlier_edits: is_for_person })
+    }
+
+    async fn run_with_flags(
+        self,
+        flags: TrashFlags,
+        node: &Handle,
+        _progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        let (album_id, mut trash, keys) =
+            node.read_snapshot(move |node| self.read_trash(flags, node)).await??;
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
         fill_arrival_times(node, album_id, removals).await?;
-        Ok(Reply::Trash(trash).with_keys(&TrashKeys { overruled, inherited }))
+        Ok(Reply::Trash(trash).with_keys(&keys))
     }
 }
 
 impl Trash {
-    /// Reads the list, still without the times at which the images were removed. The set has the inherited removals.
-    fn read_trash(
-        self,
-        node: &Snapshot,
-    ) -> Result<(AlbumId, TrashList, Vec<OverruledWork>, BTreeSet<String>)> {
+    /// Reads the list, still without the times at which the images were removed.
+    fn read_trash(self, flags: TrashFlags, node: &Snapshot) -> Result<(AlbumId, TrashList, TrashKeys)> {
         let album = node.album(self.album.as_deref())?;
-        let removed_images = album.gone();
+        let mut removed_images = album.gone();
+
+        let count_with_edits = removed_images.len();
+        if flags.counts_earlier_edits {
+            removed_images.retain(|view| !album.is_earlier_edit(&view.image));
+        }
+        let edit_count = (count_with_edits - removed_images.len()) as u64;
+        let earlier_edits = (edit_count > 0).then_some(edit_count);
+
         let total = removed_images.len() as u64;
         let removers = Removers::new(node, album);
 
@@ -163,7 +203,7 @@ impl Trash {
 
         let hashes = trash.images.iter().map(|image| image.hash.as_str()).collect();
         let overruled = OverruledWork::in_trash(node, album, &hashes);
-        Ok((album.id(), trash, overruled, inherited))
+        Ok((album.id(), trash, TrashKeys { overruled, inherited, earlier_edits }))
     }
 }
 
@@ -204,6 +244,7 @@ impl TrashList {
                 let total_text = human::count(total, "image", "images");
                 format!("nothing after --offset {offset}: there are {total_text}\n")
             }
+            true if keys.earlier_edits.is_some() => String::new(),
             true => format!("the trash of {} is empty\n", clean(&self.album)),
             false if next_offset < total => {
                 let first = human::group_digits(offset.saturating_add(1));
@@ -224,8 +265,14 @@ impl TrashList {
         let notes = notes + &expiry.unwrap_or_default();
         let first_image =
             self.images.iter().find(|image| overruled.contains_key(&image.hash)).or(self.images.first());
+
+        let mut out = lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>());
+        if let Some(count) = keys.earlier_edits.filter(|_| offset == 0) {
+            let edits = human::count(count, "earlier edit", "earlier edits");
+            out += &format!("{edits} of photos in the album; /trash --json lists all\n");
+        }
         Page {
-            out: lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>()),
+            out,
             notes,
             next: first_image.map(|image| format!("/restore {}", terminal::as_argument(&image.name))),
         }

@@ -14,6 +14,7 @@ use super::{Reply, Request};
 use crate::account::new_device::RecoveryKeys;
 use crate::albums::heir_warning::WarningsBefore;
 use crate::api::{Code, Failure, Result};
+use crate::editing::filter::merging;
 use crate::extension::AddedFlags;
 use crate::published::still_shown::ShownBefore;
 use crate::selection::shared_names::SharedNames;
@@ -42,6 +43,7 @@ pub(crate) fn start_for(
         crate::backup::first_start::notice_new_place(running.handle()).await;
         crate::published::keeper::start(running.handle().clone()).await;
         crate::succession::keeper::start(running.handle().clone());
+        running.handle().enqueue(|node| node::overruled::Merging::start(node, merging::merge_in_background));
         Ok(running)
     })
 }

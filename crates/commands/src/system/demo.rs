@@ -59,8 +59,8 @@ pub struct Demo {
 #[derive(Debug, Default, Args)]
 #[non_exhaustive]
 pub struct StoryFlags {
-    /// A story's file, or a built-in story: add-wins, two-cameras, filter, ratings, partition, crash, lost-central,
-    /// removed-member, strategies
+    /// A story's file, or a built-in story: add-wins, two-cameras, filter, edits-merge, ratings, partition, crash,
+    /// lost-central, removed-member, strategies
     #[arg(value_name = "FILE", conflicts_with_all = ["gallery", "photos"])]
     pub story: Option<PathBuf>,
     /// Type for all peers at one prompt, after the story if one is given

@@ -3,6 +3,7 @@
 //! that would not have arrived without it.
 
 use crate::common::transfers::is_pending;
+use crate::editing::filter::merging::albums_with_due_merges;
 use crate::prelude::*;
 
 #[doc(hidden)]
@@ -41,6 +42,9 @@ pub struct Replica {
     pub files: BTreeSet<String>,
     /// The hashes of the images whose files this node still wants.
     pub wanted: BTreeSet<String>,
+    /// Whether this node is about to merge edits.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_merging: bool,
 }
 
 impl Command for ReadReplicas {
@@ -55,18 +59,24 @@ impl Command for ReadReplicas {
     }
 }
 
-fn read_replicas(node: &Node, is_offline: bool) -> Replicas {
+fn read_replicas(node: &mut Node, is_offline: bool) -> Replicas {
+    let merging_albums = albums_with_due_merges(node);
+    let node = &*node;
     let Some(user) = node.user().filter(|_| node.signed_in) else { return Replicas::default() };
 
     let blocked = node.known_devices.iter().filter(|(device, known)| node.is_blocked(device, known));
     let albums = node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id()));
+    let replica_of = |album: &Album| Replica {
+        is_merging: merging_albums.contains(&album.id()),
+        ..read_replica(node, album, user)
+    };
     Replicas {
         user: user.hex(),
         is_offline,
         has_central: node.central.state_name(node.signed_in) == "connected",
         linked: node.engine.linked().map(|(_, user)| user.hex()).collect(),
         blocked: blocked.map(|(_, known)| known.certificate.user().hex()).collect(),
-        albums: albums.map(|album| (album.id().hex(), read_replica(node, album, user))).collect(),
+        albums: albums.map(|album| (album.id().hex(), replica_of(album))).collect(),
     }
 }
 

@@ -19,6 +19,7 @@ use crate::common::holders::lost_hint_of;
 use crate::common::only_here::count_copied_only_here;
 use crate::common::recoverable::Recoverable;
 use crate::common::transfers::{Amount, Transfers, has_other_members, is_pending};
+use crate::editing::filter::merging::finish_sync;
 use crate::prelude::*;
 use crate::published::keeper;
 use crate::system::health::{JobStatus, jobs};
@@ -149,14 +150,14 @@ impl Command for Sync {
             Box::pin(waiting::fetch_own_albums(node, wait, progress_sender)).await?;
         }
 
-        // What has come may call for turns that set versions upright. The sync is not over until those are sent too.
+        // What has come may call for merged edits, or for turns that set versions upright. The sync is not over until those are sent too.
         let mut outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
         // It may also be the news that the album goes on as another.
         let wait = Duration::from_millis(self.timeout_ms);
         if Box::pin(crate::succession::exchange::catch_up(node, wait)).await? && !quiet && outcome.is_ok() {
             outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
         }
-        if !quiet && outcome.is_ok() && Box::pin(node::overruled::refresh(node)).await? {
+        if !quiet && outcome.is_ok() && Box::pin(finish_sync(node, progress_sender)).await? {
             outcome = Box::pin(self.wait(node, progress_sender)).await;
         }
 

@@ -1,7 +1,9 @@
 //! Joins news that came at the same moment into few lines. A handful of changes to an album get a line each, and any more are summed up
 //! for each member (`changes/activity.rs`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use node::news::EditNews;
 
 use super::notice::{NAME_COLUMNS, text, text_in};
 use super::offers::Scope;
@@ -58,6 +60,8 @@ pub fn summary(notices: &[Notice]) -> Vec<String> {
 /// As [`summary`], for a prompt in the album of this name. News of another album names that one, and so do its commands.
 #[doc(hidden)]
 pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<String> {
+    let notices = &with_edits_as_one(notices);
+
     let mut counts: BTreeMap<(Option<&str>, Option<Kind>), usize> = BTreeMap::new();
     for notice in notices {
         *counts.entry((notice.album.as_deref(), Kind::of(&notice.news))).or_default() += 1;
@@ -107,6 +111,32 @@ pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<Str
     lines
 }
 
+/// Leaves out that an edit has added a version, and removed the one before. The news of its note says all.
+fn with_edits_as_one(notices: &[Notice]) -> Vec<Notice> {
+    let mut new_edits = BTreeSet::new();
+    let mut replaced_edits = BTreeSet::new();
+    for notice in notices {
+        match EditNews::of(&notice.news) {
+            Some(EditNews::Edited(file) | EditNews::Merged(file)) => new_edits.insert((&notice.album, file)),
+            Some(EditNews::Replaced(file)) => replaced_edits.insert((&notice.album, file)),
+            None => continue,
+        };
+    }
+
+    let is_part_of_edit = |notice: &Notice| match &notice.news {
+        News::ImageAdded { hash, .. } => new_edits.contains(&(&notice.album, hash.as_str())),
+        News::ImageRemoved { hash, .. } => replaced_edits.contains(&(&notice.album, hash.as_str())),
+        news => matches!(EditNews::of(news), Some(EditNews::Replaced(_))),
+    };
+    notices.iter().filter(|notice| !is_part_of_edit(notice)).cloned().collect()
+}
+
+/// Whether this says that a computer has merged edits. Nobody has asked for that, so it is news also to that computer's user.
+#[doc(hidden)]
+pub fn is_merge(notice: &Notice) -> bool {
+    matches!(EditNews::of(&notice.news), Some(EditNews::Merged(_)))
+}
+
 /// One piece of news. It begins with the album of `scope`, unless its sentence names that.
 pub(super) fn line_in(notice: &Notice, scope: &Scope, spelling: Spelling) -> String {
     let holds_for_all_albums = matches!(
@@ -137,7 +167,15 @@ fn is_rated_again(notice: &Notice, later_notices: &[Notice]) -> bool {
 }
 
 fn add_to(activity: &mut Activity, news: &News) {
+    let edit = EditNews::of(news);
+
     match news {
+        News::Noted { by, .. } if matches!(edit, Some(EditNews::Edited(_))) => {
+            activity.counts_of(by).edited += 1
+        }
+        News::Noted { by, .. } if matches!(edit, Some(EditNews::Merged(_))) => {
+            activity.counts_of(by).merged += 1
+        }
         News::ImageAdded { author, .. } => activity.counts_of(author).added += 1,
         News::ImageRemoved { by, .. } => activity.counts_of(by).removed += 1,
         News::Rated { by, stars: Some(_), .. } => activity.counts_of(by).rated += 1,

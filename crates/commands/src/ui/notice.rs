@@ -2,9 +2,10 @@
 //! online, votes on the stage (`/stage`). The prompt and `watch` show them. [`text`] has the sentence for each kind.
 //! News about photos begins with who did it, and leaves the album out. `news_summary.rs` puts another album before it.
 
+use node::news::EditNews;
 use terminal::as_argument;
 
-pub use super::news_summary::{is_in_history, summary, summary_at_prompt};
+pub use super::news_summary::{is_in_history, is_merge, summary, summary_at_prompt};
 use super::offers::Scope;
 use super::{clean, human, shorten, verbatim};
 use crate::api::{NamedNote, News, Notes, Notice};
@@ -68,12 +69,15 @@ pub fn text(notice: &Notice) -> String {
         News::Noted { by, field, count, name, hash, key, value, taken_back } => {
             let first =
                 NamedNote { name: name.clone(), hash: hash.clone(), key: key.clone(), value: value.clone() };
-            let did = match serde_json::from_value(field.as_str().into()) {
-                Ok(field) if *taken_back => {
+            let did = match (EditNews::of(&notice.news), serde_json::from_value(field.as_str().into())) {
+                (Some(EditNews::Edited(_)), _) => format!("edited {}", short(name)),
+                (Some(EditNews::Merged(_)), _) => format!("merged the edits of {}", short(name)),
+                (Some(EditNews::Replaced(_)), _) => format!("replaced an edit of {}", short(name)),
+                (None, Ok(field)) if *taken_back => {
                     Notes { field, count: *count, notes: vec![first] }.taken_back_text()
                 }
-                Ok(field) => Notes { field, count: *count, notes: vec![first] }.text(),
-                Err(_) => "changed something".to_owned(),
+                (None, Ok(field)) => Notes { field, count: *count, notes: vec![first] }.text(),
+                (None, Err(_)) => "changed something".to_owned(),
             };
             format!("{} {did}", short(by))
         }

@@ -44,6 +44,9 @@ pub struct TrashOfAlbum {
     /// How many deleted photos its trash has, and how many moved ones.
     pub removed: u64,
     pub moved: u64,
+    /// How many edits it has that newer ones have replaced. They are not listed, since they would bury the photos.
+    #[serde(default)]
+    pub earlier_edits: u64,
     /// After how many seconds in the trash a photo is purged.
     pub expires_after: Option<u64>,
     pub last_purge: Option<String>,
@@ -129,11 +132,14 @@ struct AlbumTrash<'a> {
     album: &'a Album,
     removed: Vec<GoneView>,
     moved: Vec<GoneView>,
+    earlier_edit_count: usize,
 }
 
 impl<'a> AlbumTrash<'a> {
     fn read(node: &Snapshot, album: &'a Album, albums: &[&Album]) -> Self {
-        let gone = album.gone();
+        let mut gone = album.gone();
+        let earlier_edit_count = gone.extract_if(.., |view| album.is_earlier_edit(&view.image)).count();
+
         let moves = if gone.is_empty() { BTreeSet::new() } else { removals_by_moves(node, album.id()) };
 
         let mut moving_ops: BTreeSet<HeaderHash> = BTreeSet::new();
@@ -147,7 +153,7 @@ impl<'a> AlbumTrash<'a> {
             moving_ops.contains(&view.removal) && other_album_with(albums, album, &view.image.hash).is_some()
         };
         let (moved, removed) = gone.into_iter().partition(is_moved);
-        AlbumTrash { album, removed, moved }
+        AlbumTrash { album, removed, moved, earlier_edit_count }
     }
 
     fn lines(&self, node: &Snapshot, trash_number: usize, wants_moved: bool) -> Vec<Line<'_>> {
@@ -206,6 +212,7 @@ impl<'a> AlbumTrash<'a> {
             name: album.name().to_owned(),
             removed: self.removed.len() as u64,
             moved: self.moved.len() as u64,
+            earlier_edits: self.earlier_edit_count as u64,
             expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
             last_purge: album.purges().iter().map(|purge| purge.at).max().map(rfc3339),
             deletion: own_deletion(node, album),

@@ -12,6 +12,7 @@ use crdt::{Album, Change, FactId};
 use messages::News;
 
 use super::causes::causes_of;
+use super::edits::news_of_edits;
 use super::held::report_held;
 use super::notes::news_of_notes;
 use super::roles::{OwnMembership, RoleChange, ToldMembership};
@@ -115,7 +116,9 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
             report(node, Some(album_name.clone()), news);
         }
     }
-    for news in news_of_notes(node, album, changes, &causes) {
+    let edits = news_of_edits(node, album, &changes[..changes.len().min(allowance)], &causes);
+    let notes = news_of_notes(node, album, changes, &causes, |id| edits.contains_key(id));
+    for news in edits.into_values().chain(notes) {
         report(node, Some(album_name.clone()), news);
     }
     if !by_me && allowance > 0 {

@@ -6,6 +6,7 @@
 mod album_changes;
 mod causes;
 pub(crate) mod copied_home;
+mod edits;
 mod held;
 mod notes;
 mod roles;
@@ -20,6 +21,8 @@ use crate::run::{Node, clock_ms, rfc3339};
 
 pub(crate) use album_changes::Flood;
 pub use album_changes::report_changes;
+#[doc(hidden)]
+pub use edits::{EditNews, is_note_of_edit};
 pub use held::why_held;
 pub use roles::ToldMembership;
 pub use shared_names::{changed_names_text, is_about_changed_names};

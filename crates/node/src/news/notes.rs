@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use crdt::id::UserId;
 use crdt::note::{Field, Note};
-use crdt::{Album, Change};
+use crdt::{Album, Change, FactId};
 use messages::News;
 
 use crate::run::Node;
@@ -13,19 +13,20 @@ use crate::run::Node;
 /// What the notes in one piece of news share: whether they came or went, who caused that, the guest who wrote them, and the field.
 type Group = (bool, Option<UserId>, Option<String>, Field);
 
-/// `causes` has the member who caused each change.
+/// `causes` has the member who caused each change. Notes for which `is_told` holds have news of their own.
 pub(super) fn news_of_notes(
     node: &Node,
     album: &Album,
     changes: &[Change],
     causes: &[Option<UserId>],
+    is_told: impl Fn(&FactId) -> bool,
 ) -> Vec<News> {
     // By whether they came, who wrote or removed them, the guest behind that, and the field: the first note, and how many there are.
     let mut groups: BTreeMap<_, (Note, u64)> = BTreeMap::new();
     for (change, cause) in changes.iter().zip(causes) {
         let (Change::Live { id } | Change::Dead { id }) = change else { continue };
         let Some(note) = album.note(id).filter(|note| note.field != Field::Source) else { continue };
-        if matches!(change, Change::Live { .. }) && album.is_inherited(id) {
+        if is_told(id) || (matches!(change, Change::Live { .. }) && album.is_inherited(id)) {
             continue;
         }
         let author = album.user_of_actor(&id.actor).filter(|_| matches!(change, Change::Live { .. }));

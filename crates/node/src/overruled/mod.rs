@@ -1,9 +1,11 @@
 //! Tells the user once that changes of theirs do not show, sets versions upright that have missed a turn, and restores edits that
-//! were replaced while somebody worked on them. [`crdt::overruled`] finds all three.
+//! were replaced while somebody worked on them. [`crdt::overruled`] finds all three. Edits that can be merged are merged
+//! first (`merging`), so that nobody is told of a conflict which ends by itself.
 //!
 //! An edit that has seen all others costs one quick test. Any other wakes a task, which waits for the end of the sync and then reads
 //! the album off the loop. `record` remembers what was found and told, also across a restart.
 
+mod merging;
 mod record;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +20,8 @@ use engine::Standing;
 use messages::{Failure, News};
 use tokio::sync::Notify;
 
+#[doc(hidden)]
+pub use self::merging::{Merger, Merging};
 pub use self::record::{Channel, NotShown};
 use self::record::{Findings, Record};
 use crate::common::has_quit;
@@ -32,6 +36,8 @@ const QUIET: Duration = Duration::from_millis(700);
 const PAUSE_MAX: Duration = Duration::from_secs(8);
 /// A sync that does not end is reported after this time.
 const SYNC_MAX: Duration = Duration::from_secs(300);
+/// How often a merge is tried again that waits for its original.
+const MERGE_RETRY_PAUSE: Duration = Duration::from_secs(20);
 /// Most turns or restored edits that are written at once, so that the loop stays free.
 const REPAIRS_AT_ONCE: usize = 500;
 
@@ -49,6 +55,7 @@ pub(crate) struct OverruledWork {
     /// The albums that have to be read although no new op may collide.
     to_read: BTreeSet<AlbumId>,
     wake: Arc<Notify>,
+    merging: Merging,
 }
 
 impl OverruledWork {
@@ -94,7 +101,14 @@ pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change]) {
         .collect();
     let restores_image = adding_ops.iter().any(|op| album.repeats_entry(op));
 
-    if takes_back_turn || restores_image || may_have_collided(node, id) {
+    // An undo can bring rivals back, and a command may have looked at a new one before it was durable.
+    let leaves_rivals = changes.iter().any(|change| {
+        let (Change::Live { id } | Change::Dead { id }) = change else { return false };
+        let photo = album.note(id).filter(|note| note.field == Field::Top).and_then(|note| note.image);
+        photo.is_some_and(|photo| album.rival_ids(&photo).len() > 1)
+    });
+
+    if takes_back_turn || restores_image || leaves_rivals || may_have_collided(node, id) {
         node.overruled.read_soon(id);
     }
 }
@@ -122,9 +136,16 @@ async fn follow_albums(handle: Handle) -> Result<(), Failure> {
     let wake = handle.with(|node| node.overruled.wake.clone()).await?;
     loop {
         wait_for_end_of_sync(&handle, &wake).await?;
+        let is_merge_waiting = merging::merge_edits(&handle).await?;
         refresh(&handle).await?;
         handle.with(announce).await?;
-        wake.notified().await;
+
+        if is_merge_waiting {
+            // Either a change or the end of the pause is a reason to look again.
+            let _ = tokio::time::timeout(MERGE_RETRY_PAUSE, wake.notified()).await;
+        } else {
+            wake.notified().await;
+        }
     }
 }
 

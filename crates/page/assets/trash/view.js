@@ -49,16 +49,18 @@ export async function show(root, { api, me, parts, signal }) {
   const purges = purgeList(me, reload, signal);
 
   const summary = h("p", { class: "muted" });
+  const editsLine = h("p", { class: "muted" });
+  const isFilled = (/** @type {TrashedAlbum} */ album) => album.removed > 0 || album.earlier_edits > 0;
   /** @type {HTMLSelectElement} */
   const filter = h("select", { "aria-label": t("Show the trash of"), on: { change: () => go(filter.value ? `#/trash/${filter.value}` : "#/trash") } });
-  const empty = () => emptyTrash(shown.filter((album) => album.removed > 0 && mayChange(album)), photos.labels()).then(reload);
+  const empty = () => emptyTrash(shown.filter((album) => isFilled(album) && mayChange(album)), photos.labels()).then(reload);
   const forAll = h(
     "div",
     { class: "row" },
     button({ label: t("Choose all"), onClick: bar.chooseAll }),
     button({ label: t("Empty the trash"), kind: "danger", onClick: empty }),
   );
-  const photosHead = h("header", { class: "page-head" }, h("div", null, h("h2", null, t("Photos")), summary), forAll);
+  const photosHead = h("header", { class: "page-head" }, h("div", null, h("h2", null, t("Photos")), summary, editsLine), forAll);
   const photosSection = h("section", { class: "column" }, photosHead, photos.element);
 
   const movedCount = h("summary");
@@ -78,12 +80,15 @@ export async function show(root, { api, me, parts, signal }) {
   }
 
   function drawPhotos() {
-    const filled = shown.filter((album) => album.removed > 0);
+    const filled = shown.filter(isFilled);
     const total = filled.reduce((sum, album) => sum + album.removed, 0);
     const isChangeable = filled.some(mayChange);
     const rights = isChangeable ? "" : t("Only members who can add and edit can restore them.");
     fill(summary, total > 0 && `${tn(total - photos.foldedCount(), "{n} photo", "{n} photos")} · ${howLongText(filled)} ${rights}`);
-    photosSection.hidden = !total;
+    const editCount = filled.reduce((sum, album) => sum + album.earlier_edits, 0);
+    fill(editsLine, editCount > 0 && tn(editCount, "{n} earlier edit", "{n} earlier edits"));
+    editsLine.hidden = !editCount;
+    photosSection.hidden = !filled.length;
     forAll.hidden = !isChangeable;
     photos.draw(total, shown);
 

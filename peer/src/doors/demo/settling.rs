@@ -47,6 +47,10 @@ pub fn check(states: &[PeerState<'_>], has_central: bool, meetings: &mut Meeting
             return Err(Unsettled::NotYet(format!("{} {state} connected with the central", one.name)));
         }
 
+        if one.replicas.albums.values().any(|album| album.is_merging) {
+            return Err(Unsettled::NotYet(format!("{} is still merging edits", one.name)));
+        }
+
         for other in states.iter().filter(|other| other.name != one.name) {
             let have_met = meetings.contains(&(one.replicas.user.clone(), other.replicas.user.clone()));
             check_pair(one, other, has_central, have_met)?;

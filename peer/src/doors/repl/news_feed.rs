@@ -184,7 +184,7 @@ pub fn is_left_out(notice: &Notice) -> bool {
 /// Whether this is about something that the user did themselves. The answer to their command has told them. Names are enough
 /// to tell, because the node shows another user of the same name with digits behind it.
 pub fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
-    let Some(own_user) = own_user else { return false };
+    let Some(own_user) = own_user.filter(|_| !notice::is_merge(notice)) else { return false };
     match &notice.news {
         api::News::ImageAdded { author, .. } => author == own_user,
         api::News::ImageRemoved { by, .. } | api::News::Rated { by, .. } => by == own_user,

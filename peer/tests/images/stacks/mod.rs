@@ -2,6 +2,7 @@
 
 mod edits;
 mod finding;
+mod merged;
 mod parted;
 mod replaced;
 mod shown;

@@ -236,3 +236,60 @@ fn a_slider_with_a_plain_number_is_gentle_at_the_prompt_and_the_stored_step_in_a
     run(&home, "filter b.bmp contrast 25");
     assert!(recipes(&home).contains(&"contrast:25".to_owned()));
 }
+
+#[test]
+fn a_look_at_zero_percent_takes_the_look_off_and_stores_no_copy_of_an_original() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+    run(&home, "filter a.bmp crop:1,0,3,2 --show");
+    run(&home, "filter --all classic --show");
+
+    let reply = run(&home, "filter --all vivid 0% --show");
+    assert_eq!(reply["unedited"], json!(["b.bmp"]));
+    assert_eq!([recipe_of(&home, "a.bmp"), recipe_of(&home, "b.bmp")], ["crop:1,0,3,2", ""]);
+    assert_eq!(recipes(&home), ["crop:1,0,3,2"]);
+
+    run(&home, "undo");
+    assert_eq!(recipe_of(&home, "b.bmp"), "look:classic");
+    assert!(home.ok(&["filter", "b.bmp", "classic 0%", "--show"]).contains("shows the original of b.bmp"));
+    assert_eq!(recipes(&home), ["crop:1,0,3,2+look:classic"]);
+}
+
+#[test]
+fn the_prompt_tells_edits_as_edits_and_counts_the_earlier_ones_in_the_trash() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let bob = world.home("bob");
+    add_two(&world, &bob);
+    for (number, name) in (3..).zip(["c.bmp", "d.bmp"]) {
+        world.image(name, number);
+        run(&bob, &format!("add-image {name}"));
+    }
+    run(&bob, "filter --all vivid --show");
+    world.sync(&["alice", "bob"]);
+    let mut person = Person::sit(&world, "alice");
+
+    run(&bob, "filter --all golden --show");
+    person.until("the news", |screen| screen.has("bob edited 4 photos") && !screen.has("removed"));
+
+    person.does("/trash", "4 earlier edits");
+    assert_eq!(run(&bob, "trash")["total"], 4);
+}
+
+#[test]
+fn a_step_that_clips_names_the_gentle_one() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+
+    for (line, offer) in [
+        ("filter a.bmp sepia", "a.bmp look:sepia"),
+        ("filter --all contrast:20 --show", "use the recipe curve:20"),
+        ("apply a.bmp out.png brightness:20", "lightness:20"),
+    ] {
+        let notes = home.run(&Vec::from_iter(line.split(' ')), "").err;
+        assert!(notes.contains("loses light or dark shades") && notes.contains(offer), "{line}: {notes}");
+    }
+    assert_eq!(run(&home, "filter b.bmp look:sepia")["hint"], json!(null));
+}

@@ -49,6 +49,19 @@ def meet(world: World) -> None:
     bring_together(world, host, guest, [album for album in host.albums if album in guest.albums or host.user == guest.user])
 
 
+@draws("filter", members=1.5, trash=1.5)
+def edit_apart(world: World) -> None:
+    """Two computers edit one photo while all are off. The edits merge when they meet, and the replaced ones go to the trash."""
+    host, album, photo = world.any_photo()
+    guest = world.pick(home for home in world.homes() if home.computer is not host.computer and album in home.albums)
+    bring_together(world, host, guest, [album])
+
+    with world.all_off():
+        for home, recipe in (host, f"look:vivid,{world.chance.randint(20, 99)}"), (guest, f"hide:0,0,9,{world.chance.randint(2, 9)}"):
+            world.run(home, "filter", photo.name, recipe, "--show", "--album", album.name)
+    bring_together(world, host, guest, [album])
+
+
 def any_member(world: World) -> tuple[Home, Album, str]:
     """An owner's home, an album, and another member of it."""
     owner, album = world.any_own_album()

@@ -33,7 +33,7 @@ use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm, spell_for_lab};
 use crate::editing::nobody::{NobodyFound, source_without_person, sources_without_person};
 use crate::editing::together;
-use crate::editing::versions::sizing::{offer_stronger, read_size};
+use crate::editing::versions::sizing::{offer_better, read_size};
 use crate::editing::versions::upright::{Wording, read_upright};
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use crate::images::adding::{
@@ -43,9 +43,9 @@ use crate::prelude::*;
 use crate::selection::image_choice::looks_like_pattern;
 use crate::selection::select::{FilterChoice, SelectFlags};
 
-pub(crate) use self::edit::Attention;
 #[doc(hidden)]
 pub use self::edit::EditPhotos;
+pub(crate) use self::edit::{Attention, merging};
 pub(crate) use self::flags::EditKind;
 pub use self::named::FilterNamed;
 pub(crate) use self::report::FilterKeys;
@@ -70,9 +70,10 @@ pub use crate::editing::together::Share;
 /// If you press Ctrl-C, the finished versions are kept. One /undo reverts the whole command.
 ///
 /// --show edits the photos. It adds the recipe to each photo's current edit, applies all the steps to the original, and makes
-/// the album show the result. A look, such as `vivid 50%`, replaces the earlier look. So does like:NAME, which copies the
-/// look and the sliders of another photo. What was cropped or hidden stays so. The earlier edit goes to the trash, unless
-/// somebody has named it, rated it or written about it. Among many photos, --show skips those that would not change.
+/// the album show the result. A look, such as `vivid 50%`, replaces the earlier look, and `vivid 0%` takes it off.
+/// like:NAME copies the look and the sliders of another photo. What was cropped or hidden stays so. The earlier edit goes to
+/// the trash, unless somebody has named it, rated it or written about it. Among many photos, those that would not
+/// change are skipped.
 ///
 /// --separate adds the result as a separate photo, for example to cut each print out of a scan.
 ///
@@ -93,7 +94,7 @@ pub use crate::editing::together::Share;
   calotype filter --all enhance --show
   calotype filter 'IMG*' like:sunset.jpg --show
   calotype filter scan.jpg crop:0,0,1800,1200 --separate --as 1974.jpg
-  calotype filter --all sepia --min-rating 4
+  calotype filter --all look:sepia --min-rating 4
   calotype filter --all oil:6 --lab http://studio:8480
   calotype filter sunset.jpg 'dream:a castle in fog' --lab https://lab.example.org
   calotype filter anna.jpg 'background:dream:a beach' --lab http://studio:8480
@@ -278,7 +279,7 @@ impl Filter {
         };
         let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
 
-        let hint = offer_stronger(&text, size, "/filter", &[source_name.as_str()], &[]);
+        let hint = offer_better(&text, size, "/filter", &[source_name.as_str()], &[]);
         let keys = FilterKeys { hint: hint.filter(|_| wording == Wording::Typed), ..FilterKeys::default() };
         Ok(add_version(node, id, source_name, version, new_name).await?.with_keys(&keys))
     }
@@ -313,8 +314,7 @@ impl FilterAtLab {
         let mut hint = None;
         if !names_algorithm(&recipe) && wording != Wording::Final {
             let size = read_size(node, id, &name).await?;
-            hint =
-                offer_stronger(&recipe, size, "/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
+            hint = offer_better(&recipe, size, "/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
             recipe = vocabulary::complete(&recipe, size);
         }
 
@@ -444,7 +444,7 @@ pub(crate) struct AddedVersions {
     pub command: Option<CommandId>,
     /// What a job service says about its results.
     pub lab_notes: Vec<String>,
-    /// Offers a stronger recipe, if this one hardly shows.
+    /// Offers a better recipe, if this one hardly shows or clips.
     pub hint: Option<String>,
 }
 

@@ -66,6 +66,9 @@ pub(crate) struct FilterKeys {
     /// With `--show`: the photos that show another picture now.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub edited: Vec<String>,
+    /// With `--show`: the photos that show their originals, since their edits have no step left.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unedited: Vec<String>,
     /// With `--show`: the earlier edits that went to the trash.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub replaced: Vec<String>,
@@ -80,7 +83,7 @@ pub(crate) struct FilterKeys {
     /// With `--show` and many photos: those that were skipped because the recipe does not change them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unchanged: Vec<String>,
-    /// Offers a stronger recipe, if this one hardly shows.
+    /// Offers a better recipe, if this one hardly shows or clips.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hint: Option<String>,
 }
@@ -128,6 +131,10 @@ impl FilterKeys {
         if !self.edited.is_empty() {
             page.out += &format!("the album now shows the edit of {}\n", human::list_names(&self.edited, 5));
             page.next = Some("/undo takes it back".to_owned());
+        }
+        if !self.unedited.is_empty() {
+            page.out +=
+                &format!("the album shows the original of {}\n", human::list_names(&self.unedited, 5));
         }
         if !self.replaced.is_empty() {
             let earlier = human::count(self.replaced.len() as u64, "earlier edit", "earlier edits");
@@ -184,6 +191,9 @@ impl FilteredImage {
         let name = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
         let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
         let recipe = shorten(self.image.recipe.as_deref().unwrap_or("a separate photo made"), RECIPE_COLUMNS);
+        if !keys.unedited.is_empty() {
+            return keys.finish(Page::default());
+        }
         if !self.new {
             let open = format!("/open {}", as_argument(&self.image.name));
             let out = match &keys.same_file_as {
@@ -265,6 +275,12 @@ impl Show for FilteredImages {
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
         let keys: FilterKeys = keys.read()?;
-        Ok(keys.finish(self.page(paint, columns)))
+        let mut page = self.page(paint, columns);
+
+        // "made 0 versions" would sound like a failure.
+        if self.made.is_empty() && self.left == 0 && !keys.unedited.is_empty() {
+            page.out.clear();
+        }
+        Ok(keys.finish(page))
     }
 }

@@ -8,7 +8,7 @@ use crdt::history;
 
 use self::graph::{CausalGraph, NodeLabel};
 use crate::changes::arrivals::{fill_arrival_times, time_text};
-use crate::changes::effects::{LogEntry, effects_text, inherited_text};
+use crate::changes::effects::{LogEntry, effects_text, inherited_text, merge_text};
 use crate::changes::history_reader::{HistoryReader, find_past_image};
 use crate::changes::overruled::OverruledWork;
 use crate::changes::summaries::{self, Summary};
@@ -92,6 +92,9 @@ pub(crate) struct LogKeys {
     /// The ids of the entries that only repeat what was done in an old album.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub inherited: BTreeSet<String>,
+    /// The ids of the entries by which a computer has merged edits.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub merges: BTreeSet<String>,
     /// With `--graph`: how the entries build on each other.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub graph: Option<CausalGraph>,
@@ -135,8 +138,9 @@ impl TakesFlags for Log {
         node: &Handle,
         _progress_sender: &ProgressSender,
     ) -> Result<Reply> {
-        let ReadHistory { album, mut history, overruled, mut skipped, mut inherited, graph, .. } =
-            self.clone().read(flags, node).await?;
+        let ReadHistory {
+            album, mut history, overruled, mut skipped, mut inherited, mut merges, graph, ..
+        } = self.clone().read(flags, node).await?;
         let own_entries = history.entries.len();
 
         // The history goes on in the albums that this one continues.
@@ -153,12 +157,13 @@ impl TakesFlags for Log {
             let Ok(earlier) = rest.read(flags, node).await else { break };
             skipped += earlier.skipped;
             inherited.extend(earlier.inherited);
+            merges.extend(earlier.merges);
             history.entries.extend(earlier.history.entries);
             history.more = earlier.history.more;
         }
 
         let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
-        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, inherited, graph }))
+        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, inherited, merges, graph }))
     }
 }
 
@@ -169,6 +174,7 @@ struct ReadHistory {
     skipped: usize,
     /// The ids of the entries that have carried photos here.
     inherited: BTreeSet<String>,
+    merges: BTreeSet<String>,
     overruled: Vec<OverruledWork>,
     graph: Option<CausalGraph>,
     /// With these, the next `log` need not read the large commands again.
@@ -223,6 +229,9 @@ impl Log {
             commands.iter().zip(&entries).filter(|(command, entry)| reader.is_inherited(command, entry));
         let inherited: BTreeSet<String> = carrying.map(|(_, entry)| entry.id.clone()).collect();
 
+        let merging = commands.iter().filter(|command| album.is_merge(&command.id));
+        let merges = merging.map(|command| command.id.hex()).collect();
+
         let graph = flags.graph.then(|| CausalGraph::read(node, album, &commands));
 
         // A command that is on hold has its own mark.
@@ -242,6 +251,7 @@ impl Log {
             history,
             skipped,
             inherited,
+            merges,
             overruled,
             graph,
             new_summaries: reader.take_new_summaries(),
@@ -264,9 +274,11 @@ impl History {
         let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
         let marked_text = |entry: &LogEntry| {
             let mark = overruled.get(&entry.id).map(|work| format!(" ({})", work.mark())).unwrap_or_default();
-            let text = match keys.inherited.contains(&entry.id) {
-                true => text_around(entry, inherited_text(&entry.did)),
-                false => entry_text(entry),
+            let merge = merge_text(&entry.did).filter(|_| keys.merges.contains(&entry.id));
+            let text = match merge {
+                _ if keys.inherited.contains(&entry.id) => text_around(entry, inherited_text(&entry.did)),
+                Some(merge) => text_around(entry, merge),
+                None => entry_text(entry),
             };
             text + &mark
         };

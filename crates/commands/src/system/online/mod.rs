@@ -10,6 +10,7 @@ use self::report::BeforeSync;
 pub use self::report::{AlbumExchange, ChangeList, OnlineReport};
 use super::offline::stored_marks;
 use crate::common::transfers::has_other_members;
+use crate::editing::filter::merging::finish_sync;
 use crate::prelude::*;
 use crate::published::keeper;
 use crate::vaults::waiting::{self, Until};
@@ -62,8 +63,12 @@ impl Command for Online {
         let vaults = Box::pin(with_vaults).await?;
         wait_for_members(node, deadline).await?;
 
-        // A node that runs only for this command would end before it has set versions upright.
-        if Box::pin(node::overruled::refresh(node)).await? {
+        // A node that runs only for this command would end before it has merged edits or set versions upright. That work is no
+        // part of the wait.
+        let began = Instant::now();
+        let has_written = Box::pin(finish_sync(node, progress_sender)).await?;
+        let deadline = deadline + began.elapsed();
+        if has_written {
             wait_for_members(node, deadline).await?;
         }
 

@@ -38,6 +38,11 @@ pub(super) async fn add(
                 report.failed.push(failed(name, failure));
             }
         }
+        for job in jobs.by_source.values().filter(|job| job.shows_original) {
+            if let Err(failure) = addition.show_original(job) {
+                report.failed.push(failed(job.name.clone(), failure));
+            }
+        }
 
         let Addition { mut images, notes, mut keys, .. } = addition;
         if has_own_name {
@@ -136,18 +141,30 @@ impl<'a> Addition<'a> {
     }
 
     fn show(&mut self, job: &Job, file: BlobHash) -> Result<()> {
+        if self.choose(job, file)? {
+            self.keys.edited.push(job.name.clone());
+        }
+        self.copy_note(Field::Turn, &job.base, file);
+        Ok(())
+    }
+
+    fn show_original(&mut self, job: &Job) -> Result<()> {
+        self.choose(job, job.photo)?;
+        self.keys.unedited.push(job.name.clone());
+        Ok(())
+    }
+
+    /// Returns whether that takes a note.
+    fn choose(&mut self, job: &Job, file: BlobHash) -> Result<bool> {
         // Somebody may have cropped the photo while the pictures were made.
         if let Some(edit) = self.edits.undone_by(self.stacks, job.photo, job.lineage.as_ref()) {
             return Err(self.edits.refusal(&job.name, edit));
         }
 
         let choice = notes_to_show(self.album, self.stacks, vec![(job.photo, file)]);
-        if !choice.is_empty() {
-            self.keys.edited.push(job.name.clone());
-        }
+        let is_new_choice = !choice.is_empty();
         self.notes.extend(choice);
-        self.copy_note(Field::Turn, &job.base, file);
-        Ok(())
+        Ok(is_new_choice)
     }
 
     fn copy_note(&mut self, field: Field, from: &BlobHash, to: BlobHash) {

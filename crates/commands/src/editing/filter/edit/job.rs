@@ -37,6 +37,8 @@ pub(super) struct Job {
     pub base_pixels: Option<[u8; 32]>,
     /// Whether the new steps hide something. The album must record that, even where the box has the colour of the photo.
     pub hides: bool,
+    /// Whether no step is left, so that no picture has to be made.
+    pub shows_original: bool,
 }
 
 /// The jobs of one command. No two have the same source.

@@ -2,9 +2,11 @@
 //! back what an edit has left out.
 //!
 //! `plan.rs` makes a job for each photo, `job.rs` makes its picture, and `adding.rs` writes all of them as one command.
+//! `merging/` uses the same jobs for edits that members have made apart.
 
 mod adding;
 mod job;
+pub(crate) mod merging;
 mod plan;
 
 use std::sync::Arc;
@@ -85,7 +87,8 @@ impl EditPhotos {
         };
         let (mut report, jobs, hint) = node.read_snapshot(make_plan).await??;
 
-        let sources = jobs.iter().map(|job| (job.name.clone(), job.source.clone())).collect();
+        let jobs_with_picture = jobs.iter().filter(|job| !job.shows_original);
+        let sources = jobs_with_picture.map(|job| (job.name.clone(), job.source.clone())).collect();
         let jobs = Arc::new(Jobs::new(id, kind, attention, jobs));
         let mut made =
             filter_images(node, sources, progress_sender, &VersionMaker::Edits(jobs.clone())).await;
@@ -147,7 +150,10 @@ impl Command for EditPhotos {
             () = progress_sender.closed() => Vec::new(),
         };
         let result = match single_name {
-            Some(name) => reply_for_one(node, id, name, report).await,
+            Some(name) => match keys.unedited.first() {
+                Some(photo) => reply_for_original(node, id, photo.clone(), report).await,
+                None => reply_for_one(node, id, name, report).await,
+            },
             None => report.into_result(),
         };
 
@@ -179,6 +185,23 @@ async fn reply_for_one(
         let source = entry.and_then(|view| album.images_of_blob(&view.image.version?.source).pop());
         let source = source.map_or(name, |view| view.name);
         Ok(Reply::Filtered(FilteredImage { album: report.album, image, source, new }))
+    };
+    node.read_snapshot(read_entry).await?
+}
+
+/// The reply for one photo whose edit has no step left.
+async fn reply_for_original(
+    node: &Handle,
+    id: AlbumId,
+    name: String,
+    report: FilteredImages,
+) -> Result<Reply> {
+    let read_entry = move |node: &Snapshot| {
+        let album = album_here(node, id)?;
+        let photo = image_named(album, &name)?;
+
+        let image = node.image_entry(album, &photo);
+        Ok(Reply::Filtered(FilteredImage { album: report.album, image, source: photo.name, new: false }))
     };
     node.read_snapshot(read_entry).await?
 }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use codec::UndecodedMedia;
 use crdt::ImageView;
-use crdt::fact::Image;
+use crdt::fact::{Image, Version};
 use filters::Recipe;
-use filters::vocabulary::{OpenRecipe, Replacing};
+use filters::vocabulary::{OpenRecipe, Replacing, changes_nothing};
 use node::stacks::{self, Stacks};
 
 use super::job::Job;
@@ -16,7 +16,7 @@ use crate::common::transfers::{is_within_reach, not_here};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::{FilteredImages, KnownVersion};
 use crate::editing::versions::sizing::{
-    advise_stronger, offer_stronger, recipe_for, size_of_photo, text_for_report,
+    advise_better, offer_better, recipe_for, size_of_photo, text_for_report,
 };
 use crate::editing::versions::upright::{Wording, upright};
 use crate::outsiders::cuts::{Edits, GENERATIONS_MAX, has_cut, has_hide, is_of_look};
@@ -60,7 +60,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The report has the photos that get no job. The hint offers a stronger recipe, if this one will hardly show.
+    /// The report has the photos that get no job. The hint offers a better recipe, if this one will hardly show or clips.
     pub fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>, Option<String>) {
         let mut report = FilteredImages { album: self.album.name().to_owned(), ..FilteredImages::default() };
         let is_of_many = self.attention == Attention::Many;
@@ -115,21 +115,21 @@ impl<'a> Planner<'a> {
         let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image);
 
         match (bases, self.kind) {
-            ([base], EditKind::Show) => offer_stronger(
+            ([base], EditKind::Show) => offer_better(
                 &text,
                 size_of_base(base),
                 "/undo and then /filter",
                 &[first_job.name.as_str()],
                 &["--show".to_owned()],
             ),
-            ([base], EditKind::Separate) => offer_stronger(
+            ([base], EditKind::Separate) => offer_better(
                 &text,
                 size_of_base(base),
                 "/filter",
                 &[base.name.as_str()],
                 &["--separate".to_owned()],
             ),
-            _ => advise_stronger(&text, bases.iter().map(size_of_base)),
+            _ => advise_better(&text, bases.iter().map(size_of_base)),
         }
     }
 
@@ -186,7 +186,12 @@ impl<'a> Planner<'a> {
             EditKind::Separate => (base.image, steps),
         };
 
-        let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe.to_string()));
+        let recipe_text = recipe.to_string();
+        let shows_original = self.replacing != Replacing::Nothing
+            && source.hash == photo.image.hash
+            && recipe_text.split('+').all(changes_nothing);
+
+        let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe_text));
         let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
         match (self.kind, undone) {
             (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
@@ -194,7 +199,7 @@ impl<'a> Planner<'a> {
             (EditKind::Separate, _) => self.check_separate(photo, undone)?,
         }
 
-        if !is_within_reach(self.node, &source.hash) {
+        if !shows_original && !is_within_reach(self.node, &source.hash) {
             return Err(not_here(self.node, &source.hash, &source.name));
         }
         Ok(Job {
@@ -203,6 +208,7 @@ impl<'a> Planner<'a> {
             base: base_file,
             base_pixels: base_pixels.filter(|_| source.hash != base_file),
             hides: has_hide(&self.steps.to_string()),
+            shows_original,
             source,
             recipe,
             lineage,
@@ -237,7 +243,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The earliest file from which one recipe makes the edit of `base` with the new steps. That is the original, unless the recipe
-    /// would be too long, or has a step that cannot be run here.
+    /// would be too long, or has a step that cannot be run here. If no step is left, the recipe has only those that change nothing.
     fn one_recipe(&self, base: Image, steps: Recipe) -> (Image, Recipe) {
         let new_text = steps.to_string();
         let new_steps: Vec<&str> = new_text.split('+').collect();
@@ -253,17 +259,15 @@ impl<'a> Planner<'a> {
             earlier_text = format!("{}+{earlier_text}", version.recipe);
             let earlier_steps: Vec<&str> = earlier_text.split_terminator('+').collect();
             let joined = self.replacing.apply(&earlier_steps, &new_steps).join("+");
+            if joined.is_empty() {
+                source = earlier.image;
+                continue;
+            }
             let Ok(longer) = joined.parse::<Recipe>() else { break };
 
-            // Another decoder may find a picture of another size in a RAW, and a cut would then lie elsewhere.
-            let media = earlier.image.shape.as_ref().and_then(|shape| codec::Media::from_mime(&shape.media));
-            let has_same_decoder =
-                media.is_some_and(|media| codec::pixel_engine(media) == version.pixel_engine);
-            let may_move_cut =
-                stacks::is_raw(&earlier.image) && !has_same_decoder && has_cut(&longer.to_string());
             let lacks_background =
                 longer.background_file().is_some_and(|file| self.entry(&BlobHash(file)).is_none());
-            if may_move_cut || lacks_background {
+            if may_move_cut(&earlier.image, version, &joined) || lacks_background {
                 break;
             }
 
@@ -272,6 +276,15 @@ impl<'a> Planner<'a> {
         }
         (source, recipe)
     }
+}
+
+/// Whether a recipe's cuts may lie elsewhere in `source` than they did for the author of `version`. Another decoder may find a picture
+/// of another size in a RAW.
+pub(super) fn may_move_cut(source: &Image, version: &Version, recipe: &str) -> bool {
+    let media = source.shape.as_ref().and_then(|shape| codec::Media::from_mime(&shape.media));
+    let has_same_decoder = media.is_some_and(|media| codec::pixel_engine(media) == version.pixel_engine);
+
+    stacks::is_raw(source) && !has_same_decoder && has_cut(recipe)
 }
 
 fn is_new_frame(step: &str) -> bool {

@@ -1,0 +1,495 @@
+//! Three or four members edit one photo, undo, restart, and exchange their ops in any order. They use real albums and the real rule
+//! for merging. Only the pictures are not made: a file is the hash of its recipe. `stacks/merged.rs` has the tests with processes.
+//!
+//! `MERGE_CASES` sets the number of histories, and `MERGE_SEED` selects other ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use commands::due_merges;
+use crdt::fact::{Fact, Image, Role, Version};
+use crdt::id::{AlbumSeed, BlobHash, Digest, HeaderHash, Incarnation};
+use crdt::keys::{Certificate, KeyPair};
+use crdt::note::{Field, Note};
+use crdt::op::Op;
+use crdt::overruled::mark_as_merge;
+use crdt::{Album, Author, Draft, FactId, Trust};
+use filters::vocabulary::Replacing;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::test_runner::{RngSeed, TestRunner};
+
+const PHOTO: BlobHash = BlobHash([7; 32]);
+/// After so many rounds in which all members meet and merge, nobody may have anything left to write.
+const ROUNDS_MAX: usize = 3;
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Change {
+    Look,
+    Crop,
+    Shadows,
+    Warmth,
+    Hide,
+    NoLook,
+    /// Takes all boxes away, as the editor can.
+    Uncover,
+    /// Takes all crops away, and the boxes with them.
+    Uncrop,
+}
+
+/// The values of which each member has one to themselves in a history without clashes.
+const OWN_VALUES: [Change; 4] = [Change::Look, Change::Crop, Change::Shadows, Change::Warmth];
+
+#[derive(Debug, Clone, Copy)]
+enum Event {
+    Edit(Change),
+    /// Changes the member's own value.
+    EditOwn,
+    /// Makes a version first, and chooses it later.
+    Pick,
+    Undo,
+    UndoMerge,
+    /// Gets the ops of this member. Members who do not do that are cut off from each other.
+    Pull(usize),
+    Merge,
+    Restart,
+}
+
+struct Member {
+    author: Author,
+    album: Album,
+    /// In the order of receipt.
+    ops: Vec<Arc<Op>>,
+    /// The commands that can be undone.
+    edits: Vec<HeaderHash>,
+    merges: Vec<HeaderHash>,
+}
+
+/// What the test knows of a command that chooses a picture.
+#[derive(Default)]
+struct Deed {
+    writer: usize,
+    steps: Vec<String>,
+    is_pick: bool,
+    /// For a person's edit: the steps that it has brought, and the cuts that it has taken away.
+    new_steps: Vec<String>,
+    dropped_cuts: BTreeSet<String>,
+    /// For a merge: the commands of its rivals.
+    merged: BTreeSet<HeaderHash>,
+}
+
+struct Group {
+    members: Vec<Member>,
+    deeds: BTreeMap<HeaderHash, Deed>,
+    /// Grows with each command, so that no two of them have the same time or the same value.
+    clock: u64,
+    merge_count: usize,
+}
+
+/// Each crop and each box, with the crops that come before it.
+fn cuts_of(steps: &[String]) -> BTreeSet<String> {
+    let mut crops = String::new();
+    let mut cuts = BTreeSet::new();
+
+    for step in steps.iter().filter(|step| step.starts_with("crop") || step.starts_with("hide")) {
+        cuts.insert(format!("{crops}{step}"));
+        if step.starts_with("crop") {
+            crops += step;
+        }
+    }
+    cuts
+}
+
+fn as_set(steps: &[String]) -> BTreeSet<&String> {
+    steps.iter().collect()
+}
+
+impl Group {
+    fn new(member_count: usize) -> Group {
+        let author_of = |number: usize| {
+            let [root, device] = [1, 101].map(|seed| KeyPair::from_seed(&[seed + number as u8; 32]));
+            let certificate = Certificate::issue(&root, &device.public());
+            Author { device, certificate, incarnation: Incarnation([1; 16]) }
+        };
+        let authors: Vec<Author> = (0..member_count).map(author_of).collect();
+        let (mut album, genesis) =
+            Album::create(&authors[0], AlbumSeed([0; 16]), "trip", "owner", 0).unwrap();
+
+        let mut facts = vec![Fact::Image(Image::classic("kid.jpg", PHOTO, 1000, 0))];
+        for (number, author) in authors.iter().enumerate().skip(1) {
+            let name = format!("member{number}");
+            facts.push(Fact::Grant {
+                user: author.user(),
+                role: Role::Contributor,
+                name,
+                at: 0,
+                invite: None,
+            });
+        }
+        let mut ops = vec![genesis];
+        ops.extend(album.author(&authors[0], Draft { facts, removes: Vec::new() }).unwrap());
+
+        let member = |author| Member {
+            author,
+            album: album.clone(),
+            ops: ops.clone(),
+            edits: Vec::new(),
+            merges: Vec::new(),
+        };
+        Group {
+            members: authors.into_iter().map(member).collect(),
+            deeds: BTreeMap::new(),
+            clock: 0,
+            merge_count: 0,
+        }
+    }
+
+    /// The first one counts.
+    fn rivals(&self, who: usize) -> Vec<&Deed> {
+        self.members[who].album.rival_ids(&PHOTO).iter().map(|id| &self.deeds[&id.header]).collect()
+    }
+
+    fn shown_steps(&self, who: usize) -> Vec<String> {
+        let album = &self.members[who].album;
+        let file = album.noted(&PHOTO, Field::Top).and_then(BlobHash::from_hex);
+
+        let is_in_album = file.is_some_and(|file| album.names_blob(&file));
+        self.rivals(who).first().filter(|_| is_in_album).map(|deed| deed.steps.clone()).unwrap_or_default()
+    }
+
+    fn has_conflict(&self, who: usize) -> bool {
+        self.rivals(who).windows(2).any(|pair| as_set(&pair[0].steps) != as_set(&pair[1].steps))
+    }
+
+    /// Adds a picture, shows it, and moves the member's own replaced edits to the trash.
+    fn show(&mut self, who: usize, deed: Deed) -> HeaderHash {
+        self.clock += 2;
+        let recipe = deed.steps.join("+");
+
+        // Members have two releases, which make different files of one recipe.
+        let salt = if deed.merged.is_empty() { self.clock } else { who as u64 % 2 };
+        let hash = BlobHash(*blake3::hash(format!("{recipe} {salt}").as_bytes()).as_bytes());
+        let version = Version {
+            source: PHOTO,
+            recipe,
+            pixel_engine: "test".into(),
+            encoder: "test".into(),
+            pixels: Digest(hash.0),
+        };
+        let at = self.clock - u64::from(deed.is_pick);
+        let shape = Some(crdt::fact::Shape { media: "image/jpeg".into(), width: 900, height: 900 });
+        let picture =
+            Image { version: Some(Box::new(version)), shape, ..Image::classic("edit.jpg", hash, 1000, at) };
+
+        let mut facts =
+            vec![Fact::Image(picture), Note::of_file(PHOTO, Field::Top, Some(hash.hex()), self.clock).into()];
+        if !deed.merged.is_empty() {
+            mark_as_merge(&mut facts, hash, self.clock);
+        }
+
+        let Member { author, album, ops, .. } = &mut self.members[who];
+        let replaced =
+            album.unreplaced_values(&PHOTO, Field::Top).into_iter().flatten().filter_map(BlobHash::from_hex);
+        let entries = replaced.flat_map(|file| album.images_of_blob(&file));
+        let removes: Vec<FactId> =
+            entries.filter(|view| view.user == author.user()).map(|view| view.id).collect();
+
+        let written = album.author(author, Draft { facts, removes }).unwrap();
+
+        // An empty op may come first, which joins the branches that its author has seen.
+        let command = written.last().unwrap().hash;
+        ops.extend(written);
+        self.deeds.insert(command, Deed { writer: who, ..deed });
+        command
+    }
+
+    /// Returns the steps of the new edit, unless the program would refuse it, or no step is left.
+    fn edit(&mut self, who: usize, change: Change, is_pick: bool) -> Option<Vec<String>> {
+        let number = self.clock / 2 % 99 + 1;
+        let new_step = match change {
+            Change::Look => format!("look:vivid,{number}"),
+            Change::Crop => format!("crop:{number},0,500,500"),
+            Change::Shadows => format!("shadows:{number}"),
+            Change::Warmth => format!("warmth:{number}"),
+            Change::Hide => format!("hide:{number},0,9,9"),
+            Change::NoLook | Change::Uncover | Change::Uncrop => "look:vivid,0".to_owned(),
+        };
+
+        let earlier = self.shown_steps(who);
+        let mut steps =
+            Replacing::SameKinds.apply(&Vec::from_iter(earlier.iter().map(String::as_str)), &[&new_step]);
+        match change {
+            Change::Uncover => steps.retain(|step| !step.starts_with("hide")),
+            Change::Uncrop => steps.retain(|step| !step.starts_with("hide") && !step.starts_with("crop")),
+            _ => {}
+        }
+        let steps: Vec<String> = steps.into_iter().map(str::to_owned).collect();
+
+        let cuts_of_rivals: BTreeSet<String> =
+            self.rivals(who).iter().flat_map(|rival| cuts_of(&rival.steps)).collect();
+        let dropped_cuts = &cuts_of_rivals - &cuts_of(&steps);
+        let may_drop_cuts = matches!(change, Change::Uncover | Change::Uncrop);
+        if steps.is_empty() || (!dropped_cuts.is_empty() && !may_drop_cuts) {
+            return None;
+        }
+
+        let new_steps = steps.iter().filter(|step| **step == new_step).cloned().collect();
+        let command = self
+            .show(who, Deed { steps: steps.clone(), is_pick, new_steps, dropped_cuts, ..Deed::default() });
+        self.members[who].edits.push(command);
+        Some(steps)
+    }
+
+    fn undo(&mut self, who: usize, command: Option<HeaderHash>) {
+        let Member { author, album, ops, .. } = &mut self.members[who];
+        let Some(command) = command else { return };
+
+        let undo = album.undo(&author.user(), &author.device.public(), Some(&command)).unwrap();
+        ops.extend(album.author_revision(author, &undo.revision).unwrap());
+    }
+
+    fn pull(&mut self, who: usize, from: usize) {
+        let known: BTreeSet<HeaderHash> = self.members[who].ops.iter().map(|op| op.hash).collect();
+        let new_ops: Vec<Arc<Op>> =
+            self.members[from].ops.iter().filter(|op| !known.contains(&op.hash)).cloned().collect();
+
+        let member = &mut self.members[who];
+        for op in new_ops {
+            member.album.receive(op.clone(), Trust::Stored);
+            member.ops.push(op);
+        }
+    }
+
+    /// Reads the album again from its ops, in another order.
+    fn restart(&mut self, who: usize) {
+        let member = &mut self.members[who];
+        member.ops.sort_by_key(|op| op.order());
+
+        member.album = Album::empty(member.album.id());
+        for op in &member.ops {
+            member.album.receive(op.clone(), Trust::Stored);
+        }
+    }
+
+    /// Writes the merge that is due, after checking it. Returns whether there was one.
+    fn merge(&mut self, who: usize) -> bool {
+        let member = &self.members[who];
+        let Some(due) = due_merges(&member.album, &member.author.device.public()).pop() else {
+            return false;
+        };
+        let steps: Vec<String> = due.recipe.to_string().split('+').map(str::to_owned).collect();
+        let merged: BTreeSet<HeaderHash> =
+            member.album.rival_ids(&PHOTO).iter().map(|id| id.header).collect();
+
+        let rivals = self.rivals(who);
+        assert!(rivals.iter().any(|rival| rival.writer == who), "a bystander merges");
+        for rival in rivals {
+            assert!(!rival.is_pick, "a picture that somebody picked is merged");
+            assert!(
+                cuts_of(&rival.steps).is_subset(&cuts_of(&steps)),
+                "{steps:?} shows more than {:?}",
+                rival.steps
+            );
+            assert!(
+                as_set(&rival.new_steps).is_subset(&as_set(&steps)),
+                "{steps:?} lacks {:?}",
+                rival.new_steps
+            );
+            assert!(
+                rival.dropped_cuts.is_disjoint(&cuts_of(&steps)),
+                "{steps:?} has {:?} again",
+                rival.dropped_cuts
+            );
+        }
+        for undone in member.album.history().filter_map(|command| command.undoes) {
+            assert!(
+                self.deeds[&undone].merged.intersection(&merged).count() < 2,
+                "an undone merge is made again"
+            );
+        }
+
+        let command = self.show(who, Deed { steps, merged, ..Deed::default() });
+        self.members[who].merges.push(command);
+        self.merge_count += 1;
+        true
+    }
+
+    fn play(&mut self, who: usize, event: Event) {
+        match event {
+            Event::Edit(change) => drop(self.edit(who, change, false)),
+            Event::EditOwn => drop(self.edit(who, OWN_VALUES[who], false)),
+            Event::Pick => drop(self.edit(who, Change::Warmth, true)),
+            Event::Undo => {
+                let command = self.members[who].edits.pop();
+                self.undo(who, command);
+            }
+            Event::UndoMerge => {
+                let command = self.members[who].merges.pop();
+                self.undo(who, command);
+            }
+            Event::Pull(from) => self.pull(who, from % self.members.len()),
+            Event::Merge => drop(self.merge(who)),
+            Event::Restart => self.restart(who),
+        }
+    }
+
+    /// All members meet, and all merge at the same time, until none has anything to write. Returns what they show then.
+    fn come_to_rest(&mut self) -> Vec<String> {
+        let everybody = 0..self.members.len();
+
+        for _ in 0..ROUNDS_MAX {
+            everybody.clone().for_each(|from| self.pull(0, from));
+            everybody.clone().for_each(|who| self.pull(who, 0));
+
+            if everybody.clone().filter(|who| self.merge(*who)).count() == 0 {
+                let file_of = |who: usize| self.members[who].album.noted(&PHOTO, Field::Top);
+                assert!(
+                    everybody.clone().all(|who| file_of(who) == file_of(0)),
+                    "members show different pictures"
+                );
+                return self.shown_steps(0);
+            }
+        }
+        panic!("the members go on merging");
+    }
+}
+
+fn check_histories(events: impl Strategy<Value = Event>, check: impl Fn(&mut Group, Vec<(usize, Event)>)) {
+    let number = |name: &str, usual: u64| std::env::var(name).map_or(usual, |text| text.parse().unwrap());
+    let cases = number("MERGE_CASES", 400) as u32;
+    let rng_seed = RngSeed::Fixed(number("MERGE_SEED", 1));
+    let mut runner = TestRunner::new(ProptestConfig {
+        cases,
+        rng_seed,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    });
+
+    let histories_with_merge = std::cell::Cell::new(0);
+    let outcome = runner.run(&(3..=4_usize, vec((0..12_usize, events), 4..40)), |(member_count, events)| {
+        let mut group = Group::new(member_count);
+        check(&mut group, events.into_iter().map(|(who, event)| (who % member_count, event)).collect());
+
+        histories_with_merge.set(histories_with_merge.get() + u32::from(group.merge_count > 0));
+        Ok(())
+    });
+
+    outcome.unwrap_or_else(|error| panic!("{error}"));
+    assert!(
+        histories_with_merge.get() > cases / 4,
+        "only {} histories had a merge",
+        histories_with_merge.get()
+    );
+}
+
+fn syncing() -> impl Strategy<Value = Event> {
+    prop_oneof![8 => (0..12_usize).prop_map(Event::Pull), 5 => Just(Event::Merge), 1 => Just(Event::Restart)]
+}
+
+#[test]
+fn without_a_clash_all_changes_show_in_whatever_order_they_arrive() {
+    let events = prop_oneof![
+        8 => syncing(),
+        3 => Just(Event::EditOwn),
+        1 => Just(Event::Edit(Change::NoLook)),
+        1 => Just(Event::Edit(Change::Hide)),
+    ];
+
+    check_histories(events, |group, events| {
+        // By its filter the last value of each slider and look, and each cut by itself.
+        let mut expected: BTreeMap<String, String> = BTreeMap::new();
+        let mut expected_cuts = BTreeSet::new();
+
+        for (who, event) in events {
+            let change = match event {
+                Event::EditOwn => OWN_VALUES[who],
+                Event::Edit(Change::NoLook) if OWN_VALUES[who] != Change::Look => continue,
+                Event::Edit(change) => change,
+                _ => {
+                    group.play(who, event);
+                    continue;
+                }
+            };
+
+            // Whoever edits a photo with a conflict decides that conflict.
+            if group.has_conflict(who) {
+                continue;
+            }
+            let Some(steps) = group.edit(who, change, false) else { continue };
+
+            expected_cuts.extend(cuts_of(&steps));
+            if change == Change::NoLook {
+                expected.remove("look");
+            }
+            for step in group.rivals(who)[0].new_steps.clone() {
+                let is_cut = matches!(change, Change::Crop | Change::Hide);
+                let key = if is_cut { step.as_str() } else { step.split(':').next().unwrap() };
+                expected.insert(key.to_owned(), step.clone());
+            }
+        }
+
+        let shown = group.come_to_rest();
+        assert!(!group.has_conflict(0), "a conflict is left");
+        assert_eq!(as_set(&shown), expected.values().collect());
+        assert_eq!(cuts_of(&shown), expected_cuts);
+    });
+}
+
+#[test]
+fn with_clashes_and_undos_every_history_comes_to_rest_and_no_hidden_area_is_lost() {
+    use Change::{Crop, Hide, Look, NoLook, Uncover, Uncrop};
+    let events = prop_oneof![
+        24 => syncing(),
+        6 => Just(Event::EditOwn),
+        8 => proptest::sample::select(vec![Look, Crop, Hide, Hide, Hide, NoLook, Uncover, Uncrop]).prop_map(Event::Edit),
+        1 => Just(Event::Pick),
+        2 => Just(Event::Undo),
+        2 => Just(Event::UndoMerge),
+    ];
+
+    check_histories(events, |group, events| {
+        for (who, event) in events {
+            group.play(who, event);
+        }
+        group.come_to_rest();
+
+        // A cut that nobody has undone or taken away is in the picture, or in a rival, which keeps the photo from outsiders.
+        let kept_cuts: BTreeSet<String> =
+            group.rivals(0).iter().flat_map(|rival| cuts_of(&rival.steps)).collect();
+        let dropped_cuts: BTreeSet<&String> =
+            group.deeds.values().flat_map(|deed| &deed.dropped_cuts).collect();
+        for command in group.members.iter().flat_map(|member| &member.edits) {
+            for cut in cuts_of(&group.deeds[command].steps) {
+                assert!(kept_cuts.contains(&cut) || dropped_cuts.contains(&cut), "{cut} is lost");
+            }
+        }
+    });
+}
+
+#[test]
+fn the_base_is_what_both_had_seen_also_if_it_was_undone_since() {
+    let mut group = Group::new(3);
+    group.play(0, Event::Edit(Change::Look));
+    group.come_to_rest();
+
+    // The second member has kept the look without changing it, so its undo counts.
+    group.play(0, Event::Undo);
+    group.play(0, Event::Edit(Change::Warmth));
+    group.play(1, Event::Edit(Change::Hide));
+
+    assert_eq!(group.come_to_rest(), ["hide:3,0,9,9", "warmth:2"]);
+}
+
+#[test]
+fn after_a_clash_that_both_have_seen_its_winner_is_the_base() {
+    let mut group = Group::new(3);
+    group.play(0, Event::Edit(Change::Look));
+    group.play(1, Event::Edit(Change::Look));
+    group.come_to_rest();
+    assert!(group.has_conflict(0));
+
+    group.play(0, Event::Edit(Change::Look));
+    group.play(1, Event::Edit(Change::Hide));
+
+    assert_eq!(group.come_to_rest(), ["hide:4,0,9,9", "look:vivid,3"]);
+}

@@ -1,0 +1,113 @@
+//! Edits of one photo that members have made apart become one edit. `../merged_edits.rs` tries the rule on random histories.
+
+use serde_json::{Value, json};
+
+use super::edits::{recipe_of, run};
+use crate::world::terminal::Person;
+use crate::world::{Home, World, bitmap, wait_for};
+
+const BOTH: [&str; 2] = ["alice", "bob"];
+
+/// Adds `a.bmp`, and has Alice and Bob run these lines while Bob is offline.
+fn edit_apart<'a>(world: &'a World, of_alice: &[&str], of_bob: &[&str]) -> [Home<'a>; 2] {
+    let [alice, bob] = BOTH.map(|name| world.home(name));
+    std::fs::write(world.path("a.bmp"), bitmap(64, 48)).unwrap();
+    run(&alice, "add-image a.bmp");
+    world.sync(&BOTH);
+
+    run(&bob, "offline");
+    for (home, lines) in [(&alice, of_alice), (&bob, of_bob)] {
+        for line in lines {
+            run(home, line);
+        }
+    }
+    run(&bob, "online");
+    world.sync(&BOTH);
+    [alice, bob]
+}
+
+fn merges_by(home: &Home<'_>, user: &str) -> Vec<String> {
+    let log = run(home, &format!("log --by {user}"));
+    let ids = log["merges"].as_array().into_iter().flatten();
+    ids.map(|id| id.as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn a_look_and_a_hidden_area_become_one_edit_that_can_be_verified_and_exported() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let lines_of_alice = ["turn a.bmp 90", "filter --all classic --show"];
+    let [alice, bob] = edit_apart(&world, &lines_of_alice, &["filter a.bmp hide:8,8,20,20 --show"]);
+
+    for home in [&alice, &bob] {
+        assert_eq!(recipe_of(home, "a.bmp"), "hide:8,8,20,20+look:classic");
+        assert_eq!(run(home, "verify a.hide-8-8-20-20+classic.webp")["verified"], true);
+        assert_eq!(run(home, "info a.bmp")["image"]["stack"]["shows"]["turn"], 90);
+        assert_eq!(run(home, "log --overruled")["entries"], json!([]));
+        assert!(home.ok(&["log"]).contains("merged the edits of a.bmp: made a.hide-8-8-20-20+classic.webp"));
+    }
+    assert_eq!(run(&alice, "export prints --shown")["written"], 1);
+
+    // A plain undo means Alice's own look, and leaves the merged edit.
+    let undo = run(&alice, "undo");
+    assert_eq!(undo["undone"]["did"][0]["images"][0]["recipe"], "look:classic", "{undo}");
+    assert_eq!(undo["later_work"][0]["fate"], "stays", "{undo}");
+    assert_eq!(recipe_of(&alice, "a.bmp"), "hide:8,8,20,20+look:classic");
+}
+
+#[test]
+fn edits_whose_merge_was_undone_stay_a_conflict() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let homes = edit_apart(&world, &["filter a.bmp classic --show"], &["filter a.bmp warmth:20 --show"]);
+
+    for (home, user) in homes.iter().zip(BOTH) {
+        for id in merges_by(home, user) {
+            run(home, &format!("undo {id}"));
+        }
+    }
+    world.sync(&BOTH);
+
+    let recipe = recipe_of(&homes[0], "a.bmp");
+    assert!(["look:classic", "warmth:20"].contains(&recipe.as_str()), "{recipe}");
+    assert_eq!(run(&homes[0], "log --overruled")["entries"].as_array().unwrap().len(), 1);
+}
+
+#[test]
+fn clashes_stay_conflicts_and_keep_the_photo_from_exports() {
+    let crop = "filter a.bmp crop:0,0,30,30 --show";
+    let rivals: [&[&str]; 3] = [
+        &["filter a.bmp crop:10,10,30,30 --show"],
+        &["filter a.bmp hide:40,32,10,10 --show"],
+        &["filter a.bmp crop:10,10,30,30+vivid", "set-top --filter any"],
+    ];
+
+    for lines_of_bob in rivals {
+        let world = World::new();
+        let _peers = world.trip(&BOTH);
+        let [alice, _] = edit_apart(&world, &[crop], lines_of_bob);
+
+        assert_eq!(run(&alice, "log")["merges"], Value::Null, "{lines_of_bob:?}");
+        assert_eq!(alice.run(&["export", "prints", "--shown"], "").code, 7, "{lines_of_bob:?}");
+    }
+}
+
+#[test]
+fn a_running_peer_merges_by_itself_and_says_so() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let [alice, bob] = edit_apart(&world, &[], &[]);
+    let mut person = Person::sit(&world, "alice");
+
+    run(&bob, "filter a.bmp vivid --show");
+    person.above("bob edited a.bmp");
+
+    // No command waits for the merge here, as `online` and `sync` do.
+    run(&alice, "block bob");
+    run(&alice, "filter a.bmp crop:0,0,30,30 --show");
+    run(&bob, "filter a.bmp golden --show");
+    run(&alice, "unblock bob");
+
+    person.above("merged the edits of a.bmp");
+    wait_for("the merged edit", || (recipe_of(&bob, "a.bmp") == "crop:0,0,30,30+look:golden").then_some(()));
+}
