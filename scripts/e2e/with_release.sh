@@ -94,6 +94,25 @@ everyday_edits() {
   held "the old program gets and shows $count edits, the last with 41 hidden boxes, and calls none false"
 }
 
+# merged_edit USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+merged_edit() {
+  local merged="kid.hide-20-30-40-40+classic.jpg"
+  # Releases without looks do not mark their edits as made to be shown.
+  "$released" filters | grep -q 'look:' || return 0
+
+  new does "$1" filter picture-00001.jpg resize:200 --separate --as kid.jpg
+  meet new "$1" old "$2"
+  new does "$1" offline
+  new does "$1" filter kid.jpg look:classic --show
+  old does "$2" filter kid.jpg hide:20,30,40,40 --show
+  new does "$1" online
+  meet new "$1" old "$2"
+
+  old as "$2" info kid.jpg | grep -q "\"shows\":{[^}]*\"$merged\"" || fail "the old program does not show the merged edit"
+  old as "$2" verify "$merged" | grep -q '"verified":true' || fail "the old program does not verify the merged edit"
+  held "the old program shows and verifies the merge of its edit with one of the new program"
+}
+
 # people USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 people() {
   new does "$1" name-person Oma blue.bmp --box 0.1,0.2,0.3,0.4
@@ -284,6 +303,7 @@ share() {
   if [ "$a" = new ]; then late_preview "$owner" "$guest"; else late_preview "$guest" "$owner"; fi
   if [ "$a" = new ]; then shown_edit "$owner" "$guest"; else shown_edit "$guest" "$owner"; fi
   if [ "$a" = new ]; then everyday_edits "$owner" "$guest"; else everyday_edits "$guest" "$owner"; fi
+  if [ "$a" = new ]; then merged_edit "$owner" "$guest"; else merged_edit "$guest" "$owner"; fi
   if [ "$a" = new ]; then people "$owner" "$guest"; else people "$guest" "$owner"; fi
   if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
   if [ "$a" = new ]; then versions "$owner" "$guest"; else versions "$guest" "$owner"; fi
