@@ -35,6 +35,7 @@ CHANGES: dict[str, list[tuple[str, ...]]] = {
         ("a revocation names one device", ' if binary(op.facts[0].keys["device"], 32) == x.author.device', ""),
         ("no revocation applies to a root actor", "if x.author.is_root:", "if False:"),
         ("a revocation spares what it sees", " if not op.sees(x)", ""),
+        ("a revocation names its past by hashes", " if not op.sees(x)", " if not any(old.actor == x.actor and old.last >= x.last for old in op.past)"),
         ("rule 1: a revocation is always valid", "ops - revocations - owners_ops if", "ops - owners_ops if", "return revocations | ", "return "),
         ("rule 1: a revocation holds the owner's ops", " if not revocations_against(x, revocations)", ""),
         (
@@ -48,6 +49,7 @@ CHANGES: dict[str, list[tuple[str, ...]]] = {
         ("rule 2: one limit is enough to protect", "all(limit.past", "any(limit.past"),
         ("rule 2: L has only limits that see x", " and fact.op.sees(x)", ""),
         ("rule 2: L has only the owner's limits", "fact.op for fact in owners_facts", "fact.op for fact in member_facts(set(replica.received.values()))"),
+        ("rule 2: L has only limits on the author", "is_limit_on(fact, x.author.user) and fact.op.sees(x)", "fact.op.sees(x)"),
         ("rule 2: the owner's accept releases an op", "if accepts_naming(replica, x, owners_facts):", "if False:"),
         ("rule 2: no other accept releases an op", "accepts_naming(replica, x, owners_facts)", "accepts_naming(replica, x, [*replica.accepted])"),
         ("rule 3: a grant counts only if x sees it", " and x.sees(fact.op)", ""),
@@ -57,6 +59,7 @@ CHANGES: dict[str, list[tuple[str, ...]]] = {
         ("rule 3: a limit that sees x is left out", " or came_after_x", ""),
         ("rule 3: a limit that an accept sees is left out", " or is_waived", ""),
         ("rule 3: an accept lifts only the limits that it sees", "accept.op.sees(limit.op)", "True"),
+        ("rule 3: one accept that sees a limit is enough", "any(accept.op.sees(limit.op)", "accepts and all(accept.op.sees(limit.op)"),
         ("rule 3: an accept helps only the ops that it names", " and x in replica.accepted[fact]", ""),
         ("rule 4: pass 1 counts only the owner's valid facts", "member_facts(valid_owners_ops)", "member_facts(owners_ops)"),
         ("rule 4: curators do not decide who is a curator", "others if role_of(replica, x, owners_facts)", "others if role_of(replica, x, member_facts(ops))"),
@@ -86,6 +89,7 @@ CHANGES: dict[str, list[tuple[str, ...]]] = {
     ],
     "view": [
         ("the Lamport time orders facts first", "return fact.op.lamport,", "return 0,"),
+        ("the author's clock orders nothing", "return fact.op.lamport,", 'return fact.keys["at"], fact.op.lamport,'),
         ("the actor orders facts next", "fact.op.actor,", 'b"",'),
         ("the position orders the facts of one op", "fact.op.hash, fact.seq", "fact.op.hash, -fact.seq"),
         ("a name has at least 6 digits of a header hash", "range(6, 65)", "range(1, 65)"),

@@ -27,6 +27,8 @@ const FILES: [&str; 2] = ["a", "b"];
 
 struct Generator {
     rng: ChaCha8Rng,
+    /// The released histories have the same time in all facts, and must stay as they are.
+    has_varying_clocks: bool,
     /// A replica that gets every op that is not lost.
     album: Album,
     written: Vec<Written>,
@@ -60,11 +62,12 @@ pub(super) fn history(seed: u64) -> History {
     history.push("", grants.bytes());
 
     // The released histories are short, to keep their file small.
-    let length = if seed < 1 << 32 { rng.gen_range(7..=10) } else { rng.gen_range(7..=24) };
+    let is_released = seed < 1 << 32;
+    let length = if is_released { rng.gen_range(7..=10) } else { rng.gen_range(7..=24) };
 
     let written =
         vec![Written { op: genesis, closure: [0].into() }, Written { op: grants, closure: [0, 1].into() }];
-    let mut generator = Generator { rng, album, written, history };
+    let mut generator = Generator { rng, has_varying_clocks: !is_released, album, written, history };
 
     while generator.written.len() < length {
         generator.write_op();
@@ -84,7 +87,10 @@ impl Generator {
         let mut past: BTreeSet<usize> =
             parents.flat_map(|index| self.written[*index].closure.clone()).collect();
 
-        let content = if number == 0 { self.revocation(person) } else { self.content(person, &past) };
+        let mut content = if number == 0 { self.revocation(person) } else { self.content(person, &past) };
+        if self.has_varying_clocks {
+            content.facts.iter_mut().for_each(|fact| self.vary_clock(fact));
+        }
 
         let prev_op = prev.map(|index| self.written[index].op.clone());
         let dep_ops: Vec<Arc<Op>> = deps.iter().map(|index| self.written[*index].op.clone()).collect();
@@ -110,6 +116,21 @@ impl Generator {
 
         past.insert(self.written.len());
         self.written.push(Written { op, closure: past });
+    }
+
+    /// An author's clock may be wrong in either direction. There are few times, so that a fact can still repeat an earlier one.
+    fn vary_clock(&mut self, fact: &mut Fact) {
+        if let Fact::Grant { at, .. }
+        | Fact::Role { at, .. }
+        | Fact::Accept { at, .. }
+        | Fact::Revoke { at, .. }
+        | Fact::Album { at, .. }
+        | Fact::Image(Image { at, .. })
+        | Fact::Rating { at, .. }
+        | Fact::Chat { at, .. } = fact
+        {
+            *at = *[1, AT, AT, AT + 60_000].choose(&mut self.rng).unwrap();
+        }
     }
 
     fn sign(&mut self, builder: OpBuilder<'_>, has_batch: bool, may_be_wrong: bool) -> Arc<Op> {

@@ -24,11 +24,13 @@ use outcome::Outcome;
 /// A function that makes the histories of one file.
 type Source = fn() -> Vec<History>;
 
-const FILES: [(&str, Source); 5] = [
+const FILES: [(&str, Source); 6] = [
     ("golden.json", exported::golden),
     ("litmus.json", exported::litmus),
     ("rights.json", exported::rights),
     ("edges.json", edges::all),
+    // The ops of this file exist only there.
+    ("misreadings.json", Vec::new),
     ("generated.json", || (0..200).map(generated::history).collect()),
 ];
 
@@ -146,7 +148,7 @@ fn the_released_vectors_hold_in_several_orders() {
         bytes += fs::metadata(&path).unwrap().len();
     }
 
-    assert!(vector_count >= 280, "only {vector_count} vectors are left");
+    assert!(vector_count >= 292, "only {vector_count} vectors are left");
     assert!(bytes < 2_000_000, "the vectors have {bytes} bytes");
 }
 
