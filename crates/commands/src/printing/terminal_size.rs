@@ -1,9 +1,29 @@
 //! The size of the terminal on stdout, and whether a command can fill it.
 
-use std::io;
+use std::io::{self, IsTerminal as _};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The size of an imitated terminal, on which nothing is cut.
+const IMITATED_SIZE: (usize, usize) = (1000, 1000);
+
+static IMITATES_TERMINAL: AtomicBool = AtomicBool::new(false);
+
+/// From now on, lists look as they do on a terminal, wherever stdout leads. A story compares them with lists that were pasted.
+#[doc(hidden)]
+pub fn imitate_terminal() {
+    IMITATES_TERMINAL.store(true, Ordering::Relaxed);
+}
+
+/// Whether a person reads stdout, and not a program that needs every row.
+pub(crate) fn is_for_person() -> bool {
+    IMITATES_TERMINAL.load(Ordering::Relaxed) || io::stdout().is_terminal()
+}
 
 /// Columns and rows of the terminal on stdout; `None` if stdout is no terminal, or the terminal does not say.
 pub fn terminal_size() -> Option<(usize, usize)> {
+    if IMITATES_TERMINAL.load(Ordering::Relaxed) {
+        return Some(IMITATED_SIZE);
+    }
     platform::tty::size(io::stdout()).filter(|(columns, rows)| *columns > 0 && *rows > 0)
 }
 

@@ -5,6 +5,7 @@
 
 use terminal::fold::fold;
 
+use super::lanes::fold_beside_lanes;
 use crate::cli::command_line;
 use crate::cli::names::{Spelling, command_at_start};
 use crate::cli::parse::parser_for;
@@ -26,10 +27,13 @@ const SENTENCE_WORDS: &[&str] = &[
 pub(super) fn fold_around_commands(text: &str, columns: usize) -> String {
     let mut folded = String::with_capacity(text.len());
 
-    for line in text.split_inclusive('\n') {
+    let mut lines = text.split_inclusive('\n').peekable();
+    while let Some(line) = lines.next() {
         let plainly_folded = fold(line, columns);
         if plainly_folded == line {
             folded.push_str(line);
+        } else if let Some(rows) = fold_beside_lanes(line, lines.peek().copied(), columns) {
+            folded.push_str(&rows);
         } else {
             folded.push_str(&fold(&protect_commands(line), columns).replace(UNBREAKABLE_SPACE, " "));
         }

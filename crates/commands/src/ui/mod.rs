@@ -10,12 +10,14 @@ use serde::de::DeserializeOwned;
 use crate::api::{Failure, Notice, Reply};
 use crate::cli::names::{self, Spelling};
 use crate::extension::AddedKeys;
+use crate::printing::terminal_size::is_for_person;
 use crate::registry::LocalAnswer;
 
 pub mod failure;
 mod folding;
 pub mod help;
 pub mod json;
+mod lanes;
 mod local;
 mod news_summary;
 pub mod notice;
@@ -28,6 +30,8 @@ mod tips;
 mod verbatim;
 
 pub use crate::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
+#[doc(hidden)]
+pub use crate::printing::terminal_size::imitate_terminal;
 pub use json::WrittenReply;
 pub use progress::{Meter, progress_eraser};
 pub use screen::{Screen, lines_per_page, screen_columns};
@@ -205,7 +209,7 @@ impl Ui {
         let columns = screen_columns();
 
         // A pipe gets everything, since scripts read it.
-        if !self.is_verbose && io::stdout().is_terminal() {
+        if !self.is_verbose && is_for_person() {
             let brief = || reply.as_show().brief_page(&AddedKeys::default(), self.out);
             if let Some(page) = terminal::table::with_screen_width(columns, brief) {
                 return page;

@@ -1,7 +1,6 @@
 //! Whether a command takes a stack (a photo with its RAW, its film and its versions) as one image, or each file by itself; and
 //! how replies speak of stacks. `node::stacks` finds them.
 
-use std::io::IsTerminal as _;
 use std::sync::Arc;
 
 use crdt::ImageView;
@@ -9,6 +8,7 @@ use node::stacks::{self, Part, PartCounts, Reach, Stacks};
 
 use super::SelectFlags;
 use crate::prelude::*;
+use crate::printing::terminal_size::is_for_person;
 use crate::selection::image_choice::ImageChoice;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args)]
@@ -30,7 +30,7 @@ impl StackFlags {
 
     /// For a list. Whatever reads it through a pipe gets every file.
     pub fn in_list(self, context: &Context<'_>) -> bool {
-        self.or(!context.flags.json && std::io::stdout().is_terminal())
+        self.or(!context.flags.json && is_for_person())
     }
 
     /// For a command that removes, restores or writes files. To a script that reads JSON a name means one file.
