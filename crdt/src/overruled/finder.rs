@@ -63,7 +63,7 @@ impl<'a> Finder<'a> {
 
         let removals = self.removals_of(&file);
         if removals.is_empty() {
-            return self.is_on_hold(&file).then(|| self.describe(fact, Some(file), Cause::Held, None));
+            return self.is_on_hold(&file).then(|| self.describe_without(fact, file, Cause::Held, None));
         }
 
         // Whoever removes a photo gives up the work on it that they have seen.
@@ -75,7 +75,7 @@ impl<'a> Finder<'a> {
 
         let entries = self.removed_entries(&file);
         let replacement = self.replacements.among(&entries[entries.len().saturating_sub(RIVALS_MAX)..]);
-        Some(Overruled { replacement, ..self.describe(fact, Some(file), Cause::Removed, Some(removal)) })
+        Some(Overruled { replacement, ..self.describe_without(fact, file, Cause::Removed, Some(removal)) })
     }
 
     /// A held op that has no facts, and would remove something.
@@ -237,6 +237,25 @@ impl<'a> Finder<'a> {
             cause,
             by: by.map(|op| album.graph.author(op)),
             replacement: None,
+            only_lacks_original: false,
         }
+    }
+
+    /// Describes a valid fact that needs a file which is not in the album.
+    fn describe_without(
+        &mut self,
+        fact: FactPosition,
+        file: BlobHash,
+        cause: Cause,
+        by: Option<OpNumber>,
+    ) -> Overruled {
+        let packed = self.album.graph.packed(fact);
+        let version = match packed.note_keys() {
+            Some(keys) if keys.field == Field::Top => keys.value.and_then(BlobHash::from_hex),
+            _ => packed.image_keys().map(|keys| keys.hash),
+        };
+
+        let only_lacks_original = version.is_some_and(|version| self.album.shows_file(&version));
+        Overruled { only_lacks_original, ..self.describe(fact, Some(file), cause, by) }
     }
 }

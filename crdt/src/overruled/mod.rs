@@ -45,9 +45,16 @@ pub struct Overruled {
     /// Who wrote the value that counts, or removed the photo.
     pub by: Option<UserId>,
     replacement: Option<Replacement>,
+    only_lacks_original: bool,
 }
 
 impl Overruled {
+    /// Whether it made or chose a version that the album shows, although its original has left. Such work is not lost, but it is a
+    /// reason to keep the original in the trash.
+    pub fn only_lacks_original(&self) -> bool {
+        self.only_lacks_original
+    }
+
     /// Whether its file is an edit that another one has replaced. It returns when the device that did so receives this work.
     pub fn is_on_replaced_edit(&self) -> bool {
         self.replacement.is_some()

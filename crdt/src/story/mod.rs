@@ -19,6 +19,7 @@ use crate::id::{BlobHash, HeaderHash, PublicKey, UserId};
 use crate::live;
 use crate::note::{Field, Note, NoteStanding};
 use crate::packed::Class;
+pub use names::HistoryNames;
 pub(crate) use origin::RemovedEntries;
 pub use trash::{GoneView, Undos, gone_named};
 

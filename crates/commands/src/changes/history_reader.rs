@@ -6,6 +6,7 @@
 //! author had no right to it: it is kept, but has no effect.
 
 use crdt::history::{Command, Deed, Entry, Held, HeldReason};
+use crdt::story::HistoryNames;
 use crdt::undo::Removals;
 use crdt::{FactId, Found};
 use node::view::ambiguous_name_failure;
@@ -14,7 +15,7 @@ use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNa
 use crate::changes::notes::Notes;
 use crate::changes::summaries::{self, Summary};
 use crate::prelude::*;
-use crate::selection::image_choice::removed_image_named;
+use crate::selection::image_choice::{files_ever_named, removed_image_named};
 
 /// How a fact begins that lists what was removed in an old album. Only a carrying writes these, before all else.
 const TOMBSTONES: &str = r#"{"kind":"chat","ended":"#;
@@ -24,6 +25,7 @@ pub struct HistoryReader<'a> {
     node: &'a Snapshot,
     pub album: &'a Album,
     removals: Removals<'a>,
+    image_names: HistoryNames<'a>,
     /// Names that were looked up already.
     names: BTreeMap<UserId, String>,
     /// Whether the ratings of many images are summed up.
@@ -38,6 +40,7 @@ impl<'a> HistoryReader<'a> {
             node,
             album,
             removals: Removals::of(album),
+            image_names: HistoryNames::of(album),
             names: BTreeMap::new(),
             is_brief: false,
             new_summaries: Vec::new(),
@@ -130,7 +133,7 @@ impl<'a> HistoryReader<'a> {
             let deeds = without_replaced_entry(self.album.deeds(command));
             return deeds.into_iter().map(|deed| self.effect_in(command, deed)).collect();
         }
-        if let Some(effects) = summaries::read_effects(self.node, self.album, command) {
+        if let Some(effects) = summaries::read_effects(self.node, self.album, &self.image_names, command) {
             return effects;
         }
 
@@ -153,10 +156,9 @@ impl<'a> HistoryReader<'a> {
 
     /// Turns what the album says about a command into an effect with names.
     fn effect(&mut self, deed: Deed) -> Effect {
-        let album = self.album;
         let image_names = |images: Vec<Entry>, count| ImageNames {
             count: count as u64,
-            images: images.into_iter().map(|entry| named_image(album, entry)).collect(),
+            images: images.into_iter().map(|entry| named_image(&self.image_names, entry)).collect(),
         };
         let purged_names = |files: Vec<BlobHash>, count| {
             let image = |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.hex() };
@@ -243,10 +245,10 @@ impl<'a> HistoryReader<'a> {
     }
 }
 
-fn named_image(album: &Album, entry: Entry) -> NamedImage {
+fn named_image(names: &HistoryNames<'_>, entry: Entry) -> NamedImage {
     let (version_of, recipe) = entry.version.unzip();
     NamedImage {
-        name: album.shown_name(&entry.id).unwrap_or(entry.name),
+        name: names.name(&entry.id).unwrap_or(entry.name),
         hash: entry.hash.hex(),
         dot: dot_of_fact(&entry.id),
         version_of: version_of.map(|source| source.hex()),
@@ -259,8 +261,8 @@ pub fn dot_of_fact(id: &FactId) -> (String, u64) {
     (id.actor.to_string(), id.seq)
 }
 
-/// Finds the image that a name means: in the album, in the trash, or on hold. Returns the name that it shows under, and
-/// its hash.
+/// Finds the image that a name means or once meant: in the album, in the trash, or on hold. Returns the name that it shows
+/// under now, and its hash.
 pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> {
     match image_named(album, name) {
         Err(failure) if failure.code == Code::NotFound => {}
@@ -275,15 +277,16 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
         }
         Found::None => {}
     }
-    // What is on hold or purged is in neither.
-    let hashes: Vec<BlobHash> = album.files_named(name).into_iter().collect();
+    // What is on hold or purged is in neither, and nor is an earlier name.
     if let [(hash, name)] =
         &crate::changes::purged::purged_named(&crate::changes::purged::purged_images(album), name)[..]
     {
         return Ok((name.clone(), *hash));
     }
-    match hashes[..] {
-        [hash] => Ok((name.to_owned(), hash)),
+
+    let found = Vec::from_iter(album.names_of(&files_ever_named(album, name)));
+    match &found[..] {
+        [(hash, present_name)] => Ok((present_name.clone(), *hash)),
         [] => {
             let present_names = album.images().map(|view| view.name);
             let removed_names = removed_images.into_iter().map(|view| view.name);
@@ -293,10 +296,7 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             let message = format!("{} never had an image {name:?}", album.name());
             Err(Failure::new(Code::NotFound, message, hint))
         }
-        _ => {
-            let digits = hashes.iter().map(|hash| hash.hex()[..8].to_owned());
-            Err(ambiguous_name_failure(name, digits.collect()))
-        }
+        _ => Err(ambiguous_name_failure(name, found.into_iter().map(|(_, name)| name).collect())),
     }
 }
 

@@ -13,6 +13,7 @@ use crdt::FactId;
 use crdt::history::{Command, Deed};
 use crdt::id::{ActorId, HeaderHash};
 use crdt::note::Field;
+use crdt::story::HistoryNames;
 use node::albums::SUMMARIES_SPACE;
 
 use crate::changes::effects::Effect;
@@ -58,7 +59,12 @@ impl Summary {
 }
 
 /// The effects of a command, if it has a summary that still holds.
-pub(super) fn read_effects(node: &Snapshot, album: &Album, command: &Command) -> Option<Vec<Effect>> {
+pub(super) fn read_effects(
+    node: &Snapshot,
+    album: &Album,
+    image_names: &HistoryNames<'_>,
+    command: &Command,
+) -> Option<Vec<Effect>> {
     if command.op_count() < OPS_MIN {
         return None;
     }
@@ -75,7 +81,7 @@ pub(super) fn read_effects(node: &Snapshot, album: &Album, command: &Command) ->
         };
         for image in &mut names.images {
             let (actor, seq, header) = ids.next()?;
-            image.name = album.shown_name(&FactId { actor, seq, header })?;
+            image.name = image_names.name(&FactId { actor, seq, header })?;
         }
     }
     Some(summary.effects)

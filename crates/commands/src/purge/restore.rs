@@ -12,7 +12,7 @@ use crate::common::holders::WITHOUT_ORIGINAL_HINT;
 use crate::edits::PlannedEdit;
 use crate::prelude::*;
 use crate::purge::call_back;
-use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
+use crate::selection::image_choice::{ImageChoice, files_ever_named, removed_image_named, view_of_removed};
 use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Restore images from the trash, for all members
@@ -239,13 +239,30 @@ fn require_right_to_restore(
 }
 
 fn find_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Result<ImageView> {
-    match removed_image_named(gone, name) {
+    let found = match removed_image_named(gone, name) {
+        // While an image of the album has the name, that one is meant, and not one that had it earlier.
+        Found::None if matches!(album.image_named(name), Found::None) => formerly_named(album, gone, name),
+        found => found,
+    };
+
+    match found {
         Found::One(view) => Ok(view_of_removed(view)),
         Found::Ambiguous(views) => {
             let names = views.into_iter().map(|view| view.name.clone());
             Err(ambiguous_name_failure(name, names.collect()))
         }
         Found::None => Err(not_in_trash(album, gone, name)),
+    }
+}
+
+fn formerly_named<'a>(album: &Album, gone: &'a [GoneView], name: &str) -> Found<&'a GoneView> {
+    let files = files_ever_named(album, name);
+    let views: Vec<&GoneView> = gone.iter().filter(|view| files.contains(&view.image.hash)).collect();
+
+    match views[..] {
+        [] => Found::None,
+        [view] => Found::One(view),
+        _ => Found::Ambiguous(views),
     }
 }
 

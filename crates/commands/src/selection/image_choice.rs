@@ -178,6 +178,17 @@ pub fn removed_image_named<'a>(gone: &'a [GoneView], name: &str) -> Found<&'a Go
     }
 }
 
+/// The files that ever had this name. It may end in the digits by which the history tells namesakes apart.
+pub(crate) fn files_ever_named(album: &Album, name: &str) -> BTreeSet<BlobHash> {
+    let mut files = album.files_named(name);
+
+    if let Some((plain_name, _digits)) = name.rsplit_once('~') {
+        let namesakes = album.files_named(plain_name).into_iter();
+        files.extend(namesakes.filter(|file| crdt::name_with_digits(plain_name, file) == name));
+    }
+    files
+}
+
 /// What lists call a removed image. It has its digits if another image has its name in the album or in the trash.
 pub(crate) fn shown_name_of_removed(album: &Album, gone: &GoneView) -> String {
     let has_digits = gone.name != gone.image.name;

@@ -51,5 +51,5 @@ fn lost_since_start(node: &Snapshot, album: &Album) -> Vec<OverruledWork> {
     let new_commands: Vec<history::Command> =
         own_commands.take_while(|command| command.at.is_none_or(|at| at >= started_ms)).collect();
 
-    OverruledWork::first_of_each(node, album, &album.overruled_in(&new_commands), |work| work.command)
+    OverruledWork::lost_by_command(node, album, album.overruled_in(&new_commands))
 }

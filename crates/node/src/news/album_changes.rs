@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, BlobHash, UserId};
+use crdt::story::HistoryNames;
 use crdt::{Album, Change, FactId};
 use messages::News;
 
@@ -81,6 +82,7 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
     let causes = if by_me { vec![me; changes.len()] } else { causes_of(album, changes) };
     let (mut reported_count, mut unreported_count) = (0, 0);
     let mut unreported_causes = BTreeSet::new();
+    let image_names = HistoryNames::of(album);
     for (change, cause) in changes.iter().zip(&causes) {
         let by = || cause.map(|user| node.name_of(&user)).unwrap_or_default();
         let news = match change {
@@ -99,7 +101,7 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
                 None
             }
             Change::Live { id } => news_of_fact(node, album, id),
-            Change::Dead { id } => news_of_removed_fact(node, album, id, by()),
+            Change::Dead { id } => news_of_removed_fact(node, album, &image_names, id, by()),
             Change::Role { user, before, after } => {
                 let change =
                     RoleChange { user: node.name_of(user), before: *before, after: *after, by: by() };
@@ -195,7 +197,13 @@ fn news_of_rating(
 }
 
 /// The news that `by` removed an image, or that a rating is gone without a new one; `None` for other facts.
-fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> Option<News> {
+fn news_of_removed_fact(
+    node: &Node,
+    album: &Album,
+    image_names: &HistoryNames<'_>,
+    id: &FactId,
+    by: String,
+) -> Option<News> {
     if let Fact::Rating { image, .. } = album.read_fact(id)? {
         let rater = album.user_of_actor(&id.actor)?;
         let (name, is_replaced) =
@@ -211,7 +219,7 @@ fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> 
     }
 
     let author = node.name_of(&album.added_by(id)?);
-    Some(News::ImageRemoved { name: album.shown_name(id)?, hash: image.hash.hex(), author, by })
+    Some(News::ImageRemoved { name: image_names.name(id)?, hash: image.hash.hex(), author, by })
 }
 
 /// `alice, carol`

@@ -80,7 +80,8 @@ impl Findings {
     pub(super) fn of(album: &Album, user: &UserId) -> Self {
         let fingerprint =
             |id: &FactId| u64::from_le_bytes(std::array::from_fn(|index| id.header.0[index])) ^ id.seq;
-        let overruled = album.overruled_of(user);
+        let mut overruled = album.overruled_of(user);
+        overruled.retain(|work| !work.only_lacks_original());
 
         let files: Option<BTreeSet<BlobHash>> = overruled.iter().map(|work| work.file).collect();
         let files = files.filter(|files| files.len() <= NAMED_MAX).unwrap_or_default();

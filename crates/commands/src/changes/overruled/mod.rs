@@ -83,6 +83,12 @@ impl OverruledWork {
         Self::first_of_each(node, album, &found, |work| work.file)
     }
 
+    /// One for each command that has lost something. A version that lacks only its original shows, and so is not lost.
+    pub(crate) fn lost_by_command(node: &Snapshot, album: &Album, mut found: Vec<Overruled>) -> Vec<Self> {
+        found.retain(|work| !work.only_lacks_original());
+        Self::first_of_each(node, album, &found, |work| work.command)
+    }
+
     /// The first of each group, with the size of the group.
     pub(crate) fn first_of_each<K: Ord>(
         node: &Snapshot,
@@ -117,9 +123,7 @@ impl OverruledWork {
         let line = format!("meanwhile {} {}", self.user, self.deed.text);
         match self.cause {
             Cause::Held => format!("{line}, which is on hold"),
-            Cause::Removed if self.deed.field == deed::VERSION => {
-                format!("meanwhile {} removed the original", self.other_user())
-            }
+            Cause::Removed if self.deed.field == deed::VERSION => self.fate_of_original(),
             Cause::Removed => format!("{line}, which {} removed", self.other_user()),
             _ => line,
         }
@@ -139,6 +143,14 @@ impl OverruledWork {
         match self.count {
             1 => format!("lost a conflict: {why}"),
             count => format!("{} changes lost a conflict; the first: {why}", human::group_digits(count)),
+        }
+    }
+
+    /// `meanwhile alice removed the original`, for a version.
+    pub(crate) fn fate_of_original(&self) -> String {
+        match self.cause {
+            Cause::Held => "the original is on hold".to_owned(),
+            _ => format!("meanwhile {} removed the original", self.other_user()),
         }
     }
 

@@ -89,6 +89,9 @@ pub(crate) struct LogKeys {
     /// Changes that do not show because they lost a conflict.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub overruled: Vec<OverruledWork>,
+    /// Versions that show, although their original has left the album.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub without_original: Vec<OverruledWork>,
     /// The ids of the entries that only repeat what was done in an old album.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub inherited: BTreeSet<String>,
@@ -139,7 +142,7 @@ impl TakesFlags for Log {
         _progress_sender: &ProgressSender,
     ) -> Result<Reply> {
         let ReadHistory {
-            album, mut history, overruled, mut skipped, mut inherited, mut merges, graph, ..
+            album, mut history, overruled, without_original, mut skipped, mut inherited, mut merges, graph, ..
         } = self.clone().read(flags, node).await?;
         let own_entries = history.entries.len();
 
@@ -163,7 +166,7 @@ impl TakesFlags for Log {
         }
 
         let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
-        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, inherited, merges, graph }))
+        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, without_original, inherited, merges, graph }))
     }
 }
 
@@ -176,6 +179,7 @@ struct ReadHistory {
     inherited: BTreeSet<String>,
     merges: BTreeSet<String>,
     overruled: Vec<OverruledWork>,
+    without_original: Vec<OverruledWork>,
     graph: Option<CausalGraph>,
     /// With these, the next `log` need not read the large commands again.
     new_summaries: Vec<(CommandId, Summary)>,
@@ -211,7 +215,7 @@ impl Log {
         let overruled_commands: Option<BTreeSet<CommandId>> = flags.overruled.then(|| {
             let mut found = album.overruled();
             found.retain(|work| files.is_none_or(|[file]| work.file == Some(file)));
-            found.iter().map(|work| work.command).collect()
+            found.iter().filter(|work| !work.only_lacks_original()).map(|work| work.command).collect()
         });
         let is_wanted = |command: &history::Command| {
             author.as_ref().is_none_or(|users| users.contains(&command.user))
@@ -238,7 +242,9 @@ impl Log {
         commands.retain(|command| command.held.is_none());
         let mut found = album.overruled_in(&commands);
         found.retain(|work| files.is_none_or(|[file]| work.file == Some(file)));
-        let overruled = OverruledWork::first_of_each(node, album, &found, |work| work.command);
+        let versions: Vec<_> = found.iter().filter(|work| work.only_lacks_original()).cloned().collect();
+        let without_original = OverruledWork::first_of_each(node, album, &versions, |work| work.command);
+        let overruled = OverruledWork::lost_by_command(node, album, found);
 
         let history = History {
             album: album.name().to_owned(),
@@ -253,6 +259,7 @@ impl Log {
             inherited,
             merges,
             overruled,
+            without_original,
             graph,
             new_summaries: reader.take_new_summaries(),
         })
@@ -272,8 +279,14 @@ impl Show for History {
 impl History {
     fn render(&self, keys: &LogKeys, paint: Paint) -> Page {
         let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
+        let versions: BTreeMap<_, _> =
+            keys.without_original.iter().map(|work| (&work.command, work)).collect();
         let marked_text = |entry: &LogEntry| {
-            let mark = overruled.get(&entry.id).map(|work| format!(" ({})", work.mark())).unwrap_or_default();
+            let mark = match (overruled.get(&entry.id), versions.get(&entry.id)) {
+                (Some(work), _) => format!(" ({})", work.mark()),
+                (None, Some(work)) => format!(" ({})", work.fate_of_original()),
+                (None, None) => String::new(),
+            };
             let merge = merge_text(&entry.did).filter(|_| keys.merges.contains(&entry.id));
             let text = match merge {
                 _ if keys.inherited.contains(&entry.id) => text_around(entry, inherited_text(&entry.did)),
@@ -288,7 +301,8 @@ impl History {
             vec![
                 left(human::short_id(&entry.id)).paint(|t| paint.dim(t)),
                 left(time).paint(|t| paint.dim(t)),
-                left(marked_text(entry)).paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
+                sentence(marked_text(entry))
+                    .paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
             ]
         };
         let notes = match (self.entries.len() as u64, self.more) {
@@ -314,7 +328,10 @@ impl History {
 
         let mut rows: Vec<_> = self.entries.iter().map(row).collect();
         if let Some(position) = keys.archived_from.filter(|position| *position < rows.len()) {
-            rows.insert(position, vec![left(""), left(""), left("in the album that this one continues:")]);
+            rows.insert(
+                position,
+                vec![left(""), left(""), sentence("in the album that this one continues:")],
+            );
         }
         Page { out: lay_out_rows("", &rows), notes, next: None }
     }

@@ -223,7 +223,7 @@ fn overruled_among<'a>(
 
     let mut found = album.overruled();
     found.retain(|work| ids.contains(work.command.hex().as_str()));
-    OverruledWork::first_of_each(node, album, &found, |work| work.command)
+    OverruledWork::lost_by_command(node, album, found)
 }
 
 fn members_in_sync(node: &Snapshot, album: &Album) -> Vec<String> {
