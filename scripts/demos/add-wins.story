@@ -8,8 +8,11 @@ bob > /enterAlbum trip
 # The partition. Neither of them learns what the other does.
 bob > /offline
 alice > /removeImage cat.jpg
+alice > /getImages
+! cat.jpg
 bob > /addImage cat.jpg
 bob > /online
+alice sees: bob added cat.jpg
 
 # Each addition has an id of its own, a dot. Alice has removed only the dot that she had seen, so Bob's stays.
 alice > /why cat.jpg

@@ -21,6 +21,7 @@ never had an image
 
 # He needs no password to start again, and each side gets what it lacks.
 demo > /restart bob
+alice sees: bob added summit.jpg
 carol > /why summit.jpg
 summit.jpg is in hike
 bob > /why camp.jpg

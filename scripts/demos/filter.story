@@ -9,7 +9,8 @@ carol > /enterAlbum tea
 
 # The original stays as it is. The version is a new entry, which names its source and its recipe.
 bob > /filter canyon-wren.webp sepia
-made canyon-wren.sepia.webp
+made canyon-wren.sepia.webp ... look:sepia
+carol sees: bob added canyon-wren.sepia.webp
 alice > /why canyon-wren.sepia.webp
 canyon-wren.sepia.webp is in tea
 

@@ -21,11 +21,13 @@ meadow.jpg is in coast
 alice > /why island.jpg
 never had an image
 demo > /heal
+bob sees: carol removed pier.jpg
 
 # Nothing that either side has added is lost. But a rating is no addition, so it does not keep a photo.
 bob > /getImages
 island.jpg
 meadow.jpg
+! pier.jpg
 bob > /why pier.jpg
 pier.jpg is not in coast
 
@@ -34,5 +36,9 @@ bob > /info harbour.jpg
 At dawn
 At dusk
 bob > /caption harbour.jpg At noon
+bob > /info harbour.jpg
+At noon
+! At dawn
+! At dusk
 bob > /log --graph --limit 8
 ├─╮

@@ -18,6 +18,7 @@ carol > /rateImage kitten-on-lawn.webp 3
 average 4.00 of 2 ratings
 carol > /say the light was better than this
 demo > /heal
+alice sees: carol rated kitten-on-lawn.webp 3 stars
 
 bob > /getImages
 4.00 (3)

@@ -16,8 +16,9 @@ alice > /removeUser carol --yes
 demo > /heal
 
 # What the removal had seen stays. The late photo is put on hold, also where it had been accepted already.
-bob > /why early.jpg
-early.jpg is in club
+bob > /getImages
+early.jpg
+! late.jpg
 bob > /why late.jpg
 late.jpg is not in club
 bob > /log --graph --limit 3
@@ -27,5 +28,6 @@ bob > /log --graph --limit 3
 carol > /addImage again.jpg
 error: ... removed
 alice > /addImage after.jpg
-carol > /why after.jpg
-never had an image
+carol > /getImages
+early.jpg
+! after.jpg

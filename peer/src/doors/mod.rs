@@ -51,6 +51,7 @@ mod image_file;
 mod interrupt;
 mod join;
 mod lasting_news;
+mod line_meaning;
 mod man_pages;
 mod new_file;
 mod oneshot;

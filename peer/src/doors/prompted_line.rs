@@ -11,6 +11,8 @@ pub const NOBODY: &str = "calotype";
 pub struct PromptedLine<'a> {
     pub user: &'a str,
     pub album: Option<&'a str>,
+    /// Whether the prompt ends in a state, such as `(2 peers)`.
+    pub has_state: bool,
     /// What follows the prompt. It may be empty.
     pub typed: &'a str,
 }
@@ -43,7 +45,8 @@ impl<'a> PromptedLine<'a> {
 
         let is_in_name = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
         let is_name = user.starts_with(char::is_alphanumeric) && user.chars().all(is_in_name);
-        is_name.then_some(PromptedLine { user, album, typed })
+        let has_state = names != prompt.trim();
+        is_name.then_some(PromptedLine { user, album, has_state, typed })
     }
 }
 
@@ -78,7 +81,8 @@ mod tests {
             ("bob@trip (offline) > hello", "bob", Some("trip"), "hello"),
             ("bob@Rome 2024 (2 peers, ↓1) > /log", "bob", Some("Rome 2024"), "/log"),
         ] {
-            assert_eq!(PromptedLine::read(line), Some(PromptedLine { user, album, typed }));
+            let has_state = line.contains('(');
+            assert_eq!(PromptedLine::read(line), Some(PromptedLine { user, album, has_state, typed }));
         }
     }
 

@@ -7,6 +7,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use super::interrupt::Interrupt;
+use super::line_meaning::refuse_shared_names;
 use super::perform::{CommandError, run_until_interrupt};
 use super::{Invocation, block_on, read_invocation, report_failure};
 use commands::api::{Failure, Result};
@@ -191,8 +192,12 @@ pub async fn run_typed_task(
     let mut attempt = (task, control.parsed_line().clone());
 
     loop {
-        let (task, parsed_line) = attempt;
+        let (mut task, parsed_line) = attempt;
         let control = control.with_flags(&parsed_line);
+        if let Err(failure) = Box::pin(refuse_shared_names(&mut task, &control)).await {
+            return Some(Err(failure.into()));
+        }
+
         let mut result = Box::pin(run_until_interrupt(task, &control, ui, interrupt)).await;
 
         match Box::pin(next_try(&place, &parsed_line, &mut result)).await {

@@ -1,5 +1,5 @@
-//! The tour of docs/first-album.md, replayed: each line behind a prompt is typed by the person whose prompt it is, on a terminal of
-//! their own, and each line under it is expected there.
+//! The beginning of the tour of docs/first-album.md, replayed on real terminals: the greeting, the passwords and the invitation. The
+//! whole tour is also played as a story, in `doors/false_stories.rs`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -78,7 +78,6 @@ const PASSWORD: &str = "xyzzy, says the tour";
 
 /// A terminal and what of it was expected already.
 struct Seat {
-    home: String,
     person: Person,
     /// Row of the line that was typed before the last.
     from: usize,
@@ -99,14 +98,7 @@ impl Seat {
         std::fs::create_dir_all(&config).unwrap();
         std::fs::write(config.join("config.toml"), "internet = false\nlan = false\n").unwrap();
         command.env("XDG_CONFIG_HOME", world.path("config"));
-        let home = words.split_whitespace().skip_while(|word| *word != "--home").nth(1);
-        Self {
-            home: home.map_or(world.path(".local/share/calotype/home").display().to_string(), str::to_owned),
-            person: Person::start(&command, 120, 200),
-            from: 0,
-            typed: 0,
-            used: Vec::new(),
-        }
+        Self { person: Person::start(&command, 120, 200), from: 0, typed: 0, used: Vec::new() }
     }
 
     /// Types at an empty prompt; what is expected from now on stands below the line that was typed before.
@@ -153,12 +145,12 @@ impl Seat {
 }
 
 #[test]
-fn the_tour_goes_as_the_page_says() {
+fn the_tour_begins_as_the_page_says() {
     let world = World::new();
     copy_samples(&world);
     let mut seats: BTreeMap<String, Seat> = BTreeMap::new();
     let (mut typed, mut seen) = (0, 0);
-    for block in blocks(FIRST_ALBUM, "## A tour in three terminals") {
+    'tour: for block in blocks(FIRST_ALBUM, "## A tour in three terminals") {
         // Who types first in a block sees what stands before.
         let mut who = block.iter().find_map(|step| match step {
             Step::Types(name, _) => Some(name.clone()),
@@ -170,6 +162,7 @@ fn the_tour_goes_as_the_page_says() {
                     seats.insert("calotype".to_owned(), Seat::start(&world, &words));
                     who = Some("calotype".to_owned());
                 }
+                Step::Types(name, _) if name == "bob" => break 'tour,
                 Step::Types(name, line) => {
                     if let Some(name) = line.strip_prefix("/register ") {
                         let mut seat = seats.remove("calotype").unwrap();
@@ -183,11 +176,7 @@ fn the_tour_goes_as_the_page_says() {
                         seat.types("calotype", &format!("/join {code}"));
                         who = Some(name);
                     } else {
-                        let seat = seats.get_mut(&name).unwrap();
-                        if line.starts_with("/filter ") || line == "/getImages" {
-                            all_here(&seat.home, &world.path("run"));
-                        }
-                        seat.types(&name, &line);
+                        seats.get_mut(&name).unwrap().types(&name, &line);
                         who = Some(name);
                     }
                     typed += 1;
@@ -207,8 +196,8 @@ fn the_tour_goes_as_the_page_says() {
             }
         }
     }
-    assert!(typed >= 12 && seen >= 30, "{typed} lines were typed, {seen} seen");
-    assert_eq!(seats.keys().collect::<Vec<_>>(), ["alice", "bob", "carol"]);
+    assert!(typed >= 5 && seen >= 15, "{typed} lines were typed, {seen} seen");
+    assert_eq!(seats.keys().collect::<Vec<_>>(), ["alice", "bob"]);
     for (name, mut seat) in seats {
         assert!(!seat.person.screen.has(PASSWORD), "the password of {name} was shown");
         // Bob came by a code, and was in the album before the central told of it.
@@ -219,14 +208,6 @@ fn the_tour_goes_as_the_page_says() {
         seat.person.types("\x04");
         assert_eq!(seat.person.ends(), 0, "{name}");
     }
-}
-
-/// Waits as a person would, who sees that the bytes come.
-fn all_here(home: &str, run: &Path) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_calotype"));
-    command.args(["--home", home, "sync", "--timeout", "30s"]).env("XDG_RUNTIME_DIR", run);
-    let output = command.output().unwrap();
-    assert!(output.status.success(), "{output:?}");
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod config;
 mod demo;
 mod demo_gallery;
 mod everyday;
+mod false_stories;
 mod first_steps;
 mod first_sync;
 mod follow;

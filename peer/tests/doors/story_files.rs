@@ -1,11 +1,12 @@
 //! `calotype demo FILE` and `demo -i`, as a person uses them. `scripts/e2e/stories.sh` plays the stories of `scripts/demos`.
 
 use std::io::{BufRead as _, BufReader};
-use std::process::{Command, Output, Stdio};
+use std::process::Stdio;
 
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::world::stories::{assert_nothing_is_left, demo, play, played_steps, sessions};
 use crate::world::terminal::Person;
 use crate::world::{World, wait_for};
 
@@ -22,42 +23,16 @@ alice > /why cat.jpg
 cat.jpg is in trip
 ";
 
-/// `calotype demo`, with its temporary folder in the world's `tmp`.
-pub fn demo(world: &World, words: &[&str]) -> Command {
-    std::fs::create_dir_all(world.path("tmp")).unwrap();
+/// Two members who share a photo, and cannot reach each other.
+const TWO_MEMBERS: &str = "\
+alice > /createAlbum trip
+alice > /addImage cat.jpg
+alice > /addUser bob
+bob > /enterAlbum trip
+demo > /split alice | bob";
 
-    let mut command = world.home("unused").command(&[&["demo"], words].concat());
-    command.env("TMPDIR", world.path("tmp"));
-    command
-}
-
-fn play(world: &World, story: &str, flags: &[&str]) -> Output {
-    std::fs::write(world.path("my.story"), story).unwrap();
-    let output = demo(world, &[&["my.story"], flags].concat()).output().unwrap();
-
-    assert_nothing_is_left(world);
-    output
-}
-
-/// Plays a story that has to pass, and returns the reply to each step.
 fn replies(world: &World, story: &str) -> Vec<String> {
-    let output = play(world, story, &["--json"]);
-    let transcript: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert!(output.status.success(), "{transcript}");
-
-    let steps = transcript["steps"].as_array().unwrap();
-    steps.iter().map(|step| step["reply"].as_str().unwrap().to_owned()).collect()
-}
-
-fn assert_nothing_is_left(world: &World) {
-    assert_eq!(std::fs::read_dir(world.path("tmp")).unwrap().count(), 0);
-    assert!(!world.path("unused").exists());
-}
-
-/// The code blocks of a page in which people type at prompts.
-fn sessions(page: &str) -> Vec<&str> {
-    let blocks = page.split("```").skip(1).step_by(2);
-    blocks.filter(|block| block.contains(" > /") && !block.starts_with("text")).collect()
+    played_steps(world, story).iter().map(|step| step["reply"].as_str().unwrap().to_owned()).collect()
 }
 
 #[test]
@@ -93,6 +68,8 @@ fn a_failure_names_the_line_what_was_expected_and_what_came() {
     for (story, parts) in [
         ("alice > /createAlbum trip\n\ncreated tour\n", ["line 3:", "\"created tour\"", "created trip"]),
         ("# A comment.\nalice > /enterAlbum trip\n", ["line 2:", "to succeed", "error: "]),
+        ("alice > /createAlbum trip\nalice > /info dog.jpg\ndog.jpg\n", ["line 2:", "to succeed", "error: "]),
+        ("alice > /createAlbum trip\n! trip\n", ["line 2:", "expected no \"trip\"", "created trip"]),
         ("alice > /kill\nalice > /list\n", ["line 2:", "alice was killed", "/restart alice"]),
         ("alice > /createAlbum trip\nalice@tour > /log\n", ["line 2:", "names tour", "is in trip"]),
     ] {
@@ -149,7 +126,7 @@ fn a_session_at_one_prompt_is_saved_and_plays_again() {
         person.above(reply);
     };
     type_at("alice >", "/createAlbum trip", "created trip");
-    type_at("alice@trip (0 peers) >", "/addUser bob", "bob is contributor");
+    type_at("alice@trip (0 peers) >", "/addUser bob", "bob sees: alice added you to trip");
     type_at("alice@trip (0 peers) >", "bob > /enterAlbum trip", "entered trip");
     type_at("bob@trip (1 peer) >", "/split bob", "bob | alice and carol");
     type_at("bob@trip (0 peers) >", "/addImage cat.jpg", "added 1 image");
@@ -198,5 +175,128 @@ fn the_examples_of_the_manual_and_of_the_help_play() {
     assert_eq!(examples.len(), 3);
     for example in examples {
         assert!(replies(&world, example).len() > 5, "{example}");
+    }
+}
+
+#[test]
+fn a_session_from_three_terminals_holds() {
+    replies(&World::new(), include_str!("pasted_session.story"));
+}
+
+#[test]
+fn a_line_means_what_it_means_at_the_prompt_and_namesakes_stay_apart() {
+    let story = format!(
+        "{TWO_MEMBERS}
+        alice > /addImage a/IMG_1.JPG
+        bob > /addImage b/IMG_1.JPG
+        demo > /heal
+        alice > /removeImage IMG_1.JPG
+        error: 2 images are named
+        alice > /whoami
+        taken as /status
+        alice@trip > ls
+        error:
+        alice > /filter cat.jpg sepia
+        look:sepia of cat.jpg
+        alice > /removeImage IMG_1*
+        alice > /log --limit 1 --json"
+    );
+    let steps = played_steps(&World::new(), &story);
+    let [.., removal, log] = &steps[..] else { panic!("{steps:?}") };
+
+    let log: Value = serde_json::from_str(log["reply"].as_str().unwrap()).unwrap();
+    let images = log["entries"][0]["did"][0]["images"].as_array().unwrap();
+    assert!(images.len() == 2 && images[0]["name"] != images[1]["name"], "{log}");
+
+    for image in images {
+        let news =
+            json!({ "peer": "bob", "text": format!("alice removed {}", image["name"].as_str().unwrap()) });
+        assert!(removal["news"].as_array().unwrap().contains(&news), "{removal}");
+    }
+}
+
+#[test]
+fn every_name_that_a_photo_had_finds_it() {
+    // Bob's name wins, because more changes lie below it.
+    let story = format!(
+        "{TWO_MEMBERS}
+        alice > /renameImage cat.jpg tom.jpg
+        bob > /renameImage cat.jpg kitty.jpg
+        bob > /renameImage kitty.jpg felix.jpg
+        demo > /heal
+        alice > /why tom.jpg
+        felix.jpg is in trip
+        alice > /why cat.jpg
+        felix.jpg is in trip
+        alice > /log --image kitty.jpg
+        alice added felix.jpg
+        alice > /removeImage felix.jpg
+        alice > /why kitty.jpg
+        felix.jpg is not in trip
+        alice > /restore tom.jpg
+        restored felix.jpg
+        alice > /removeImage felix.jpg
+        alice > /addImage other/cat.jpg
+        alice > /restore cat.jpg
+        error: cat.jpg is not in the trash
+        alice > /renameImage cat.jpg tom.jpg
+        alice > /restore cat.jpg
+        restored felix.jpg"
+    );
+    played_steps(&World::new(), &story);
+}
+
+#[test]
+fn a_version_whose_original_was_removed_meanwhile_is_not_lost() {
+    let story = format!(
+        "{TWO_MEMBERS}
+        alice > /removeImage cat.jpg
+        bob > /filter cat.jpg sepia
+        bob > /filter cat.jpg invert --show
+        demo > /heal
+        alice > /getImages
+        cat.sepia.jpg
+        bob > /log --graph
+        ○ ... cat.sepia.jpg ... (meanwhile alice removed the original)
+        ! lost a conflict
+        bob > /log --overruled
+        nothing happened
+        bob > /status
+        ! of your changes
+        alice > /trash
+        cat.jpg ... meanwhile bob made the version"
+    );
+    played_steps(&World::new(), &story);
+}
+
+#[test]
+fn the_graph_keeps_its_lanes_at_any_width() {
+    let world = World::new();
+    let story = format!(
+        "{TWO_MEMBERS}
+        alice > /caption cat.jpg Dawn
+        bob > /caption cat.jpg Dusk
+        bob > /addImage a-name-that-is-wider-than-a-narrow-terminal.jpg
+        demo > /heal
+        alice > /log --graph"
+    );
+    std::fs::write(world.path("my.story"), story).unwrap();
+
+    for columns in [30, 80] {
+        let mut person = Person::start(&demo(&world, &["my.story"]), columns, 300);
+        person.until("the end", |screen| screen.has("the story held"));
+
+        let rows: Vec<String> = (0..person.screen.row).map(|row| person.screen.text(row)).collect();
+        let first_row = rows.iter().position(|row| row.starts_with('○')).unwrap();
+        let last_change = rows.iter().rposition(|row| row.starts_with('○')).unwrap();
+
+        // The first lane runs from the newest change down to the album's first, and ends there.
+        let graph = &rows[first_row..last_change];
+        assert!(
+            graph.len() > 10 && graph.iter().all(|row| row.starts_with(['○', '×', '│', '├'])),
+            "{rows:#?}"
+        );
+        assert!(rows[last_change + 1].starts_with(' '), "{rows:#?}");
+        assert_eq!(person.ends(), 0);
     }
 }

@@ -24,6 +24,7 @@ pub mod output;
 mod pty;
 pub mod set_ups;
 pub mod share;
+pub mod stories;
 mod system;
 pub mod terminal;
 

@@ -14,10 +14,10 @@ use crate::extension::{ParsedLine, arguments_of};
 /// conflicts, a crash and a member who cheats.
 ///
 /// A story is a text file like the one above. Each name before a > is a peer that already has an account, and types the
-/// rest of the line as at the prompt. After each line, the peers sync as far as they can. A line without a prompt is text
-/// that the reply above it must contain, which is also how you expect an error. In such a line, ... stands for any text. A
-/// comment starts with #. If a peer adds a photo that does not exist, the story generates a picture. At the end, all peers
-/// are started and connected again, and must have the same albums and files.
+/// rest of the line as at the prompt. After each line, the peers sync as far as they can, and their news is shown. A line
+/// without a prompt is text that the reply above it must contain, and ... in it stands for any text. `error:` expects a
+/// failure, `! TEXT` forbids a text, and `bob sees: TEXT` expects news. A comment starts with #. A photo that does not exist
+/// is generated. At the end, all peers are started and connected again, and must have the same albums and files.
 ///
 /// A story has five commands of its own. `/split alice bob | carol` lets peers reach only their own group, and `/heal` ends
 /// that. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`. `/strategy op`, `delta` or `state` sets

@@ -55,7 +55,12 @@ impl Command for ReadReplicas {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_offline = node.is_offline();
-        node.with(move |node| Reply::Replicas(read_replicas(node, is_offline))).await
+        let (replicas, writes) =
+            node.with(move |node| (read_replicas(node, is_offline), node.queued_writes())).await?;
+
+        // A change becomes news only when it is on the disk, and a story shows the news of a line before it goes on.
+        let _ = writes.await;
+        Ok(Reply::Replicas(replicas))
     }
 }
 

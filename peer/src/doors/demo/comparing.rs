@@ -25,11 +25,15 @@ pub async fn compare_albums(cast: &Cast, is_chosen: impl Fn(&str) -> bool) -> Re
 
     let mut sentences = Vec::new();
     for (id, copies) in copies_by_album {
-        // A removed member keeps an old copy. Whether somebody is removed is for the others to say, who have the newer one.
+        // A removed member keeps an old copy, which may lack that another one was added again. The owner's copy is up to date.
+        let owners_copy =
+            copies.iter().find(|(state, copy)| copy.owner.as_ref() == Some(&state.replicas.user));
+        let judges = owners_copy.map_or(&copies[..], std::slice::from_ref);
+
         let mut members = Vec::new();
         let mut removed = Vec::new();
         for (state, copy) in &copies {
-            if copies.iter().any(|(_, other)| other.removed.contains(&state.replicas.user)) {
+            if judges.iter().any(|(_, other)| other.removed.contains(&state.replicas.user)) {
                 removed.push(state.name);
             } else {
                 members.push((cast.peer(state.name)?, *copy));

@@ -9,7 +9,7 @@ use serde::de::IgnoredAny;
 use tokio::process::Command;
 
 use super::process::{Process, io_failure, own_command};
-use crate::doors::script::failed_line_note;
+use crate::doors::script::{AS_ON_TERMINAL, STORY_VARIABLE, failed_line_note};
 use commands::api::{
     AddImage, AddedImages, Code, Failure, GetImages, GetOrSet, ImageEntry, Images, NodeState, OrSet,
     ReadReplicas, Replicas, Reply, Request, Result,
@@ -88,8 +88,17 @@ impl Peer {
         Ok(())
     }
 
-    /// Carries out a line as a script of this peer would. Relative paths in it start at `folder`.
+    /// Carries out a line as the prompt of this peer would. Relative paths in it start at `folder`.
     pub async fn type_line(&self, line: &str, folder: &Path) -> Result<Answer> {
+        self.run_line(line, folder, "plain").await
+    }
+
+    /// As [`Self::type_line`], but a list has its heading, and shows a photo with its versions in one row.
+    pub async fn type_at_terminal(&self, line: &str, folder: &Path) -> Result<Answer> {
+        self.run_line(line, folder, AS_ON_TERMINAL).await
+    }
+
+    async fn run_line(&self, line: &str, folder: &Path, look: &str) -> Result<Answer> {
         let failure = |error| io_failure(&format!("type a line for {}", self.name), &error);
         let input_path = self.dir.join(format!("{}.typed", self.name));
         let output_path = self.dir.join(format!("{}.answer", self.name));
@@ -103,7 +112,7 @@ impl Peer {
 
         command.args(LOOPBACK_FLAGS).args(["--no-sync", "--color", "never"]);
         command.arg("--password-file").arg(self.dir.join("password"));
-        command.current_dir(folder).env_remove("CALOTYPE_LOG");
+        command.current_dir(folder).env(STORY_VARIABLE, look).env_remove("CALOTYPE_LOG");
 
         let mut script = platform::process::start_tied_async(&mut command).map_err(failure)?;
         let Ok(status) = tokio::time::timeout(LINE_TIMEOUT, script.wait()).await else {

@@ -28,5 +28,8 @@ pub fn named(name: &str) -> Option<&'static [u8]> {
 
 /// Writes all samples into an existing folder.
 pub fn write_all(dir: &Path) -> Result<()> {
+    // `/addImage samples` mentions this file, and so replies as it does in a checkout.
+    pictures::write(&dir.join("README.md"), b"The sample photos of calotype. Their licence is CC0.\n")?;
+
     SAMPLES.iter().try_for_each(|(name, bytes)| pictures::write(&dir.join(name), bytes))
 }

@@ -57,6 +57,7 @@ pub fn check(states: &[PeerState<'_>], has_central: bool, meetings: &mut Meeting
         }
         if has_central {
             check_removals_are_known(one, states)?;
+            check_returns_are_known(one, states)?;
         }
     }
     Ok(())
@@ -127,6 +128,25 @@ fn check_removals_are_known(peer: &PeerState<'_>, states: &[PeerState<'_>]) -> R
         if is_told && !is_contradicted {
             return Err(Unsettled::NotYet(format!(
                 "{} has not heard of being removed from {}",
+                peer.name, own.name
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Somebody who was removed and is added again must have heard of that, if they can reach the album's owner.
+fn check_returns_are_known(peer: &PeerState<'_>, states: &[PeerState<'_>]) -> Result<(), Unsettled> {
+    let user = &peer.replicas.user;
+
+    for (id, own) in peer.replicas.albums.iter().filter(|(_, own)| own.removed.contains(user)) {
+        let mut others = states.iter().map(|state| &state.replicas);
+        let Some(owner) = others.find(|other| own.owner.as_ref() == Some(&other.user)) else { continue };
+
+        let is_cut_off = refuses(owner, &peer.replicas) || refuses(&peer.replicas, owner);
+        if !is_cut_off && owner.albums.get(id).is_some_and(|theirs| admits(theirs, user)) {
+            return Err(Unsettled::NotYet(format!(
+                "{} has not heard of being added to {} again",
                 peer.name, own.name
             )));
         }

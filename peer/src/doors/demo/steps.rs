@@ -7,7 +7,7 @@ use super::report::Report;
 use super::story::built_in;
 use super::story::files::StoryFiles;
 use super::story::format::Action;
-use super::story::player::{Player, check_answer};
+use super::story::player::Player;
 use super::world::World;
 use commands::api::{AddUser, Code, CreateAlbum, EnterAlbum, Failure, PromptFacts, Request, Result};
 use commands::ui::bytes;
@@ -55,16 +55,15 @@ pub async fn play_story(name: &str, world: &mut World, report: &mut Report) -> R
     let story = built_in::named(name).ok_or_else(no_story)??;
 
     let files = StoryFiles { typing_dir: world.cast.files_dir(), own_dirs: Vec::new(), user_home: None };
-    let mut player = Player { cast: &mut world.cast, files };
+    let mut player = Player::new(&mut world.cast, files);
     for step in story.steps.iter().filter(|step| step.action != Action::Nothing) {
         report.action(step.line());
         let outcome = player.perform(step).await?;
 
-        check_answer(step, &outcome.answer, name)?;
+        player.finish(step, &outcome.answer, name).await?.result?;
         for (_, text) in &step.expected {
             report.check_passed(text);
         }
-        player.cast.settle().await?;
     }
 
     world.cast.reunite().await?;

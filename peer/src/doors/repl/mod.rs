@@ -24,8 +24,9 @@ use self::reader::{ReadResult, Reader};
 use self::recent_changes::RecentChanges;
 use self::recent_chat::RecentChat;
 use super::interrupt::Interrupt;
+use super::line_meaning::NextPage;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
-use commands::api::{Code, Failure, News, Notice, PromptFacts, Reply, Request, Result, Seen};
+use commands::api::{Code, Failure, News, Notice, PromptFacts, Reply, Result, Seen};
 use commands::control::suspended_failure;
 use commands::extension::ParsedLine;
 use commands::host::Host;
@@ -39,11 +40,10 @@ pub(super) mod completion_source;
 mod helper;
 mod hints;
 mod history;
-mod line_meaning;
 mod live_prompt;
 mod news;
 pub(super) mod news_feed;
-mod own_album;
+pub(super) mod own_album;
 mod paste;
 mod paste_end;
 pub(super) mod prompt_text;
@@ -99,8 +99,8 @@ struct Prompt<'a> {
     is_offline: bool,
     /// Whether the node has ended, no other could be started, and the person was told.
     is_node_lost: bool,
-    /// The request for the next page of the last list, for `/more`, and the `--album` and the added flags of that list.
-    next_page: Option<(Request, Option<String>, ParsedLine)>,
+    /// What `/more` shows.
+    next_page: Option<NextPage>,
     /// The line that is being carried out, for its added flags.
     parsed_line: ParsedLine,
     /// The user and the album for which missed changes were shown last.

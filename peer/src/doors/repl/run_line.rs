@@ -3,19 +3,19 @@
 //! The steps are: parse the line, read a password if the command needs one, make sure that the node (the running peer) is still
 //! there, and run the command. A failure in any of them is shown, and the prompt goes on. `paste.rs` calls this for each line.
 
-use super::line_meaning::LineMeaning;
 use super::news::TerminalUse;
 use super::{AfterLine, Prompt, own_album};
 use crate::doors::interrupt::Interrupt;
+use crate::doors::line_meaning::{LineMeaning, LineReader, Source, refuse_shared_names};
 use crate::doors::password::{self, NoPassword};
 use crate::doors::perform::{CommandError, ask_with_progress, run_until_interrupt};
 use crate::doors::report_failure;
-use crate::doors::second_reading::{Place, next_try, parse_again};
+use crate::doors::second_reading::{Place, next_try};
 use crate::doors::service::offer;
 use commands::DoorTask;
-use commands::api::{Code, Failure, News, Notice, Reply, Request, Say, SharedNames};
+use commands::api::{Code, Failure, News, Notice, Reply, Request, Say};
 use commands::command_line::{self, TypedLine};
-use commands::control::{Control, was_ending};
+use commands::control::was_ending;
 use commands::extension::ParsedLine;
 use commands::ui::{Screen, Ui, notice, offers};
 use tokio_util::sync::CancellationToken;
@@ -29,9 +29,9 @@ impl Prompt<'_> {
         interrupt: &mut Interrupt,
     ) -> AfterLine {
         offers::set_album(None);
-        let parsed = parse_again(self.place(), line, self.parse_line(line), |words| self.read_command(words));
-        let meaning = match Box::pin(parsed).await.or_else(|failure| self.guess_meaning(line).ok_or(failure))
-        {
+        let source = Source::Prompt { album: &self.album, next_page: self.next_page.as_ref() };
+        let reader = LineReader { invocation: self.invocation, ui: self.ui, source };
+        let meaning = match reader.read(line, self.place()).await {
             Ok(meaning) => meaning,
             Err(failure) => return report_and_stop(&self.ui, &failure),
         };
@@ -50,6 +50,7 @@ impl Prompt<'_> {
                 (DoorTask::Ask(say.into()), self.ui, ParsedLine::default())
             }
             LineMeaning::Task(task, ui, parsed_line) => (task, ui, parsed_line),
+            LineMeaning::Question(..) => unreachable!("the prompt asks for a password at its terminal"),
         };
         self.parsed_line = parsed_line;
         let task = match self.with_password(task).await {
@@ -247,7 +248,7 @@ impl Prompt<'_> {
         // `control` is the connection to the node. `ask_at_once` asks it without showing progress.
         let control = &self.host.control.with_flags(&self.parsed_line);
         tokio::select! {
-            result = refuse_shared_names(&mut task, &self.host.control) => if let Err(failure) = result {
+            result = refuse_shared_names(&mut task, control) => if let Err(failure) = result {
                 return Some(Err(failure.into()));
             },
             () = interrupt.pressed() => return None,
@@ -308,18 +309,6 @@ impl Prompt<'_> {
             ui.print_remark("Next: /more");
         }
         Ok(())
-    }
-}
-
-/// Fails if the task would change an image by a name that several have.
-async fn refuse_shared_names(task: &mut DoorTask, control: &Control) -> Result<(), Failure> {
-    let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. }) = task else { return Ok(()) };
-    let Some(names) = SharedNames::before(request) else { return Ok(()) };
-
-    // An older node does not know this question, and the command itself reports whatever else is wrong.
-    match control.ask_at_once(names.into()).await {
-        Err(failure) if failure.code == Code::Ambiguous => Err(failure),
-        _ => Ok(()),
     }
 }
 

@@ -7,7 +7,7 @@
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Script;
-use super::line::{LineMeaning, read_line};
+use crate::doors::line_meaning::{LineMeaning, LineReader, Source};
 use crate::doors::oneshot::exit_code_without_answer;
 use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::api::{AddClassic, AddClassics, AddedImages, Failure, Reply, Request};
@@ -113,7 +113,7 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
 
     // The hints that are printed next are still about the group's album.
     let scope = offers::Scope::of_line();
-    let meaning = read_line(invocation, line, *ui);
+    let meaning = LineReader { invocation, ui: *ui, source: Source::Script }.read_as_typed(line);
     offers::set_album(scope.album);
 
     let LineMeaning::Task(DoorTask::Ask(Request::AddClassic(entry)), line_ui, _) = meaning.ok()? else {

@@ -1,6 +1,6 @@
 //! Runs a script: `calotype < FILE`, with one command on each line. The output is the same as that of the single commands.
 //!
-//! [`input`] reads the lines, [`line`](mod@line) parses each, and this file carries them out in order, until one fails (with
+//! [`input`] reads the lines, [`LineReader`] parses each, and this file carries them out in order, until one fails (with
 //! `--keep-going`, to the end). Lines that only add entries go out in [`groups`]. [`passwords`] takes a password from the line
 //! after its command, and [`first_run`] lets new peers wait for each other.
 //!
@@ -11,8 +11,7 @@
 mod first_run;
 mod groups;
 mod input;
-mod line;
-mod passwords;
+pub(super) mod passwords;
 mod waiting;
 
 use std::ops::ControlFlow;
@@ -21,19 +20,25 @@ use std::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use self::input::Lines;
-use self::line::{LineMeaning, read_command, read_line};
 use self::passwords::AfterQuestion;
 use super::interrupt::Interrupt;
+use super::line_meaning::{LineMeaning, LineReader, Source};
 use super::oneshot::{exit_code_of_ended_task, exit_code_with_note, sync_request};
-use super::second_reading::{Place, parse_again, run_typed_task};
+use super::repl::slips;
+use super::second_reading::{Place, run_typed_task};
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
-use commands::api::{Request, Result};
+use commands::api::{Request, Result, Say};
 use commands::control::Control;
 use commands::extension::ParsedLine;
 use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
 use commands::ui::{Ui, offers};
 use commands::{DoorTask, command_line};
+
+/// Set in the environment of the script that runs one line of a story, so that the line means what it means at the prompt.
+pub(super) const STORY_VARIABLE: &str = "CALOTYPE_STORY_LINE";
+/// Its value if lists have to look as they do on a terminal.
+pub(super) const AS_ON_TERMINAL: &str = "terminal";
 
 /// Runs all lines. Returns the exit code of the first one that failed.
 pub fn run(invocation: &Invocation) -> u8 {
@@ -50,6 +55,7 @@ pub fn run(invocation: &Invocation) -> u8 {
 /// A script while it runs.
 struct Script<'a> {
     invocation: &'a Invocation,
+    source: Source<'a>,
     lines: Lines,
     /// The number of the current line, from 1.
     line_number: usize,
@@ -71,8 +77,14 @@ struct Script<'a> {
 
 impl<'a> Script<'a> {
     fn start(invocation: &'a Invocation) -> Result<Self> {
+        let story_line = std::env::var_os(STORY_VARIABLE);
+        if story_line.as_ref().is_some_and(|value| value == AS_ON_TERMINAL) {
+            commands::ui::imitate_terminal();
+        }
+
         Ok(Script {
             invocation,
+            source: if story_line.is_some() { Source::Story } else { Source::Script },
             lines: Lines::of_stdin(),
             line_number: 0,
             host: None,
@@ -135,14 +147,7 @@ impl<'a> Script<'a> {
         }
 
         // A line that is no valid command may be a password that begins with a slash, and more answers may follow it.
-        let invocation = self.invocation;
-        let mut meaning = read_line(invocation, &line, *ui);
-        if meaning.is_err() {
-            let place = Place::new(invocation, self.host.as_ref().map(|host| host.control.clone()));
-            meaning =
-                Box::pin(parse_again(place, &line, meaning, |words| read_command(invocation, words, *ui)))
-                    .await;
-        }
+        let meaning = self.read_line(&line, *ui).await;
         if !matches!(meaning, Ok(LineMeaning::Nothing) | Err(_)) {
             self.after_question = AfterQuestion::Nothing;
         }
@@ -153,6 +158,10 @@ impl<'a> Script<'a> {
             Ok(LineMeaning::Help(text)) => {
                 let _ = ui.print_text(&text);
                 0
+            }
+            Ok(LineMeaning::Chat(text)) => {
+                let say = Say::new(self.invocation.flags.album.clone(), text);
+                self.run_task(DoorTask::Ask(say.into()), &ParsedLine::default(), ui).await
             }
             Ok(LineMeaning::Task(task, line_ui, parsed_line)) => {
                 self.run_task(task, &parsed_line, &line_ui).await
@@ -168,6 +177,18 @@ impl<'a> Script<'a> {
             }
         };
         Some(code)
+    }
+
+    async fn read_line(&self, line: &str, ui: Ui) -> Result<LineMeaning> {
+        // The prompt looks for slips while a line is typed, before it is read.
+        if matches!(self.source, Source::Story)
+            && let Some(slip) = slips::examine(line, &|_| false).pop().and_then(|line| line.slip)
+        {
+            return Err(slip.failure);
+        }
+
+        let place = Place::new(self.invocation, self.host.as_ref().map(|host| host.control.clone()));
+        LineReader { invocation: self.invocation, ui, source: self.source }.read(line, place).await
     }
 
     /// Carries out the command of a line, and prints its answer. Returns its exit code.

@@ -4,9 +4,12 @@
 //! # A comment.
 //! alice > /why cat.jpg        a step: alice types a command
 //! cat.jpg is in trip          text that its reply must contain
+//! ! dog.jpg                   text that it must not contain
+//! bob sees: alice added       news that a peer must get
 //! demo > /kill alice          a step that the demo itself carries out
 //! ```
 
+use super::judging::{Expectation, NEXT_STEP};
 use crate::doors::demo::cast::CENTRAL;
 use crate::doors::encoding;
 use crate::doors::prompted_line::{NOBODY, PromptedLine};
@@ -22,6 +25,10 @@ pub struct Story {
     pub steps: Vec<Step>,
     /// The comments after the last step.
     pub closing_comments: Vec<String>,
+    /// Whether some prompt has its state in brackets, as in a session that was pasted from terminals.
+    is_pasted: bool,
+    /// Whether the lines that are being read are what a terminal shows while a peer starts or registers.
+    is_in_start: bool,
 }
 
 /// A line with a prompt, and what is expected of its reply.
@@ -38,8 +45,10 @@ pub struct Step {
     /// What follows the prompt.
     pub typed: String,
     pub action: Action,
-    /// The texts that the reply must contain, each with the number of its line.
+    /// The lines below the prompt, each with its number.
     pub expected: Vec<(usize, String)>,
+    /// In a pasted session, the peers from whose terminals those lines can be, in lower case. Otherwise it is empty.
+    pub terminals: Vec<String>,
 }
 
 #[derive(Debug, PartialEq)]
@@ -81,7 +90,20 @@ impl Story {
             let hint = "begin with a line such as `alice > /createAlbum trip`";
             return Err(Failure::new(Code::Usage, format!("no peer types anything in {name}"), hint));
         }
+
+        if story.is_pasted {
+            story.note_terminals();
+        }
         Ok(story)
+    }
+
+    /// A terminal shows news below its last reply, or above its next prompt.
+    fn note_terminals(&mut self) {
+        let mut next_peer = None;
+        for step in self.steps.iter_mut().rev() {
+            let peer = step.peer.as_deref().unwrap_or(NARRATOR).to_lowercase();
+            step.terminals = [peer.clone()].into_iter().chain(next_peer.replace(peer)).collect();
+        }
     }
 
     /// The names at the prompts, in their order. A name may be there several times.
@@ -90,10 +112,12 @@ impl Story {
     }
 
     fn add_line(&mut self, line_number: usize, line: &str) -> Result<()> {
+        let is_indented = line.starts_with(char::is_whitespace);
         let line = command_line::trim_invisible(line);
 
-        // The README starts each peer with such a line. Here all are running already.
-        if line.starts_with("$ ") {
+        // Here all peers are running already.
+        if starts_program(line) {
+            self.is_in_start = true;
             return Ok(());
         }
         if line.is_empty() || line.starts_with('#') {
@@ -103,6 +127,8 @@ impl Story {
 
         if let Some(prompted) = PromptedLine::read(line) {
             let step = Step::new(&prompted)?;
+            self.is_pasted |= prompted.has_state;
+            self.is_in_start = prompted.user == NOBODY;
             self.steps.push(Step {
                 line_number,
                 comments: std::mem::take(&mut self.closing_comments),
@@ -115,11 +141,33 @@ impl Story {
             let hint = format!("commands begin with a slash. To chat, write `{user} > /say {typed}`");
             return Err(Failure::new(Code::Usage, format!("{typed:?} is no command"), hint));
         }
-        let Some(step) = self.steps.last_mut().filter(|_| !line.starts_with('/')) else {
+        if self.is_in_start && !line.starts_with('/') {
+            return Ok(());
+        }
+        if let Expectation::NotInReply(text) = Expectation::read(line)
+            && matches!(Expectation::read(text), Expectation::News { .. })
+        {
+            let why = "a story cannot demand that news stays away, because it might still come";
+            return Err(Failure::new(
+                Code::Usage,
+                why,
+                "let that peer type /getImages or /log, and put ! below it",
+            ));
+        }
+
+        // A terminal folds a long line into indented ones, and gives a command that it offers a line of its own.
+        let is_folded = is_indented && self.is_pasted;
+        let Some(step) = self.steps.last_mut().filter(|_| is_folded || !line.starts_with('/')) else {
             let hint = "begin a command with who types it, as in `alice > /list`, and a comment with #";
             return Err(Failure::new(Code::Usage, format!("{line:?} has no prompt"), hint));
         };
-        step.expected.push((line_number, line.to_owned()));
+
+        match step.expected.last_mut() {
+            Some((_, advice)) if is_indented && advice.starts_with(NEXT_STEP) => {
+                *advice += &format!(" {line}")
+            }
+            _ => step.expected.push((line_number, line.to_owned())),
+        }
         Ok(())
     }
 }
@@ -140,6 +188,12 @@ impl Step {
             ("/register", [name], None) if line.user == NOBODY => {
                 peer = Some(new_peer_name(name)?);
                 Action::Nothing
+            }
+            ("/join", _, None) => {
+                return Err(usage(
+                    "a story cannot have an invitation code, so add the member by name",
+                    "alice > /addUser bob",
+                ));
             }
             ("/split", _, _) => Action::Split(read_groups(&arguments.join(" "))?),
             ("/heal", [], _) => Action::Split(Vec::new()),
@@ -167,6 +221,7 @@ impl Step {
             typed: typed.to_owned(),
             action,
             expected: Vec::new(),
+            terminals: Vec::new(),
         })
     }
 
@@ -183,6 +238,18 @@ impl Step {
         let say = if typed.is_empty() || typed.starts_with('/') { "" } else { "/say " };
         format!("{} > {say}{typed}", self.peer.as_deref().unwrap_or(NARRATOR)).trim_end().to_owned()
     }
+}
+
+/// Whether a line has the prompt of a shell, such as `$ cargo run`, or is the greeting of calotype's own.
+fn starts_program(line: &str) -> bool {
+    let has_shell_prompt = line.split_once(' ').is_some_and(|(first_word, _)| {
+        first_word == "$" || first_word.contains('@') && first_word.ends_with('$')
+    });
+    let is_greeting = line
+        .strip_prefix("calotype ")
+        .is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()) && rest.contains(", home"));
+
+    has_shell_prompt || is_greeting
 }
 
 /// A line without the comment at its end, which begins with a `#` between spaces. Chat, captions and quoted words keep theirs.
@@ -323,6 +390,7 @@ mod tests {
             ("demo > /split alice,bob carol", "| between groups"),
             ("demo > /split alice | Alice", "names alice twice"),
             ("bob > /strategy fast", "op, delta or state"),
+            ("! bob sees: cat.jpg", "might still come"),
             ("bob > /watch", "until Ctrl-C"),
             ("calotype > /register ../bob", "no peer can be called"),
         ] {

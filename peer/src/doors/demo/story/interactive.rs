@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::format::{Action, Step, Story};
 use super::player::Player;
-use super::print_outcome;
+use super::{print_news, print_outcome};
 use crate::doors::demo::world::list;
 use crate::doors::interrupt::Interrupt;
 use crate::doors::prompted_line::PromptedLine;
@@ -120,7 +120,7 @@ impl Session<'_> {
         let prompted = match (prompted, &line.slip) {
             (Some(prompted), _) => prompted,
             (None, Some(slip)) => return Err(slip.failure.clone()),
-            (None, None) => PromptedLine { user: &typist, album: None, typed: &line.text },
+            (None, None) => PromptedLine { user: &typist, album: None, has_state: false, typed: &line.text },
         };
 
         let (command, rest) = prompted.typed.split_once(' ').unwrap_or((prompted.typed, ""));
@@ -157,7 +157,11 @@ impl Session<'_> {
             self.lines
                 .push(if outcome.answer.text.contains(ERROR_LABEL) { ERROR_LABEL } else { "..." }.to_owned());
         }
-        self.player.cast.settle().await
+
+        // A typed line expects nothing, and its error has been shown.
+        let verdict = self.player.finish(step, &outcome.answer, "").await?;
+        print_news(&verdict.news, &self.ui);
+        Ok(())
     }
 
     fn save(&mut self, arguments: &str) -> Result<()> {
@@ -201,6 +205,12 @@ fn lines_of(story: &Story) -> Vec<String> {
         lines.extend(step.comments.iter().cloned());
         if step.action != Action::Nothing {
             lines.push(step.line());
+        }
+
+        // The saved prompts are no longer those of a terminal, and without them pasted lines would be judged more strictly.
+        if !step.terminals.is_empty() {
+            lines.extend(step.expected.first().map(|_| "...".to_owned()));
+            continue;
         }
         lines.extend(step.expected.iter().map(|(_, text)| text.clone()));
     }

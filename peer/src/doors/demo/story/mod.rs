@@ -7,7 +7,9 @@ pub mod built_in;
 pub mod files;
 pub mod format;
 mod interactive;
+mod judging;
 mod matching;
+mod news;
 pub mod player;
 
 use std::io::{IsTerminal as _, Read as _};
@@ -18,13 +20,14 @@ use serde::Serialize;
 
 use self::files::StoryFiles;
 use self::format::{Action, Step, Story, at_line};
-use self::player::{Outcome, Player, check_answer};
+use self::judging::{NewsLine, SEES};
+use self::player::{Outcome, Player};
 use super::cast::Cast;
 use super::comparing::compare_albums;
 use crate::doors::Invocation;
 use commands::api::{Code, Failure, Result};
 use commands::demo::StoryFlags;
-use commands::ui::{Ui, bytes};
+use commands::ui::{Ui, bytes, fold_for_terminal};
 use terminal::clean::clean_uncut;
 
 /// Longest story, in bytes.
@@ -56,6 +59,8 @@ struct PlayedStep {
     reply: String,
     /// Whether the reply is an error, which the story has expected.
     failed: bool,
+    /// What the peers have got until they had settled.
+    news: Vec<NewsLine>,
 }
 
 impl Performance {
@@ -108,7 +113,7 @@ impl Performance {
 
         let user_home = invocation.user_home.clone();
         let files = StoryFiles { typing_dir: cast.files_dir(), own_dirs: self.own_dirs.clone(), user_home };
-        let mut player = Player { cast, files };
+        let mut player = Player::new(cast, files);
 
         let mut steps = Vec::new();
         for step in &self.story.steps {
@@ -143,8 +148,10 @@ impl Performance {
 
         let outcome = player.perform(step).await.map_err(at_step)?;
         print_outcome(&outcome, ui);
-        check_answer(step, &outcome.answer, &self.name)?;
-        player.cast.settle().await.map_err(at_step)?;
+
+        let verdict = player.finish(step, &outcome.answer, &self.name).await.map_err(at_step)?;
+        print_news(&verdict.news, ui);
+        verdict.result?;
 
         let answer = outcome.answer;
         Ok(PlayedStep {
@@ -152,6 +159,7 @@ impl Performance {
             typed: step.line(),
             reply: answer.text,
             failed: answer.is_error,
+            news: verdict.news,
         })
     }
 }
@@ -184,7 +192,15 @@ fn print_outcome(outcome: &Outcome, ui: &Ui) {
         let note = format!("(there is no file {}, so a picture was made up)", clean_uncut(path));
         print(&format!("{}\n", ui.out.dim(&note)), ui);
     }
-    print(&outcome.answer.text, ui);
+
+    // The peer has printed into a file, so its reply is folded only now.
+    print(&fold_for_terminal(&outcome.answer.text, &std::io::stdout()), ui);
+}
+
+fn print_news(news: &[NewsLine], ui: &Ui) {
+    for NewsLine { peer, text } in news {
+        print(&format!("{}\n", ui.out.warn(&clean_uncut(&format!("{peer}{SEES} {}", text.trim())))), ui);
+    }
 }
 
 fn print_transcript(transcript: &Transcript, ui: &Ui) {

@@ -1,20 +1,33 @@
-//! Carries out the steps of a story, and checks their replies.
+//! Carries out the steps of a story, and checks their replies and their news.
+
+use std::time::{Duration, Instant};
 
 use super::files::StoryFiles;
 use super::format::{Action, Step, at_line};
-use super::matching::reply_contains;
+use super::judging::{Expectation, Mismatch, NewsLine, Observed};
+use super::news::{NewsCollector, StepNews};
 use crate::doors::demo::cast::{Cast, not_running_failure};
 use crate::doors::demo::peer::{Answer, Peer};
 use crate::doors::demo::world::list;
 use crate::doors::repl::prompt_text::format_prompt;
 use commands::api::{Code, Failure, PromptFacts, Request, Result};
+use commands::bare;
 
 /// Wide enough that no prompt is shortened.
 const PROMPT_COLUMNS: usize = 200;
+/// How long a story waits for news that it expects. A peer tells of a lost conflict only after a pause in the sync.
+const NEWS_WAIT: Duration = Duration::from_secs(10);
+/// The commands that only look, and whose reply is another one on a terminal.
+const LISTS: [&str; 5] = ["get-images", "search", "timeline", "duplicates", "status"];
 
 pub struct Player<'a> {
     pub cast: &'a mut Cast,
     pub files: StoryFiles,
+    news: NewsCollector,
+    /// What each peer has got since it last typed a line.
+    unread_news: Vec<NewsLine>,
+    /// All news about connections. A real prompt holds that back for some seconds, so it can stand below later lines.
+    connections: Vec<NewsLine>,
 }
 
 /// What has come of a step.
@@ -24,7 +37,17 @@ pub struct Outcome {
     pub made_up: Vec<String>,
 }
 
-impl Player<'_> {
+/// What the peers have got after a step, and whether the step was as the story expects.
+pub struct Verdict {
+    pub news: Vec<NewsLine>,
+    pub result: Result<()>,
+}
+
+impl<'a> Player<'a> {
+    pub fn new(cast: &'a mut Cast, files: StoryFiles) -> Self {
+        Player { cast, files, news: NewsCollector::new(), unread_news: Vec::new(), connections: Vec::new() }
+    }
+
     /// The prompt that this peer would show now, or the demo's own.
     pub async fn prompt_of(&self, name: Option<&str>) -> Result<String> {
         let Some(name) = name else { return Ok("demo > ".to_owned()) };
@@ -40,6 +63,8 @@ impl Player<'_> {
 
     /// Does what a step says. It does not wait for the peers to settle. If a peer refuses a command, that is an answer too.
     pub async fn perform(&mut self, step: &Step) -> Result<Outcome> {
+        self.news.begin_step(self.cast).await?;
+
         let text = match &step.action {
             Action::Type(name) => return self.type_line(name, step).await,
             Action::Nothing => String::new(),
@@ -63,6 +88,65 @@ impl Player<'_> {
             }
         };
         Ok(Outcome { answer: Answer { text, is_error: false }, made_up: Vec::new() })
+    }
+
+    /// Lets the peers settle after [`Self::perform`], and judges the step.
+    pub async fn finish(&mut self, step: &Step, answer: &Answer, story_name: &str) -> Result<Verdict> {
+        self.cast.settle().await?;
+
+        let typist = match &step.action {
+            Action::Type(name) => Some(self.cast.peer(name)?),
+            _ => None,
+        };
+        let typist_name = typist.map(|peer| peer.name.as_str());
+        self.unread_news.retain(|news| Some(news.peer.as_str()) != typist_name);
+
+        let first_word = step.typed.split_whitespace().next().unwrap_or_default();
+        let command = first_word.strip_prefix('/').and_then(bare::command_named).unwrap_or_default();
+        let told_peer = typist_name.filter(|_| matches!(command, "online" | "enter-album"));
+
+        // A list may have been pasted from a terminal, or from what a story prints.
+        let mut other_look = None;
+        if let Some(peer) = typist.filter(|_| !step.terminals.is_empty() && LISTS.contains(&command)) {
+            other_look = Some(peer.type_at_terminal(&step.typed, &self.files.typing_dir).await?);
+        }
+
+        let deadline = Instant::now() + NEWS_WAIT;
+        loop {
+            let news = self.news.read(self.cast, told_peer).await?;
+
+            let mut judged = self.judge(step, other_look.as_ref().unwrap_or(answer), &news);
+            if judged.is_err() && self.judge(step, answer, &news).is_ok() {
+                judged = Ok(());
+            }
+
+            let may_be_late = matches!(judged, Err(Mismatch::Line(position)) if may_be_news(step, position));
+            if may_be_late && Instant::now() < deadline {
+                continue;
+            }
+
+            self.unread_news.extend(news.lines.iter().cloned());
+            self.connections.extend(news.connections);
+
+            let result = judged.map_err(|mismatch| mismatch_failure(step, answer, &mismatch, story_name));
+            return Ok(Verdict { news: news.lines, result });
+        }
+    }
+
+    fn judge(&self, step: &Step, answer: &Answer, news: &StepNews) -> Result<(), Mismatch> {
+        let step_news = [&news.lines[..], &news.connections].concat();
+
+        let mut pasted_news = [&self.unread_news[..], &self.connections, &step_news].concat();
+        pasted_news.retain(|news| step.terminals.contains(&news.peer.to_lowercase()));
+
+        let observed = Observed {
+            typed: &step.typed,
+            reply: &answer.text,
+            has_failed: answer.is_error,
+            news: &step_news,
+            pasted_news: (!step.terminals.is_empty()).then_some(&pasted_news[..]),
+        };
+        observed.judge(&Vec::from_iter(step.expected.iter().map(|(_, text)| text.as_str())))
     }
 
     async fn type_line(&self, name: &str, step: &Step) -> Result<Outcome> {
@@ -112,23 +196,38 @@ async fn check_album(peer: &Peer, named_album: &str) -> Result<()> {
     Err(Failure::new(Code::Usage, why, format!("type `{} > /enterAlbum {named_album}` first", peer.name)))
 }
 
-/// Checks that an answer is as its step expects. An error is expected only if the step says what the reply contains.
-pub fn check_answer(step: &Step, answer: &Answer, story_name: &str) -> Result<()> {
+/// Whether news that is still to come could make this expected line true.
+fn may_be_news(step: &Step, position: usize) -> bool {
+    match Expectation::read(&step.expected[position].1) {
+        Expectation::InReply(_) => !step.terminals.is_empty(),
+        Expectation::NotInReply(_) => false,
+        Expectation::News { .. } => true,
+    }
+}
+
+fn mismatch_failure(step: &Step, answer: &Answer, mismatch: &Mismatch, story_name: &str) -> Failure {
     let line = step.line();
-    let came = answer.text.lines().map(str::trim).collect::<Vec<_>>().join(" / ");
+    let reply = answer.text.lines().map(str::trim).collect::<Vec<_>>().join(" / ");
 
-    if answer.is_error && step.expected.is_empty() {
-        let why = format!("expected `{line}` to succeed, but the reply was: {came}");
-        let hint = "if the story expects this error, write a part of it in the next line";
-        return Err(at_line(Failure::new(Code::Internal, why, hint), story_name, step.line_number));
-    }
+    let Mismatch::Line(position) = mismatch else {
+        let why = format!("expected `{line}` to succeed, but the reply was: {reply}");
+        let hint = "if the story expects this error, write `error:` and a part of it in the next line";
+        return at_line(Failure::new(Code::Internal, why, hint), story_name, step.line_number);
+    };
 
-    match step.expected.iter().find(|(_, text)| !reply_contains(&answer.text, text)) {
-        Some((line_number, text)) => {
-            let why = format!("expected {text:?} after `{line}`, but the reply was: {came}");
-            let hint = "a line without a prompt is text that the reply must contain; a comment begins with #";
-            Err(at_line(Failure::new(Code::Internal, why, hint), story_name, *line_number))
+    let (line_number, expected) = &step.expected[*position];
+    let (why, hint) = match Expectation::read(expected) {
+        Expectation::InReply(text) => (
+            format!("expected {text:?} after `{line}`, but the reply was: {reply}"),
+            "a line without a prompt is text that the reply must contain, in whole words; a comment begins with #",
+        ),
+        Expectation::NotInReply(text) => {
+            (format!("expected no {text:?} after `{line}`, but the reply was: {reply}"), "")
         }
-        None => Ok(()),
-    }
+        Expectation::News { peer, text } => (
+            format!("expected {peer} to see {text:?} after `{line}`, but no such news came"),
+            "expect news below the line that lets it arrive, such as /heal",
+        ),
+    };
+    at_line(Failure::new(Code::Internal, why, hint), story_name, *line_number)
 }

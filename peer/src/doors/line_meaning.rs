@@ -1,0 +1,237 @@
+//! Finds out what a line asks for, without doing it. A line that begins with `/` is a command, and any other is chat.
+//!
+//! The prompt, stories and scripts all read their lines here. What differs depends on whether a person types:
+//!
+//! | | a person | a script |
+//! |---|---|---|
+//! | a recipe such as `sepia` | is the gentle look, with lengths that grow with the photo | gives the same pixels in every release |
+//! | a name that several images have | is refused | means the first of them |
+//! | a command that does not exist | is guessed, if the guess only reads | fails |
+//! | `# text` | is chat | is a comment |
+
+use super::Invocation;
+use super::prompted_line::{PromptedLine, copied_prompt_failure};
+use super::repl::own_album::OwnAlbum;
+use super::script::passwords::{self, Question};
+use super::second_reading::{Place, parse_again};
+use commands::api::{AddClassic, Code, Failure, Request, Result, SharedNames};
+use commands::command_line::{self, TypedLine};
+use commands::control::Control;
+use commands::extension::ParsedLine;
+use commands::names::Spelling;
+use commands::ui::help::{self, HelpPages};
+use commands::ui::{Ui, clean, offers, quote_if_needed};
+use commands::{Context, DoorTask, PromptCommand};
+
+/// The request for the next page of a list, with the `--album` and the added flags of that list.
+pub type NextPage = (Request, Option<String>, ParsedLine);
+
+/// Where a line comes from.
+#[derive(Clone, Copy)]
+pub enum Source<'a> {
+    /// A person at a terminal.
+    Prompt {
+        album: &'a OwnAlbum,
+        next_page: Option<&'a NextPage>,
+    },
+    /// A person in a story. The line is run by a script, so there are no pages and no questions.
+    Story,
+    Script,
+}
+
+impl Source<'_> {
+    fn is_person(self) -> bool {
+        !matches!(self, Source::Script)
+    }
+}
+
+/// What a line asks for.
+#[allow(clippy::large_enum_variant)] // one at a time
+pub enum LineMeaning {
+    /// It is empty or a comment.
+    Nothing,
+    Quit,
+    /// The text of the help that was asked for.
+    Help(String),
+    Chat(String),
+    /// A command to carry out, and how to print its answer: the line may have its own `--json`.
+    Task(DoorTask, Ui, ParsedLine),
+    /// The same for a command of a script whose password may stand in the next line.
+    Question(Box<Question>, Ui),
+}
+
+pub struct LineReader<'a> {
+    pub invocation: &'a Invocation,
+    pub ui: Ui,
+    pub source: Source<'a>,
+}
+
+impl LineReader<'_> {
+    /// Reads a line. If it is refused as it stands, the node at `place` helps to find what was meant.
+    pub async fn read(&self, line: &str, place: Place<'_>) -> Result<LineMeaning> {
+        let as_typed = self.read_as_typed(line);
+        if as_typed.is_ok() {
+            return as_typed;
+        }
+
+        let meaning = Box::pin(parse_again(place, line, as_typed, |words| self.read_command(words))).await;
+        match meaning {
+            Err(failure) if self.source.is_person() => self.guess_meaning(line).ok_or(failure),
+            meaning => meaning,
+        }
+    }
+
+    pub fn read_as_typed(&self, line: &str) -> Result<LineMeaning> {
+        let is_person = self.source.is_person();
+        if !is_person && command_line::trim_invisible(line).starts_with('#') {
+            return Ok(LineMeaning::Nothing);
+        }
+
+        // A terminal types the path of a file that is dropped on it. That must not go out as chat.
+        if is_person && let Some(add) = command_line::command_for_dropped_files(line) {
+            let hint = format!("{add} adds it to the album");
+            return Err(Failure::new(Code::Usage, "this is a file, not a command", hint));
+        }
+
+        match command_line::read(line)? {
+            TypedLine::Empty => Ok(LineMeaning::Nothing),
+            TypedLine::Command(words) => self.read_command(&words),
+
+            // A person's line has passed `slips`, which holds back what was not meant as chat. Scripts have these simpler rules.
+            TypedLine::Chat(text) if is_person => Ok(LineMeaning::Chat(text)),
+            TypedLine::BareCommand(_) if is_person => Ok(LineMeaning::Chat(line.to_owned())),
+            TypedLine::BareCommand(bare) => Err(bare.failure()),
+            TypedLine::Chat(text) => {
+                let Some(prompted) = PromptedLine::read(&text) else { return Ok(LineMeaning::Chat(text)) };
+                let hint =
+                    "it was not sent as chat. `calotype demo FILE` plays lines that begin with a prompt";
+                Err(Failure { hint: hint.to_owned(), ..copied_prompt_failure(prompted.typed) })
+            }
+        }
+    }
+
+    /// The one thing that a refused line can mean, if that only reads. The person is shown its real command.
+    fn guess_meaning(&self, line: &str) -> Option<LineMeaning> {
+        let Ok(TypedLine::Command(words)) = command_line::read(line) else { return None };
+        let guess = commands::usage::sole_guess(&words)?;
+
+        let meaning = self.read_command(&guess).ok()?;
+        let only_reads = match &meaning {
+            LineMeaning::Task(DoorTask::Ask(request), ..) => request.only_looks(),
+            LineMeaning::Task(DoorTask::Local(_), ..) | LineMeaning::Help(_) => true,
+            _ => false,
+        };
+        if !only_reads {
+            return None;
+        }
+
+        // In a story the output goes into a file, but a person reads it all the same.
+        let ui = Ui { has_person: self.ui.has_person || matches!(self.source, Source::Story), ..self.ui };
+        let quoted: Vec<_> = guess.iter().map(|word| quote_if_needed(word)).collect();
+        ui.print_remark(&format!("taken as /{}", clean(&quoted.join(" "))));
+        Some(meaning)
+    }
+
+    /// `words` begin with the name of the command, without its slash.
+    fn read_command(&self, words: &[String]) -> Result<LineMeaning> {
+        let invocation = self.invocation;
+        if let Some(entry) = self.plain_entry(words)? {
+            let ui = Ui { json: invocation.flags.json, ..self.ui };
+            return Ok(LineMeaning::Task(DoorTask::Ask(entry.into()), ui, ParsedLine::default()));
+        }
+
+        let parsed = match self.source.is_person() {
+            true => commands::parse_interactive_line(words),
+            false => commands::parse_line_with_flags(words),
+        };
+        let (line, parsed_line) = match parsed {
+            Ok(parsed) => parsed,
+            // clap reports `--help` as an error.
+            Err(error) if commands::usage::is_answer(&error) => {
+                return Ok(LineMeaning::Help(HelpPages::for_ui(&self.ui).for_line(words)));
+            }
+            Err(error) => return Err(commands::usage::failure_of_line(&error, words, Spelling::Slash)),
+        };
+
+        let named_album = line.flags.album.clone();
+        offers::set_album(named_album.clone());
+
+        let mut flags = invocation.line_flags(line.flags);
+        if let Source::Prompt { album, .. } = self.source {
+            flags = album.fill_in(flags, named_album);
+        }
+        let context = invocation.context(&flags);
+        let ui = Ui {
+            json: flags.json,
+            is_verbose: line.verbose || self.ui.is_verbose,
+            wants_no_questions: flags.yes || flags.no_input,
+            ..self.ui
+        };
+
+        let task = match (line.command, self.source) {
+            (PromptCommand::Quit, _) => return Ok(LineMeaning::Quit),
+            (PromptCommand::More, _) => return self.next_page(ui),
+            (PromptCommand::Help(arguments), _) => {
+                return help::answer(&arguments.topic, &ui).map(LineMeaning::Help);
+            }
+            (PromptCommand::Central(command), _) => command.into_task(&context)?,
+            (PromptCommand::Gallery(command), _) => command.into_task(&context),
+            (PromptCommand::Common(command), Source::Prompt { .. }) => {
+                // Long lists come in pages that fit the screen. A graph takes two lines for each entry.
+                let lines_per_entry = if words.iter().any(|word| word == "--graph") { 2 } else { 1 };
+                let lines = commands::ui::lines_per_page().map(|lines| lines.div_ceil(lines_per_entry));
+                command.into_task(&Context { lines, ..context })?
+            }
+            (PromptCommand::Common(command), Source::Story | Source::Script) => {
+                let task = command.into_task(&context);
+                if let Some(question) = Question::of(&task, words, invocation, &flags) {
+                    return Ok(LineMeaning::Question(Box::new(question), ui));
+                }
+                passwords::complete(task?, &[])?
+            }
+        };
+        Ok(LineMeaning::Task(task, ui, parsed_line))
+    }
+
+    /// Reads `/addImage NAME HASH SIZE` without the parser of flags. A script may have a million of these, and that parser would take
+    /// longer over one than its signature does.
+    fn plain_entry(&self, words: &[String]) -> Result<Option<AddClassic>> {
+        let adds_image = matches!(&*words[0], "addImage" | "add-image" | "add");
+        if self.source.is_person() || !adds_image || words.iter().any(|word| word.starts_with('-')) {
+            return Ok(None);
+        }
+        AddClassic::of_words(&words[1..], self.invocation.flags.album.clone())
+    }
+
+    fn next_page(&self, ui: Ui) -> Result<LineMeaning> {
+        match self.source {
+            Source::Prompt { next_page: Some((request, album, flags)), .. } => {
+                offers::set_album(album.clone());
+                Ok(LineMeaning::Task(DoorTask::Ask(request.clone()), ui, flags.clone()))
+            }
+            Source::Prompt { next_page: None, .. } => {
+                Err(Failure::new(Code::NotFound, "there is no next page", "/getImages shows the first one"))
+            }
+            Source::Story | Source::Script => Err(Failure::new(
+                Code::Usage,
+                "a script has no pages: every list is printed whole",
+                "leave /more out, or ask for a part with --limit and --offset",
+            )),
+        }
+    }
+}
+
+/// Fails if a person has typed the line that `control` carries, and its task would change an image by a name that several have.
+pub async fn refuse_shared_names(task: &mut DoorTask, control: &Control) -> Result<()> {
+    let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. }) = task else { return Ok(()) };
+    if !control.parsed_line().is_interactive() {
+        return Ok(());
+    }
+    let Some(names) = SharedNames::before(request) else { return Ok(()) };
+
+    // An older node does not know this question, and the command itself reports whatever else is wrong.
+    match control.with_flags(&ParsedLine::default()).ask_at_once(names.into()).await {
+        Err(failure) if failure.code == Code::Ambiguous => Err(failure),
+        _ => Ok(()),
+    }
+}

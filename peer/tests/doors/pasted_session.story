@@ -1,0 +1,186 @@
+# Copied from three terminals of 80 columns, without the recovery words. It has folded lines, news, ids and times.
+
+calotype 0.1.3, home ~/alice. /help lists the commands, Ctrl-D ends.
+Type /register NAME to begin, or /join CODE if a friend gave you a code.
+calotype > /register alice
+Password of alice:
+The same again:
+registered alice
+Next: /createAlbum NAME, or /join CODE with a code from a friend
+calotype 0.1.3, home ~/bob. /help lists the commands, Ctrl-D ends.
+Type /register NAME to begin, or /join CODE if a friend gave you a code.
+calotype > /register bob
+Password of bob:
+The same again:
+registered bob
+Next: /createAlbum NAME, or /join CODE with a code from a friend
+calotype 0.1.3, home ~/carol. /help lists the commands, Ctrl-D ends.
+Type /register NAME to begin, or /join CODE if a friend gave you a code.
+calotype > /register carol
+Password of carol:
+The same again:
+registered carol
+Next: /createAlbum NAME, or /join CODE with a code from a friend
+alice > /createAlbum trip
+created trip and entered it; you are its owner
+Next: /invite makes a code that others /join with
+alice@trip (0 peers) > /addImage samples
+added 17 images to trip, 1 other file skipped
+  beacon-street-sunset.webp, blue-periwinkle.webp, canyon-wren.webp and 14 more
+    (800 kB)
+Next: /getImages
+alice@trip (0 peers) > /addUser bob
+bob is contributor of trip now
+Next: bob enters it with /enterAlbum trip
+alice@trip (0 peers) > /addUser carol
+carol is contributor of trip now
+Next: carol enters it with /enterAlbum trip
+alice added you to trip: /enterAlbum trip
+bob > /enterAlbum trip
+entered trip of alice: 17 images, 3 members, you are contributor
+you may add and filter images, remove your own, rate and chat
+Next: /getImages
+bob@trip (1 peer) > /filter tea-gardens.webp sepia
+made tea-gardens.sepia.webp in trip: look:sepia of tea-gardens.webp (728 kB)
+Next: /show tea-gardens.sepia.webp
+alice added you to trip: /enterAlbum trip
+carol > /enterAlbum trip
+entered trip of alice: 18 images, 3 members, you are contributor
+you may add and filter images, remove your own, rate and chat
+Next: /getImages
+carol@trip (2 peers) > /rateImage tea-gardens.webp 5
+rated tea-gardens.webp 5 stars in trip; average 5.00 of 1 rating
+carol@trip (2 peers) > hello all
+carol@trip (2 peers) > /getImages
+name                        stars        size  by     taken
+beacon-street-sunset.webp   -         36.9 kB  alice  -
+blue-periwinkle.webp        -         16.3 kB  alice  -
+canyon-wren.webp            -         11.5 kB  alice  -
+casa-mila.webp              -         61.8 kB  alice  -
+dragonfly-on-lavender.webp  -         50.9 kB  alice  -
+extreme-desert-hike.webp    -         10.4 kB  alice  -
+high-trestle-trail.webp     -         25.4 kB  alice  -
+kitten-on-lawn.webp         -         56.6 kB  alice  -
+lake-sherburne.webp         -         61.8 kB  alice  -
+oakland-zoo-otters.webp     -         58.5 kB  alice  -
+orange-hallway.webp         -         39.2 kB  alice  -
+perched-osprey.webp         -         34.2 kB  alice  -
+roman-colosseum.webp        -         49.4 kB  alice  -
+singaporean-cityscape.webp  -         60.9 kB  alice  -
+solaris-grapes.webp         -         22.9 kB  alice  -
+tea-gardens.webp            5.00 (1)  71.7 kB  alice  -      + 1 version
+the-spices-of-life.webp     -          131 kB  alice  -
+Next: /getImages --no-stacks lists every file
+carol rated tea-gardens.webp 5 stars; average 5.00
+carol: hello all
+bob@trip (2 peers) > /offline
+offline: your changes stay here until you go online
+bob added tea-gardens.sepia.webp (look:sepia)
+carol rated tea-gardens.webp 5 stars; average 5.00
+carol: hello all
+bob is offline
+alice@trip (1 peer) > /removeImage casa-mila.webp
+removed casa-mila.webp from trip
+Next: /undo brings it back
+alice@trip (1 peer) > /rateImage canyon-wren.webp 3
+rated canyon-wren.webp 3 stars in trip; average 3.00 of 1 rating
+alice@trip (1 peer) > /caption canyon-wren.webp A small bird on a rock in the morning sun, seen from rather far away
+trip: captioned canyon-wren.webp "A small bird on a rock in the morning sun,
+  seen from rather…"
+Next: /undo takes it back
+bob@trip (offline) > /addImage samples/casa-mila.webp
+added casa-mila.webp again; it stays even if somebody has removed it meanwhile
+Next: /why casa-mila.webp
+bob@trip (offline) > /caption canyon-wren.webp Wren
+trip: captioned canyon-wren.webp "Wren"
+Next: /undo takes it back
+bob@trip (offline) > /info dog.jpg
+error: no image "dog.jpg" in trip
+hint: /getImages lists what is here
+bob@trip (offline) > /getOrSet casa-mila.webp
+trip: OR-set, add wins, 2 elements of casa-mila.webp
+replica  bob/7752  9 ops
+digest   c2c5baadc2b076056fb786254bf791e36091cc6fac336ea37060987a8a2a5f2b
+clock    alice/f70b:20  bob/7752:3  carol/12f2:2
+
+elements
+alice/f70b:5  image  casa-mila.webp  1020×680  61.8 kB
+bob/7752:2    image  casa-mila.webp  1020×680  61.8 kB
+bob@trip (offline) > /online
+online again
+trip: merged with alice and carol
+  came  alice removed casa-mila.webp
+  came  alice rated canyon-wren.webp 3 stars
+  came  alice captioned canyon-wren.webp "A small bird on a rock in the morning
+    sun, seen from rather…"
+  went  bob added casa-mila.webp
+  went  bob captioned canyon-wren.webp "Wren" (lost a conflict: meanwhile alice
+    changed canyon-wren.webp too)
+1 of your changes in trip does not show; see /info --album=trip canyon-wren.webp
+bob@trip (2 peers) > /why casa-mila.webp
+casa-mila.webp is in trip: bob added it while alice removed what was there
+   2027-01-04 11:56  alice added it, 61.8 kB (device f70b1fa3, dot alice/f70b:5)
+  ~2027-01-04 11:57  bob added it, 61.8 kB (device 7752d0af, dot bob/7752:2)
+  ~2027-01-04 11:57  alice removed what alice had added, not what bob added
+    meanwhile (device f70b1fa3)
+bob is offline
+alice removed casa-mila.webp
+alice rated canyon-wren.webp 3 stars; average 3.00
+alice captioned canyon-wren.webp "A small bird on a rock in the morning sun,
+  seen from rather…"
+bob added casa-mila.webp
+bob captioned canyon-wren.webp "Wren"
+carol@trip (2 peers) > /log --graph
+○  28ed577e  alice captioned canyon-wren.webp "A small bird on a rock in the
+│    morning sun, seen from rather…"
+│  dot alice/f70b:23  clock alice/f70b:23 bob/7752:1 carol/12f2:2
+○  a2f552ca  alice rated canyon-wren.webp 3 stars
+│  dot alice/f70b:22  clock alice/f70b:22 bob/7752:1 carol/12f2:2
+│ ×  bd47e0ca  bob captioned canyon-wren.webp "Wren" (lost a conflict: meanwhile
+│ │    alice changed canyon-wren.webp too)
+│ │  dot bob/7752:3  clock alice/f70b:20 bob/7752:3 carol/12f2:2
+○ │  1897f567  alice removed casa-mila.webp
+│ │  dot alice/f70b:21  removes alice/f70b:5  clock alice/f70b:21 bob/7752:1
+│ │    carol/12f2:2
+│ ○  ca97a1fa  bob added casa-mila.webp
+├─╯  dot bob/7752:2  clock alice/f70b:20 bob/7752:2 carol/12f2:2
+○  57ad19fd  carol rated tea-gardens.webp 5 stars
+│  dot carol/12f2:1  clock alice/f70b:20 bob/7752:1 carol/12f2:1
+○  b10be898  bob made tea-gardens.sepia.webp (look:sepia)
+│  dot bob/7752:1  clock alice/f70b:20 bob/7752:1
+○  d214649d  alice let carol in as contributor
+│  dot alice/f70b:20  clock alice/f70b:20
+○  533848d3  alice let bob in as contributor
+│  dot alice/f70b:19  clock alice/f70b:19
+○  8c3198d8  alice added 17 images: beacon-street-sunset.webp,
+│    blue-periwinkle.webp and 15 more
+│  dots alice/f70b:2-18  clock alice/f70b:18
+○  cc46a821  alice made the album trip
+   dot alice/f70b:1  clock alice/f70b:1
+bob added casa-mila.webp
+bob captioned canyon-wren.webp "Wren"
+alice@trip (2 peers) > /log --limit 1
+28ed577e   2027-01-04 11:57  alice captioned canyon-wren.webp "A small bird on a
+  rock in the morning sun, seen from rather…"
+there is more; --offset 1 shows it
+Next: /more
+alice@trip (2 peers) > /members
+alice  owner        online  16 images  since 2027-01-04
+bob    contributor  online   2 images  added by alice 2027-01-04
+carol  contributor  online   0 images  added by alice 2027-01-04
+carol is online
+bob@trip (2 peers) > /info canyon-wren.webp
+canyon-wren.webp  in trip
+  caption   A small bird on a rock in the morning sun, seen from rather far away
+            meanwhile bob wrote "Wren"
+  taken     not known
+  file      11.5 kB, 640×900, image/webp
+  added     2027-01-04 11:56 by alice
+  stars     3.00 (1): alice 3
+  blake3    ae7bc792a9e9860a489395416323d39079233a67d6084fe20a94ed9a0e556f4d
+use this: /caption canyon-wren.webp Wren
+ or keep:
+   /caption canyon-wren.webp 'A small bird on a rock in the morning sun, seen from rather far away'
+alice@trip (2 peers) >
+bob@trip (2 peers) >
+carol@trip (2 peers) >
