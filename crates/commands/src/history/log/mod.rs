@@ -142,7 +142,15 @@ impl TakesFlags for Log {
         _progress_sender: &ProgressSender,
     ) -> Result<Reply> {
         let ReadHistory {
-            album, mut history, overruled, without_original, mut skipped, mut inherited, mut merges, graph, ..
+            album,
+            mut history,
+            overruled,
+            without_original,
+            mut skipped,
+            mut inherited,
+            mut merges,
+            graph,
+            ..
         } = self.clone().read(flags, node).await?;
         let own_entries = history.entries.len();
 
@@ -166,7 +174,14 @@ impl TakesFlags for Log {
         }
 
         let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
-        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, without_original, inherited, merges, graph }))
+        Ok(Reply::Log(history).with_keys(&LogKeys {
+            archived_from,
+            overruled,
+            without_original,
+            inherited,
+            merges,
+            graph,
+        }))
     }
 }
 
