@@ -168,13 +168,24 @@ impl<'a> Edits<'a> {
         let whole = format!("/setTop {} shows the whole photo", as_argument(photo));
         let (edit, hint) = match self.album.images_of_blob(&edit).into_iter().next() {
             Some(view) => {
-                let hint =
-                    format!("choose first: /setTop {} keeps that out, {whole}", as_argument(&view.name));
+                let (name, caveat) = (as_argument(&view.name), self.caveat_of(edit).unwrap_or_default());
+                let hint = format!("choose first: /setTop {name} keeps that out{caveat}, {whole}");
                 (view.name, hint)
             }
             None => ("a removed edit".to_owned(), format!("restore that edit first, or {whole}")),
         };
         Failure::new(Code::Usage, format!("this would show what {edit} leaves out of {photo}"), hint)
+    }
+
+    /// What to add where an edit is offered, if choosing it would uncover what a rival edit leaves out.
+    fn caveat_of(&self, edit: BlobHash) -> Option<String> {
+        let lineage = self.lineage(edit)?;
+        let mut rivals = self.choices(&lineage.original).into_iter();
+        let rival = rivals.find(|rival| self.shows_more(Some(&lineage), *rival))?;
+
+        let name = self.album.images_of_blob(&rival).pop().map(|view| as_argument(&view.name));
+        let cut = if self.hides(rival) { "hides" } else { "leaves out" };
+        Some(format!(" but may show what {} {cut}", name.as_deref().unwrap_or("a removed edit")))
     }
 }
 

@@ -88,7 +88,11 @@ fn clashes_stay_conflicts_and_keep_the_photo_from_exports() {
         let [alice, _] = edit_apart(&world, &[crop], lines_of_bob);
 
         assert_eq!(run(&alice, "log")["merges"], Value::Null, "{lines_of_bob:?}");
-        assert_eq!(alice.run(&["export", "prints", "--shown"], "").code, 7, "{lines_of_bob:?}");
+        let export = alice.run(&["export", "prints", "--shown"], "");
+        assert_eq!(export.code, 7, "{lines_of_bob:?}");
+
+        // The edit that the hint offers lacks its rival's cut.
+        assert!(export.err.contains("keeps that out but may show what"), "{export:?}");
     }
 }
 
