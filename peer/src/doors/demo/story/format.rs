@@ -19,6 +19,8 @@ use commands::{bare, command_line};
 /// The name in the prompt of a line that no peer types.
 const NARRATOR: &str = "demo";
 const STRATEGIES: [&str; 3] = ["op", "delta", "state"];
+/// How the lines begin with which a prompt ends a summary of news. They look like commands without a prompt.
+const SUMMARY_ENDINGS: [&str; 2] = ["/log shows each change", "/chat shows the whole chat"];
 
 #[derive(Debug, Default, PartialEq)]
 pub struct Story {
@@ -142,6 +144,9 @@ impl Story {
             return Err(Failure::new(Code::Usage, format!("{typed:?} is no command"), hint));
         }
         if self.is_in_start && !line.starts_with('/') {
+            return Ok(());
+        }
+        if self.is_pasted && SUMMARY_ENDINGS.iter().any(|ending| line.starts_with(ending)) {
             return Ok(());
         }
         if let Expectation::NotInReply(text) = Expectation::read(line)
@@ -364,6 +369,12 @@ mod tests {
         for other in [text.replace('\n', "\r\n"), text.replace('\n', "\r"), format!("\u{feff}{text}")] {
             assert_eq!(read(&other).unwrap(), story);
         }
+    }
+
+    #[test]
+    fn a_pasted_summary_of_news_may_end_with_a_command() {
+        let pasted = "ann@trip (2 peers) > /sync\nbob added 12 images\n/log shows each change\n";
+        assert_eq!(read(pasted).unwrap().steps[0].expected, [(2, "bob added 12 images".to_owned())]);
     }
 
     #[test]
