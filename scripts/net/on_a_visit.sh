@@ -58,6 +58,8 @@ says() {
   grep -qF -- "$1" "$WORLD/answer" || fail "${*:2} does not say $1: $(cat "$WORLD/answer")"
 }
 
+has_written() { on "$1" get-or-set | grep '"replica":"' >/dev/null; }
+
 say "Ben has no account yet. Cleo has one, and first types wrong words"
 computer anna 192.168.7.2
 computer ben 192.168.7.3
@@ -94,6 +96,7 @@ works desk link "$(text code <"$WORLD/approval")" >/dev/null
 wait "$approving" || fail "$(cat "$WORLD/approval")"
 stays desk
 until_true "the album is on the desk" on desk enter-album trip >/dev/null
+until_true "the desk has an op by which Anna learns of it" has_written desk
 echo "another horse" >"$WORLD/new-password"
 works ben change-password "${password[@]}" --new-password-file "$WORLD/new-password" >/dev/null
 
@@ -146,6 +149,7 @@ if [ -n "$released" ]; then
   works old service stop >/dev/null
   works old --central embedded login old "${password[@]}" >/dev/null
   works old service restart >/dev/null
+  says 0.0.0.0: old doctor
   works old change-password "${password[@]}" --new-password-file "$WORLD/new-password" >/dev/null
   works old service stop >/dev/null
   held "the upgrade was noticed, and the password is changed"

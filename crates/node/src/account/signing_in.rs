@@ -108,11 +108,7 @@ impl Node {
         if let Some(address) = self.config.listen {
             return vec![address];
         }
-        let lan_address = match self.config.central.is_on_this_machine() {
-            true => self.lan_address_if_opened(),
-            false => self.lan_address_if_allowed(),
-        };
-        let ip = lan_address.unwrap_or(Ipv4Addr::LOCALHOST.into());
+        let ip = self.lan_address_at_start().unwrap_or(Ipv4Addr::LOCALHOST.into());
         let last_port = self.db().get("node", b"port").ok().flatten();
         let last_port = last_port.and_then(|bytes| bytes.try_into().ok()).map(u16::from_be_bytes);
         last_port.into_iter().chain([ANY_PORT]).map(|port| SocketAddr::new(ip, port)).collect()
@@ -121,6 +117,7 @@ impl Node {
     /// Called when `net` listens: tells it who is blocked, and begins to connect with members.
     fn go_online(&mut self, net: Net) {
         self.put("node", b"port", net.local_addr().port().to_be_bytes().to_vec());
+        self.note_others_central(net.local_addr());
         let known_devices = self.known_devices.iter();
         let blocked = known_devices.filter(|(device, known)| self.is_blocked(device, known));
         for device in blocked.map(|(device, _)| device).chain(&self.blocked_devices) {

@@ -39,7 +39,7 @@ pub(crate) struct Swarm {
     dialled: BTreeSet<PublicKey>,
     /// The devices of which people were last told that they are online.
     told_online: BTreeSet<PublicKey>,
-    /// The large albums that have an op of this device.
+    /// The albums in which this device has introduced itself.
     introduced: BTreeSet<AlbumId>,
     demands: BTreeMap<AlbumId, Demand>,
 }
@@ -85,6 +85,7 @@ pub(crate) fn plan_if_due(node: &mut Node) {
             node.swarm.dialled.remove(&device);
             dial(node, &device);
         }
+        introduce_without_common_central(node);
     }
     let large_albums: Vec<AlbumId> = node.engine.large_albums().collect();
     node.swarm.plan_at = (!large_albums.is_empty()).then_some(now + PLAN_MS);
@@ -152,6 +153,21 @@ fn introduce(node: &mut Node, id: AlbumId) {
     }
     node.swarm.introduced.insert(id);
     write_first_op(node, id);
+}
+
+/// Introduces a further computer of a guest. The other members do not use its central, so the receipt of a removal would leave it out.
+fn introduce_without_common_central(node: &mut Node) {
+    if !node.uses_others_built_in_central() {
+        return;
+    }
+
+    let is_guest = |album: &&crdt::Album| node.my_role(album) > Role::None && album.owner() != node.user();
+    let albums: Vec<AlbumId> = node.engine.albums().filter(is_guest).map(crdt::Album::id).collect();
+    for album in albums {
+        if node.swarm.introduced.insert(album) {
+            write_first_op(node, album);
+        }
+    }
 }
 
 /// Writes an empty op into an album that has none of this device. Without a common central, members learn a device's key only from

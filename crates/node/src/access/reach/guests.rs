@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::local_central::{find_outside_address, open_embedded_address, why_embedded_is_closed};
 use super::{ReachSettings, is_open_to_lan, read_settings, why_settings_forbid_lan};
-use crate::common::{is_built_in_central, own_addresses, reachable_addresses};
+use crate::common::{own_addresses, reachable_addresses};
 use crate::diagnose::{Finding, InternetCheck};
 use crate::run::{Handle, Node};
 use crate::{ANY_PORT, CentralChoice};
@@ -90,11 +90,7 @@ pub async fn open_to_guests(handle: &Handle, code_lifetime: Duration) -> Result<
 /// are sent straight to this node. With that central's address behind the code, their accounts would move there.
 #[doc(hidden)]
 pub async fn open_to_album_guests(handle: &Handle, code_lifetime: Duration) -> Result<GuestAccess, Failure> {
-    let may_go_direct = |node: &mut Node| {
-        let central = &node.config.central;
-        let is_built_in = central.name().parse().is_ok_and(is_built_in_central);
-        is_built_in && !central.is_on_this_machine() && node.may_use_mdns()
-    };
+    let may_go_direct = |node: &mut Node| node.uses_others_built_in_central() && node.may_use_mdns();
 
     if handle.with(may_go_direct).await? {
         let network = open_without_central(handle).await?;

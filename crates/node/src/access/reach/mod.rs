@@ -3,7 +3,8 @@
 //! At first a node listens on loopback, so only programs on this machine reach it. Three things open it to other machines:
 //!
 //! * The user invites somebody, or somebody moves out of the household. The node notes that in its database, and stays open after every restart.
-//! * The node uses a central (the server at which members find each other) on another machine.
+//! * The node uses a central (the server at which members find each other) on another machine. If that is the built-in central of
+//!   that machine, the node also stays open after its account has come home.
 //! * A member is out of reach, and the router is willing to map a port (`discovery/internet/open_port.rs`). That is noted too.
 //!
 //! The setting `lan = false` forbids all three. This file has these rules, and what its modules share:
@@ -33,8 +34,34 @@ pub use open_ports::list_open_ports;
 
 /// The database key that exists once an invitation has opened this node to the local network.
 pub(crate) const HAS_INVITED_KEY: &[u8] = b"lan";
+/// The database key that exists once this node has listened for the local network with the built-in central of another machine.
+const HAD_OTHERS_CENTRAL_KEY: &[u8] = b"had-others-central";
 
 impl Node {
+    /// Whether this home's central is the built-in one of another machine. Few members share such a central.
+    pub(crate) fn uses_others_built_in_central(&self) -> bool {
+        let central = &self.config.central;
+        !central.is_on_this_machine() && central.name().parse().is_ok_and(crate::common::is_built_in_central)
+    }
+
+    /// The IP address on which this node listens for the local network from its start, if it does.
+    pub(crate) fn lan_address_at_start(&self) -> Option<IpAddr> {
+        let had_others_central = self.db().get("node", HAD_OTHERS_CENTRAL_KEY).ok().flatten().is_some();
+
+        if had_others_central || !self.config.central.is_on_this_machine() {
+            self.lan_address_if_allowed()
+        } else {
+            self.lan_address_if_opened()
+        }
+    }
+
+    /// Called when the node listens on `address`. Members who reach it there must still do so once it has its own central.
+    pub(crate) fn note_others_central(&mut self, address: SocketAddr) {
+        if self.uses_others_built_in_central() && !address.ip().is_loopback() {
+            self.put("node", HAD_OTHERS_CENTRAL_KEY, Vec::new());
+        }
+    }
+
     /// The IP address on which this node may listen for the local network: `0.0.0.0`, except in tests. `None` if `lan = false`,
     /// `--no-lan` or a loopback address after `--listen` keeps the node on this machine.
     pub fn lan_address_if_allowed(&self) -> Option<IpAddr> {

@@ -64,7 +64,7 @@ pub(super) fn explain_failed_dial(
         DialError::Refused if member.has_address_at_central == Some(false) => explain(
             "away",
             format!("{name} is offline: nobody answers at {address} any more"),
-            "the central server has no address now, so calotype does not run there".into(),
+            "the central server has no address now, so calotype does not run there, or uses another server".into(),
             format!("ask {name} to start calotype"),
         ),
         DialError::Refused => explain(

@@ -45,7 +45,7 @@ pub(super) fn check_member(member: &Member, facts: &Facts, report: &mut Diagnosi
             match member.has_address_at_central {
                 Some(false) => {
                     format!(
-                        "the central server has no address now, so calotype does not run there ({last_linked})"
+                        "the central server has no address now, so calotype does not run there, or uses another server ({last_linked})"
                     )
                 }
                 _ => format!("no address is known ({last_linked})"),
