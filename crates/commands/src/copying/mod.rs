@@ -6,7 +6,7 @@
 pub(crate) mod copy_image;
 pub(crate) mod move_image;
 pub(crate) mod transfer;
-mod uncovering;
+pub(crate) mod uncovering;
 pub(crate) mod undoing;
 pub(crate) mod words;
 

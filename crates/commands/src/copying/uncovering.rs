@@ -1,5 +1,5 @@
 //! What a copy would let the other album see although an edit leaves it out, in the album that it comes from or in any other album
-//! of the user.
+//! of the user. A link to chosen photos is asked the same about the other albums.
 
 use node::find::photo::Photo;
 use node::stacks::{self, Reach};
@@ -7,6 +7,7 @@ use node::stacks::{self, Reach};
 use super::transfer::Transfer;
 use crate::common::transfers::has_other_members;
 use crate::images::remove_image::uncovered_by_removal;
+use crate::outsiders::chosen::ChosenPhotos;
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::all_albums::library_with;
@@ -62,6 +63,24 @@ impl Transfer {
         }
         Ok(uncovered)
     }
+}
+
+/// What a link to these photos would show although another album hides it. The link's own album decides what else is left out.
+pub(crate) fn uncovered_by_link(
+    node: &Snapshot,
+    album_label: Option<&str>,
+    chosen: Option<&ChosenPhotos>,
+) -> Result<Vec<UncoveredPhoto>> {
+    let album = node.album(album_label)?;
+    let stacks = stacks::current(node, album);
+    let edits = Edits::of(album);
+
+    let mut other_albums = library_with(node, album);
+    other_albums.retain(|other| other.id() != album.id());
+
+    let photos = chosen.into_iter().flat_map(ChosenPhotos::photos);
+    let pictures = photos.map(|photo| stacks.shown(album, &photo).map_or(photo, |edit| edit.image.hash));
+    Ok(pictures.filter_map(|picture| hidden_in(node, &other_albums, &edits, picture)).collect())
 }
 
 /// The first album that hides a part which this file shows. `origin` tells how the file was made. A crop does not count here,

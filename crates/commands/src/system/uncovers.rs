@@ -7,6 +7,7 @@
 use node::loading::{AlbumUse, OneAlbum};
 use node::stacks;
 
+use crate::copying::uncovering::uncovered_by_link;
 use crate::editing::filter::EditKind;
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::sizing::recipe_for;
@@ -89,6 +90,13 @@ impl Command for Uncovers {
 fn by_request(node: &Snapshot, request: &Request) -> Result<Vec<UncoveredPhoto>> {
     match (request, request.revealed()) {
         (Request::GalleryAct(act), _) => by_gallery(node, act),
+        (Request::MakeGuestLink(link), _) => {
+            uncovered_by_link(node, link.album.as_deref(), link.chosen.as_ref())
+        }
+        (Request::Publish(link), _) => uncovered_by_link(node, link.album.as_deref(), link.chosen.as_ref()),
+        (Request::PublishForAnswers(request), _) => {
+            uncovered_by_link(node, request.link.album.as_deref(), request.link.chosen.as_ref())
+        }
         (_, Revealed::CutParts(find_photos)) => find_photos(node),
         _ => Ok(Vec::new()),
     }

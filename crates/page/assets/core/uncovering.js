@@ -12,6 +12,7 @@ const UNCOVERING_COMMANDS = ["set-top", "undo", "remove", "copy-image", "move-im
 function canUncover(command, fields, images) {
   // Only the editor sends a whole recipe, which replaces the edit.
   if (command === "filter") return images?.length === 1 && Boolean(fields.show || fields.separate);
+  if (command === "guest-link" || command === "publish") return Boolean(images?.length);
   if (command === "purge") return Boolean(images) && !fields.consent;
   return UNCOVERING_COMMANDS.includes(command);
 }

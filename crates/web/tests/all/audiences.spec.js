@@ -165,6 +165,19 @@ test("adding from Photos warns of originals, asks about what another album hides
   expect((await info(family)).caption).toBeFalsy();
 });
 
+test("a link to a chosen photo asks about what another album hides @desktop", async ({ library: { user, family }, bob, page, open }) => {
+  await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
+  await family.sync();
+
+  await open(user, "#/all");
+  await tile(page, "a").click();
+  await fromViewerMenu(page, "Share…");
+  await press(page, "New link");
+  await press(page, "Make the link");
+  await expect(page.getByRole("dialog", { name: "Show what was hidden?" })).toContainText("It is hidden in Family.");
+  await shot(page, "audiences-link");
+});
+
 test("a photo that was removed from two albums together is one photo in the trash", async ({ library: { user, camera, family }, page, open }) => {
   for (const album of [camera, family]) await album.run(user, "remove-image", "a.jpg");
   await open(user, "#/trash");
