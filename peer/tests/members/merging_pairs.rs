@@ -1,5 +1,6 @@
 //! All pairs of editing commands, typed on two real peers during one partition. Each pair has a photo of its own. Afterwards each
-//! typed value must show, or `log` must mark its command as overruled. `merging_pairs.txt` has the commands.
+//! typed value must show, or `log` must mark its command: as overruled, or as a version whose original has left.
+//! `merging_pairs.txt` has the commands.
 //!
 //! The peers are two computers of the album's owner, so that both may type every command, and their stars collide too.
 
@@ -218,8 +219,8 @@ fn of_any_two_commands_typed_apart_each_shows_or_is_marked() {
     let mut wrong = Vec::new();
     for (edit, id) in typed.iter().flatten() {
         // A copy or a move may be a command of the other album, and is never overruled.
-        let is_marked =
-            !edit.typed.contains(" best") && items(&logs[0], "overruled").any(|work| work["command"] == *id);
+        let mut marks = items(&logs[0], "overruled").chain(items(&logs[0], "without_original"));
+        let is_marked = !edit.typed.contains(" best") && marks.any(|work| work["command"] == *id);
         let shows = merged.shows(edit);
 
         // Splitting writes two values, of which one may lose.
