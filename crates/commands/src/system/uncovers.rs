@@ -93,10 +93,6 @@ fn by_request(node: &Snapshot, request: &Request) -> Result<Vec<UncoveredPhoto>>
         (Request::MakeGuestLink(link), _) => {
             uncovered_by_link(node, link.album.as_deref(), link.chosen.as_ref())
         }
-        (Request::Publish(link), _) => uncovered_by_link(node, link.album.as_deref(), link.chosen.as_ref()),
-        (Request::PublishForAnswers(request), _) => {
-            uncovered_by_link(node, request.link.album.as_deref(), request.link.chosen.as_ref())
-        }
         (_, Revealed::CutParts(find_photos)) => find_photos(node),
         _ => Ok(Vec::new()),
     }

@@ -7,12 +7,13 @@ import { listed } from "./text.js";
 /** @import { Api } from "./api.js" */
 
 const UNCOVERING_COMMANDS = ["set-top", "undo", "remove", "copy-image", "move-image"];
+const LINK_COMMANDS = ["guest-link", "publish"];
 
 /** @type {(command: string, fields: any, images: unknown[] | null | undefined) => boolean} */
 function canUncover(command, fields, images) {
   // Only the editor sends a whole recipe, which replaces the edit.
   if (command === "filter") return images?.length === 1 && Boolean(fields.show || fields.separate);
-  if (command === "guest-link" || command === "publish") return Boolean(images?.length);
+  if (LINK_COMMANDS.includes(command)) return Boolean(images?.length);
   if (command === "purge") return Boolean(images) && !fields.consent;
   return UNCOVERING_COMMANDS.includes(command);
 }
@@ -28,8 +29,11 @@ function canUncover(command, fields, images) {
 export async function mayUncover(api, command, fields = {}, images = null) {
   if (!canUncover(command, fields, images)) return true;
 
+  // All links to the same photos show the same pictures, whatever their terms.
+  const question = LINK_COMMANDS.includes(command) ? { of: "guest-link", seconds: 0 } : { ...fields, of: command };
+
   // An older node does not know this question, and the command itself reports what else is wrong with it.
-  const answer = await api.run("uncovers", { ...fields, of: command }, images).catch((error) => (error.code === "usage" ? null : Promise.reject(error)));
+  const answer = await api.run("uncovers", question, images).catch((error) => (error.code === "usage" ? null : Promise.reject(error)));
   const photos = answer?.uncovered ?? [];
   if (!photos.length) return true;
 
