@@ -171,7 +171,7 @@ test("a link to a chosen photo asks about what another album hides @desktop", as
 
   await open(user, "#/all");
   await tile(page, "a").click();
-  await fromViewerMenu(page, "Share…");
+  await fromViewerMenu(page, "More…", "Share…");
   await press(page, "New link");
   await press(page, "Make the link");
   await expect(page.getByRole("dialog", { name: "Show what was hidden?" })).toContainText("It is hidden in Family.");
