@@ -155,6 +155,8 @@ class Photo:
     removed_by: set[str] = field(default_factory=set)
     # By whom it was purged, and in which album.
     purges: set[tuple[str, Album]] = field(default_factory=set)
+    # What its damaged files contain.
+    rotten_contents: set[bytes] = field(default_factory=set, repr=False)
     # The names of the places where a mishap, or a person's choice, has destroyed a copy.
     destroyed_in: set[str] = field(default_factory=set)
     # For each place that ever had it: the last day on which that place had it and could be reached.

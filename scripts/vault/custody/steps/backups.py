@@ -21,6 +21,15 @@ def has_rotten_file(world: World, computer: Computer) -> bool:
     return False
 
 
+def has_undetected_damage(home: Home, photo: Photo) -> bool:
+    """A damaged file leaves the home's blobs when it is detected. By the manual, only then does a backup give it back."""
+    for path in files_below(home.path / "blobs"):
+        with suppress(FileNotFoundError):
+            if path.read_bytes() in photo.rotten_contents:
+                return True
+    return False
+
+
 @draws("fsck", may_be_disturbed=True, backups=2, household=1.5, repairs=1.5, trees=0.7)
 def check_home(world: World) -> None:
     computer = world.pick(world.computers)
@@ -156,4 +165,5 @@ def merge_into(world: World, home: Home, backup: Backup) -> None:
 
     if not home.may_free:
         in_backup = {photo for _, photo in due} & world.photos_below(backup.folder)
-        world.require_none(in_backup - world.stored_in(home), "a merge ends with 0, but has not brought all originals")
+        lacking = {photo for photo in in_backup - world.stored_in(home) if not has_undetected_damage(home, photo)}
+        world.require_none(lacking, "a merge ends with 0, but has not brought all originals")

@@ -129,7 +129,9 @@ def rot_file(world: World, path: Path, photo: Photo) -> None:
         path.unlink()
     else:
         # Half of a photo does not have the size of another.
-        path.write_bytes(photo.content[::-1] if way == "garbled" else photo.content[: len(photo.content) // 2])
+        rotten = photo.content[::-1] if way == "garbled" else photo.content[: len(photo.content) // 2]
+        photo.rotten_contents.add(rotten)
+        path.write_bytes(rotten)
 
 
 @draws(backups=2, household=1, members=0.3, vaults=0.3, repairs=1.5, trees=2.5)
