@@ -32,11 +32,13 @@ impl World {
         known.max_by_key(|at| (trust(*at), std::cmp::Reverse(*at)))
     }
 
-    /// The honest peers that run, have opened the album and may read it, as peer `of` sees it.
+    /// The honest peers that run, have opened the album and may read it, as peer `of` sees it. A paused member gets nothing until the
+    /// owner answers, which the simulation of members checks.
     pub fn readers(&self, of: PeerIndex, album: AlbumId) -> Vec<PeerIndex> {
         let here = self.album(of, album);
         // When a root key has revoked a device in one album, guards refuse that device for all albums.
         let revoked = &self.peers[of].access.revoked;
+        let paused = &self.engine(of).exclusions().members;
         let reads = |at: &PeerIndex| {
             let peer = &self.peers[*at];
             peer.engine.is_some()
@@ -44,6 +46,7 @@ impl World {
                 && peer.disk.entered.contains(&album)
                 && here.role_of(&peer.user) > Role::None
                 && !revoked.contains(&(peer.user, peer.key()))
+                && !paused.contains(&(album, peer.user))
         };
         (0..self.peers.len()).filter(reads).collect()
     }
