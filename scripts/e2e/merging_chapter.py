@@ -17,6 +17,7 @@ CALOTYPE = os.environ.get("CALOTYPE", str(ROOT / "target/debug/calotype"))
 
 # A change takes two lines. The first has its mark, its id and its text, and the second has its dots and its clock.
 CHANGE = re.compile(r"^[│ ]*([○◌×])[│ ]+[0-9a-f]{8} +(.*)\n.*?(dots? .*?) +clock (.*)$", re.MULTILINE)
+LET_IN_ON_HOLD = re.compile(r" let (\w+) in as \w+ \(on hold")
 RANDOM_DIGITS = re.compile(r"\b[0-9a-f]{8}\b|/[0-9a-f]{4,}\b")
 
 
@@ -51,7 +52,12 @@ def main() -> int:
         played = play(example)
         shown = changes_in(graph)
 
-        if played.returncode != 0 or not shown or changes_in(played.stdout) != shown:
+        # Of somebody whom only a change on hold lets in, a peer shows the id until the central server has told it the name.
+        with_ids = graph
+        for name in LET_IN_ON_HOLD.findall(graph):
+            with_ids = with_ids.replace(name, "00000000")
+
+        if played.returncode != 0 or not shown or changes_in(played.stdout) not in (shown, changes_in(with_ids)):
             print(f"The page shows this graph:\n{graph}\nBut its example has printed:\n{played.stdout}{played.stderr}")
             return 1
 
