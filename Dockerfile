@@ -1,8 +1,8 @@
-# The always-on peer and, with the command `central`, the central server. docs/install.md says how to run them.
+# The always-on peer and, with the command `central`, the central server. docs/reference/packages.md says how to run them.
 #
 #   docker build -t calotype .
 #
-# There is no HEALTHCHECK, because the two roles need different ones. docs/how-to/central.md has the one for the central server.
+# There is no HEALTHCHECK, because the two roles need different ones. docs/guide/central-server.md has the one for the central server.
 FROM rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .

@@ -315,8 +315,9 @@
       const ownScore = sectionScores[position] * (1 + WHOLE_HEADING_GAIN * shareAsked(entry.heading, terms));
 
       // The common questions have no subject in common, so each of them stands for a page of its own.
-      const pageScore = entry.page === "questions.html" ? sectionScores[position] : (scoreOfPage.get(entry.page) ?? 0);
-      const isSecondary = entry.page.startsWith("internals/") || entry.page === "commands.html";
+      const isQuestion = entry.page === "troubleshooting/common-questions.html";
+      const pageScore = isQuestion ? sectionScores[position] : (scoreOfPage.get(entry.page) ?? 0);
+      const isSecondary = entry.page.startsWith("internals/") || entry.page === "reference/commands.html";
       const weight = isSecondary ? SECONDARY_WEIGHT : 1;
 
       return { ...entry, score: ownScore > 0 ? weight * (ownScore + PAGE_WEIGHT * pageScore) : 0 };

@@ -1,4 +1,4 @@
-# The job service with PostgreSQL, two workers, and a third one that crashes on purpose. docs/install.md says how to start it.
+# The job service with PostgreSQL, two workers, and a third one that crashes on purpose. docs/reference/packages.md says how to start it.
 name: calotype-lab
 
 x-lab: &lab

@@ -5,7 +5,7 @@
 #   scripts/lint.sh python         ruff, which also asks for type annotations, and mypy
 #   scripts/lint.sh javascript     ESLint, the pages' texts and catalogs, and tsc on the JSDoc types and those of the replies; after `npm ci --prefix scripts/lint`
 #   scripts/lint.sh workflows      actionlint
-#   scripts/lint.sh manual         builds docs/ with mdBook, and checks its list of pages, its links, its pictures and the length of its table cells
+#   scripts/lint.sh manual         builds docs/ with mdBook, and checks its list of pages, its links, its redirects, its pictures and the length of its table cells
 #   scripts/lint.sh dependencies   licences and sources of crates, by deny.toml; equal features in both programs and in the tests
 #
 # The files in scripts/lint/unlinted.txt are older than these checks and stay out of them.

@@ -118,9 +118,11 @@ libraries() {
 
 # documents FOLDER: the manual, and the licences of what others made.
 documents() {
+  local part
   install -D -m 644 -t "$1" docs/*.md
-  install -D -m 644 -t "$1/how-to" docs/how-to/*.md
-  install -D -m 644 -t "$1/troubleshooting" docs/troubleshooting/*.md
+  for part in start guide troubleshooting reference lab; do
+    install -D -m 644 -t "$1/$part" "docs/$part"/*.md
+  done
   install -D -m 644 -t "$1/internals" docs/internals/{glossary,defences,media,platforms}.md
   install -D -m 644 -t "$1/pictures" docs/pictures/*
   install -m 644 crates/painting/weights/README.md "$1/networks.md"

@@ -74,7 +74,7 @@ impl From<sound::Error> for Error {
             SoundError::Damaged(_) => (Code::Damaged, "download or copy it again, or convert it first"),
             SoundError::TooLong(_) => (Code::TooLarge, "split it into shorter ones"),
             SoundError::Models(_) => {
-                (Code::Usage, "docs/sound.md says which inputs and outputs a model must have")
+                (Code::Usage, "docs/lab/sound.md says which inputs and outputs a model must have")
             }
             SoundError::Mismatch(_) => (Code::Internal, "please report this"),
         };

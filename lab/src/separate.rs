@@ -41,7 +41,7 @@ pub struct Separate {
     /// Also write mix.flac with these parts. drums,bass,other is the song without its vocals
     #[arg(long, value_name = "PART,PART", value_delimiter = ',', value_parser = parse_stem)]
     mix: Vec<String>,
-    /// Folder with your own models (docs/sound.md)
+    /// Folder with your own models (docs/lab/sound.md)
     #[arg(long, value_name = "DIR")]
     models: Option<PathBuf>,
     /// Replace existing files

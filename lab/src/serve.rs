@@ -69,7 +69,7 @@ pub struct Serve {
     /// How many workers to start on this machine
     #[arg(long, value_name = "N", default_value_t = 1)]
     workers: usize,
-    /// Folder with your own models for taking songs apart (docs/sound.md), for the workers on this machine
+    /// Folder with your own models for taking songs apart (docs/lab/sound.md), for the workers on this machine
     #[arg(long, value_name = "FOLDER")]
     models: Option<PathBuf>,
     /// How long to keep trying a job at which all workers fail (0: its three rounds follow each other without a pause)

@@ -1,4 +1,4 @@
-"""Converts Spleeter's weights for four stems to a network for `calotype-lab separate --models` (docs/sound.md).
+"""Converts Spleeter's weights for four stems to a network for `calotype-lab separate --models` (docs/lab/sound.md).
 
     convert_spleeter.py CHECKPOINT-FOLDER MODELS-FOLDER
 

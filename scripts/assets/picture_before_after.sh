@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the sheet at the top of docs/how-to/filter.md. ImageMagick spoils photos of samples/, and `calotype apply` restores them.
+# Makes the sheet at the top of docs/guide/edit.md. ImageMagick spoils photos of samples/, and `calotype apply` restores them.
 #
 #   scripts/assets/picture_before_after.sh PROGRAM
 set -euo pipefail

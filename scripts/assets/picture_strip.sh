@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the picture of effects in docs/how-to/filter.md again, byte for byte: a landscape painted by formulae, filtered by
+# Makes the picture of effects in docs/guide/edit.md again, byte for byte: a landscape painted by formulae, filtered by
 # `calotype apply`. With --check it only says whether the one that is there is the same.
 set -euo pipefail
 cd "$(dirname "$0")/../.."

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Figures of docs/sound.md: how well real songs are taken apart, and how long four minutes take.
+# Figures of docs/lab/sound.md: how well real songs are taken apart, and how long four minutes take.
 #
 #   [MODELS=DIR] bench_sound.sh SONG…
 #
-# A song is a .stem.mp4 as in MUSDB18, or a folder with vocals.wav, drums.wav, bass.wav and other.wav; docs/sound.md says where short
+# A song is a .stem.mp4 as in MUSDB18, or a folder with vocals.wav, drums.wav, bass.wav and other.wav; docs/lab/sound.md says where short
 # ones are. The first one, repeated, is also the long song. PROFILE=debug takes programs that are built already. Needs ffmpeg.
 set -euo pipefail
 [ $# -gt 0 ] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }

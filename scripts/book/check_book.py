@@ -2,7 +2,7 @@
 
 Every page of docs/ must be in it, every link and picture must lead to a file and a heading in it, and table cells must be short.
 Each picture must be shown somewhere and have a description, and all together must stay small.
-Links to other sites are not followed.
+Every address that a released book had must still lead to a page. Links to other sites are not followed.
 """
 
 import re
@@ -10,9 +10,14 @@ import sys
 from collections.abc import Iterator
 from html.parser import HTMLParser
 from pathlib import Path
-from urllib.parse import unquote, urlsplit
+from urllib.parse import unquote, urljoin, urlsplit
+
+import tomllib
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
+
+# The addresses of the pages of released books, one on each line.
+RELEASED_PAGES = Path(__file__).with_name("released_pages.txt")
 
 # A longer text reads better as a paragraph or a list.
 CELL_WORDS_MAX = 60
@@ -57,6 +62,20 @@ def missing_pages(book: Path) -> Iterator[str]:
         name = source.relative_to(DOCS)
         if str(name) not in ("README.md", "SUMMARY.md") and not (book / name).with_suffix(".html").is_file():
             yield f"docs/SUMMARY.md lacks {name}"
+
+
+def lost_addresses(book: Path, pages: dict[Path, Page]) -> Iterator[str]:
+    for address in RELEASED_PAGES.read_text(encoding="utf-8").split():
+        if book / address not in pages:
+            yield f"a released book had {address}, so docs/book.toml needs a redirect for it"
+
+    # mdBook writes the redirect of a single heading into a script, where the check of links does not see it.
+    settings = tomllib.loads((DOCS / "book.toml").read_text(encoding="utf-8"))
+    for former, link in settings["output"]["html"]["redirect"].items():
+        url = urlsplit(urljoin(former, link))
+        target = pages.get(book / url.path.lstrip("/"))
+        if target is None or (url.fragment and url.fragment not in target.anchors):
+            yield f"docs/book.toml: the redirect of {former} leads nowhere"
 
 
 def broken_links(book: Path, pages: dict[Path, Page]) -> Iterator[str]:
@@ -105,7 +124,13 @@ def main() -> None:
     book = Path(sys.argv[1]).resolve()
     pages = {file: Page(file) for file in sorted(book.rglob("*.html"))}
 
-    complaints = [*missing_pages(book), *broken_links(book, pages), *long_cells(book, pages), *faults_of_pictures()]
+    complaints = [
+        *missing_pages(book),
+        *lost_addresses(book, pages),
+        *broken_links(book, pages),
+        *long_cells(book, pages),
+        *faults_of_pictures(),
+    ]
     if complaints:
         sys.exit("\n".join(complaints))
 

@@ -1,4 +1,4 @@
-"""Writes docs/commands.md, the reference of commands, from the help of the built program.
+"""Writes docs/reference/commands.md, the reference of commands, from the help of the built program.
 
 With --check it writes nothing, and fails if the page differs from the help.
 """
@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/commands.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/reference/commands.md"
 
 INTRODUCTION = """\
 <!-- Written by scripts/book/commands_page.py. To change this page, change the program's help, and run that script again. -->
@@ -23,7 +23,7 @@ INTRODUCTION = """\
 
 This page has the help of every command, as `calotype help COMMAND` prints it. At the prompt, write `/addImage` for `calotype add-image`, and likewise for
 the other commands. The [flags of every command](#flags-of-every-command) and the [flags that select images](#flags-that-select-images) are at the end.
-[The command line](reference.md) explains names, the prompt and the settings.
+[The command line](command-line.md) explains names, the prompt and the settings.
 """
 
 # A row of a list of commands begins with two spaces. A line that is indented further continues the row above it.
@@ -116,8 +116,8 @@ def main() -> None:
 
     stored = PAGE.read_text(encoding="utf-8")
     if stored != page:
-        sys.stdout.writelines(difflib.unified_diff(stored.splitlines(True), page.splitlines(True), "docs/commands.md", "the help"))
-        sys.exit(f"docs/commands.md is stale; run: python3 scripts/book/commands_page.py {arguments.program}")
+        sys.stdout.writelines(difflib.unified_diff(stored.splitlines(True), page.splitlines(True), "docs/reference/commands.md", "the help"))
+        sys.exit(f"docs/reference/commands.md is stale; run: python3 scripts/book/commands_page.py {arguments.program}")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Bob revokes his stolen laptop. The photo that he had received from it stays, and the one that only Alice had received is put on
-# hold. docs/how-albums-merge.md shows this history. It is no story, because each person in a story has only one computer.
+# hold. docs/start/how-albums-merge.md shows this history. It is no story, because each person in a story has only one computer.
 set -euo pipefail
 source "$(dirname "$0")/../lib/peers.sh"
 

@@ -1,4 +1,4 @@
-"""Plays the examples of docs/how-albums-merge.md, and checks that each prints the graph that the page shows after it.
+"""Plays the examples of docs/start/how-albums-merge.md, and checks that each prints the graph that the page shows after it.
 
 The ids differ in every run, and concurrent changes may swap places. So the check compares each change's mark, text, dots and vector
 clock, and ignores their order and the lines between them. The clocks determine those lines.
@@ -12,7 +12,7 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs/how-albums-merge.md"
+PAGE = ROOT / "docs/start/how-albums-merge.md"
 CALOTYPE = os.environ.get("CALOTYPE", str(ROOT / "target/debug/calotype"))
 
 # A change takes two lines. The first has its mark, its id and its text, and the second has its dots and its clock.

@@ -12,7 +12,7 @@ own_home="$HOME"
 source "$(dirname "$0")/../lib/peers.sh"
 cd "$(dirname "$0")/../.."
 
-# main_job FOLDER NAME: what docs/first-album.md begins with, done by the programs in FOLDER, in a home of that name.
+# main_job FOLDER NAME: what docs/start/first-album.md begins with, done by the programs in FOLDER, in a home of that name.
 main_job() {
   local programs="$1" name="$2"
   CALOTYPE="$programs/calotype-central" started central --listen 127.0.0.1:0 --data "$WORLD/$name-central"
@@ -38,7 +38,8 @@ main_job() {
 # has_manual FOLDER: the users' pages are there, with their pictures and the internals that they rely on.
 has_manual() {
   local page
-  for page in README first-album commands how-to/invite troubleshooting/lost internals/{glossary,defences,media,platforms} networks places map; do
+  for page in README start/first-album guide/invite troubleshooting/lost-photos reference/commands lab/job-service \
+    internals/{glossary,defences,media,platforms} networks places map; do
     [ -s "$1/$page.md" ] || fail "the manual lacks $page.md"
   done
   diff -r docs/pictures "$1/pictures" || fail "the manual has other pictures than docs/pictures"

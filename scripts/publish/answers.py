@@ -1,4 +1,4 @@
-"""Sets web spaces up as docs/how-to/answers.md says, and sends honest and hostile answers to them with another library.
+"""Sets web spaces up as docs/reference/visitor-uploads.md says, and sends honest and hostile answers to them with another library.
 
     python3 scripts/publish/answers.py [minio] [nginx] [folder]
 

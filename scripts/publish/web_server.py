@@ -1,4 +1,4 @@
-"""nginx, as docs/how-to/answers.md sets it up for the visitors of a published link."""
+"""nginx, as docs/reference/visitor-uploads.md sets it up for the visitors of a published link."""
 
 import re
 import sys
@@ -11,7 +11,7 @@ from storages import SCRIPTS, running
 
 
 def from_how_to(language: str) -> str:
-    [block] = re.findall(f"```{language}\n(.*?)```", (SCRIPTS.parent / "docs/how-to/answers.md").read_text(), re.DOTALL)
+    [block] = re.findall(f"```{language}\n(.*?)```", (SCRIPTS.parent / "docs/reference/visitor-uploads.md").read_text(), re.DOTALL)
     return str(block)
 
 

@@ -167,7 +167,7 @@ impl AdminError {
     }
 }
 
-/// The kinds of failure. Their names and exit codes are those of docs/errors.md.
+/// The kinds of failure. Their names and exit codes are those of docs/reference/errors.md.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ErrorCode {

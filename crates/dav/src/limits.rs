@@ -1,4 +1,4 @@
-//! What one connection may take. docs/how-to/phone.md states these limits.
+//! What one connection may take. docs/reference/webdav.md states these limits.
 
 use std::time::Duration;
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Kinds of failure, which scripts may rely on. docs/errors.md lists them.
+/// Kinds of failure, which scripts may rely on. docs/reference/errors.md lists them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Code {

@@ -10,7 +10,7 @@ use crate::Failure;
 
 const KEY: &str = "reason";
 
-/// Unlike a message, its name and its values never change. docs/errors.md lists them, and the gallery has a text for each.
+/// Unlike a message, its name and its values never change. docs/reference/errors.md lists them, and the gallery has a text for each.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 #[non_exhaustive]

@@ -1,7 +1,7 @@
 //! Measures how well songs with known stems are taken apart: `quality MODELS SONG…`. MODELS may be empty. A song is a `.stem.mp4`, or
 //! a folder with `vocals.wav`, `drums.wav`, `bass.wav` and `other.wav`. It needs ffmpeg.
 //!
-//! Prints the table of docs/sound.md: the gain of each stem over the mix, and the mean gain at three levels of the song.
+//! Prints the table of docs/lab/sound.md: the gain of each stem over the mix, and the mean gain at three levels of the song.
 
 #[path = "../tests/suite/scores.rs"]
 mod scores;

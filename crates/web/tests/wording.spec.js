@@ -33,7 +33,7 @@ test("a rare failure keeps its cause and users' texts, and loses its commands @d
     ["cannot read /backup", "look into /backup/photos while calotype runs", "Cannot read /backup. Look into /backup/photos while calotype runs."],
     ["3 files were set aside; see /storage", "for example: /createAlbum trip", "3 files were set aside."],
     ["it ended", "make a new code: calotype approve-device", "It ended. Make a new code."],
-    ["no key", "make a second key, and name it with --add-secret-file (docs/how-to/answers.md)", "No key. Make a second key."],
+    ["no key", "make a second key, and name it with --add-secret-file (docs/reference/visitor-uploads.md)", "No key. Make a second key."],
     ["IMG_0012.shadows-20+contrast-8.jpg differs from trip.day-2.jpg", "", "IMG_0012 (edited) differs from trip.day-2.jpg."],
     ["lost IMG_0012.shadows-20+contrast-8+saturati…", "", "Lost IMG_0012 (edited)."],
   ];

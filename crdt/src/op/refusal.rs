@@ -101,7 +101,7 @@ impl Refusal {
         "op_removes_member", "op_accepts_unseen", "op_stranger",
     ];
 
-    /// The refusal as one word, for counters. docs/errors.md says what each means to a user.
+    /// The refusal as one word, for counters. docs/reference/errors.md says what each means to a user.
     pub fn kind(&self) -> &'static str {
         match self {
             Refusal::Text(_) => "op_text",

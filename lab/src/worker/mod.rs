@@ -74,14 +74,14 @@ pub struct Worker {
     /// File with a token. A service on another machine, or with --trust-local=no, asks for it; `calotype-lab user worker-token` makes one there
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// Folder with your own models for taking songs apart (docs/sound.md). Give all workers the same ones
+    /// Folder with your own models for taking songs apart (docs/lab/sound.md). Give all workers the same ones
     #[arg(long, value_name = "FOLDER")]
     models: Option<PathBuf>,
     /// Offer a program of your own as the filter NAME:TEXT. In COMMAND, {input} is a PNG file, {output} the file to write, and {text}
     /// the user's text; without them these are its last three arguments. No shell runs it. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", value_parser = Algorithm::parse)]
     algorithm: Vec<Algorithm>,
-    /// Take songs apart with a program of your own, such as Demucs (docs/sound.md). In COMMAND, {input} is a WAV file with some twelve
+    /// Take songs apart with a program of your own, such as Demucs (docs/lab/sound.md). In COMMAND, {input} is a WAV file with some twelve
     /// seconds of a song, and {output} the folder for vocals.wav, drums.wav, bass.wav and other.wav. No shell runs it
     #[arg(long, value_name = "NAME=COMMAND", value_parser = Separator::parse)]
     separator: Option<Separator>,

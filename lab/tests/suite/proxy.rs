@@ -18,7 +18,7 @@ use crate::service::{
     reserved_address, until, upload, worker, workload,
 };
 
-const GUIDE: &str = include_str!("../../../docs/lab.md");
+const GUIDE: &str = include_str!("../../../docs/lab/job-service.md");
 /// The least that passes requests on.
 const BARE_BLOCK: &str = "server { location / { proxy_pass http://127.0.0.1:8480; } }";
 

@@ -220,7 +220,7 @@ async fn a_song_waits_for_its_separator_and_says_so() {
     assert_eq!([&done["status"], &done["separator"]], [&json!("done"), &json!("known")]);
 }
 
-/// The command of docs/sound.md, with a model that has random weights and needs no download.
+/// The command of docs/lab/sound.md, with a model that has random weights and needs no download.
 const DEMUCS: &str = "demucs -n demucs_unittest --float32 --clip-mode none -o {output} {input}";
 /// PyTorch is slow to start, and its models are slow without a graphics processor.
 const DEMUCS_PATIENCE: Duration = Duration::from_secs(900);

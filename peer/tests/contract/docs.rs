@@ -6,19 +6,20 @@ use std::path::{Path, PathBuf};
 #[cfg(unix)]
 use crate::world::World;
 
-const REFERENCE: &str = include_str!("../../../docs/reference.md");
-const ERRORS: &str = include_str!("../../../docs/errors.md");
+const REFERENCE: &str = include_str!("../../../docs/reference/command-line.md");
+const ERRORS: &str = include_str!("../../../docs/reference/errors.md");
 
-const USER_FOLDERS: [&str; 3] = ["docs", "docs/how-to", "docs/troubleshooting"];
+const USER_FOLDERS: [&str; 6] =
+    ["docs", "docs/start", "docs/guide", "docs/troubleshooting", "docs/reference", "docs/lab"];
 
 /// Pages about `calotype-lab`. Its flags are its own, and a word behind a slash is a route there.
-const LAB_PAGES: [&str; 2] = ["docs/lab.md", "docs/sound.md"];
+const LAB_PAGES: [&str; 2] = ["docs/lab/job-service.md", "docs/lab/sound.md"];
 
 /// Only `calotype demo` knows these. `doors/story_files.rs` plays the examples that have them.
 const STORY_COMMANDS: [&str; 6] = ["split", "heal", "kill", "restart", "strategy", "saveStory"];
 
 /// `scripts/book/commands_page.py` writes this page from the help, and the gate checks it against the program.
-const GENERATED_PAGE: &str = "docs/commands.md";
+const GENERATED_PAGE: &str = "docs/reference/commands.md";
 
 fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
@@ -120,7 +121,7 @@ fn the_reference_has_the_commands_that_only_the_prompt_has() {
         let name = command.get_name();
         let typed = format!("`/{}`", commands::names::to_camel_case(name));
         let is_in_shell = shell.find_subcommand(name).is_some();
-        assert!(is_in_shell || REFERENCE.contains(&typed), "docs/reference.md lacks {typed}");
+        assert!(is_in_shell || REFERENCE.contains(&typed), "docs/reference/command-line.md lacks {typed}");
     }
 }
 
@@ -228,6 +229,23 @@ fn the_index_has_every_page() {
         let name = page.strip_prefix("docs/").unwrap();
         let is_listed = linked.iter().any(|link| link == name);
         assert!(is_listed || name == "SUMMARY.md", "docs/SUMMARY.md lacks {name}");
+    }
+}
+
+/// The folder of a part is named after the last word of its heading, so "The lab" is in `docs/lab`.
+#[test]
+fn every_page_is_in_the_folder_of_its_part() {
+    let summary = read("docs/SUMMARY.md");
+    let parts: Vec<&str> = summary.split("\n# ").skip(1).collect();
+    assert_eq!(parts.len(), 6);
+
+    for part in parts {
+        let heading = part.lines().next().unwrap().to_lowercase();
+        let folder = heading.rsplit(' ').next().unwrap();
+
+        for page in links(part) {
+            assert!(page.starts_with(&format!("{folder}/")), "docs/{page} belongs in docs/{folder}");
+        }
     }
 }
 

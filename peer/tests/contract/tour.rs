@@ -1,4 +1,4 @@
-//! The beginning of the tour of docs/first-album.md, replayed on real terminals: the greeting, the passwords and the invitation. The
+//! The beginning of the tour of docs/start/first-album.md, replayed on real terminals: the greeting, the passwords and the invitation. The
 //! whole tour is also played as a story, in `doors/false_stories.rs`.
 
 use std::collections::BTreeMap;
@@ -8,7 +8,7 @@ use std::process::Command;
 use crate::world::terminal::Person;
 use crate::world::{World, copy};
 
-const FIRST_ALBUM: &str = include_str!("../../../docs/first-album.md");
+const FIRST_ALBUM: &str = include_str!("../../../docs/start/first-album.md");
 
 /// A line of the tour.
 pub enum Step {

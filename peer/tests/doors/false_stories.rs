@@ -129,8 +129,10 @@ fn no_falsified_built_in_story_holds() {
 
 #[test]
 fn no_falsified_story_of_the_manual_holds() {
-    let pages =
-        [include_str!("../../../docs/how-to/stories.md"), include_str!("../../../docs/how-albums-merge.md")];
+    let pages = [
+        include_str!("../../../docs/reference/stories.md"),
+        include_str!("../../../docs/start/how-albums-merge.md"),
+    ];
     let stories: Vec<&str> = pages.into_iter().flat_map(sessions).collect();
     assert!(stories.len() >= 7);
 
@@ -142,7 +144,7 @@ fn no_falsified_story_of_the_manual_holds() {
 #[test]
 fn the_tutorial_and_the_readme_are_stories_that_can_fail() {
     // An invitation code is another one in every run, so `contract/tour.rs` types that part. Here Bob is added by name.
-    let tutorial = sessions(include_str!("../../../docs/first-album.md")).concat();
+    let tutorial = sessions(include_str!("../../../docs/start/first-album.md")).concat();
     let (before, rest) = tutorial.split_once("alice@trip (0 peers) > /invite\n").unwrap();
     let after = &rest[rest.find("bob@trip").unwrap()..];
     let tutorial = format!("{before}alice > /addUser bob\nbob > /enterAlbum trip\n{after}");

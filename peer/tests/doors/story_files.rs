@@ -171,7 +171,7 @@ fn the_examples_of_the_manual_and_of_the_help_play() {
     let help = world.home("unused").ok(&["help", "demo"]);
     let in_help = help.split_once("A story:").unwrap().1.split("\n\n").next().unwrap();
 
-    let examples = [sessions(include_str!("../../../docs/how-to/stories.md")), vec![in_help]].concat();
+    let examples = [sessions(include_str!("../../../docs/reference/stories.md")), vec![in_help]].concat();
     assert_eq!(examples.len(), 3);
     for example in examples {
         assert!(replies(&world, example).len() > 5, "{example}");

@@ -36,7 +36,7 @@ fn the_hints_have_the_words_that_the_gallery_looks_for() {
     const PROBE: &str = "crates/answers/src/mailbox/probe.rs";
     const SHARED: [(&str, &str, &str); 8] = [
         ("--yes", "storage/vault_actions.js", "crates/commands/src/vaults/remove_vault.rs"),
-        ("how-to/answers", "storage/guide.js", PROBE),
+        ("reference/visitor-uploads", "storage/guide.js", PROBE),
         ("CORS", "storage/guide.js", PROBE),
         ("no secure connection to", "storage/certificate.js", "crates/remote/src/causes.rs"),
         ("; its SHA-256 fingerprint is ", "storage/certificate.js", "crates/remote/src/causes.rs"),
@@ -59,7 +59,8 @@ fn the_hints_have_the_words_that_the_gallery_looks_for() {
 #[test]
 fn every_reason_of_a_failure_has_a_text_in_the_gallery_and_is_in_the_manual() {
     let read = |path: &str| std::fs::read_to_string(root().join(path)).unwrap();
-    let (script, manual) = (read("crates/page/assets/core/known_failures.js"), read("docs/errors.md"));
+    let (script, manual) =
+        (read("crates/page/assets/core/known_failures.js"), read("docs/reference/errors.md"));
 
     // serde's refusal of an unknown name lists the known ones, each between backticks.
     let refusal = serde_json::from_str::<messages::Reason>(r#"{"kind":"?"}"#).unwrap_err().to_string();

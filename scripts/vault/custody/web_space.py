@@ -1,4 +1,4 @@
-"""A web server that shows a folder, and takes answers by the rule that docs/how-to/answers.md gives for nginx. It has the seed's clock."""
+"""A web server that shows a folder, and takes answers by the rule that docs/reference/visitor-uploads.md gives for nginx. It has the seed's clock."""
 
 import re
 import threading

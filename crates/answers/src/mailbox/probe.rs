@@ -13,7 +13,7 @@ use crate::slots::{CONTENT_TYPE, ESCAPED, Signer};
 use crate::{FILE_PIECE_BYTES, HEAD_BYTES, Result, random_name};
 
 const HEADERS: [(&str, &str); 2] = [("content-type", CONTENT_TYPE), ("if-none-match", "*")];
-const HOW_TO: &str = "docs/how-to/answers.md";
+const HOW_TO: &str = "docs/reference/visitor-uploads.md";
 const SECOND_KEY: &str =
     "make a second key that may only do s3:PutObject on */in/*, and name it with --add-secret-file";
 const OTHER_PROVIDER: &str = "this provider cannot take answers safely; use another";

@@ -1,4 +1,4 @@
-//! Checks what happens to each type of file, whole, damaged and hostile, against the table in docs/images.md. The files are made here.
+//! Checks what happens to each type of file, whole, damaged and hostile, against the table in docs/reference/formats.md. The files are made here.
 //!
 //! `IMAGES_TABLE=write cargo test -p codec --test suite kinds::` writes the table anew; `CALOTYPE_PHOTOS=FOLDER cargo test -p codec
 //! --test suite kinds:: -- --nocapture` prints the same of every file below a folder.
@@ -276,7 +276,7 @@ fn table() -> String {
 fn the_table_of_the_documentation_is_true() {
     const BEGIN: &str = "<!-- kinds:begin -->\n";
     const END: &str = "<!-- kinds:end -->";
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/images.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/formats.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let (before, rest) = text.split_once(BEGIN).unwrap();
     let (told, after) = rest.split_once(END).unwrap();

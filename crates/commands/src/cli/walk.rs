@@ -1,5 +1,5 @@
 //! Tests that go through all commands: each has help and an example, and can be parsed in both spellings.
-//! `scripts/book/commands_page.py` writes their help into docs/commands.md.
+//! `scripts/book/commands_page.py` writes their help into docs/reference/commands.md.
 
 use terminal::Paint;
 
@@ -175,7 +175,7 @@ fn the_prompts_help_is_a_page() {
 #[test]
 fn the_error_codes_are_documented() {
     use crate::api::Code;
-    let doc = include_str!("../../../../docs/errors.md");
+    let doc = include_str!("../../../../docs/reference/errors.md");
     let codes = [
         Code::Usage,
         Code::Auth,
@@ -195,6 +195,6 @@ fn the_error_codes_are_documented() {
     for code in codes {
         let name = serde_json::to_value(code).unwrap();
         let row = format!("| `{}` | {} |", name.as_str().unwrap(), code.exit_code());
-        assert!(doc.contains(&row), "docs/errors.md lacks {row}");
+        assert!(doc.contains(&row), "docs/reference/errors.md lacks {row}");
     }
 }

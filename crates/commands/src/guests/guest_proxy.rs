@@ -12,8 +12,8 @@ const URL_BYTES_MAX: usize = 256;
 /// That port serves only guests, unless you add --phones for the apps of phones, or --browsers for paired phones. The other
 /// people in a household get the same access under URL/NAME.
 ///
-/// Without arguments, the command shows the current settings. docs/how-to/guests.md has the configuration for nginx, and
-/// docs/how-to/phone.md has the one for Caddy.
+/// Without arguments, the command shows the current settings. docs/guide/guests.md has the configuration for nginx, and
+/// docs/guide/phone.md has the one for Caddy.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype guest-proxy https://photos.example.org --port 8490

@@ -23,7 +23,7 @@ const PHONE_ALBUMS_MAX: usize = 64;
 /// `phone` shows a QR code for the free Nextcloud app, and an address, a user name and a password for any other WebDAV app.
 /// The phone's uploads go into the album that you give with --album. Otherwise they go into the same private album as those
 /// of the previous phone, which at first is the album "camera". Nothing that you do in calotype changes or deletes anything
-/// on the phone. docs/how-to/phone.md has the steps for Android and iPhone.
+/// on the phone. docs/guide/phone.md has the steps for Android and iPhone.
 ///
 /// `folder` prints an address at which a file manager on this computer shows all albums, read-only and sorted by year and
 /// month. With --album, files that you put next to the folder Albums are added to that album.

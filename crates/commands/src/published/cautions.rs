@@ -120,7 +120,7 @@ pub(super) struct Plan {
     pub grant: Grant,
 }
 
-/// The hosts whose limits are known, from their own documentation. docs/how-to/web-space.md has the same figures.
+/// The hosts whose limits are known, from their own documentation. docs/reference/web-space.md has the same figures.
 #[derive(Clone, Copy, PartialEq)]
 enum Host {
     CloudflarePages,

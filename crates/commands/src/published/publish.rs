@@ -39,7 +39,7 @@ const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
 /// with the album. You need the role contributor, and all members can see that the link exists.
 ///
 /// With --add and --comment, visitors can send photos and comments. The web space must be set up for this: see
-/// docs/how-to/answers.md.
+/// docs/reference/visitor-uploads.md.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype publish s3://family/web --url https://family.s3.amazonaws.com/web

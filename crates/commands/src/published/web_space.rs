@@ -20,7 +20,7 @@ use crate::vaults::PlaceFlags;
 /// Show, test or change the web space to which albums are published
 ///
 /// With PLACE, the command writes a small file there, downloads it from --url and deletes it. It then remembers the web
-/// space. The credentials stay on this computer, and are never shown. docs/how-to/web-space.md has the steps for each
+/// space. The credentials stay on this computer, and are never shown. docs/reference/web-space.md has the steps for each
 /// provider.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:

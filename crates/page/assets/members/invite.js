@@ -23,7 +23,7 @@ export function termsOf({ role, uses, expires }) {
 }
 
 const whereToGetIt = () =>
-  h("p", { class: "muted" }, t("They need calotype for Windows, macOS or Linux. It has no download page yet: pass on the package or the source that you installed it from. Its file docs/install.md has the steps."));
+  h("p", { class: "muted" }, t("They need calotype for Windows, macOS or Linux. It has no download page yet: pass on the package or the source that you installed it from. Its file docs/start/install.md has the steps."));
 
 /** @param {Network} network */
 function reachOf({ closed, addresses, internet }) {

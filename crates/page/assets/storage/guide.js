@@ -30,7 +30,7 @@ function cautionText(caution) {
 export const cautionLines = (cautions = []) => cautions.map((caution) => h("p", { class: "problem" }, cautionText(caution)));
 
 /** Whether a failure says that a web space is not set up for answers. @param {unknown} failure */
-export const isAboutSending = (failure) => failure instanceof ApiError && /how-to\/answers|CORS/.test(failure.hint ?? "");
+export const isAboutSending = (failure) => failure instanceof ApiError && /reference\/visitor-uploads|CORS/.test(failure.hint ?? "");
 
 /** @param {import("../../replies.js").SendingResult} result */
 function sendingLine({ problem }) {

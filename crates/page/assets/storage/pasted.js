@@ -39,7 +39,7 @@ export function minioAnswers(path, key) {
   ].join("\n");
 }
 
-/** docs/how-to/answers.md has the same rule. */
+/** docs/reference/visitor-uploads.md has the same rule. */
 export const NGINX_RULE = [
   'location ~ "^(?<answers>.*/[0-9a-f]{16}/in/[0-9a-f]{32})/[0-9a-f]{32}$" {',
   "    if ($request_method != PUT) { return 405; }",

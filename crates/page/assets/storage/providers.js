@@ -1,4 +1,4 @@
-// The providers that the guide knows: their steps, their fields, and how a place is made of these. docs/how-to/web-space.md has the
+// The providers that the guide knows: their steps, their fields, and how a place is made of these. docs/reference/web-space.md has the
 // same steps, and says which of them were compared with the provider's own documentation.
 
 import { t } from "../core/language.js";

@@ -13,7 +13,7 @@ import { rowButton } from "./albums.js";
 /** @typedef {import("../../replies.js").SetAsideSummary} Folder */
 
 /**
- * Where a folder's files come from, which its name tells (docs/how-to/set-aside.md).
+ * Where a folder's files come from, which its name tells (docs/troubleshooting/set-aside.md).
  * @type {(folder: Folder) => {title: string, album: string}}
  */
 function originOf({ name }) {

@@ -25,7 +25,7 @@ pub(crate) fn band_of_bin() -> Vec<usize> {
 }
 
 /// How loud each band is in each spectrum, band by band, as a logarithm. `energies` has the energy of each bin, spectrum by
-/// spectrum. docs/sound.md has the formula, for people who train their own network.
+/// spectrum. docs/lab/sound.md has the formula, for people who train their own network.
 pub(crate) fn loudness(energies: &[f32]) -> Vec<f32> {
     let loudness_at = |position: usize| {
         let (band, spectrum) = (position / SPECTRA, &energies[position % SPECTRA * BINS..]);

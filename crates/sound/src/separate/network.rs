@@ -10,7 +10,7 @@ use rten::{Model, NodeId, RunOptions, Value};
 
 use crate::{Error, Result};
 
-/// The shapes of a network's input and outputs. docs/sound.md explains the dimensions.
+/// The shapes of a network's input and outputs. docs/lab/sound.md explains the dimensions.
 pub(super) struct Shapes {
     pub(super) input: &'static [usize],
     /// Of each output.

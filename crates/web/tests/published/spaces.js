@@ -65,8 +65,8 @@ export async function minio() {
   return { words: ["s3://photos/site", "--url", `http://${host}/photos/site`, ...flags], stop, put, data: join(cwd, "data"), endpoint: `http://${host}`, key: { user: USER, secret: SECRET } };
 }
 
-/** The block of docs/how-to/answers.md in this language. @param {string} language */
-export const fromHowTo = (language) => readFileSync(new URL("../../../../docs/how-to/answers.md", import.meta.url), "utf8").split(`\`\`\`${language}\n`)[1].split("```")[0];
+/** The block of docs/reference/visitor-uploads.md in this language. @param {string} language */
+export const fromHowTo = (language) => readFileSync(new URL("../../../../docs/reference/visitor-uploads.md", import.meta.url), "utf8").split(`\`\`\`${language}\n`)[1].split("```")[0];
 
 /** The same two, set up for answers as the how-to says. */
 export const nginxForAnswers = () => nginx(fromHowTo("nginx"));

@@ -16,7 +16,7 @@ use crate::readers::{are_installed, output_of};
 use crate::world::output::Capture as _;
 use crate::world::{self, Home, PATIENCE, Up, World, wait_for};
 
-const GUIDE: &str = include_str!("../../../../docs/how-to/guests.md");
+const GUIDE: &str = include_str!("../../../../docs/guide/guests.md");
 /// As in `crates/web/src/limits.rs`.
 const CONNECTIONS_OF_MACHINE_MAX: usize = 16;
 const GUEST_CONNECTIONS_KEPT: usize = 768;

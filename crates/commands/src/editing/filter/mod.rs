@@ -79,7 +79,7 @@ pub use crate::editing::together::Share;
 ///
 /// Filtering a video needs ffmpeg. The result keeps the sound, and nobody can verify it.
 ///
-/// With --lab, a job service does the work (see docs/lab.md). As a check, this computer also computes one of the versions.
+/// With --lab, a job service does the work (see docs/lab/job-service.md). As a check, this computer also computes one of the versions.
 /// If the two results differ, nothing from the service is added. The recipe can also be NAME:TEXT, which runs an algorithm
 /// that one of the service's workers offers. Nobody can verify such a version. With background:NAME:TEXT, the algorithm
 /// generates a picture, which is added to the album and placed behind the person.

@@ -46,7 +46,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Of a video, the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
 /// video needs ffmpeg and the right to add images; the others need neither.
 ///
-/// With --lab, a recipe may also be NAME:TEXT, for an algorithm of that job service (docs/lab.md). With background:NAME:TEXT,
+/// With --lab, a recipe may also be NAME:TEXT, for an algorithm of that job service (docs/lab/job-service.md). With background:NAME:TEXT,
 /// the algorithm generates a background. The image is sent to the service at once, and the algorithm's picture is added to the
 /// album before the vote begins, so that all members see it. Nobody can verify such a picture. Other members do not learn the
 /// address, and do not need it to keep the winner.

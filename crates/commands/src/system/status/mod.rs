@@ -48,7 +48,7 @@ const FIRST_CONNECT_WAIT: Duration = Duration::from_millis(500);
 ///
 /// In a terminal, anything that is in order is left out. With -v, or in a pipe, the output also shows when you can turn the
 /// computer off after adding images, how much disk space is used, and whether filtered versions match their recipes.
-/// docs/errors.md explains the terms.
+/// docs/reference/errors.md explains the terms.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype status -v
@@ -125,7 +125,7 @@ pub struct NodeState {
     pub pid: u32,
     /// How changes are sent to other members: `op`, `delta`, `state`.
     pub replication: String,
-    /// Messages of other devices that were refused since the start, by kind; docs/errors.md lists them.
+    /// Messages of other devices that were refused since the start, by kind; docs/reference/errors.md lists them.
     pub refused: BTreeMap<String, u64>,
     /// The same by the member's device that sent it, as far as that is known, the worst first. Of what is refused on
     /// connections, at most 20 a second are counted with their sender.

@@ -1,5 +1,5 @@
 //! Lists the *kinds* of refusals, and says how serious each is. A kind is a word for why this node refused something that another
-//! program sent: `op_signature`, for example, is a change to an album (an *op*) with a false signature. docs/errors.md explains
+//! program sent: `op_signature`, for example, is a change to an album (an *op*) with a false signature. docs/reference/errors.md explains
 //! each kind. `refused/mod.rs` counts them, and acts on these lists.
 
 /// All kinds of refusals.

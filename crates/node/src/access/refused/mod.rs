@@ -221,11 +221,12 @@ mod tests {
 
     const BOB: Option<PublicKey> = Some(PublicKey([7; 32]));
 
-    /// A user who reads a kind in `/status` finds it in docs/errors.md, which has no other.
+    /// A user who reads a kind in `/status` finds it in docs/reference/errors.md, which has no other.
     #[test]
     fn every_kind_is_documented_once() {
         let text =
-            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/errors.md")).unwrap();
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/errors.md"))
+                .unwrap();
         let (_, table) = text.split_once("## What was refused").unwrap();
         let (table, _) = table.split_once("\n## ").unwrap_or((table, ""));
         let rows = table.lines().filter_map(|line| line.strip_prefix("| `"));

@@ -76,7 +76,7 @@ pub struct Claim {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refusal {
-    /// A word of docs/errors.md.
+    /// A word of docs/reference/errors.md.
     pub code: String,
     pub message: String,
 }

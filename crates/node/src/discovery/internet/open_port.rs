@@ -1,5 +1,5 @@
 //! The *open port*: the port at the home router that leads to this node's listener. The router's owner has forwarded it, or the
-//! router has *mapped* it at our request (docs/how-to/routers.md). With it, others get in even if the router changes ports.
+//! router has *mapped* it at our request (docs/troubleshooting/connections.md). With it, others get in even if the router changes ports.
 //!
 //! Whoever waits for somebody holds a `Need`. One task, `keep_mapping`, has a mapping while there is a need. It only ever asks
 //! for the port of the listener for members, and only after `OpenPort::configure` has allowed it.

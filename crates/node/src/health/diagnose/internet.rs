@@ -1,5 +1,5 @@
 //! Findings about connections across the internet. Scripts know them by their kinds, such as `ports`, which
-//! docs/how-to/doctor.md lists.
+//! docs/reference/json.md lists.
 
 use std::net::Ipv4Addr;
 

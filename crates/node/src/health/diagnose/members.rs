@@ -9,7 +9,7 @@ use super::facts::{Contact, Facts, Member, MissingAlbum};
 use super::failed_dials::{DialExplanation, best_dial, dial_rank, explain_failed_dial};
 use crate::run::rfc3339;
 
-/// The kinds of refused messages (docs/errors.md) that come from a program of another release.
+/// The kinds of refused messages (docs/reference/errors.md) that come from a program of another release.
 const RELEASE_REFUSALS: [&str; 5] =
     ["op_version", "op_fact", "gossip_unknown", "request_form", "stream_kind"];
 

@@ -52,7 +52,7 @@ pub struct PassedCheck {
 pub struct Finding {
     /// As in [`PassedCheck::check`], or `album`, `copy`, `key`, `permission` or `version`.
     pub check: String,
-    /// The kind of finding, one word for scripts; docs/how-to/doctor.md lists them.
+    /// The kind of finding, one word for scripts; docs/reference/json.md lists them.
     pub kind: String,
     /// What the finding is about, such as a member, an album, a code or an address.
     pub about: Option<String>,

@@ -1,4 +1,4 @@
-//! Reads the text of a story into its steps. docs/how-to/stories.md describes the format.
+//! Reads the text of a story into its steps. docs/reference/stories.md describes the format.
 //!
 //! ```text
 //! # A comment.

@@ -14,7 +14,7 @@ use crate::readers::are_installed;
 use crate::world::output::Capture as _;
 use crate::world::{Up, World, bmp, wait_for};
 
-const GUIDE: &str = include_str!("../../../../../docs/how-to/phone.md");
+const GUIDE: &str = include_str!("../../../../../docs/guide/phone.md");
 
 #[test]
 fn a_connection_reaches_only_its_own_tree_and_never_a_shared_album_by_default() {
