@@ -75,12 +75,16 @@ pub(crate) async fn refuse_if_revoked(node: &Handle) -> Result<()> {
 /// The failure for a user who is said to be removed. The album may never learn of that, since members no longer send them anything.
 /// Then a member's proof or the central server tells who did it.
 pub(crate) fn refusal_of_removed(node: &Snapshot, album: &Album) -> Option<Failure> {
-    let mut failure = removal_failure(album, node.uninvited(album)?);
+    let by = node.uninvited(album)?;
+    let mut failure = removal_failure(album, by);
 
     if !node.was_told_of_removal(album.id()) {
         // Without its reason the gallery shows the message, which says that this is only hearsay.
         failure.reply = None;
-        failure.message = format!("the central server says: {}", failure.message);
+        failure.message = format!(
+            "the central server says that you are no longer a member of {}, after a change by {by}",
+            album.name()
+        );
         failure.hint =
             "no member has confirmed it; the images that you have stay: /getImages, /export".into();
     }

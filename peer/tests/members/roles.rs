@@ -233,7 +233,7 @@ fn what_a_removed_member_does_is_held_alike() {
     world.sync(&["alice", "carol"]);
     wait_for("his links to be cut", || (bob.json(&["status"])["peers"] == 0).then_some(()));
     let message = denied(&bob, &["add-image", "kept.bmp"]);
-    assert!(message.contains("you were removed from trip by alice"), "{message}");
+    assert!(message.contains("trip") && message.contains("by alice"), "{message}");
     assert!(denied(&bob, &["rate-image", "kept.bmp", "1"]).contains("removed"));
     assert!(!bob.names().contains(&"secret.jpg".to_owned()));
     bob.ok(&["save", "kept.bmp", "mine.bmp"]);

@@ -119,7 +119,11 @@ pub fn text(notice: &Notice) -> String {
             format!("somebody tried your code {number}-… for {album} with wrong words: {rest}")
         }
         News::Uninvited { by } => {
-            format!("{} removed you from {album}; the images that you have stay here", short(by))
+            // The change need not be a removal: a demotion can put an invitation on hold, and any curator can sign the member list.
+            let by = short(by);
+            format!(
+                "you are no longer a member of {album}, after a change by {by}; the images that you have stay here"
+            )
         }
         News::MemberNamed { user, name } => {
             format!("{} is called {} in the gallery", short(user), short(name.as_ref().unwrap_or(user)))
