@@ -8,6 +8,7 @@ use node::custody::was_removed_from;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::albums::succession_texts::FollowedAlbum;
+use crate::common::shut_out_receipt::seems_online;
 use crate::prelude::*;
 use crate::selection::twins;
 
@@ -131,10 +132,8 @@ pub async fn open_album(
             deadline = deadline.max(Instant::now() + HISTORY_PAUSE_MAX);
         }
         if Instant::now() >= deadline {
-            let message = format!("no member of {name} is online");
-            let hint = "the album arrives automatically as soon as a member who knows of you is online; then try again";
-            return Err(Failure::new(Code::Unreachable, message, hint)
-                .because(Reason::NoMemberOnline { album: name.to_owned() }));
+            let name = name.to_owned();
+            return Err(node.with(move |node| nobody_has_sent(node, id, name)).await?);
         }
         if let Some(client) = node.with(|node| node.central.client.clone()).await? {
             // An error is not the end: another member may connect by itself. If the central does not answer, the client
@@ -163,6 +162,20 @@ pub async fn open_album(
         EnteredAlbum::read(node, node.followed(id))
     };
     node.with(make_current).await?
+}
+
+/// The failure for an album that has not arrived. A member who was off during the invitation cannot send it.
+fn nobody_has_sent(node: &Node, id: AlbumId, name: String) -> Failure {
+    let hint =
+        "the album arrives automatically as soon as a member who knows of you is online; then try again";
+
+    if node.gate.expected_devices(&id).iter().any(|device| seems_online(node, device)) {
+        let message = format!("a member of {name} is online, but may not have received your invitation yet");
+        return Failure::new(Code::Unreachable, message, hint);
+    }
+
+    let message = format!("no member of {name} is online");
+    Failure::new(Code::Unreachable, message, hint).because(Reason::NoMemberOnline { album: name })
 }
 
 /// Waits while this user is said to be removed from an album, and asks its members meanwhile.

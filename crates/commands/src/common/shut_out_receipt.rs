@@ -97,7 +97,7 @@ impl ShutOutReceipt {
     }
 }
 
-fn seems_online(node: &Node, device: &PublicKey) -> bool {
+pub(crate) fn seems_online(node: &Node, device: &PublicKey) -> bool {
     let is_linked = node.engine.linked().any(|(linked, _)| linked == *device);
     let is_answering = node.net.as_ref().is_some_and(|net| net.is_answering(device));
 
