@@ -39,7 +39,9 @@ impl Engine {
             let is_record = |it: &Change| matches!(it, Change::Live { id } if album.is_about_succession(id));
             album.inherited_revocations().next().is_some() && changes.iter().any(is_record)
         });
-        if may_change_members || may_revoke {
+        let may_end_hand_over =
+            self.album(&id).is_some_and(Album::knows_succession) && self.successors_of(id).next().is_some();
+        if may_change_members || may_revoke || may_end_hand_over {
             self.mark_late_ops(id, last_ops);
             self.judge_members(now, id);
             self.outbox.push_fenced(Action::Access);

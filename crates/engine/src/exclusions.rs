@@ -93,10 +93,12 @@ impl Engine {
     pub(crate) fn renew_paused_members(&mut self, now: u64) {
         let me = self.me.as_ref().map(|me| me.author.user());
 
-        // Nobody has removed a user who waits for their own grant to be confirmed, and they have no news to tell.
+        // Nobody has removed a user from this album who waits for a grant or for a successor, and they have no news to tell.
         let mut members = BTreeSet::new();
         for album in self.member_news.keys() {
-            let is_removal_or_other = |user, cause| Some(user) != me || cause != PauseCause::LateGrant;
+            let is_removal_or_other = |user, cause| {
+                Some(user) != me || matches!(cause, PauseCause::Removal | PauseCause::RevokedDevice)
+            };
             let paused = self.pauses(album).filter(|(user, pause)| is_removal_or_other(*user, pause.cause));
             members.extend(paused.map(|(user, _)| (*album, user)));
         }

@@ -56,6 +56,9 @@ impl Engine {
         self.links.insert(now, peer, certificate.user(), traits);
         let albums: Vec<AlbumId> = self.albums.keys().copied().collect();
         for album in albums {
+            if self.is_carrier(&album, &certificate.user()) {
+                self.attach_for_carriers(now, album);
+            }
             if self.keeps_syncing(&peer, &album) {
                 self.sync_by(now, album, peer);
             }

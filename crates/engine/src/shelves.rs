@@ -57,6 +57,13 @@ impl Engine {
             None => shelves.remove(&album),
         };
 
+        if before != shelf {
+            for handed_over in self.albums_handed_over(|_| true) {
+                self.judge_members(now, handed_over);
+                self.outbox.push(Action::Access);
+            }
+        }
+
         if before != shelf && self.albums.contains_key(&album) {
             self.renew_paused_members(now);
             self.outbox.push(Action::Access);

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `records` | how all this is written into facts, which older programs keep without reading them |
 //! | `offers` | whom the owner has named, and which successors a member may be asked about |
+//! | `proofs` | how a device that has missed a hand-over can check it without the successor |
 //! | `founding` | what the heir writes into a successor besides its content |
 //! | `following` | which album a user follows, and what their devices do unasked |
 //! | `newcomers` | which devices use a successor without having left an album |
@@ -17,9 +18,12 @@ mod following;
 mod founding;
 mod newcomers;
 mod offers;
+mod proofs;
 mod records;
 
 pub use following::{Following, Step};
 pub use offers::{Offer, Unfit};
+#[doc(hidden)]
+pub use proofs::{HAND_OVERS_MAX, HandOver, HandOverProof};
 pub(crate) use records::Records;
 pub use records::Statement;

@@ -105,14 +105,9 @@ pub(crate) struct Records {
 
 impl Records {
     pub(crate) fn receive(&mut self, graph: &Graph, fact: FactPosition) {
-        #[derive(Deserialize)]
-        struct GenesisKeys {
-            continues: AlbumId,
-        }
-
         let packed = graph.packed(fact);
         if fact.op == GENESIS {
-            self.continues = text::read(&packed.text()).ok().map(|keys: GenesisKeys| keys.continues);
+            self.continues = continued_album(&packed.text());
         }
         if packed.class() != Class::Chat {
             return;
@@ -126,6 +121,16 @@ impl Records {
             self.all.push((fact, record));
         }
     }
+}
+
+/// The album that the text of a genesis fact claims to continue.
+pub(super) fn continued_album(genesis_text: &str) -> Option<AlbumId> {
+    #[derive(Deserialize)]
+    struct GenesisKeys {
+        continues: AlbumId,
+    }
+
+    text::read(genesis_text).ok().map(|keys: GenesisKeys| keys.continues)
 }
 
 fn is_genuine(graph: &Graph, op: OpNumber, record: &Record) -> bool {

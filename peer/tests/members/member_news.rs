@@ -148,6 +148,28 @@ fn a_new_member_syncs_with_one_who_was_off_while_the_inviter_is_off() {
 }
 
 #[test]
+fn a_new_member_without_a_copy_gets_it_from_one_who_was_off_or_is_told_why_not() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    end_all(peers.split_off(1));
+
+    let _newcomers = [world.up("dave", &["--register"]), world.up("erin", &["--register"])];
+    alice.ok(&["add-user", "dave"]);
+    add_photo(&world, &alice, "lake.bmp", 1);
+    alice.ok(&["add-user", "erin"]);
+    end_all(peers);
+
+    let _bob = bob.up(&[]);
+    let dave = world.home("dave");
+    wait_for("dave to enter", || (dave.run(&["enter-album", "trip"], "").code == 0).then_some(()));
+
+    // Bob lacks the photo on which Erin's grant builds.
+    let refusal = world.home("erin").run(&["enter-album", "trip"], "");
+    assert!(refusal.err.contains("is online, but may not have received your invitation"), "{refusal:?}");
+}
+
+#[test]
 fn a_member_whom_a_removed_curator_has_removed_gets_photos_again() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob", "carol"]);
@@ -196,6 +218,35 @@ fn whoever_is_removed_from_a_successor_gets_nothing_from_its_archive() {
 
     let _carol = carol.up(&[]);
     assert_stays_out(&world, "carol", "lake.bmp", 1);
+}
+
+#[test]
+fn a_computer_that_was_off_during_a_hand_over_hears_of_a_later_removal_from_the_central() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob", "carol", "dave"]);
+    let (bob, carol, dave) = (world.home("bob"), world.home("carol"), world.home("dave"));
+    end_all(peers.split_off(2));
+
+    world.home("alice").ok(&["set-role", "bob", "owner", "--password-file", "pw"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["continue-album", "--yes"]);
+    bob.ok(&["remove-user", "carol"]);
+    end_all(peers);
+
+    let _carol = carol.up(&[]);
+    let _dave = dave.up(&[]);
+    add_photo(&world, &dave, "lake.bmp", 1);
+    assert_stays_out(&world, "carol", "lake.bmp", 1);
+
+    let status = status_of(&dave);
+    assert!(status.contains("trip has a new owner, and bob has removed carol since"), "{status}");
+
+    // She stays out while Dave follows.
+    let _bob = bob.up(&[]);
+    wait_for_photo(&world, "bob", 1);
+    wait_for("dave to follow", || dave.run(&["members"], "").out.lines().any(is_bob_as_owner).then_some(()));
+    assert_stays_out(&world, "carol", "lake.bmp", 1);
+    assert_eq!(access_of(&dave)["paused"].get(0), None);
 }
 
 fn is_bob_as_owner(line: &str) -> bool {

@@ -7,6 +7,7 @@
 //! paused member as a former one (`exclusions`). The shell carries the ops, and stores what [`Engine::take_news_to_store`] returns.
 //! No verdict on an op depends on any of this, so all replicas still reach the same state.
 
+mod hand_overs;
 mod rule;
 mod telling;
 
@@ -18,6 +19,7 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, Digest, HeaderHash, UserId};
 use crdt::member_ops::{MemberOp, MemberOps, RoleChange, UncheckedOp};
 use crdt::op::Op;
+use crdt::succession::HandOver;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::rule::Verdict;
@@ -34,6 +36,8 @@ pub(crate) struct MemberNews {
     detached: MemberOps,
     /// The ops that entered the copy while their signer was doubted.
     late: BTreeSet<HeaderHash>,
+    /// The proved hand-overs that lead to this album from one that was in use here, the oldest first.
+    hand_overs: Vec<HandOver>,
     pub(crate) verdict: Verdict,
 }
 
@@ -45,6 +49,8 @@ pub enum NewsRecord {
     Detached(UncheckedOp),
     /// The mark of a late op.
     Late(HeaderHash),
+    /// The hand-overs that lead to the album.
+    HandOvers(Vec<HandOver>),
 }
 
 /// A record to write or to delete.
@@ -61,10 +67,12 @@ pub struct NewsToStore {
 
 impl MemberNews {
     /// Only the owner and those whom she has ever appointed can sign an op that matters. Nobody else can take up room.
-    fn is_worth_keeping(&self, album: &Album, op: &MemberOp) -> bool {
-        let Some(owner) = album.owner() else { return false };
+    fn is_worth_keeping(&self, album: Option<&Album>, op: &MemberOp) -> bool {
+        let Some(owner) = album.and_then(Album::owner).or(self.heir()) else { return false };
 
-        let is_entitled = is_owner_or_appointed(album, op.by) || self.detached.appoints(&op.by, &owner);
+        let is_entitled = op.by == owner
+            || album.is_some_and(|album| is_owner_or_appointed(album, op.by))
+            || self.detached.appoints(&op.by, &owner);
         is_entitled && self.detached.has_room_for(op, &owner)
     }
 
@@ -97,7 +105,10 @@ impl Engine {
     /// not may be welcome later, when its album or its signer's appointment has arrived.
     pub fn take_member_ops(&mut self, now: u64, ops: &[Arc<MemberOp>]) -> Vec<bool> {
         // The owner's ops come first, since they may appoint the signers of the others.
-        let is_owners = |op: &&Arc<MemberOp>| self.album(&op.album).and_then(Album::owner) == Some(op.by);
+        let is_owners = |op: &&Arc<MemberOp>| {
+            let heir = self.member_news.get(&op.album).and_then(|news| news.heir());
+            self.album(&op.album).and_then(Album::owner).or(heir) == Some(op.by)
+        };
         let (owners, others): (Vec<_>, Vec<_>) = ops.iter().partition(is_owners);
 
         let mut new_ids: BTreeMap<AlbumId, BTreeSet<Digest>> = BTreeMap::new();
@@ -110,8 +121,8 @@ impl Engine {
         for (album, new_ids) in new_ids {
             self.judge_members(now, album);
 
-            if self.ops_about_returning_members(&album).any(|op| new_ids.contains(&op.id)) {
-                self.attach_for_returning_members(now, album);
+            if self.ops_about_waiting_carriers(&album).any(|op| new_ids.contains(&op.id)) {
+                self.attach_for_carriers(now, album);
             }
             self.sync_with_members(now, album);
             self.outbox.push(Action::Access);
@@ -127,6 +138,7 @@ impl Engine {
                 op.trust().into_iter().for_each(|op| news.detached.insert(Arc::new(op)))
             }
             NewsRecord::Late(op) => news.late.extend([op]),
+            NewsRecord::HandOvers(hand_overs) => news.hand_overs = hand_overs,
         }
     }
 
@@ -138,9 +150,14 @@ impl Engine {
 
     /// Forgets the news of an album that leaves this device.
     pub(crate) fn forget_news(&mut self, album: AlbumId) {
+        let absent = self.successors_of(album).filter(|successor| !self.albums.contains_key(successor));
+        for successor in absent.collect::<Vec<_>>() {
+            self.forget_news(successor);
+        }
         let Some(news) = self.member_news.remove(&album) else { return };
 
         let keys = news.detached.iter().map(|op| op.id).chain(news.late.iter().map(|op| Digest(op.0)));
+        let keys = keys.chain(news.heir().map(|_| Digest(album.0)));
         self.news_to_store.extend(keys.map(|key| NewsToStore { album, key, record: None }));
     }
 
@@ -196,9 +213,18 @@ impl Engine {
 
     /// Applies the rule to an album again, after its members or its news have changed.
     pub(crate) fn judge_members(&mut self, now: u64, id: AlbumId) {
+        if self.is_about_to_follow(&id) {
+            for earlier in self.albums_handed_over(|successor| *successor == id) {
+                self.judge_members(now, earlier);
+            }
+        }
+
         let Some(replica) = self.albums.get(&id) else { return };
+        let by_successors = self.pauses_by_successors(&replica.album);
+
         let news = Arc::make_mut(self.member_news.entry(id).or_default());
         news.verdict = Verdict::of(&replica.album, &news.detached, &news.late);
+        news.verdict.add_pauses_by_successors(by_successors);
 
         // If a write that is under way fails, the album goes back to what the disk has, and the news is needed again.
         if !self.outbox.is_writing(id) {
@@ -210,9 +236,9 @@ impl Engine {
         self.update_members(now, id);
     }
 
-    /// A member who was removed and let in again stays paused until the copy has both ops. If nothing else happened in between, their
-    /// past is here already, and no other device is needed for that.
-    fn attach_for_returning_members(&mut self, now: u64, id: AlbumId) {
+    /// A carrier may have nothing to bring: a member who was removed and let in again has missed both ops, and a newcomer may have no
+    /// copy yet. If nothing else happened in the album meanwhile, the past of those ops is here already, and they enter the copy.
+    pub(crate) fn attach_for_carriers(&mut self, now: u64, id: AlbumId) {
         let mut tried = BTreeSet::new();
         while tried.len() < ATTACHED_MAX
             && let Some(op) = self.attachable_op(&id, &tried)
@@ -222,13 +248,14 @@ impl Engine {
         }
     }
 
-    /// The detached ops that count, and that are about such a member.
-    fn ops_about_returning_members(&self, id: &AlbumId) -> impl Iterator<Item = &Arc<MemberOp>> {
-        self.album(id).zip(self.verdict(id)).into_iter().flat_map(|(album, verdict)| {
-            let is_returning = move |change: &RoleChange| {
-                verdict.carriers.contains(&change.user) && album.was_named(&change.user)
+    /// The detached ops that count, and that are about a carrier who is known to the copy or is linked.
+    fn ops_about_waiting_carriers(&self, id: &AlbumId) -> impl Iterator<Item = &Arc<MemberOp>> {
+        self.album(id).zip(self.verdict(id)).into_iter().flat_map(move |(album, verdict)| {
+            let is_waiting = move |change: &RoleChange| {
+                let is_linked = || self.links.devices().any(|(_, user)| user == change.user);
+                verdict.carriers.contains(&change.user) && (album.was_named(&change.user) || is_linked())
             };
-            verdict.wanted.iter().filter(move |op| op.changes.iter().any(is_returning))
+            verdict.wanted.iter().filter(move |op| op.changes.iter().any(is_waiting))
         })
     }
 
@@ -248,7 +275,7 @@ impl Engine {
                 && !verdict.doubts(op.by, op.text.by.device)
                 && Op::decode(&op.text.op).is_ok_and(|op| has_parents(&op))
         };
-        self.ops_about_returning_members(id).find(is_attachable).cloned()
+        self.ops_about_waiting_carriers(id).find(is_attachable).cloned()
     }
 
     fn has_member_op(&self, op: &MemberOp) -> bool {
@@ -258,9 +285,13 @@ impl Engine {
 
     /// Returns whether the op was kept.
     fn keep_detached(&mut self, op: &Arc<MemberOp>) -> bool {
-        let Some(replica) = self.albums.get(&op.album) else { return false };
+        let album = self.albums.get(&op.album).map(|replica| &*replica.album);
+        if album.is_none() && !self.is_about_to_follow(&op.album) {
+            return false;
+        }
+
         let news = self.member_news.entry(op.album).or_default();
-        if !news.is_worth_keeping(&replica.album, op) {
+        if !news.is_worth_keeping(album, op) {
             return false;
         }
 

@@ -14,6 +14,7 @@
 //! 5. A removal by a revoked device pauses, although the album has it on hold. That ends when the owner, knowing of the
 //!    revocation, adds or removes that member.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -43,6 +44,8 @@ pub enum PauseCause {
     RevokedDevice,
     /// The member was let in by a doubted signer.
     LateGrant,
+    /// A removal from a successor that this device has yet to follow (`hand_overs`).
+    Successor,
 }
 
 /// What the rule makes of one album.
@@ -115,6 +118,17 @@ impl Verdict {
         verdict.paused = verdict.find_pauses(&copy);
         verdict.carriers = verdict.find_carriers(album);
         verdict
+    }
+
+    /// Adds the pauses by a successor. Those members are carriers, since they may be the first to bring the hand-over, or the news
+    /// that it was taken back.
+    pub(crate) fn add_pauses_by_successors(&mut self, pauses: BTreeMap<UserId, Pause>) {
+        for (user, pause) in pauses {
+            if let Entry::Vacant(entry) = self.paused.entry(user) {
+                entry.insert(pause);
+                self.carriers.insert(user);
+            }
+        }
     }
 
     /// Whether a detached op may have ended this signer's right to change members.

@@ -7,7 +7,7 @@ use crdt::Album;
 use crdt::id::{AlbumId, Digest, HeaderHash, PublicKey, UserId};
 use crdt::member_ops::{MemberOp, member_op_id};
 
-use super::{appointments_of, is_owner_or_appointed};
+use super::{PauseCause, appointments_of, is_owner_or_appointed};
 use crate::Engine;
 
 /// Ops about members by their ids, each with its hash. [`Engine::member_ops`] gives their texts, which take longer to make.
@@ -33,7 +33,8 @@ impl Engine {
 
         // A removal that is on hold does not travel with the album.
         let mut ops: Vec<(HeaderHash, UserId)> = self.detached_ops(album).collect();
-        ops.extend(self.pauses(id).map(|(_, pause)| (pause.op, pause.by)));
+        let by_own_ops = self.pauses(id).filter(|(_, pause)| pause.cause != PauseCause::Successor);
+        ops.extend(by_own_ops.map(|(_, pause)| (pause.op, pause.by)));
 
         // A peer that does not know this user as a member fetches nothing from here, until it has heard of their grant.
         let own_grants = self.me.iter().flat_map(|me| album.grants_to(me.author.user()));

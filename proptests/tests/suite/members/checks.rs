@@ -172,7 +172,7 @@ impl Family {
     fn users_named_by_status(&self) -> BTreeSet<PeerIndex> {
         let pauses = self.members().into_iter().flat_map(|at| self.world.engine(at).pauses(&self.album));
         let named = pauses.map(|(user, pause)| match pause.cause {
-            PauseCause::Removal | PauseCause::RevokedDevice => user,
+            PauseCause::Removal | PauseCause::RevokedDevice | PauseCause::Successor => user,
             PauseCause::LateGrant => pause.by,
         });
         named.filter_map(|user| (BOB..=EVE).find(|at| self.user(*at) == user)).collect()

@@ -3,6 +3,7 @@
 
 mod checks;
 mod family;
+mod hand_overs;
 mod history;
 mod model;
 
@@ -139,6 +140,7 @@ fn a_new_or_returning_member_syncs_with_one_who_was_off_while_the_inviter_is_off
     let stories = [
         ("laptop removes dave; laptop adds dave; laptop visits; bob visits; meet bob dave", 4),
         ("laptop adds eve; laptop visits; meet laptop eve; meet; bob visits; meet bob eve", EVE),
+        ("laptop adds eve; laptop visits; bob visits; meet bob eve", EVE),
         ("bob adds eve; bob visits; meet bob eve; meet; dave visits; meet dave eve", EVE),
         (
             "laptop removes dave; laptop photo; laptop adds dave; laptop visits; meet laptop dave; meet; bob visits; meet bob dave",

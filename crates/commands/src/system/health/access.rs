@@ -44,6 +44,9 @@ pub(crate) struct PausedEntry {
     /// Whether they did so on a computer that is revoked now.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) revoked: bool,
+    /// Whether they did so in a successor of the album, which this computer has yet to follow.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) in_successor: bool,
     /// The album's owner, who can settle it, unless that is this user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) owner: Option<String>,
@@ -110,13 +113,16 @@ impl AccessReport {
                 album: album.name().to_owned(),
                 by: node.name_of(&pause.by),
                 revoked: is_revoked || pause.cause == PauseCause::RevokedDevice,
+                in_successor: pause.cause == PauseCause::Successor,
                 owner: album
                     .owner()
                     .filter(|owner| Some(*owner) != node.user())
                     .map(|owner| node.name_of(&owner)),
             };
             match pause.cause {
-                PauseCause::Removal | PauseCause::RevokedDevice => report.paused.push(entry),
+                PauseCause::Removal | PauseCause::RevokedDevice | PauseCause::Successor => {
+                    report.paused.push(entry)
+                }
                 PauseCause::LateGrant => report.waiting.push(entry),
             }
         }
@@ -172,7 +178,13 @@ impl AccessReport {
                 [&entry.user, &entry.album, &entry.by].map(|it| shorten(it, USER_NAME_COLUMNS));
             let advice = entry.advice(&entry.user);
 
-            if entry.revoked {
+            if entry.in_successor {
+                let text = format!(
+                    "{album} has a new owner, and {by} has removed {user} since, so they get nothing"
+                );
+                let advice = "this computer follows as soon as it meets one that has; leave it on";
+                add("warning", text, advice.to_owned());
+            } else if entry.revoked {
                 let text = format!(
                     "a revoked computer of {by} has removed {user} from {album}, so they get nothing"
                 );

@@ -75,9 +75,9 @@ impl MemberOpExchange {
 
         let ids: Vec<AlbumId> = albums.keys().copied().filter(|id| only.is_none_or(|it| it == *id)).collect();
         let read_versions = move |node: &mut Node| {
-            let here =
-                ids.into_iter().filter(|id| node.engine.album(id).is_some_and(crdt::Album::has_genesis));
-            here.map(|id| (id, node.engine.member_ops_version(&id))).collect::<Vec<_>>()
+            let is_here = |id: &AlbumId| node.engine.album(id).is_some_and(crdt::Album::has_genesis);
+            let wanted = ids.into_iter().filter(|id| is_here(id) || node.engine.is_about_to_follow(id));
+            wanted.map(|id| (id, node.engine.member_ops_version(&id))).collect::<Vec<_>>()
         };
 
         for (id, version) in handle.with(read_versions).await.unwrap_or_default() {
