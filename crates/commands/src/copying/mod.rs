@@ -225,11 +225,20 @@ impl Plan {
         let albums = library_with(node, from);
         let stacks = node::stacks::current(node, from);
         let Self { is_move, comments: whose, .. } = *self;
+        let mut corrections = Vec::new();
         for (&file, &is_new) in &files {
             let photo = Photo::among(&albums, stacks.top_above(&file).unwrap_or(file));
-            words::Words { node, from, to, file, photo, is_new, is_move, whose, now }.add_to(&mut draft);
+            let words = words::Words { node, from, to, file, photo, is_new, is_move, whose, now };
+            words.add_to(&mut draft);
+            corrections.extend(words.corrections().map(Fact::from));
         }
         crdt::overruled::mark_as_typed(&mut draft.facts);
+
+        // A command has the time of its first fact, which therefore must not be an old correction.
+        if draft.facts.is_empty() {
+            crdt::overruled::mark_as_imported(&mut corrections, now);
+        }
+        draft.facts.extend(corrections);
 
         let mut stars = Copies::new(from, to, me, now);
         stars.add_stars(files.into_keys());

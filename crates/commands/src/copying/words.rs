@@ -42,47 +42,62 @@ impl Words<'_> {
         value != present && (self.is_new || present.is_none())
     }
 
-    /// The fields that have one value.
+    /// The words that have one value.
     fn values(&self) -> impl Iterator<Item = Note> {
-        [Field::Caption, Field::Taken, Field::Place, Field::Turn, Field::Top].into_iter().filter_map(
-            |field| {
-                let value = self.value(field);
-                let present = self.to.noted(&self.file, field);
+        [Field::Caption, Field::Place, Field::Top].into_iter().filter_map(|field| {
+            let own = self.from.noted(&self.file, field);
+            let value = if field == Field::Caption { own.and_then(fitting) } else { own.map(str::to_owned) };
 
-                // A newer value must not stay behind in the trash because an earlier copy has brought the older one. The shown
-                // version is left alone, since the other album's may crop something away.
-                let is_outdated = self.is_move
-                    && field != Field::Top
-                    && present != value.as_deref()
-                    && present.is_some_and(|present| self.from.has_replaced(&self.file, field, present));
-                // A new choice would also settle a conflict there, against a crop that nobody here has seen.
-                let settles_conflict =
-                    field == Field::Top && Edits::of(self.to).lost_cut(&self.file).is_some();
-                let is_written =
-                    is_outdated || (self.replaces(value.as_deref(), present) && !settles_conflict);
-                is_written.then(|| Note::of_file(self.file, field, value, self.now))
-            },
-        )
+            self.is_written(field, value.as_deref()).then(|| Note::of_file(self.file, field, value, self.now))
+        })
     }
 
-    /// What the copy says in such a field. Its notes will be the newest of all albums, so they must not bring back a turn or a date
-    /// that somebody has corrected in another one.
-    fn value(&self, field: Field) -> Option<String> {
-        let own = self.from.noted(&self.file, field);
-        match field {
-            Field::Caption => own.and_then(fitting),
-            Field::Turn => {
-                let degrees = self.photo.turn_of(self.from, &self.file);
-                (degrees > 0).then(|| degrees.to_string())
+    /// The date and the turn that the photo has among all albums. Their notes keep the time of the correction. Otherwise they would
+    /// mask a later one that has not reached this computer yet.
+    pub(super) fn corrections(&self) -> impl Iterator<Item = Note> {
+        [(Field::Taken, self.date()), (Field::Turn, self.turn())].into_iter().filter_map(|(field, value)| {
+            let corrected_at = self.photo.corrected_at(field);
+
+            // Turning a photo back is a correction too, although the other album may show that value without any note.
+            let lacks_correction = self.is_new
+                && self.file == self.photo.file()
+                && corrected_at > self.to.noted_at(&self.file, field);
+            if !lacks_correction && !self.is_written(field, value.as_deref()) {
+                return None;
             }
-            Field::Taken => {
-                let top = self.photo.file();
-                let newest = self.photo.album_of_date().and_then(|album| album.noted(&top, field));
-                let date = if newest == self.from.noted(&top, field) { own } else { newest };
-                date.map(str::to_owned)
-            }
-            _ => own.map(str::to_owned),
-        }
+
+            let entry_time =
+                || self.to.images_of_blob(&self.file).pop().map_or(self.now, |view| view.image.at);
+            Some(Note::of_file(self.file, field, value, corrected_at.unwrap_or_else(entry_time)))
+        })
+    }
+
+    fn date(&self) -> Option<String> {
+        let newest = self.photo.corrected_date();
+        let is_own_newest = newest == self.from.noted(&self.photo.file(), Field::Taken);
+
+        let date = if is_own_newest { self.from.noted(&self.file, Field::Taken) } else { newest };
+        date.map(str::to_owned)
+    }
+
+    fn turn(&self) -> Option<String> {
+        let degrees = self.photo.turn_of(self.from, &self.file);
+        (degrees > 0).then(|| degrees.to_string())
+    }
+
+    fn is_written(&self, field: Field, value: Option<&str>) -> bool {
+        let present = self.to.noted(&self.file, field);
+
+        // A newer value must not stay behind in the trash because an earlier copy has brought the older one. The shown
+        // version is left alone, since the other album's may crop something away.
+        let is_outdated = self.is_move
+            && field != Field::Top
+            && present != value
+            && present.is_some_and(|present| self.from.has_replaced(&self.file, field, present));
+        // A new choice would also settle a conflict there, against a crop that nobody here has seen.
+        let settles_conflict = field == Field::Top && Edits::of(self.to).lost_cut(&self.file).is_some();
+
+        is_outdated || (self.replaces(value, present) && !settles_conflict)
     }
 
     /// Where its date and its place came from.

@@ -1,8 +1,10 @@
 //! What is known about a photo itself, from all albums that have it: its turn, its date and the user's heart.
 //!
 //! Each album has its own notes about a file, and a member may correct a photo in an album that the user's other albums know
-//! nothing of. So the album in which a turn or a date was noted last speaks for it. Words about a photo are not asked here: a
-//! caption, a comment, a person or a place is meant for the members of one album.
+//! nothing of. So the album in which a turn or a date was corrected last speaks for it. A value that a copy has carried over is
+//! no new correction: its note keeps the time of the correction that it stems from.
+//!
+//! Words about a photo are not asked here: a caption, a comment, a person or a place is meant for the members of one album.
 
 use crdt::Album;
 use crdt::id::{BlobHash, UserId};
@@ -46,6 +48,16 @@ impl<'a> Photo<'a> {
         glance.taken.map(String::from)
     }
 
+    /// Its date, unless that is the one with which it was added.
+    pub fn corrected_date(self) -> Option<&'a str> {
+        self.noted_last_in(Field::Taken)?.noted(&self.file, Field::Taken)
+    }
+
+    /// When its turn or its date was corrected last. `None` if no album knows that.
+    pub fn corrected_at(self, field: Field) -> Option<u64> {
+        self.holders().filter_map(|album| self.corrected_in(album, field)).max()
+    }
+
     /// By how many degrees it is shown turned, clockwise.
     pub fn turn(self) -> u16 {
         self.noted_last_in(Field::Turn).map_or(0, |album| album.turn(&self.file))
@@ -65,8 +77,17 @@ impl<'a> Photo<'a> {
     /// A note that clears the field counts like any other. The Lamport times of two albums cannot be compared, so age goes by the
     /// clocks of the notes' authors.
     fn noted_last_in(self, field: Field) -> Option<&'a Album> {
-        let dated = self.holders().filter_map(|album| Some((album.noted_at(&self.file, field)?, album)));
-        dated.max_by_key(|(at, album)| (*at, album.id())).map(|(_, album)| album)
+        let age = |album: &Album| Some((self.corrected_in(album, field), album.noted_at(&self.file, field)?));
+        let dated = self.holders().filter_map(|album| Some((age(album)?, album)));
+        dated.max_by_key(|(age, album)| (*age, album.id())).map(|(_, album)| album)
+    }
+
+    /// A note that has the time of the photo's entry came along with the file, and nobody knows how old its value is. Copies by
+    /// version 0.1.2 have such notes.
+    fn corrected_in(self, album: &Album, field: Field) -> Option<u64> {
+        let at = album.noted_at(&self.file, field)?;
+        let came_with_file = album.images_of_blob(&self.file).iter().any(|view| view.image.at == at);
+        (!came_with_file).then_some(at)
     }
 }
 

@@ -13,7 +13,7 @@ import { nextNumber } from "../harness/world.js";
  * @property {number} turn
  * @property {string} taken
  * @property {number} addedStep The step in which the album got the photo.
- * @property {number} turnStep The step in which the turn was written there, or 0.
+ * @property {number} turnStep The step in which the turn was corrected, there or in the album that it was copied from. It is 0 if it never was.
  * @property {number} takenStep The same for the date.
  * @property {boolean} isHidden
  * @property {string | null} caption
@@ -22,11 +22,11 @@ import { nextNumber } from "../harness/world.js";
 
 /** @typedef {Album & {copies: Map<string, Copy>}} ModelAlbum */
 /** @typedef {{member: Member, page: Page, address: string, albums: ModelAlbum[]}} Person */
-/** @typedef {{person: Person, album: ModelAlbum | null, name: string, hash: string, step: number}} Move Without an album it is made in Photos. */
+/** @typedef {{person: Person, other: Person, album: ModelAlbum | null, name: string, hash: string, step: number}} Move Without an album it is made in Photos. */
 
 const SEED = Number(process.env.SEED ?? 1);
 const STEPS = Number(process.env.STEPS ?? 30);
-const NAMES = ["a.jpg", "b.jpg", "c.jpg"];
+const NAMES = ["a.jpg", "b.jpg", "c.jpg", "d.jpg", "e.jpg"];
 const TAKEN = "2024-07-14T12:20:00";
 const HOUR_MS = 3_600_000;
 
@@ -41,11 +41,21 @@ function pick(choices) {
 /** A person's copies of a photo, the oldest first. @type {(person: Person, name: string) => Copy[]} */
 const copiesOf = ({ albums }, name) => albums.flatMap(({ copies }) => copies.get(name) ?? []).sort((one, other) => one.addedStep - other.addedStep);
 
+/** @type {(person: Person, name: string, key: "turnStep" | "takenStep") => Copy} */
+const newestCopy = (person, name, key) => copiesOf(person, name).reduce((last, copy) => (copy[key] > last[key] ? copy : last));
+
 /** What a person's Photos shows. @type {(person: Person, name: string) => {turn: number, taken: string, hasHeart: boolean}} */
 function inPhotos(person, name) {
-  const copies = copiesOf(person, name);
-  const newest = (/** @type {"turnStep" | "takenStep"} */ key) => copies.reduce((last, copy) => (copy[key] > last[key] ? copy : last));
-  return { turn: newest("turnStep").turn, taken: newest("takenStep").taken, hasHeart: copies.some(({ hearts }) => hearts.has(person.member)) };
+  const hasHeart = copiesOf(person, name).some(({ hearts }) => hearts.has(person.member));
+  return { turn: newestCopy(person, name, "turnStep").turn, taken: newestCopy(person, name, "takenStep").taken, hasHeart };
+}
+
+/** What an album has after a person has copied a photo there. @type {(move: Move, source: Copy, to: ModelAlbum) => Copy} */
+function copied({ person, name, step }, source, to) {
+  const { turn, turnStep } = newestCopy(person, name, "turnStep");
+  const { taken, takenStep } = newestCopy(person, name, "takenStep");
+  const hearts = new Set([...source.hearts].filter((member) => to.members.includes(member)));
+  return { ...source, turn, turnStep, taken, takenStep, hearts, addedStep: step };
 }
 
 /** @type {(move: Move) => {turn: number, taken: string, hasHeart: boolean}} */
@@ -107,7 +117,7 @@ const MOVES = {
   },
 
   async add(move) {
-    const { person, name, step } = move;
+    const { person, name } = move;
     const source = move.album?.copies.get(name) ?? copiesOf(person, name)[0];
     const others = person.albums.filter(({ copies }) => copies.get(name) !== source);
     const lacking = others.filter(({ copies }) => !copies.has(name));
@@ -128,9 +138,26 @@ const MOVES = {
     }
     await expect(page.getByText(`Copied 1 photo to ${to.name}`)).toBeVisible();
 
-    const { turn, taken } = inPhotos(person, name);
-    const hearts = new Set([...source.hearts].filter((member) => to.members.includes(member)));
-    to.copies.set(name, { ...source, turn, taken, hearts, addedStep: step, turnStep: turn ? step : 0, takenStep: taken === TAKEN ? 0 : step });
+    to.copies.set(name, copied(move, source, to));
+  },
+
+  // One member corrects a photo. The other one corrects it again while offline, and the first one copies it meanwhile.
+  async copyApartInShell(move) {
+    const { person, other, name, step } = move;
+    const album = other.albums.find((shared) => person.albums.includes(shared) && shared.copies.has(name));
+    const to = person.albums.find(({ copies }) => !copies.has(name));
+    if (!album || !to) return;
+
+    const correct = MOVES[pick(["turnInShell", "shiftInShell"])];
+    await correct({ ...move, album, step: step - 0.5 });
+    await album.sync();
+    const copy = copied(move, album.copies.get(name), to);
+
+    await other.member.run("offline");
+    await correct({ ...move, person: other, album });
+    await album.run(person.member, "copy-image", name, "--to", to.id);
+    await other.member.run("online");
+    to.copies.set(name, copy);
   },
 
   // The commands of the shell change one album, so these make the albums disagree.
@@ -156,8 +183,7 @@ const MOVES = {
     const copy = album.copies.get(name);
     if (copy.isHidden) return;
 
-    // The box lies in the middle, so it is the same part however the photo is turned.
-    await album.run(person.member, "filter", name, "hide:25%,25%,50%,50%", "--show");
+    await album.run(person.member, "filter", name, "hide:25,25,50,50", "--show");
     copy.isHidden = true;
   },
 };
@@ -189,12 +215,12 @@ test("amid random corrections, boxes, hearts and copies, each album and Photos s
   const camera = await Album.make(ann, { name: "Camera", photos: NAMES.map((name) => ({ name, taken: TAKEN, picture: 0 })) });
   const family = await Album.make(ann, { name: "Family", photos: 0, members });
   const club = await Album.make(ann, { name: "Club", photos: 0, members });
-  await camera.run(ann, "copy-image", ...NAMES.slice(0, 2), "--to", family.id);
+  await camera.run(ann, "copy-image", ...NAMES.slice(1), "--to", family.id);
   await family.sync();
 
   const untouched = { turn: 0, taken: TAKEN, turnStep: 0, takenStep: 0, isHidden: false, caption: null };
   const copiesNamed = (names, addedStep) => new Map(names.map((name) => [name, { ...untouched, addedStep, hearts: new Set() }]));
-  [camera.copies, family.copies, club.copies] = [copiesNamed(NAMES, -1), copiesNamed(NAMES.slice(0, 2), 0), new Map()];
+  [camera.copies, family.copies, club.copies] = [copiesNamed(NAMES, -1), copiesNamed(NAMES.slice(1), 0), new Map()];
 
   const bensPage = await newPage();
   const people = [
@@ -205,13 +231,14 @@ test("amid random corrections, boxes, hearts and copies, each album and Photos s
 
   for (let step = 1; step <= STEPS; step++) {
     const person = pick(people);
-    const kind = pick([...Object.keys(MOVES), "add", "shift"]);
+    const other = people.find((each) => each !== person);
+    const kind = pick([...Object.keys(MOVES), "add", "shift", "copyApartInShell"]);
     const album = pick(person.albums.filter(({ copies }) => copies.size > 0));
     const name = pick([...album.copies.keys()]);
     const isInPhotos = !kind.endsWith("InShell") && pick([true, false]);
 
     await test.step(`seed ${SEED}, step ${step}: ${kind} ${name} by ${person.member.name} in ${isInPhotos ? "Photos" : album.name}`, async () => {
-      await MOVES[kind]({ person, album: isInPhotos ? null : album, name, hash: hashes[name], step });
+      await MOVES[kind]({ person, other, album: isInPhotos ? null : album, name, hash: hashes[name], step });
       await Promise.all([family.sync(), club.sync()]);
       for (const each of people) await check(each);
     });
