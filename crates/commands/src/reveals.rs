@@ -13,8 +13,13 @@ pub enum Reveals<R> {
     /// (`system/uncovers.rs`).
     CutParts(fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>),
     /// It lets others see an album, and so also what phones send there later. The function says which album, or `None` if these
-    /// arguments share nothing new (`phones/feeders.rs`).
+    /// arguments share nothing new (`phones/feeders.rs`). They also see what only other albums hide of its photos.
     Album(fn(&R) -> Option<SharedAlbum>),
+    /// As `Album`, for a link whose terms decide which pictures it shows. `uncovered` finds those that other albums hide a part of.
+    Link {
+        album: fn(&R) -> Option<String>,
+        uncovered: fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>,
+    },
     /// It carries out another request, which declares that itself.
     AsInnerRequest,
     /// Only the gallery's page sends it, and the page asks by itself (`core/uncovering.js`).
@@ -37,7 +42,7 @@ pub struct UncoveredPhoto {
     pub edit: Option<String>,
     /// Whether a box of `hide` is lost, and not only a crop or a background.
     pub hides: bool,
-    /// For a copy: the album that has this edit. It is left out if the copy only lacks the edit of the album that it comes from.
+    /// The album that has this edit. It is left out if the photo only loses the edit of the album that it comes from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub album: Option<String>,
 }
@@ -47,6 +52,7 @@ pub(crate) enum Revealed<'a> {
     Nothing,
     CutParts(FindUncovered<'a>),
     Album(SharedAlbum),
+    Link(Option<String>, FindUncovered<'a>),
 }
 
 type FindUncovered<'a> = Box<dyn FnOnce(&Snapshot) -> Result<Vec<UncoveredPhoto>> + 'a>;
@@ -56,6 +62,9 @@ impl<R> Reveals<R> {
         match self {
             Reveals::CutParts(find) => Revealed::CutParts(Box::new(move |node| find(request, node))),
             Reveals::Album(which) => which(request).map_or(Revealed::Nothing, Revealed::Album),
+            Reveals::Link { album, uncovered } => {
+                Revealed::Link(album(request), Box::new(move |node| uncovered(request, node)))
+            }
             Reveals::Nothing | Reveals::AsInnerRequest | Reveals::WhatThePageAsksAbout => Revealed::Nothing,
         }
     }

@@ -7,7 +7,7 @@
 //! | `filtered/HASH?recipe=…&side=…` | the image with a chain of filters applied |
 //! | `made/HASH/ROW` | a strip of the picture that has won a vote on the album's stage |
 //!
-//! The first two take `?turn=90` in place of the album's turn, since among all photos another album's may count.
+//! The first three take `?turn=90` in place of the album's turn, since among all photos another album's may count.
 //!
 //! `pictures/` makes the JPEGs, and `clips.rs` the GIFs.
 
@@ -37,9 +37,7 @@ pub struct FilteredQuery {
     /// Whether a clip shall play. Otherwise only its first frame is sent.
     #[serde(default, rename = "moves")]
     plays_clip: bool,
-    /// Only makes the browser ask again after a turn; the album says how the picture is turned.
-    #[serde(rename = "turn")]
-    _turn: Option<u16>,
+    turn: Option<u16>,
 }
 
 pub async fn send_filtered_picture(
@@ -49,7 +47,7 @@ pub async fn send_filtered_picture(
     query: Result<Query<FilteredQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
-    let Ok(Query(FilteredQuery { recipe, plays_clip, side, .. })) = query else {
+    let Ok(Query(FilteredQuery { recipe, plays_clip, side, turn })) = query else {
         return refuse_query("there is no recipe, or side is no number");
     };
     if side.is_some_and(|side| !(FILTERED_SIDE_MIN..=PICTURE_SIDE_MAX).contains(&side)) {
@@ -57,7 +55,7 @@ pub async fn send_filtered_picture(
     }
     let Gallery { node, pictures, clips, .. } = &*gallery;
     let answer = async {
-        let image = pictures.find(node, &album, &hash).await?;
+        let image = turned(pictures.find(node, &album, &hash).await?, turn);
         if plays_clip
             && may_move(&image)
             && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(recipe.clone()), image.turn).await
@@ -131,10 +129,7 @@ async fn send_picture(
     headers: &HeaderMap,
 ) -> Result<Answer> {
     let Gallery { node, pictures, clips, .. } = gallery;
-    let mut image = pictures.find(node, album, hash).await?;
-    if let Some(Query(TurnQuery { turn: turn @ (0 | 90 | 180 | 270) })) = turn {
-        image.turn = turn;
-    }
+    let image = turned(pictures.find(node, album, hash).await?, turn.map(|query| query.turn));
 
     if size != Size::Small
         && may_move(&image)
@@ -157,6 +152,13 @@ pub async fn send_still_picture(
     let image = pictures.find(node, album, hash).await?;
 
     send_jpeg(headers, &image, &format!("{size:?}"), Box::pin(pictures.get(node, album, &image, size))).await
+}
+
+fn turned(mut image: StoredFile, turn_in_address: Option<u16>) -> StoredFile {
+    if let Some(turn @ (0 | 90 | 180 | 270)) = turn_in_address {
+        image.turn = turn;
+    }
+    image
 }
 
 fn may_move(image: &StoredFile) -> bool {

@@ -121,6 +121,76 @@ fn the_newest_turn_and_date_count_and_a_copy_brings_no_older_ones_back() {
 }
 
 #[test]
+fn a_copy_masks_no_correction_that_had_not_arrived() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    world.image("1.bmp", 1);
+    let among_all = || {
+        let image = &over_all(&alice, "get-images")["images"][0];
+        json!([image["turn"], image["taken"]])
+    };
+
+    run_lines(&alice, &["create-album club", "create-album best", "enter-album trip"]);
+    run_lines(&alice, &["add-image 1.bmp", "set-date 1.bmp --to 2019-07-14", "turn 1.bmp right"]);
+    world.sync(&["alice", "bob"]);
+
+    run_lines(&bob, &["offline", "set-date 1.bmp --to 2001-01-01", "turn 1.bmp right"]);
+    run_lines(&alice, &["copy-image 1.bmp --to club"]);
+    bob.ok(&["online"]);
+    world.sync(&["alice", "bob"]);
+    let corrected = json!([180, "2001-01-01T00:00:00"]);
+    assert_eq!(among_all(), corrected);
+
+    // The correction still counts once the album in which it was made has lost the photo.
+    run_lines(&alice, &["move-image 1.bmp --to best"]);
+    assert_eq!(among_all(), corrected);
+}
+
+#[test]
+fn whatever_gives_an_album_to_others_tells_of_a_part_that_another_album_hides() {
+    let world = World::new();
+    let _peers = [world.trip(&["alice"]), vec![world.up("bob", &["--register"])]];
+    let home = world.home("alice");
+    (1..=2).for_each(|seed| world.image(&format!("{seed}.bmp"), seed));
+    run_lines(
+        &home,
+        &[
+            "add-image 1.bmp 2.bmp",
+            "tag sea 2.bmp",
+            "create-album family",
+            "copy-image *.bmp --album trip --to family",
+            "filter 1.bmp hide:0,0,2,2 --show --as covered.png",
+            "filter 2.bmp crop:0,0,2,2 --show",
+            "enter-album trip",
+        ],
+    );
+    let run = |line: &str| home.json(&Vec::from_iter(line.split(' ')));
+    let hidden = json!([{"photo": "1.bmp", "edit": "covered.png", "hides": true, "album": "family"}]);
+
+    for line in ["guest-link", "add-user bob", "export --web page", "publish space --url http://127.0.0.1:0"]
+    {
+        assert_eq!(run(line)["uncovered"], hidden, "{line}");
+    }
+    for line in
+        ["export files", "export prints --shown", "export --zip prints.zip --shown", "save 1.bmp saved.bmp"]
+    {
+        assert_eq!(run(line)["may_show_more"], json!(["1.bmp"]), "{line}");
+    }
+
+    let link = run("publish space --url http://127.0.0.1:0 --tag sea");
+    assert_eq!(link.get("uncovered"), None);
+    let change = format!("published --change {} --all-photos", link["id"].as_str().unwrap());
+    assert_eq!(run(&change)["uncovered"], hidden);
+
+    // This crop leaves the hidden part out, so only its original has it.
+    run("filter 1.bmp crop:2,0,2,2 --show");
+    assert_eq!(run("guest-link").get("uncovered"), None);
+    assert_eq!(run("guest-link --originals")["uncovered"], hidden);
+    assert_eq!(run("guest-link --album family --originals").get("uncovered"), None);
+}
+
+#[test]
 fn a_copy_tells_of_a_part_that_another_album_hides_but_not_of_its_crop() {
     let world = World::new();
     let _peer = world.trip(&["alice"]);

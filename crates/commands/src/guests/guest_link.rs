@@ -10,9 +10,11 @@ use crate::entrances::{
     Audience, Guest, Holder, Record, THIS_MACHINE, change_record, lan_address, new_secret, time_text,
     unserved_note,
 };
+use crate::outsiders::hidden_parts::uncovered_by_sharing;
 use crate::outsiders::left_out::LeftOut;
 use crate::outsiders::{Grant, Outside, Withheld};
 use crate::prelude::*;
+use crate::selection::select::SelectFlags;
 
 /// Number of guest links that are open at once.
 const GUEST_LINKS_MAX: usize = 100;
@@ -177,7 +179,13 @@ impl GuestLinkEntry {
 
 impl Command for MakeGuestLink {
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Link {
+        album: |request| request.album.clone(),
+        uncovered: |request, node| {
+            let grant = Grant { originals: request.originals, names: false, chosen: request.chosen.clone() };
+            uncovered_by_sharing(node, request.album.as_deref(), &SelectFlags::default(), grant)
+        },
+    };
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let MakeGuestLink { album, seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;

@@ -4,6 +4,7 @@
 //! the camera's preview of the whole photo inside.
 
 use crate::outsiders::cuts::{Edits, has_cut};
+use crate::outsiders::hidden_parts::HiddenParts;
 use crate::prelude::*;
 
 /// The added key of `save` and `export`.
@@ -26,14 +27,16 @@ impl CutWarning {
     ) -> Self {
         let stacks = node::stacks::current(node, album);
         let edits = Edits::of(album);
+        let hidden = HiddenParts::in_other_albums(node, album);
         let mut names = Vec::new();
 
         for (file, name) in files {
             let photo = stacks.top_above(&file).unwrap_or(file);
             let lineage = edits.lineage(file);
             let is_cut = lineage.iter().flat_map(|lineage| &lineage.steps).any(|step| has_cut(step));
+            let lacks_cut = edits.undone_by(&stacks, photo, lineage.as_ref()).is_some();
 
-            if is_cut || edits.undone_by(&stacks, photo, lineage.as_ref()).is_some() {
+            if is_cut || lacks_cut || hidden.shown_by(file, lineage.as_ref()).is_some() {
                 names.push(name.clone());
             }
         }

@@ -14,6 +14,7 @@ use super::writing::shown::{FinishedWriter, finished_images};
 use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
 use crate::common::transfers;
 use crate::outsiders::cuts::Edits;
+use crate::outsiders::hidden_parts::HiddenParts;
 use crate::outsiders::left_out::undecoded_kind;
 use crate::prelude::*;
 use crate::progress::report_progress;
@@ -126,6 +127,7 @@ impl ExportShown {
         let album = node.album(self.album.as_deref())?;
         let stacks = node::stacks::current(node, album);
         let edits = Edits::of(album);
+        let hidden = HiddenParts::in_other_albums(node, album);
 
         let mut photos: BTreeMap<BlobHash, Vec<BlobHash>> = BTreeMap::new();
         for view in self.select.find(node, album)?.views {
@@ -149,13 +151,14 @@ impl ExportShown {
             }
 
             // Whoever selects a crop that the album does not show may expect to get that crop.
-            if selected.iter().all(|file| edits.shows_more(lineage.as_ref(), *file)) {
+            let lacks_crop = selected.iter().all(|file| edits.shows_more(lineage.as_ref(), *file));
+            if lacks_crop || hidden.shown_by(picture, lineage.as_ref()).is_some() {
                 warning.may_show_more.push(name);
             }
             pictures.push(picture);
         }
 
-        let mut images = finished_images(album, &stacks, &pictures, self.wishes);
+        let mut images = finished_images(album, &[album], &stacks, &pictures, self.wishes);
         let as_stored = |(image, finishing): &mut (ImageToWrite, Option<Finishing>)| {
             finishing.as_ref().is_none_or(Finishing::only_strips_place)
                 && !self.may_go_as_stored(album, &image.hash)

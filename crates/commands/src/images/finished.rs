@@ -9,10 +9,10 @@
 
 use codec::Media;
 use crdt::fact::{Image, Shape};
-use crdt::note::Field;
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use metadata::rewrite::turned_jpeg;
+use node::find::photo::Photo;
 use versions::finishing::{LastTouches, Origin, Resolution, SourceFacts};
 
 use super::turning::{shrunk, turned};
@@ -112,14 +112,16 @@ fn media_after_turn(stored: Media) -> Option<Media> {
 impl Finishing {
     /// For a picture in the stack of `photo`. It gets the date and the place of `named`, which is one of the two. `None` if the stored
     /// file is finished, or nothing can be done with it. Such a file keeps its place, whatever the user wishes.
+    /// The turn is the one that the photo has `among` some albums.
     pub(crate) fn of(
         album: &Album,
+        among: &[&Album],
         picture: &Image,
         photo: &Image,
         named: &Image,
         wishes: FileWishes,
     ) -> Option<Self> {
-        let finishing = Self::with_place(album, picture, photo, named, wishes.jpeg);
+        let finishing = Self::with_place(album, among, picture, photo, named, wishes.jpeg);
         if !wishes.strip_gps {
             return finishing;
         }
@@ -162,17 +164,19 @@ impl Finishing {
 
     fn with_place(
         album: &Album,
+        among: &[&Album],
         picture: &Image,
         photo: &Image,
         named: &Image,
         wish: Option<JpegWish>,
     ) -> Option<Self> {
-        let turn = album.turn(&picture.hash);
+        let turn = Photo::among(among, photo.hash).turn_of(album, &picture.hash);
         let conversion = wish.filter(|wish| !wish.is_met_by(picture));
 
         // Of the JPEGs of one export, the small ones must not tell another date or place than those that are written anew.
-        let is_corrected =
-            |file: &BlobHash| album.noted(file, Field::Taken).is_some() || album.place(file).is_some();
+        let is_corrected = |file: &BlobHash| {
+            Photo::among(among, *file).corrected_date().is_some() || album.place(file).is_some()
+        };
         let needs_corrections = wish.is_some() && (is_corrected(&named.hash) || is_corrected(&photo.hash));
         if turn == 0 && picture.version.is_none() && conversion.is_none() && !needs_corrections {
             return None;

@@ -48,11 +48,6 @@ impl ChosenPhotos {
         ChosenPhotos(Arc::new(self.0.iter().copied().chain(tops).collect()))
     }
 
-    /// The tops of their stacks.
-    pub(crate) fn photos(&self) -> impl Iterator<Item = BlobHash> {
-        self.0.iter().copied()
-    }
-
     pub(crate) fn count(&self) -> u64 {
         self.0.len() as u64
     }

@@ -9,6 +9,7 @@
 
 pub(crate) mod chosen;
 pub(crate) mod cuts;
+pub(crate) mod hidden_parts;
 pub(crate) mod left_out;
 pub(crate) mod places;
 pub(crate) mod tags;

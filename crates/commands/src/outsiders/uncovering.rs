@@ -25,6 +25,18 @@ pub(crate) struct UncoveredKeys {
 impl ReplyKeys for UncoveredKeys {}
 
 impl UncoveredKeys {
+    /// Says what a command has uncovered, also if it has failed halfway. The reply inside a failure has no added keys.
+    pub fn add_to(&self, result: Result<Reply>) -> Result<Reply> {
+        match result {
+            Ok(reply) => Ok(reply.with_keys(self)),
+            Err(mut failure) if failure.code == Code::Partial => {
+                failure.hint.extend(self.lines("may show").lines().map(|line| format!("; {line}")));
+                Err(failure)
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+
     /// One line for each photo. `verb` is "shows" or "would show".
     pub fn lines(&self, verb: &str) -> String {
         let mut lines = String::new();

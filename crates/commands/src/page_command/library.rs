@@ -3,11 +3,16 @@
 use crdt::history::Deed;
 use node::find::photo::HEART_STARS;
 
-use super::input::Input;
+use super::input::{Input, refusal};
+use super::request_for;
 use crate::albums::only_here::photos_only_in;
-use crate::api::{GalleryAct, GalleryChange, SetDate, Tiles, TilesFrom, TimelineView, Turn};
+use crate::api::{
+    GalleryAct, GalleryChange, MakeGuestLink, Originals, SetDate, Tiles, TilesFrom, TimelineView, Turn,
+    Uncovers,
+};
 use crate::copying::transfer::Transfer;
 use crate::dates::correction::{Correction, CorrectionOf};
+use crate::outsiders::chosen::ChosenPhotos;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
@@ -52,6 +57,41 @@ pub(super) fn transfer(page: &mut Input<'_>, is_move: bool) -> Result<Transfer> 
     })
 }
 
+/// Asks what the command in the field `of` would uncover. That gets the other fields and the images, and is not carried out.
+pub(super) fn uncovers(page: &mut Input<'_>) -> Result<Uncovers> {
+    let command: String = page.required("of")?;
+
+    // A download and a guest link to a whole album have routes of their own, and no command.
+    let request = match command.as_str() {
+        "download" => {
+            Originals { album: page.album()?, images: page.images()?, stacks: page.get("stacks")? }.into()
+        }
+        "guest-link" => {
+            let chosen = page.if_chosen(Input::chosen_photos)?;
+            guest_link(page, chosen)?.into()
+        }
+        _ => {
+            let rule = request_for(&command).ok_or_else(|| refusal("there is no such command".into()))?;
+            rule.make_request(page)?
+        }
+    };
+    Ok(Uncovers { request: Box::new(request) })
+}
+
+pub(super) fn guest_link(page: &mut Input<'_>, chosen: Option<ChosenPhotos>) -> Result<MakeGuestLink> {
+    Ok(MakeGuestLink {
+        album: page.album()?,
+        chosen,
+        seconds: page.required("seconds")?,
+        bytes: None,
+        originals: page.get("originals")?,
+        comment: page.get("comment")?,
+        names: page.get("names")?,
+        label: page.get("label")?,
+        no_lan: false,
+    })
+}
+
 /// An empty page of tiles, whose `total` counts the photos that are in no other album.
 pub(super) fn count_only_here(page: &mut Input<'_>) -> Result<Tiles> {
     let photos = photos_only_in(page.node, page.album_itself()?);
@@ -65,7 +105,7 @@ pub(super) fn count_only_here(page: &mut Input<'_>) -> Result<Tiles> {
 pub(super) fn take_heart_back(page: &mut Input<'_>) -> Result<GalleryAct> {
     let images = page.images()?;
     let [image] = &images[..] else {
-        return Err(super::input::refusal("this command takes one image".to_owned()));
+        return Err(refusal("this command takes one image".to_owned()));
     };
 
     let album = page.album_itself()?;

@@ -159,13 +159,7 @@ fn request_for(command: &str) -> Option<Rule> {
         "set-top" => {
             at_home(|page| Ok(SetTop { album: page.album()?, names: Vec::new(), select: page.select()? }))
         }
-        // The field `of` names a command, which gets the other fields and the images, and is not carried out.
-        "uncovers" => anywhere(|page| {
-            let command: String = page.required("of")?;
-            let rule =
-                request_for(&command).ok_or_else(|| input::refusal("there is no such command".into()))?;
-            Ok(Uncovers { request: Box::new(rule.make_request(page)?) })
-        }),
+        "uncovers" => anywhere(library::uncovers),
         "copy-image" => anywhere(|page| library::transfer(page, false)),
         "move-image" => at_home(|page| library::transfer(page, true)),
         "only-here" => anywhere(library::count_only_here),
@@ -442,17 +436,8 @@ fn request_for(command: &str) -> Option<Rule> {
 
         // A guest link to chosen photos. It cannot let guests add, since they would not see what they have added.
         "guest-link" => at_home(|page| {
-            Ok(MakeGuestLink {
-                album: page.album()?,
-                chosen: Some(page.chosen_photos()?),
-                seconds: page.required("seconds")?,
-                bytes: None,
-                originals: page.get("originals")?,
-                comment: page.get("comment")?,
-                names: page.get("names")?,
-                label: page.get("label")?,
-                no_lan: false,
-            })
+            let chosen = page.chosen_photos()?;
+            library::guest_link(page, Some(chosen))
         }),
 
         // Published links.

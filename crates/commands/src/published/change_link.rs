@@ -24,6 +24,8 @@ use crate::arguments::when;
 use crate::entrances::announcements::Extent;
 use crate::entrances::{Record, checked_label, new_secret};
 use crate::outsiders::OutgoingPhoto;
+use crate::outsiders::hidden_parts::uncovered_by_files;
+use crate::outsiders::uncovering::UncoveredKeys;
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 
@@ -196,6 +198,7 @@ impl Command for ChangeLink {
         let chooses_photos_again = request.all_photos || request.select != SelectFlags::default();
         (chooses_photos_again && !request.dry_run).then(|| SharedAlbum::OfLink(request.id.clone()))
     });
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn changes(&self) -> bool {
         !self.dry_run
@@ -220,8 +223,14 @@ impl Command for ChangeLink {
             widened: self.widenings(&before, &after),
             ..ChangedLink::default()
         };
+
+        let gained: Vec<BlobHash> = shown_after.difference(&shown_before).copied().collect();
+        let find_uncovered = move |node: &Snapshot| {
+            album_here(node, album).map(|album| uncovered_by_files(node, album, gained))
+        };
+        let uncovered = UncoveredKeys { uncovered: node.read_snapshot(find_uncovered).await?? };
         if self.dry_run {
-            return Ok(Reply::ChangedLink(Box::new(report)));
+            return uncovered.add_to(Ok(Reply::ChangedLink(Box::new(report))));
         }
 
         // The links that are to be updated. A former one comes first, because deleting is more urgent than sending.
@@ -263,10 +272,10 @@ impl Command for ChangeLink {
         report.link =
             PublishedLink::new(&link, album_name, current.status().await).with_intake(&current).await;
         let reply = Reply::ChangedLink(Box::new(report));
-        match failure {
+        uncovered.add_to(match failure {
             None => Ok(reply),
             Some(failure) => Err(Failure { code: Code::Partial, reply: reply.for_failure(), ..failure }),
-        }
+        })
     }
 }
 
@@ -339,7 +348,7 @@ fn has_ended() -> Failure {
     Failure::new(Code::NotFound, "the link has ended", "/publish makes a new one")
 }
 
-/// The album's name, and the photos that a link with these terms shows.
+/// The album's name, and the pictures that a link with these terms shows.
 async fn shown_files(
     node: &Handle,
     album: AlbumId,
@@ -349,7 +358,7 @@ async fn shown_files(
     let link = Arc::new(link.clone());
     let mut files = BTreeSet::new();
     let take = |photo: OutgoingPhoto| {
-        files.insert(photo.file());
+        files.insert(photo.view.image.hash);
     };
 
     let outgoing = Outgoing::read(node, album, Some(&link), progress_sender, take).await?;

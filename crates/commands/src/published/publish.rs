@@ -17,7 +17,9 @@ use super::update::{Care, update};
 use crate::arguments::when;
 use crate::entrances::shared_album::require_right;
 use crate::entrances::{Record, checked_label, folder_of, new_secret};
+use crate::outsiders::Grant;
 use crate::outsiders::chosen::ChosenPhotos;
+use crate::outsiders::hidden_parts::uncovered_by_sharing;
 use crate::prelude::*;
 use crate::progress::report_progress;
 use crate::published::answering::publish_for_answers::PublishForAnswers;
@@ -138,7 +140,8 @@ pub struct Publish {
 
 impl Command for Publish {
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const REVEALS: Reveals<Self> =
+        Reveals::Link { album: |request| request.album.clone(), uncovered: Self::uncovered };
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
@@ -148,6 +151,12 @@ impl Command for Publish {
 }
 
 impl Publish {
+    /// The originals of a published link are the files of its pictures, so they show nothing more.
+    pub(super) fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+        let grant = Grant { chosen: self.chosen.clone(), ..Grant::default() };
+        uncovered_by_sharing(node, self.album.as_deref(), &self.select, grant)
+    }
+
     pub(super) async fn publish(
         self,
         answers: AnswerWish,

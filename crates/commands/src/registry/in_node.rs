@@ -94,16 +94,16 @@ impl Request {
 
         let run_with_flags =
             self.flag_receiver().map(|receiver| receiver.start(&flags, &node, &progress_sender));
-        let result = match run_with_flags {
+        let mut result = match run_with_flags {
             Some(run) => run?.await,
             None => self.run(&node, &progress_sender).await,
         };
+        if let Some(uncovered) = uncovered {
+            result = uncovered.add_to(result);
+        }
         let mut reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
         if let Some(shared_names) = shared_names {
             reply = reply.with_keys(&shared_names);
-        }
-        if let Some(uncovered) = uncovered {
-            reply = reply.with_keys(&uncovered);
         }
         if let Some(warnings_before) = warnings_before {
             reply = Box::pin(warnings_before.add_to(reply, &node)).await;

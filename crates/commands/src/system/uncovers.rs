@@ -7,13 +7,14 @@
 use node::loading::{AlbumUse, OneAlbum};
 use node::stacks;
 
-use crate::copying::uncovering::uncovered_by_link;
 use crate::editing::filter::EditKind;
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::sizing::recipe_for;
 use crate::history::undo::{Undo, uncovered_by_undos};
 use crate::images::remove_image::uncovered_by_removal;
+use crate::outsiders::Grant;
 use crate::outsiders::cuts::Edits;
+use crate::outsiders::hidden_parts::{HiddenParts, uncovered_by_sharing};
 use crate::outsiders::uncovering::UncoveredKeys;
 use crate::prelude::*;
 use crate::reveals::Revealed;
@@ -32,7 +33,7 @@ pub struct Uncovers {
 impl Uncovers {
     /// What has to be asked before this typed request, if it can uncover something.
     pub fn before(request: &Request) -> Option<Uncovers> {
-        let can_uncover = matches!(request.revealed(), Revealed::CutParts(_));
+        let can_uncover = !matches!(request.revealed(), Revealed::Nothing);
         can_uncover.then(|| Uncovers { request: Box::new(request.clone()) })
     }
 
@@ -48,12 +49,9 @@ impl Uncovers {
             Request::GalleryAct(GalleryAct {
                 album,
                 deed: GalleryChange::Filter { images, recipe, show: true },
-            }) => Box::pin(by_editor(node, album, images, recipe)).await?,
+            }) => Box::pin(by_editor(node, album, images, recipe, EditKind::Show)).await?,
             Request::GalleryEdit(edit) if edit.kind == EditKind::Separate => {
-                // Whoever crops the next print out of a scan wants another part of it.
-                let mut uncovered = Box::pin(by_editor(node, edit.album, edit.images, edit.recipe)).await?;
-                uncovered.retain(|photo| photo.hides);
-                uncovered
+                Box::pin(by_editor(node, edit.album, edit.images, edit.recipe, edit.kind)).await?
             }
             request => node.read_snapshot(move |node| by_request(node, &request).unwrap_or_default()).await?,
         };
@@ -90,10 +88,12 @@ impl Command for Uncovers {
 fn by_request(node: &Snapshot, request: &Request) -> Result<Vec<UncoveredPhoto>> {
     match (request, request.revealed()) {
         (Request::GalleryAct(act), _) => by_gallery(node, act),
-        (Request::MakeGuestLink(link), _) => {
-            uncovered_by_link(node, link.album.as_deref(), link.chosen.as_ref())
+        (Request::Originals(download), _) => download.uncovered(node),
+        (_, Revealed::CutParts(find_photos) | Revealed::Link(_, find_photos)) => find_photos(node),
+        (_, Revealed::Album(SharedAlbum::Named(album))) => {
+            uncovered_by_sharing(node, album.as_deref(), &SelectFlags::default(), Grant::default())
         }
-        (_, Revealed::CutParts(find_photos)) => find_photos(node),
+        // The change of a link finds out by itself which photos it adds.
         _ => Ok(Vec::new()),
     }
 }
@@ -131,15 +131,22 @@ async fn by_editor(
     album_label: Option<String>,
     images: Vec<PageImage>,
     recipe: String,
+    kind: EditKind,
 ) -> Result<Vec<UncoveredPhoto>> {
     let [image] = &images[..] else { return Ok(Vec::new()) };
     let Some(source) = BlobHash::from_hex(&image.hash) else { return Ok(Vec::new()) };
+
+    // No album knows later what a separate photo was made of, so this is the last chance to ask the other albums.
+    let is_separate = kind == EditKind::Separate;
 
     // Reading a recipe may decode other photos. No further step uncovers what the source itself does not.
     let label = album_label.clone();
     let find_source = move |node: &Snapshot| {
         let album = node.album(label.as_deref()).ok()?;
-        Edits::of(album).uncovered_by_file(&stacks::current(node, album), source)
+        let own = Edits::of(album).uncovered_by_file(&stacks::current(node, album), source);
+        own.or_else(|| {
+            HiddenParts::in_other_albums(node, album).shown_by_file(source).filter(|_| is_separate)
+        })
     };
     if node.read_snapshot(find_source).await?.is_none() {
         return Ok(Vec::new());
@@ -155,7 +162,14 @@ async fn by_editor(
         let edits = Edits::of(album);
 
         let picture = edits.lineage(source).map(|lineage| lineage.followed_by(&steps.to_string()));
-        edits.uncovered_by(&stacks, stacks.top_above(&source).unwrap_or(source), picture.as_ref())
+        let own = edits.uncovered_by(&stacks, stacks.top_above(&source).unwrap_or(source), picture.as_ref());
+        if !is_separate {
+            return own;
+        }
+
+        // Only boxes count, because whoever crops the next print out of a scan wants another part of it.
+        let own_box = own.filter(|photo| photo.hides);
+        own_box.or_else(|| HiddenParts::in_other_albums(node, album).shown_by(source, picture.as_ref()))
     };
     Ok(Vec::from_iter(node.read_snapshot(judge).await?))
 }

@@ -63,7 +63,7 @@ export function byAlbum(images, albumsOf) {
 
 /**
  * The tiles that an album, or all photos, has of these photos now.
- * @type {(api: Api, images: ImageId[]) => Promise<Tile[]>}
+ * @type {(api: Api, images: {hash: string}[]) => Promise<Tile[]>}
  */
 export async function loadTiles(api, images) {
   const tiles = [];

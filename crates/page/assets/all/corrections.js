@@ -37,6 +37,9 @@ function albumsToCorrect({ api, me, images }, holders) {
   return editable.length > 0 ? editable : [{ api: api.of(images[0]), album: me.album, images }];
 }
 
+/** The entry of a command's field `in_sight` for a tile. @param {import("../core/types.js").Tile} tile */
+const seenAs = ({ turn, taken }) => ({ quarters: turn / QUARTER_DEGREES, taken });
+
 /**
  * Makes a correction in every album. It starts from the turn or the date in sight, also in an album that has another one.
  * @param {Targets} targets @param {"turn" | "set-date"} command @param {object} fields
@@ -50,7 +53,7 @@ async function correctEverywhere(targets, command, fields) {
   const differing = holders.flatMap(({ images }) => images.filter((tile) => tile[fact] !== tileInSight.get(tile.hash)?.[fact]));
   const disputed = new Set(differing.map(({ hash }) => hash));
 
-  const starts = tilesInSight.filter(({ hash }) => disputed.has(hash)).map(({ hash, turn, taken }) => [hash, { quarters: turn / QUARTER_DEGREES, taken }]);
+  const starts = tilesInSight.filter(({ hash }) => disputed.has(hash)).map((tile) => [tile.hash, seenAs(tile)]);
   const inSight = starts.length > 0 ? Object.fromEntries(starts) : undefined;
 
   const asked = albumsToCorrect(targets, holders);
@@ -63,3 +66,17 @@ export const turnEverywhere = (targets, quarters) => correctEverywhere(targets, 
 
 /** @param {Targets} targets @param {object} fields Those of `set-date`. */
 export const setDateEverywhere = (targets, fields) => correctEverywhere(targets, "set-date", fields);
+
+/**
+ * Gives a photo of one album the turn or the date that `model` has among all photos, unless it has that already.
+ * @param {import("../core/api.js").Api} api @param {"turn" | "taken"} fact @param {string} photo @param {string} model Both are hashes.
+ * @returns {Promise<string[]>} The ids for an undo.
+ */
+export async function adoptFact(api, fact, photo, model) {
+  const [[own], [seen]] = await Promise.all([loadTiles(api, [{ hash: photo }]), loadTiles(allAlbums, [{ hash: model }])]);
+  if (!own || !seen || own[fact] === seen[fact]) return [];
+
+  const in_sight = { [photo]: seenAs(seen) };
+  const answer = await (fact === "turn" ? api.run("turn", { quarters: 0, in_sight }, [own]) : api.run("set-date", { shift: "0s", in_sight }, [own]));
+  return answer.commands;
+}

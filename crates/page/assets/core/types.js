@@ -63,7 +63,7 @@
  *   "test-place": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,
  *   "guest-link": Rust.GuestLinkEntry,
  *   "published": Rust.PublishedList & Pick<Rust.AddedKeys, "over_limit">,
- *   "change-link": Rust.ChangedLink,
+ *   "change-link": Rust.ChangedLink & Pick<Rust.AddedKeys, "uncovered">,
  *   "answers": Rust.AnswerList,
  *   "view-link": Rust.VisitorView,
  *   "vaults": Rust.VaultList,

@@ -5,17 +5,28 @@ import { t, tn } from "./language.js";
 import { listed } from "./text.js";
 
 /** @import { Api } from "./api.js" */
+/** @import { ImageId } from "./types.js" */
+/** @typedef {NonNullable<import("./types.js").Commands["uncovers"]["uncovered"]>} UncoveredPhotos */
 
+/** Most photos that the question names. */
+const NAMED_MAX = 5;
 const UNCOVERING_COMMANDS = ["set-top", "undo", "remove", "copy-image", "move-image"];
-const LINK_COMMANDS = ["guest-link", "publish"];
+/** These show other people what only another album hides. */
+const SHARING_COMMANDS = ["guest-link", "publish", "admit-tv", "invite", "invite-link"];
 
 /** @type {(command: string, fields: any, images: unknown[] | null | undefined) => boolean} */
 function canUncover(command, fields, images) {
   // Only the editor sends a whole recipe, which replaces the edit.
   if (command === "filter") return images?.length === 1 && Boolean(fields.show || fields.separate);
-  if (LINK_COMMANDS.includes(command)) return Boolean(images?.length);
   if (command === "purge") return Boolean(images) && !fields.consent;
-  return UNCOVERING_COMMANDS.includes(command);
+  return UNCOVERING_COMMANDS.includes(command) || SHARING_COMMANDS.includes(command);
+}
+
+/** @type {(api: Api, question: object, images: ImageId[] | null) => Promise<UncoveredPhotos>} */
+async function findUncovered(api, question, images) {
+  // An older node does not know this question, and the command itself reports what else is wrong with it.
+  const answer = await api.run("uncovers", question, images).catch((error) => (error.code === "usage" ? null : Promise.reject(error)));
+  return answer?.uncovered ?? [];
 }
 
 /**
@@ -23,18 +34,30 @@ function canUncover(command, fields, images) {
  * @param {Api} api
  * @param {string} command
  * @param {object} [fields]
- * @param {import("./types.js").ImageId[] | null} [images]
+ * @param {ImageId[] | null} [images]
  * @returns {Promise<boolean>}
  */
 export async function mayUncover(api, command, fields = {}, images = null) {
   if (!canUncover(command, fields, images)) return true;
+  return confirmUncovering(await findUncovered(api, { ...fields, of: command }, images));
+}
 
-  // All links to the same photos show the same pictures, whatever their terms.
-  const question = LINK_COMMANDS.includes(command) ? { of: "guest-link", seconds: 0 } : { ...fields, of: command };
+/**
+ * Resolves to whether these files may be downloaded, or handed to another app.
+ * @param {{api: Api, images: ImageId[]}[]} groups The files by their albums.
+ * @param {boolean} [stacks] Whether what lies beneath them goes along.
+ */
+export async function mayGiveFiles(groups, stacks = false) {
+  const found = await Promise.all(groups.map(({ api, images }) => findUncovered(api, { of: "download", stacks }, images)));
+  return confirmUncovering(found.flat());
+}
 
-  // An older node does not know this question, and the command itself reports what else is wrong with it.
-  const answer = await api.run("uncovers", question, images).catch((error) => (error.code === "usage" ? null : Promise.reject(error)));
-  const photos = answer?.uncovered ?? [];
+/**
+ * Resolves to whether the user agrees that these are uncovered. Nobody is asked about an empty list.
+ * @param {UncoveredPhotos} photos
+ * @returns {Promise<boolean>}
+ */
+export async function confirmUncovering(photos) {
   if (!photos.length) return true;
 
   const title = photos.some(({ hides }) => hides) ? t("Show what was hidden?") : t("Show what was cut off?");
@@ -45,5 +68,9 @@ export async function mayUncover(api, command, fields = {}, images = null) {
 
   const albums = [...new Set(photos.flatMap(({ album }) => album ?? []))];
   const where = albums.length > 0 && t("It is hidden in {albums}.", { albums: listed(albums) });
-  return confirm({ title, text: where ? `${text} ${where}` : text, yes: t("Show it anyway"), danger: true });
+
+  // Whoever shares a whole album has to know which photos to look at.
+  const names = photos.slice(0, NAMED_MAX).map(({ photo }) => photo);
+  const which = photos.length > 1 && `(${names.join(", ")}${photos.length > NAMED_MAX ? ", …" : ""})`;
+  return confirm({ title, text: [text, where, which].filter(Boolean).join(" "), yes: t("Show it anyway"), danger: true });
 }

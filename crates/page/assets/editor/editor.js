@@ -1,32 +1,37 @@
 // Edits one photo, and saves the result as the version that the album shows of it.
 
-import { turnEverywhere } from "../all/corrections.js";
+import { adoptFact, turnEverywhere } from "../all/corrections.js";
 import { offerEdit } from "../all/edits.js";
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
+import { filterOf, stepsOf } from "./names.js";
 import { resume } from "./resume.js";
 import { openWorkbench } from "./workbench.js";
 
 /** @import { Api } from "../core/api.js" */
 /** @import { ImageId } from "../core/types.js" */
 /** @typedef {{answer: {commands: string[]}, text: string, isOtherPicture: boolean}} Saved */
+/** @typedef {import("../all/albums.js").Shown & {top: string}} Place The album, and the hash of the photo in whose stack the edit is saved. */
 
 const QUARTER_TURN = /^rotate:(90|180|270)$/;
+/** What these make of a photo depends on how its album has turned it. */
+const UPRIGHT_FILTERS = ["rotate", "background", "backdrop"];
 
 /**
  * Opens the editor.
- * @param {{api: Api, me: import("../core/types.js").Me, image: ImageId & {shows?: ImageId | null}}} options
+ * @param {Place & {image: import("../core/types.js").Tile}} options
  * @returns {Promise<boolean>} Whether the album shows another picture now.
  */
-export async function openEditor({ api, me, image }) {
-  const { photo, start } = image.shows ? await resume(api, image.shows) : { photo: image, start: "" };
+export async function openEditor({ image, ...place }) {
+  const { api } = place;
+  const { photo, start } = image.shows ? await resume(api, image.shows, image.album_ids) : { photo: image, start: "" };
   const saved = await openWorkbench(api, photo, {
     title: image.name,
     yes: t("Save"),
     mayCrop: true,
     start,
-    finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save({ api, me }, draft, signal) : turn({ api, me }, draft)),
-    saveAsNew: (draft, signal) => saveAsNew(api, draft, signal),
+    finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save(place, draft, signal) : turn(place, draft)),
+    saveAsNew: (draft, signal) => saveAsNew(place, draft, signal),
   });
   if (!saved) return false;
 
@@ -42,37 +47,66 @@ export async function openEditor({ api, me, image }) {
  * @param {import("./draft.js").Draft} draft
  * @returns {Promise<Saved | null>}
  */
-async function turn(album, { photo: { hash, name }, recipe }) {
-  const answer = await turnEverywhere({ ...album, images: [{ hash, name }] }, Number(QUARTER_TURN.exec(recipe)?.[1]) / 90);
+async function turn(album, { photo: { hash, name, album_ids }, recipe }) {
+  const answer = await turnEverywhere({ ...album, images: [{ hash, name, album_ids }] }, Number(QUARTER_TURN.exec(recipe)?.[1]) / 90);
   return { answer, text: [t("Turned {name}", { name }), ...answer.remarks].join(" · "), isOtherPicture: false };
 }
 
 /**
- * @param {import("../all/albums.js").Shown} album
+ * @param {Place} place
  * @param {import("./draft.js").Draft} draft
  * @param {AbortSignal} closed
  * @returns {Promise<Saved | null>}
  */
-async function save({ api, me }, { photo, recipe }, closed) {
+async function save(place, { photo, recipe }, closed) {
+  const { api, me } = place;
   if (!recipe) {
     return { answer: await api.run("set-top", {}, [photo]), text: t("The album now shows {name}", { name: photo.name }), isOtherPicture: true };
   }
-  const answer = await runFilter(api, photo, { recipe, show: true }, closed);
+  const answer = await saveUpright(place, photo, { recipe, show: true }, closed);
   if (answer.images?.length) return { answer, text: t("Saved in {album}. The original is kept.", { album: me.album }), isOtherPicture: true };
   await change(api, answer);
   return null;
 }
 
 /**
- * @param {Api} api
+ * @param {Place} place
  * @param {import("./draft.js").Draft} draft
  * @param {AbortSignal} closed
  */
-async function saveAsNew(api, { photo, recipe }, closed) {
-  const answer = await runFilter(api, photo, { recipe, separate: true }, closed);
-  const name = answer.images?.[0]?.name;
-  await change(api, answer, name && t("Saved as {name}", { name }));
-  return !!name;
+async function saveAsNew(place, { photo, recipe }, closed) {
+  const { api, top } = place;
+  const answer = await saveUpright(place, photo, { recipe, separate: true }, closed);
+  const made = answer.images?.[0];
+
+  // No other album has the new photo, so it cannot follow their corrections.
+  if (made && photo.album_ids && answer.commands.length > 0) {
+    answer.commands.unshift(...(await adoptFact(api, "turn", made.hash, photo.hash)));
+    answer.commands.unshift(...(await adoptFact(api, "taken", made.hash, top)));
+  }
+
+  await change(api, answer, made && t("Saved as {name}", { name: made.name }));
+  return Boolean(made);
+}
+
+/**
+ * Among all photos the editor may show a turn that only another album has. If the result depends on it, this album gets it first.
+ * @param {Place} place
+ * @param {import("./photo.js").Photo} photo
+ * @param {Parameters<typeof runFilter>[2]} request
+ * @param {AbortSignal} closed
+ */
+async function saveUpright({ api, top }, photo, request, closed) {
+  const needsTurn = photo.album_ids && stepsOf(request.recipe).some((step) => UPRIGHT_FILTERS.includes(filterOf(step)));
+  const commands = needsTurn ? await adoptFact(api, "turn", top, top) : [];
+
+  try {
+    const answer = await runFilter(api, photo, request, closed);
+    return { ...answer, commands: [...answer.commands, ...commands] };
+  } catch (error) {
+    if (commands.length > 0) await api.run("undo", { commands });
+    throw error;
+  }
 }
 
 /**

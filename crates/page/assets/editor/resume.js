@@ -14,14 +14,16 @@ import { withoutUprightTurns } from "./upright.js";
 /**
  * Goes from a version to its source, and on to that one's, as long as their steps make one recipe.
  * @param {import("../core/api.js").Api} api
- * @param {ImageId} version
- * @returns {Promise<{photo: ImageId, start: string}>}
+ * @param {ImageId & {turn: number}} version As the list in sight shows it.
+ * @param {string[]} [albumIds] Among all photos: the albums that have its photo.
+ * @returns {Promise<{photo: import("./photo.js").Photo, start: string}>}
  */
-export async function resume(api, version) {
+export async function resume(api, version, albumIds) {
   let details = await api.get(`api/image/${version.hash}`);
-  const shownTurn = details.image.turn ?? 0;
+  const shownTurn = albumIds ? version.turn : (details.image.turn ?? 0);
   /** @type {string[]} */
   let steps = [];
+  /** @type {ImageId} */
   let source = version;
 
   while (details.source && details.image.recipe) {
@@ -32,7 +34,7 @@ export async function resume(api, version) {
     details = await api.get(`api/image/${source.hash}`);
   }
 
-  const photo = await loadPhoto(api, source);
+  const photo = await loadPhoto(api, { ...source, album_ids: albumIds });
   const draft = new Draft(photo, inEditorsOrder(fileSize(photo), steps));
   // A new version is turned like its source, so a turn that only the edit has becomes a step.
   if (shownTurn !== photo.turn) draft.setGeometry(turned(draft.geometry, (shownTurn - photo.turn) / 90));

@@ -6,6 +6,7 @@ import { change, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { bytes, dateTime } from "../core/text.js";
+import { mayUncover } from "../core/uncovering.js";
 import { elsewhereRow, linksOf, publishedRow } from "./link_rows.js";
 import { lifeField, linkBox, namesRight, originalsRight, right } from "./parts.js";
 
@@ -54,9 +55,12 @@ export async function makeGuestLink({ api, me, images }) {
       namesRight(),
     ],
     yes: t("Make the link"),
-    submit: ({ label, seconds, add, comment, originals, names }, options) => {
+    submit: async ({ label, seconds, add, comment, originals, names }, options) => {
       const terms = { label, seconds: Number(seconds), comment: Boolean(comment), originals: Boolean(originals), names: Boolean(names) };
-      return images ? api.run("guest-link", terms, images, options) : api.post("api/guest-links/make", { ...terms, add: Boolean(add) }, options);
+      if (images) return api.run("guest-link", terms, images, options);
+
+      if (!(await mayUncover(api, "guest-link", terms))) return null;
+      return api.post("api/guest-links/make", { ...terms, add: Boolean(add) }, options);
     },
   });
   if (link) await showLink(link);

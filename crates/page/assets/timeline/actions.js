@@ -8,6 +8,7 @@ import { t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
 import { isAtLeast } from "../core/rights.js";
 import { listed } from "../core/text.js";
+import { mayGiveFiles } from "../core/uncovering.js";
 import { guestActions } from "../guest/save.js";
 
 /**
@@ -128,11 +129,13 @@ async function takeHeartBack({ images }) {
  * @param {{finished?: boolean, stacks?: boolean, jpegs?: object, strip_gps?: boolean}} form One finished file for each photo, or all its files as stored.
  */
 async function download(targets, form) {
-  const filesOf = (/** @type {{images: Image[]}} */ { images }) => idsOf(form.stacks ? images : images.map(asShown));
-  const [first, ...rest] = byOwnAlbum(targets);
-  const others = rest.length > 0 ? Object.fromEntries(rest.map((group) => [group.api.id, filesOf(group)])) : undefined;
+  const groups = byOwnAlbum(targets).map(({ api, images }) => ({ api, images: idsOf(form.stacks ? images : images.map(asShown)) }));
+  if (!(await mayGiveFiles(groups, form.stacks).catch(showError))) return;
 
-  const wish = { ...form, images: filesOf(first), others };
+  const [first, ...rest] = groups;
+  const others = rest.length > 0 ? Object.fromEntries(rest.map(({ api, images }) => [api.id, images])) : undefined;
+
+  const wish = { ...form, images: first.images, others, among_all: Boolean(targets.images[0].album_ids) };
   const answer = await withProgress(t("Working…"), ({ signal }) => first.api.post("api/download", wish, { signal })).catch(showError);
   if (!answer) return;
   Object.assign(document.createElement("a"), { href: first.api.url(answer.path), download: "" }).click();

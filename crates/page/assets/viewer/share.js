@@ -4,6 +4,7 @@
 import { showError, toast, withProgress } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
+import { mayGiveFiles } from "../core/uncovering.js";
 
 /** Some browsers share only links, and others nothing. @param {import("./image.js").Tile} tile */
 export const canShare = ({ kind }) =>
@@ -12,14 +13,13 @@ export const canShare = ({ kind }) =>
 let isLoading = false;
 
 /**
- * @param {import("./image.js").Api} api
+ * @param {import("../all/albums.js").Shown} album
  * @param {import("./image.js").Tile} tile
  */
-export async function share(api, tile) {
+export async function share({ api, me }, tile) {
   if (isLoading) return;
   isLoading = true;
-  const address = api.picture("large", tile, { taken: tile.taken });
-  const blob = await withProgress(t("Downloading…"), ({ signal }) => sources.blob(address, { signal })).catch(showError);
+  const blob = await loadPicture(api, tile, Boolean(me.guest)).catch(showError);
   isLoading = false;
   if (!blob) return;
   const name = `${tile.name.replace(/\.\w+$/, "")}.${blob.type.replace("image/", "").replace("jpeg", "jpg")}`;
@@ -29,4 +29,15 @@ export async function share(api, tile) {
     if (error.name !== "NotAllowedError") return showError(error);
     toast(t("The photo is ready"), { action: { label: t("Share"), onClick: () => openSheet().catch(showError) } });
   });
+}
+
+/**
+ * Resolves to null if the user does not want to show what another album hides. A guest has no other albums.
+ * @param {import("./image.js").Api} api @param {import("./image.js").Tile} tile @param {boolean} isGuest
+ */
+async function loadPicture(api, tile, isGuest) {
+  if (!isGuest && !(await mayGiveFiles([{ api, images: [tile.shows ?? tile] }]))) return null;
+
+  const address = api.picture("large", tile, { taken: tile.taken });
+  return withProgress(t("Downloading…"), ({ signal }) => sources.blob(address, { signal }));
 }

@@ -474,7 +474,7 @@ class Viewer {
 
   #share() {
     this.#runSlideshow(false);
-    if (this.#tile) share(this.#options.api, this.#tile);
+    if (this.#tile) share(this.#options, this.#tile);
   }
 
   async #edit() {
@@ -482,7 +482,7 @@ class Viewer {
     if (!tile || !mayEdit(me, tile)) return;
     this.#runSlideshow(false);
     const image = { ...tile, ...this.#subject(tile).image() };
-    const isSaved = await import("../editor/editor.js").then(({ openEditor }) => openEditor({ api, me, image })).catch(showError);
+    const isSaved = await import("../editor/editor.js").then(({ openEditor }) => openEditor({ api, me, image, top: this.#top })).catch(showError);
     if (isSaved && !this.#life.signal.aborted) this.#visit(this.#top);
   }
 

@@ -75,6 +75,9 @@ struct DownloadRequest {
     /// Only for finished files: removes where they were taken.
     #[serde(default)]
     strip_gps: bool,
+    /// Only for finished files: they are turned and dated as among all photos.
+    #[serde(default)]
+    among_all: bool,
     /// Further images for the same archive, by the ids of their albums.
     #[serde(default)]
     others: BTreeMap<String, Vec<PageImage>>,
@@ -345,8 +348,8 @@ impl DownloadRequest {
             return Err(Failure::new(Code::Usage, "a picture needs at least one pixel", QUERY_HINT));
         }
         if self.finished {
-            let request =
-                ListFinished { originals: originals.clone(), jpegs: self.jpegs, strip_gps: self.strip_gps };
+            let Self { jpegs, strip_gps, among_all, .. } = *self;
+            let request = ListFinished { originals: originals.clone(), jpegs, strip_gps, among_all };
             match gallery.node.ask(request.into()).await {
                 // Above an older node the files are given as they are stored, as in that release.
                 Err(failure) if commands::control::was_not_understood(&failure) => {}

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 
 import { Album } from "../harness/albums.js";
-import { checkAccessible, expect, fromAlbumMenu, shot, test as base } from "../harness/index.js";
+import { checkAccessible, expect, fromAlbumMenu, newFolder, shot, test as base } from "../harness/index.js";
 import { Member } from "../harness/members.js";
 import { nextNumber } from "../harness/world.js";
 
@@ -17,6 +17,15 @@ const press = (page, name) => page.getByRole("button", { name, exact: true }).cl
 async function fromViewerMenu(page, ...entries) {
   await page.locator("dialog.viewer").getByRole("button", { name: "More", exact: true }).click();
   for (const name of entries) await page.getByRole("menuitem", { name, exact: true }).click();
+}
+
+/** Answers the question about what Family hides. @param {Page} page @param {string} answer @param {string} [shotName] */
+async function answerQuestion(page, answer, shotName) {
+  const question = page.getByRole("dialog", { name: "Show what was hidden?" });
+  await expect(question).toContainText("It is hidden in Family.");
+  if (shotName) await shot(page, shotName);
+  await question.getByRole("button", { name: answer }).click();
+  await expect(question).toBeHidden();
 }
 
 /** A user with the private album `camera` (a, b, c), and the album `family`, which has bob and a copy of a. */
@@ -176,6 +185,119 @@ test("a link to a chosen photo asks about what another album hides @desktop", as
   await press(page, "Make the link");
   await expect(page.getByRole("dialog", { name: "Show what was hidden?" })).toContainText("It is hidden in Family.");
   await shot(page, "audiences-link");
+});
+
+test("a download asks about what another album hides, in Photos and in an album", async ({ library: { user, camera, family }, bob, page, open }) => {
+  await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
+  await family.sync();
+  const downloads = [];
+  page.on("download", (download) => downloads.push(download.suggestedFilename()));
+  await page.addInitScript(() => Object.assign(navigator, { canShare: () => true, share: async () => (window.wasShared = true) }));
+
+  await open(user, "#/all");
+  await tile(page, "a").click();
+  await fromViewerMenu(page, "Download");
+  await answerQuestion(page, "Cancel", "audiences-download");
+  await page.locator("dialog.viewer").getByRole("button", { name: "Share", exact: true }).press("Enter");
+  await answerQuestion(page, "Cancel");
+  expect(await page.evaluate(() => window.wasShared)).toBeUndefined();
+
+  await open(user, `#/album/${camera.id}`);
+  await fromAlbumMenu(page, "Download");
+  await answerQuestion(page, "Show it anyway");
+  await expect.poll(() => downloads).toEqual(["Camera.zip"]);
+
+  await open(user, `#/album/${family.id}`);
+  await fromAlbumMenu(page, "Download");
+  await expect.poll(() => downloads, "the covered picture needs no question").toEqual(["Camera.zip", "a.jpg"]);
+});
+
+test("each way of sharing a whole album asks about what another album hides", async ({ library: { user, camera, family }, bob, page, open, isMobile }) => {
+  await camera.run(user, "tag", "sea", "b.jpg");
+  await camera.run(user, "publish", newFolder(), "--url", "http://127.0.0.1:0", "--tag", "sea");
+  await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
+  await family.sync();
+
+  const ways = {
+    async guests() {
+      await press(page, "New link");
+      await press(page, "Make the link");
+    },
+    visitors: () => press(page, "Publish"),
+    async members() {
+      await press(page, "Invite");
+      await press(page, "Make a code");
+    },
+    async tv() {
+      await press(page, "Show on a TV");
+      await page.getByLabel("The six digits").fill("123456");
+      await press(page, "Show on the TV");
+    },
+    async widening() {
+      await page.locator(".guest-link").getByRole("button", { name: /^More/ }).click();
+      await page.getByRole("menuitem", { name: "Change the link" }).click();
+      await page.getByLabel("Which photos").selectOption("All photos");
+      await press(page, "Save");
+      await press(page, "Change the link");
+    },
+  };
+  for (const [name, share] of Object.entries(ways)) {
+    await page.goto("about:blank");
+    await open(user, `#/album/${camera.id}`);
+    await (isMobile ? fromAlbumMenu(page, "Share") : press(page, "Share"));
+    await share();
+    await answerQuestion(page, "Cancel", `audiences-whole-${name}`);
+  }
+
+  expect((await camera.run(user, "guest-links")).links).toEqual([]);
+  expect((await camera.run(user, "published")).links).toMatchObject([{ is_selection: true }]);
+});
+
+test("in Photos, downloads and the editor have a member's turn and date", async ({ library: { user, camera, family, info }, bob, page, open }) => {
+  await family.run(bob, "set-date", "a.jpg", "--shift", "-7h");
+  await family.run(bob, "turn", "a.jpg", "right");
+  await family.sync();
+  await open(user, "#/all");
+  await tile(page, "a").click();
+
+  const [download] = await Promise.all([page.waitForEvent("download"), fromViewerMenu(page, "Download")]);
+  const tags = execFileSync("exiftool", ["-s3", "-Orientation", "-DateTimeOriginal", await download.path()], { encoding: "utf8" });
+  expect(tags).toBe("Rotate 90 CW\n2024:07:14 12:00:00\n");
+
+  const isUpright = (picture) => expect.poll(() => picture.evaluate((it) => it.naturalWidth && it.naturalWidth < it.naturalHeight));
+  await press(page, "Edit");
+  await page.getByRole("tab", { name: "Crop" }).click();
+  await press(page, "Square");
+  const { width, height } = await info(camera);
+  await isUpright(page.locator("dialog.editor .tool-picture:visible").first()).toBe(width > height);
+  await shot(page, "audiences-editor-turned");
+
+  await press(page, "More ways to save");
+  await page.getByRole("menuitem", { name: "Save as a new photo" }).click();
+  const name = (await page.getByText(/^Saved as /).textContent()).slice("Saved as ".length);
+  expect(await info(camera, name)).toMatchObject({ turn: 90, taken: "2024-07-14T12:00:00" });
+  expect((await info(camera)).turn ?? 0, "a crop does not change the album's turn").toBe(0);
+
+  // The edit rotates the file, and has to be turned on top of that as the photo was in the editor.
+  await press(page, "Turn right");
+  await press(page, "Save");
+  await expect(page.getByText("Saved in Camera")).toBeVisible();
+  const { images } = await user.run("get-images", "--all-albums", "--name", "a.jpg");
+  expect(images[0].stack.shows.turn).toBe(90);
+});
+
+test("a new photo that is made of another one asks about what another album hides @desktop", async ({ library: { user, family }, bob, page, open }) => {
+  await family.run(bob, "filter", "a.jpg", "hide:150,150,100,100", "--show");
+  await family.sync();
+  await open(user, "#/all");
+  await tile(page, "a").click();
+
+  await press(page, "Edit");
+  await page.getByRole("tab", { name: "Crop" }).click();
+  await press(page, "Square");
+  await press(page, "More ways to save");
+  await page.getByRole("menuitem", { name: "Save as a new photo" }).click();
+  await answerQuestion(page, "Cancel");
 });
 
 test("a photo that was removed from two albums together is one photo in the trash", async ({ library: { user, camera, family }, page, open }) => {

@@ -19,6 +19,7 @@ use self::making::{Maker, Outcome};
 use self::page::Heading;
 use crate::common::holders::holders_hint;
 use crate::images::export::ExportReport;
+use crate::outsiders::hidden_parts::uncovered_by_sharing;
 use crate::outsiders::left_out::LeftOut;
 use crate::outsiders::{Grant, Outside};
 use crate::prelude::*;
@@ -55,7 +56,9 @@ pub struct WebPage {
 
 impl Command for ExportWeb {
     const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
+        uncovered_by_sharing(node, request.album.as_deref(), &request.select, Grant::default())
+    });
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 

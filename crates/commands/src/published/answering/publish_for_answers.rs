@@ -26,8 +26,10 @@ impl PublishForAnswers {
 
 impl Command for PublishForAnswers {
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> =
-        Reveals::Album(|request| Some(SharedAlbum::Named(request.link.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Link {
+        album: |request| request.link.album.clone(),
+        uncovered: |request, node| request.link.uncovered(node),
+    };
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     fn changes(&self) -> bool {

@@ -7,6 +7,7 @@ use crate::images::finished::FileWishes;
 pub use crate::images::finished::{FileRecipient, FinishedFile, Finishing, JpegWish};
 use crate::images::writing::shown::finished_images;
 use crate::prelude::*;
+use crate::selection::all_albums::library_with;
 
 /// Asks for the same files as [`Originals`] does, with their names as finished files.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -19,6 +20,9 @@ pub struct ListFinished {
     /// An older node ignores this, so whoever asks has to check [`Finishing::strips_place`] of each file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub strip_gps: bool,
+    /// Whether the photos get the turns and dates that they have among all photos, and not those of their album.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub among_all: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -35,7 +39,7 @@ impl Command for ListFinished {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let ListFinished { originals, jpegs, strip_gps } = self;
+        let ListFinished { originals, jpegs, strip_gps, among_all } = self;
         let wishes = FileWishes { jpeg: jpegs, strip_gps };
         let label = originals.album.clone();
         let mut stored = OriginalFiles::try_from(originals.run(node, progress_sender).await?)?;
@@ -48,7 +52,9 @@ impl Command for ListFinished {
         let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
         let list = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
-            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures, wishes))
+            let among = if among_all { library_with(node, album) } else { vec![album] };
+            let stacks = node::stacks::current(node, album);
+            Ok::<_, Failure>(finished_images(album, &among, &stacks, &pictures, wishes))
         };
 
         let mut finishings = BTreeMap::new();

@@ -1,12 +1,14 @@
 //! Lists the files for a download from the gallery, an album's page in a browser. The page names the images; the reply says which
 //! file each one is, and what to call it. The bytes are not part of the reply.
 
+use crdt::ImageView;
 use node::custody::Custody;
 use node::stacks::{self, Reach};
 
 use super::entries_with_hashes;
 use crate::common::transfers::{is_within_reach, not_here};
 use crate::images::writing::images_to_write;
+use crate::outsiders::hidden_parts::uncovered_by_files;
 use crate::prelude::*;
 use crate::selection::page_image::PageImage;
 
@@ -39,6 +41,25 @@ pub struct OriginalFile {
     pub time: String,
 }
 
+impl Originals {
+    /// What the files show although another album hides it. The page asks about that before a download.
+    pub(crate) fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+        let album = node.album(self.album.as_deref())?;
+        let (views, _) = self.find_entries(node, album);
+        Ok(uncovered_by_files(node, album, views.iter().map(|view| view.image.hash)))
+    }
+
+    /// Also returns the names of the images that the album does not have.
+    fn find_entries(&self, node: &Snapshot, album: &Album) -> (Vec<ImageView>, Vec<String>) {
+        let (mut views, missing) =
+            entries_with_hashes(self.images.clone(), |hash| album.images_of_blob(hash));
+        if self.stacks {
+            views = stacks::current(node, album).extend(album, views, Reach::Beneath);
+        }
+        (views, missing)
+    }
+}
+
 impl Command for Originals {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
@@ -46,11 +67,7 @@ impl Command for Originals {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let list_files = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
-            let (mut views, mut missing) =
-                entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
-            if self.stacks {
-                views = stacks::current(node, album).extend(album, views, Reach::Beneath);
-            }
+            let (views, mut missing) = self.find_entries(node, album);
             let (downloaded, missing_bytes): (Vec<_>, Vec<_>) =
                 views.into_iter().partition(|view| is_within_reach(node, &view.image.hash));
             if let ([], [view, ..]) = (&downloaded[..], &missing_bytes[..])
