@@ -52,6 +52,14 @@ pub(super) fn check(part: &Part, filter: Option<&'static str>) -> Checked {
     check_strength(part, filter)?;
 
     match filter {
+        // Read as pixels, these percentages would put a box beside the face that it is meant to hide.
+        Some(filter @ ("hide" | "crop" | "unskew"))
+            if part.numbers.len() >= 4 && part.has(Qualifier::Percent) =>
+        {
+            let advice =
+                "count pixels from the upper left corner; /info NAME shows how many the photo has".to_owned();
+            Err(refusal(filter, "position", "in pixels", &format!("{}%", part.numbers[0]), advice))
+        }
         Some("crop") => check_crop(part),
         Some("brightness") => check_brightness(part),
         Some(filter) => check_scale(part, filter),

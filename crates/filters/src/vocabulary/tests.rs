@@ -166,6 +166,15 @@ fn asking_for_less_of_an_effect_does_not_add_it() {
 }
 
 #[test]
+fn a_position_in_percent_is_not_taken_for_pixels() {
+    for typed in ["hide:40%,40%,20%,20%", "crop 10% 10% 50% 50%"] {
+        let misread = read(&[typed]).expect_err(typed);
+        assert!(misread.error.to_string().ends_with("is not in pixels"), "{typed}: {misread:?}");
+        assert!(read(&[&typed.replace('%', "")]).is_ok(), "{typed}");
+    }
+}
+
+#[test]
 fn words_that_would_give_another_picture_are_refused_with_words_that_work() {
     for (typed, advised) in [
         ("darken the background", "darken behind"),
