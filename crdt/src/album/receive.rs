@@ -123,6 +123,7 @@ impl Album {
             self.rights.owner = Some(user);
         }
         self.rights.member(user).ops.push(number);
+        self.rights.note_stated_roles(&self.graph, number);
         for text in &op.facts {
             self.note_grant(number, &text.fact);
         }

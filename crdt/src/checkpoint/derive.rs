@@ -78,6 +78,7 @@ impl Album {
         // Only valid ops of the owner and of curators give and take roles.
         let is_in_force = node.valid && node.standing > Standing::Member;
         let member_facts = node.shared_member_facts();
+        self.rights.note_stated_roles(&self.graph, op);
         for (_, fact) in &*member_facts {
             self.note_grant(op, fact);
             if let Fact::Revoke { device, .. } = fact {

@@ -167,9 +167,9 @@ impl ChoiceHistory<'_> {
     /// The rivals that the photo had with only the ops that both sides had seen. One side is `some` together, and the other is
     /// `other`. The list is empty if nobody had chosen anything.
     pub fn base(&self, some: &[Choice], other: &Choice) -> Vec<Choice> {
-        let graph = &self.album.graph;
         let is_seen_by_both = |op: OpNumber| {
-            graph.sees(other.note.op, op) && some.iter().any(|choice| graph.sees(choice.note.op, op))
+            let has_seen = |choice: &Choice| self.album.was_shown_to(choice.note.op, op);
+            has_seen(other) && some.iter().any(has_seen)
         };
 
         self.rivals_among(&|fact| {

@@ -7,7 +7,7 @@ use super::table::{THE_ALBUM, is_honoured, note_keys};
 use super::{Field, Note};
 use crate::album::{Album, FactId};
 use crate::fact::Fact;
-use crate::graph::FactPosition;
+use crate::graph::{FactPosition, OpNumber};
 use crate::id::{BlobHash, UserId};
 use crate::packed::NoteKeys;
 use crate::view::passes::read_ahead;
@@ -63,11 +63,18 @@ impl Album {
     /// Those of these notes that none of the others has seen. They are of one slot, and the newest comes first.
     pub(super) fn unreplaced(&self, notes: impl Iterator<Item = FactPosition>) -> Vec<FactPosition> {
         let mut unreplaced: Vec<FactPosition> = Vec::new();
+        let mut replaced: Vec<FactPosition> = Vec::new();
+
         for note in notes {
             if unreplaced.len() == RIVALS_MAX {
                 break;
             }
-            if !unreplaced.iter().any(|later| self.follows(*later, note)) {
+
+            // A note that was on hold for the last author may have been replaced by an author before.
+            let mut later_notes = unreplaced.iter().chain(replaced.iter().rev().take(RIVALS_MAX));
+            if later_notes.any(|later| self.follows(*later, note)) {
+                replaced.push(note);
+            } else {
                 unreplaced.push(note);
             }
         }
@@ -184,12 +191,23 @@ impl Album {
 
     /// Whether the author of a note knew of another.
     fn follows(&self, later: FactPosition, earlier: FactPosition) -> bool {
-        // The op of an inherited choice of a version does not tell what its author knew. A crop that has lost must stay known.
-        if self.graph.is_inherited(later) && note_keys(&self.graph, later).field == Field::Top {
-            return false;
+        let is_later_in_op = later.op == earlier.op && later.index > earlier.index;
+        if note_keys(&self.graph, later).field != Field::Top {
+            return is_later_in_op || self.graph.sees(later.op, earlier.op);
         }
 
-        (later.op == earlier.op && later.index > earlier.index) || self.graph.sees(later.op, earlier.op)
+        // The op of an inherited choice of a version does not tell what its author knew. A crop that has lost must stay known.
+        !self.graph.is_inherited(later) && (is_later_in_op || self.was_shown_to(later.op, earlier.op))
+    }
+
+    /// Whether the author of `later` had an op that is valid now, and saw its effect. A choice that was on hold for them stays a
+    /// rival of theirs, so that its cuts count once it is accepted.
+    pub(super) fn was_shown_to(&self, later: OpNumber, op: OpNumber) -> bool {
+        // In most albums no op has ever been on hold.
+        if self.held_count() == 0 && !self.rights.has_exceptions() {
+            return self.graph.sees(later, op);
+        }
+        self.rights.was_valid_for(&self.graph, later, op)
     }
 
     /// The live notes that compete with this one, the newest first. It is among them if it is live.

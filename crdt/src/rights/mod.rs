@@ -9,8 +9,9 @@
 //! [`Rights::set_in_force`]. A revocation counts from when it is received.
 //!
 //! The rules that judge an op by these facts are in `roles` and `revocations`. `explain` finds the reasons that people
-//! are shown.
+//! are shown, and `as_known` tells how an op was judged at an earlier time.
 
+mod as_known;
 mod explain;
 mod revocations;
 mod roles;
@@ -20,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::fact::{AcceptRun, Fact, Role};
 use crate::graph::{ActorNumber, FactPosition, Graph, OpNumber, UserNumber};
 use crate::header::OpRef;
-use crate::id::PublicKey;
+use crate::id::{PublicKey, UserId};
 
 /// The member facts in force.
 #[derive(Debug, Clone, Default)]
@@ -30,6 +31,8 @@ pub(crate) struct Rights {
     members: Vec<Member>,
     /// Accepted runs, by the actor whose ops they are.
     accepted: BTreeMap<ActorNumber, BTreeSet<AcceptedRun>>,
+    /// By the user whom they name, the grants and limits that may once have been in force.
+    stated: BTreeMap<UserId, Vec<RoleFact>>,
 }
 
 /// The facts in force about one user, and the user's ops.

@@ -123,7 +123,7 @@ pub(super) enum FactsBy {
 }
 
 impl FactsBy {
-    fn counts(self, is_by_owner: bool) -> bool {
+    pub(super) fn counts(self, is_by_owner: bool) -> bool {
         is_by_owner || self == FactsBy::OwnerAndCurators
     }
 }

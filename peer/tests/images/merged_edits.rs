@@ -20,6 +20,7 @@ use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
 
 const PHOTO: BlobHash = BlobHash([7; 32]);
+const OWNER: usize = 0;
 /// After so many rounds in which all members meet and merge, nobody may have anything left to write.
 const ROUNDS_MAX: usize = 3;
 
@@ -53,6 +54,10 @@ enum Event {
     Pull(usize),
     Merge,
     Restart,
+    /// The owner removes this member and lets them in again. What they have written meanwhile is on hold.
+    Hold,
+    /// The owner accepts all that is on hold.
+    Accept,
 }
 
 struct Member {
@@ -260,6 +265,25 @@ impl Group {
         }
     }
 
+    fn write(&mut self, who: usize, facts: Vec<Fact>) {
+        let Member { author, album, ops, .. } = &mut self.members[who];
+        ops.extend(album.author(author, Draft { facts, removes: Vec::new() }).unwrap());
+    }
+
+    fn set_role(&mut self, by: usize, whom: usize, role: Role) {
+        let user = self.members[whom].author.user();
+        self.write(by, vec![Fact::Role { user, role, at: 0 }]);
+    }
+
+    fn accept_all(&mut self) {
+        let album = &self.members[OWNER].album;
+        let facts = album.accepts(&album.held(), 0);
+
+        if !facts.is_empty() {
+            self.write(OWNER, facts);
+        }
+    }
+
     /// Reads the album again from its ops, in another order.
     fn restart(&mut self, who: usize) {
         let member = &mut self.members[who];
@@ -330,6 +354,12 @@ impl Group {
             Event::Pull(from) => self.pull(who, from % self.members.len()),
             Event::Merge => drop(self.merge(who)),
             Event::Restart => self.restart(who),
+            Event::Hold if who == OWNER => {}
+            Event::Hold => {
+                self.set_role(OWNER, who, Role::None);
+                self.set_role(OWNER, who, Role::Contributor);
+            }
+            Event::Accept => self.accept_all(),
         }
     }
 
@@ -339,6 +369,7 @@ impl Group {
 
         for _ in 0..ROUNDS_MAX {
             everybody.clone().for_each(|from| self.pull(0, from));
+            self.accept_all();
             everybody.clone().for_each(|who| self.pull(who, 0));
 
             if everybody.clone().filter(|who| self.merge(*who)).count() == 0 {
@@ -447,23 +478,90 @@ fn with_clashes_and_undos_every_history_comes_to_rest_and_no_hidden_area_is_lost
         2 => Just(Event::UndoMerge),
     ];
 
-    check_histories(events, |group, events| {
-        for (who, event) in events {
-            group.play(who, event);
-        }
-        group.come_to_rest();
+    check_histories(events, check_that_no_cut_is_lost);
+}
 
-        // A cut that nobody has undone or taken away is in the picture, or in a rival, which keeps the photo from outsiders.
-        let kept_cuts: BTreeSet<String> =
-            group.rivals(0).iter().flat_map(|rival| cuts_of(&rival.steps)).collect();
-        let dropped_cuts: BTreeSet<&String> =
-            group.deeds.values().flat_map(|deed| &deed.dropped_cuts).collect();
-        for command in group.members.iter().flat_map(|member| &member.edits) {
-            for cut in cuts_of(&group.deeds[command].steps) {
-                assert!(kept_cuts.contains(&cut) || dropped_cuts.contains(&cut), "{cut} is lost");
-            }
+#[test]
+fn no_hidden_area_is_lost_if_edits_are_on_hold_and_accepted_later() {
+    let events = prop_oneof![
+        24 => syncing(),
+        6 => Just(Event::EditOwn),
+        6 => Just(Event::Edit(Change::Hide)),
+        4 => Just(Event::Hold),
+        1 => Just(Event::Accept),
+    ];
+
+    check_histories(events, check_that_no_cut_is_lost);
+}
+
+fn check_that_no_cut_is_lost(group: &mut Group, events: Vec<(usize, Event)>) {
+    for (who, event) in events {
+        group.play(who, event);
+    }
+    group.come_to_rest();
+
+    // A cut that nobody has undone or taken away is in the picture, or in a rival, which keeps the photo from outsiders.
+    let kept_cuts: BTreeSet<String> =
+        group.rivals(0).iter().flat_map(|rival| cuts_of(&rival.steps)).collect();
+    let dropped_cuts: BTreeSet<&String> = group.deeds.values().flat_map(|deed| &deed.dropped_cuts).collect();
+    for command in group.members.iter().flat_map(|member| &member.edits) {
+        for cut in cuts_of(&group.deeds[command].steps) {
+            assert!(kept_cuts.contains(&cut) || dropped_cuts.contains(&cut), "{cut} is lost");
         }
-    });
+    }
+}
+
+#[test]
+fn the_edits_of_a_revoked_computer_are_merged_once_they_are_accepted() {
+    let mut group = Group::new(3);
+    group.play(2, Event::Edit(Change::Hide));
+    group.play(2, Event::Edit(Change::Warmth));
+
+    let root = Author::root(KeyPair::from_seed(&[3; 32]), Incarnation([2; 16]));
+    let revoke = Fact::Revoke { device: group.members[2].author.device.public(), at: 0 };
+    let Member { album, ops, .. } = &mut group.members[OWNER];
+    ops.extend(album.author(&root, Draft { facts: vec![revoke], removes: Vec::new() }).unwrap());
+
+    // A revoked computer writes no merge.
+    group.pull(OWNER, 2);
+    group.members.pop();
+    group.play(OWNER, Event::Edit(Change::Look));
+
+    assert_eq!(group.come_to_rest(), ["hide:1,0,9,9", "warmth:2", "look:vivid,3"]);
+}
+
+#[test]
+fn an_edit_is_merged_once_the_removal_of_its_author_is_overruled() {
+    let (curator, contributor) = (1, 2);
+    let mut group = Group::new(4);
+    group.set_role(OWNER, curator, Role::Curator);
+    group.come_to_rest();
+
+    group.play(contributor, Event::Edit(Change::Hide));
+    group.set_role(curator, contributor, Role::None);
+    group.pull(3, curator);
+    group.pull(3, contributor);
+    group.play(3, Event::Edit(Change::Look));
+
+    group.set_role(OWNER, curator, Role::Contributor);
+    group.pull(3, OWNER);
+    assert!(group.merge(3));
+    assert_eq!(group.shown_steps(3), ["hide:1,0,9,9", "look:vivid,2"]);
+}
+
+#[test]
+fn an_edit_that_was_replaced_before_it_was_put_on_hold_stays_replaced() {
+    let mut group = Group::new(3);
+    group.play(2, Event::Edit(Change::Look));
+    group.pull(1, 2);
+    group.play(1, Event::Edit(Change::Look));
+
+    group.play(2, Event::Hold);
+    group.pull(OWNER, 1);
+    group.play(OWNER, Event::Edit(Change::Warmth));
+
+    assert_eq!(group.come_to_rest(), ["warmth:3", "look:vivid,2"]);
+    assert!(!group.has_conflict(OWNER));
 }
 
 #[test]
