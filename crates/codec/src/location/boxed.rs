@@ -20,9 +20,11 @@ const NEEDED_BOXES: [&[u8; 4]; 22] = [
     b"ftyp", b"mdat", b"free", b"skip", b"wide", b"mvhd", b"tkhd", b"mdhd", b"minf", b"edts", b"tref",
     b"mvex", b"sidx", b"mfra", b"iods", b"JXL ", b"jxlc", b"jxlp", b"jxll", b"jxli", b"jbrd", b"idat",
 ];
-/// Types of tracks without a location: pictures, sound, text and time codes. Other tracks are reported, because they may tell one.
-const PLAIN_TRACKS: [&[u8]; 9] =
-    [b"vide", b"soun", b"auxv", b"text", b"subt", b"sbtl", b"tmcd", b"clcp", b"hint"];
+/// Types of tracks without a location: pictures, sound and time codes. Other tracks are reported, because they may tell one. Drones
+/// write their position into the subtitles.
+const PLAIN_TRACKS: [&[u8]; 5] = [b"vide", b"soun", b"auxv", b"tmcd", b"hint"];
+/// Boxes of dashboard cameras, Nikon and Fujifilm that may have a position as plain numbers, according to ExifTool's tables.
+const POSITION_BOXES: [&[u8; 4]; 5] = [b"gps ", b"GPS ", b"gps0", b"NCDT", b"MVTG"];
 /// How deep boxes within boxes are searched.
 const DEPTH_MAX: u32 = 8;
 
@@ -58,7 +60,7 @@ impl Stripper {
                     self.strip_boxes(bytes, body_range, out);
                 }
                 // The location as text (ISO 6709), and 3GPP's box for it. The box is renamed to `free`, which marks unused space.
-                b"\xa9xyz" | b"loci" => {
+                b"\xa9xyz" | b"@xyz" | b"loci" => {
                     out[body_range].fill(0);
                     out[kind_start..kind_start + 4].copy_from_slice(b"free");
                 }
@@ -97,8 +99,14 @@ impl Stripper {
                 // Canon's GPS directory.
                 b"CMT4" => out[body_range].fill(0),
                 kind if NEEDED_BOXES.contains(&kind) => {}
+                kind if POSITION_BOXES.contains(&kind) => {
+                    let name = format!("notes of the camera ({})", readable(kind));
+                    self.strip_unknown(body, &mut out[body_range], Some(name));
+                }
                 _ => {
-                    wipe_if_location(body, &mut out[body_range]);
+                    if !wipe_if_location(body, &mut out[body_range.clone()]) {
+                        self.strip_pictures_within(body, &mut out[body_range]);
+                    }
                 }
             }
         }
@@ -116,12 +124,27 @@ impl Stripper {
             // The numbers of keys count from 1.
             let key_number = read_number(&value.kind, 0, 4).unwrap_or(0) as usize;
             let has_location_key = key_number >= 1 && are_location_keys.get(key_number - 1) == Some(&true);
+            let start = metadata_start + value_list.body_start + value.body_start;
+            let end = start + value.body.len();
+
             if has_location_key || value.kind == *b"\xa9xyz" || names::mentions_location(value.body) {
-                let start = metadata_start + value_list.body_start + value.body_start;
-                let end = start + value.body.len();
                 // The first 16 bytes are the head of the data and its format; the text after them is overwritten.
                 out[(start + 16).min(end)..end].fill(b' ');
+            } else {
+                self.strip_pictures_within(value.body, &mut out[start..end]);
             }
+        }
+    }
+
+    /// Strips the pictures in a box, such as a film's cover or a camera's thumbnail. Each has metadata of its own.
+    fn strip_pictures_within(&mut self, body: &[u8], out: &mut [u8]) {
+        for jpeg_start in crate::raw::jpeg_positions(body) {
+            self.strip_jpeg_headers(body, jpeg_start, out);
+        }
+
+        // Stripping a PNG changes its length, for which a box has no room.
+        if super::find(body, b"\x89PNG\r\n").is_some() {
+            self.unread.insert("an embedded PNG".to_owned());
         }
     }
 }
@@ -203,6 +226,8 @@ mod tests {
         let track = |kind| iso_box(b"trak", &iso_box(b"mdia", &handler(kind)));
         let film = iso_box(b"moov", &[track(b"vide"), track(b"meta")].concat());
         assert_eq!(stripped(&film), (film, vec!["a track of data (meta)".to_owned()]));
+        assert_eq!(stripped(&track(b"sbtl")).1, ["a track of data (sbtl)"]);
+        assert_eq!(stripped(&iso_box(b"gps ", &[1; 16])).1, ["notes of the camera (gps)"]);
         // Boxes within boxes, far deeper than the limit.
         let deep = (0..100).fold(Vec::new(), |inner, _| iso_box(b"moov", &inner));
         assert_eq!(stripped(&deep).0, deep);
