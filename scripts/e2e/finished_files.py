@@ -15,6 +15,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import urllib.error
 import urllib.request
 import zipfile
 from pathlib import Path
@@ -243,7 +244,7 @@ def check_export_for_others(alice: Machine) -> None:
     reply = alice("export", "small", "--size", "1000")
     files = {path.name: path.read_bytes() for path in files_in(alice.folder / "small")}
     check_origin("a small original", files["untouched.jpg"], TAKEN, LIMA)
-    assert reply["with_location"] == sum("Composite:GPSPosition" in read_tags(content) for content in files.values()), reply
+    assert set(reply["with_location"]) == {name for name, content in files.items() if "Composite:GPSPosition" in read_tags(content)}, reply
 
     film = "-v error -f lavfi -i testsrc=d=0.2:s=64x48 -metadata location=-33.8568+151.2153/ film.mp4"
     subprocess.run(["ffmpeg", *film.split()], cwd=alice.folder, check=True)
@@ -363,6 +364,73 @@ def check_dates_and_places(alice: Machine) -> None:
     check_export_for_others(alice)
 
 
+def write_files_with_places(folder: Path) -> None:
+    """Each has its place in one way only, but for those called `bare`. No two share a stem, or they would be a Live Photo."""
+    folder.mkdir()
+    coordinates = [f"-GPSLatitude={SYDNEY[0]}", f"-GPSLongitude={SYDNEY[1]}"]
+    for name in "bare1.jpg", "exif.jpg", "iptc1.jpg", "iptc2.tif", "xmp1.jpg", "xmp2.png", "xmp3.webp":
+        paint(f"place {name}").save(folder / name)
+
+    (folder.parent / "flight.srt").write_text(f"1\n00:00:00,000 --> 00:00:00,200\nGPS ({SYDNEY[1]}, {SYDNEY[0]}, 18)\n")
+    exiftool("-overwrite_original", *coordinates, folder / "exif.jpg")
+    location = f"-metadata location={SYDNEY[0]}+{SYDNEY[1]}/"
+    films = {
+        "bare2.mp4": "",
+        "xmp4.mp4": "-metadata title=Harbour",
+        "phone.mov": location,
+        "cover.mp4": "-i exif.jpg -map 0 -map 1 -c:v:1 copy -disposition:v:1 attached_pic",
+        "tagged.mkv": location,
+        "drone.mp4": "-i ../flight.srt -c:s mov_text",
+    }
+    for name, words in films.items():
+        subprocess.run(f"ffmpeg -v error -f lavfi -i testsrc=d=0.2:s=64x48 {words} {name}".split(), cwd=folder, check=True)
+
+    exiftool("-overwrite_original", "-IPTC:City=Sydney", *folder.glob("iptc*"))
+    exiftool("-overwrite_original", "-XMP:City=Sydney", *folder.glob("xmp*"))
+
+
+def tells_place(file: Path) -> bool:
+    """Asks exiftool and ffprobe, also about the subtitles and the cover of a film."""
+    said = exiftool("-n", "-a", "-ee", file) + subprocess.run(["ffprobe", "-hide_banner", file], check=True, capture_output=True).stderr
+    if cover := exiftool("-b", "-CoverArt", file):
+        said += json.dumps(read_tags(cover)).encode()
+    return b"Sydney" in said or b"151.215" in said
+
+
+def check_every_place_is_named_or_removed(alice: Machine) -> None:
+    write_files_with_places(alice.folder / "places")
+    alice("create-album", "places")
+    alice("add-image", "places")
+    with_place = {path.name for path in files_in(alice.folder / "places") if tells_place(path)}
+    assert {path.name for path in files_in(alice.folder / "places")} - with_place == {"bare1.jpg", "bare2.mp4"}
+
+    named = set(alice("export", "as-shown", "--shown")["with_location"])
+    assert named == with_place, named
+    for side in "1000", "50":
+        named = set(alice("export", f"size-{side}", "--size", side)["with_location"])
+        assert named == {path.name for path in files_in(alice.folder / f"size-{side}") if tells_place(path)}, named
+
+    unchecked = {"tagged.mkv", "drone.mp4"}
+    run = alice.attempt("export", "stripped", "--strip-gps")
+    assert run.returncode == 7 and all(name in run.stdout for name in unchecked), run.stdout
+    assert {path.name for path in files_in(alice.folder / "stripped")} == with_place - unchecked | {"bare1.jpg", "bare2.mp4"}
+    assert [path for path in files_in(alice.folder / "stripped") if tells_place(path)] == []
+
+    refused = set()
+    with open_page(alice) as page:
+        for name, image in alice.images().items():
+            wish = {"images": [{"hash": image["hash"], "name": name}], "finished": True, "jpegs": {}, "strip_gps": True}
+            request = urllib.request.Request(f"{page.address}api/download", json.dumps(wish).encode(), page.headers)
+            try:
+                with page.browser.open(request) as answer:
+                    (alice.folder / "download").write_bytes(fetch(page.address + json.load(answer)["path"], page.browser))
+                assert not tells_place(alice.folder / "download"), name
+            except urllib.error.HTTPError as refusal:
+                assert name.encode() in refusal.read(), name
+                refused.add(name)
+    assert refused == unchecked
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as world:
         alice = Machine(Path(world), "alice")
@@ -383,6 +451,7 @@ def main() -> None:
 
             check_outsiders(alice, check_export(alice, originals))
             check_loose_files(alice, originals)
+            check_every_place_is_named_or_removed(alice)
             check_dates_and_places(alice)
 
     print(f"the files of {len(originals)} photos are upright and have their resolution; no edit has a second picture")

@@ -3,12 +3,12 @@
 use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
 use node::blobs::discard_if_damaged;
-use versions::finishing::read_place;
 
 use super::cut_warning::CutWarning;
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
 use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing};
+use super::place_warning::{CheckingWriter, PlaceWarning};
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, finished_images};
 use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
@@ -33,37 +33,6 @@ pub struct ExportShown {
     by_date: bool,
     #[serde(flatten)]
     wishes: FileWishes,
-}
-
-/// The added key that warns of locations in files which are made to be passed on.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct PlaceWarning {
-    /// How many of the files tell where they were taken.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    with_location: Option<u64>,
-}
-
-impl ReplyKeys for PlaceWarning {}
-
-impl PlaceWarning {
-    pub fn text(&self) -> Option<String> {
-        let files =
-            human::count(self.with_location?, "file tells where it was", "files tell where they were");
-        Some(format!("{files} taken; --strip-gps exports without locations"))
-    }
-
-    fn add_to(self, result: Result<Reply>) -> Result<Reply> {
-        match result {
-            Ok(reply) => Ok(reply.with_keys(&self)),
-            // Some files were written, and the reply inside a failure has no added keys.
-            Err(mut failure) if failure.code == Code::Partial => {
-                failure.hint.extend(self.text().map(|warning| format!("; {warning}")));
-                Err(failure)
-            }
-            Err(failure) => Err(failure),
-        }
-    }
 }
 
 struct Listing {
@@ -192,7 +161,7 @@ impl ExportShown {
 /// Writes the files that have to be made, and then copies the others.
 async fn write(
     node: &Handle,
-    mut writer: impl FinishedWriter,
+    writer: impl FinishedWriter,
     listing: Listing,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
@@ -208,7 +177,7 @@ async fn write(
         }
     }
 
-    let mut place_count = 0;
+    let (mut writer, files_with_place) = CheckingWriter::around(writer);
     let mut made = make_all(node.clone(), to_make, progress_sender.clone());
     loop {
         // If the user stops the command, the files that are under way are still written.
@@ -228,7 +197,6 @@ async fn write(
             }
         };
         report.turned += u64::from(file.lacks_turn);
-        place_count += u64::from(read_place(std::io::Cursor::new(&file.bytes)).is_some());
 
         let name = image.file.name.clone();
         let outcome;
@@ -240,22 +208,10 @@ async fn write(
         }
     }
 
-    let stored_files = as_stored.iter().map(|image| image.hash).collect();
     let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
-    place_count += count_places(node, stored_files).await;
 
-    let places = PlaceWarning { with_location: (place_count > 0).then_some(place_count) };
+    let places = PlaceWarning { with_location: files_with_place.try_iter().collect() };
     places.add_to(warning.add_to(with_refused(result, &refused)))
-}
-
-/// How many of these stored files are here and state a place.
-async fn count_places(node: &Handle, files: Vec<BlobHash>) -> u64 {
-    let blobs = node.blobs.clone();
-    let has_place = move |file: &&BlobHash| {
-        let opened = blobs.path(&file.0).and_then(|path| std::fs::File::open(path).ok());
-        opened.and_then(read_place).is_some()
-    };
-    blocking(move || files.iter().filter(has_place).count() as u64).await
 }
 
 /// Makes several files at the same time, and gives them in their order. It begins no further one once the user has stopped.

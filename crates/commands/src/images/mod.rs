@@ -19,6 +19,7 @@ pub(crate) mod get_metadata;
 mod grown_file;
 pub(crate) mod importing;
 pub(crate) mod info;
+mod place_warning;
 pub(crate) mod rate_image;
 pub(crate) mod remove_image;
 pub(crate) mod replaced_edits;
