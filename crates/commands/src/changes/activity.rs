@@ -1,7 +1,9 @@
 //! Sums up what members did in an album, in one line for each. The prompt prints this for what a person has missed, and for news that
 //! comes in a flood. However much has happened, it takes at most nine lines.
 
-use crdt::note::Field;
+use std::cell::LazyCell;
+
+use crdt::note::{Field, Note};
 use node::news::is_note_of_edit;
 
 use crate::prelude::*;
@@ -20,6 +22,9 @@ pub(crate) struct Activity {
     members: BTreeMap<String, ChangeCounts>,
     /// Each with the name of its author, the oldest first.
     last_chat: Vec<(String, String)>,
+    /// The edits that are counted, each by its member, its photo, and whether it is a merge.
+    #[serde(skip)]
+    counted_edits: BTreeSet<(String, String, bool)>,
 }
 
 /// What one member did.
@@ -29,10 +34,10 @@ pub(crate) struct ChangeCounts {
     pub added: u64,
     pub removed: u64,
     #[serde(skip_serializing_if = "is_zero")]
-    pub edited: u64,
+    edited: u64,
     /// The photos whose edits the member's computer has merged.
     #[serde(skip_serializing_if = "is_zero")]
-    pub merged: u64,
+    merged: u64,
     pub rated: u64,
     pub comments: u64,
     chat_lines: u64,
@@ -96,11 +101,24 @@ impl Activity {
     pub(crate) fn since(node: &Snapshot, album: &Album, op_count: u64) -> Self {
         let mut activity = Activity::default();
 
+        // An edit that a merge or a later edit has replaced is in the trash, and its author has still edited that photo.
+        let earlier_edits: LazyCell<BTreeSet<(String, u64)>, _> = LazyCell::new(|| {
+            let gone = album.gone().into_iter().map(|view| view.image);
+            gone.filter(|image| album.is_earlier_edit(image))
+                .map(|image| (image.hash.hex(), image.at))
+                .collect()
+        });
+        let shows_edit = |note: &Note| {
+            let was_replaced = |file: &String| earlier_edits.contains(&(file.clone(), note.at));
+            is_note_of_edit(album, note)
+                || (note.field == Field::Top && note.value.as_ref().is_some_and(was_replaced))
+        };
+
         for (user, element) in album.live_after(op_count) {
             match album.guest_of(&element.fact, user) {
                 Some(guest) => activity.count_fact(&guest.signature(), &element.fact),
                 None if Some(user) != node.user() => {
-                    activity.count_own_fact(album, &node.name_of(&user), &element)
+                    activity.count_own_fact(album, &node.name_of(&user), &element, &shows_edit)
                 }
                 None => {}
             }
@@ -114,7 +132,13 @@ impl Activity {
     }
 
     /// As [`Activity::count_fact`], for what a member wrote in their own name. An edit counts once, by the note that shows it.
-    fn count_own_fact(&mut self, album: &Album, author: &str, element: &crdt::Element) {
+    fn count_own_fact(
+        &mut self,
+        album: &Album,
+        author: &str,
+        element: &crdt::Element,
+        shows_edit: &dyn Fn(&Note) -> bool,
+    ) {
         let is_edit = |image: &crdt::fact::Image| {
             image.version.as_ref().is_some_and(|version| album.was_made_to_show(&version.source, image))
         };
@@ -124,12 +148,14 @@ impl Activity {
 
         match &element.fact {
             Fact::Image(image) if is_edit(image) => {}
-            Fact::Note(note) if is_note_of_edit(album, note) => match album.is_merge(&element.id.header) {
-                true => self.counts_of(author).merged += 1,
-                false => self.counts_of(author).edited += 1,
-            },
-            // An edit that has gone to the trash since is no news.
+            Fact::Note(note @ Note { image: Some(photo), .. }) if shows_edit(note) => {
+                self.count_edit(author, &photo.hex(), album.is_merge(&element.id.header));
+            }
+            // The choice of a picture that somebody has removed since is no news.
             Fact::Note(note) if note.field == Field::Top && is_gone(note.value.as_deref()) => {}
+            // An edit is turned like its photo.
+            Fact::Note(Note { field: Field::Turn, image: Some(file), .. })
+                if album.images_of_blob(file).iter().all(|view| is_edit(&view.image)) => {}
             fact => self.count_fact(author, fact),
         }
     }
@@ -153,6 +179,20 @@ impl Activity {
 
     pub(crate) fn counts_of(&mut self, member: &str) -> &mut ChangeCounts {
         self.members.entry(member.to_owned()).or_default()
+    }
+
+    /// Counts a photo once, however often the member has edited it or merged its edits.
+    pub(crate) fn count_edit(&mut self, member: &str, photo: &str, is_merge: bool) {
+        if !self.counted_edits.insert((member.to_owned(), photo.to_owned(), is_merge)) {
+            return;
+        }
+
+        let counts = self.counts_of(member);
+        if is_merge {
+            counts.merged += 1;
+        } else {
+            counts.edited += 1;
+        }
     }
 
     pub(crate) fn add_chat_line(&mut self, member: &str, text: &str) {

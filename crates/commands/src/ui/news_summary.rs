@@ -167,15 +167,11 @@ fn is_rated_again(notice: &Notice, later_notices: &[Notice]) -> bool {
 }
 
 fn add_to(activity: &mut Activity, news: &News) {
-    let edit = EditNews::of(news);
+    let is_edit = matches!(EditNews::of(news), Some(EditNews::Edited(_)));
+    let is_merge = matches!(EditNews::of(news), Some(EditNews::Merged(_)));
 
     match news {
-        News::Noted { by, .. } if matches!(edit, Some(EditNews::Edited(_))) => {
-            activity.counts_of(by).edited += 1
-        }
-        News::Noted { by, .. } if matches!(edit, Some(EditNews::Merged(_))) => {
-            activity.counts_of(by).merged += 1
-        }
+        News::Noted { by, hash, .. } if is_edit || is_merge => activity.count_edit(by, hash, is_merge),
         News::ImageAdded { author, .. } => activity.counts_of(author).added += 1,
         News::ImageRemoved { by, .. } => activity.counts_of(by).removed += 1,
         News::Rated { by, stars: Some(_), .. } => activity.counts_of(by).rated += 1,

@@ -71,17 +71,25 @@ pub(super) fn news_of_edits(
         })
     };
 
+    // An edit may come together with the merge that replaces it, and is then no longer in the album.
+    let mut added_versions = BTreeSet::new();
+
     // A large command has its notes in later ops than its removals, so a new version counts as a new picture too.
     let mut photos_with_new_picture = BTreeSet::new();
     for (change, cause) in changes.iter().zip(causes) {
         let (Change::Live { id }, Some(by)) = (change, cause) else { continue };
 
         match album.read_fact(id).filter(|_| !album.is_inherited(id)) {
-            Some(Fact::Image(image)) => photos_with_new_picture.extend(image.version.map(|it| it.source)),
+            Some(Fact::Image(image)) => {
+                let Some(version) = image.version else { continue };
+                photos_with_new_picture.insert(version.source);
+                added_versions.insert((Some(image.hash.hex()), image.at));
+            }
             Some(Fact::Note(note)) if note.field == Field::Top => {
                 photos_with_new_picture.extend(note.image);
 
-                if is_note_of_edit(album, &note)
+                let came_with_picture = added_versions.contains(&(note.value.clone(), note.at));
+                if (came_with_picture || is_note_of_edit(album, &note))
                     && let Some((photo, file)) = note.image.zip(note.value)
                 {
                     let key = if album.is_merge(&id.header) { MERGED_KEY } else { EDITED_KEY };

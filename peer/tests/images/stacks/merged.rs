@@ -115,3 +115,80 @@ fn a_running_peer_merges_by_itself_and_says_so() {
     person.above("merged the edits of a.bmp");
     wait_for("the merged edit", || (recipe_of(&bob, "a.bmp") == "crop:0,0,30,30+look:golden").then_some(()));
 }
+
+#[test]
+fn an_area_that_a_removed_member_has_hidden_is_merged_in_once_it_is_accepted() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let [alice, bob] = edit_apart(&world, &[], &[]);
+
+    run(&bob, "offline");
+    run(&bob, "filter a.bmp hide:8,8,20,20 --show");
+    run(&alice, "remove-user bob");
+    run(&alice, "add-user bob");
+    run(&bob, "online");
+    world.sync(&BOTH);
+
+    // Alice has Bob's edit, but her album does not show it.
+    run(&alice, "filter a.bmp classic --show");
+    assert_eq!(recipe_of(&alice, "a.bmp"), "look:classic");
+
+    run(&alice, "held accept bob");
+    wait_for("the merge", || (recipe_of(&alice, "a.bmp") == "hide:8,8,20,20+look:classic").then_some(()));
+}
+
+#[test]
+fn online_tells_of_the_merge_and_counts_each_edited_photo_once() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    std::fs::write(world.path("b.bmp"), bitmap(48, 64)).unwrap();
+    run(&world.home("alice"), "add-image b.bmp");
+    let [alice, bob] = edit_apart(&world, &[], &[]);
+
+    run(&bob, "offline");
+    run(&bob, "filter a.bmp hide:8,8,20,20 --show");
+
+    // A rating keeps a replaced edit in the album.
+    for look in ["sepia", "vivid"] {
+        run(&alice, &format!("filter b.bmp {look} --show"));
+        run(&alice, &format!("rate-image b.{look}.webp 5"));
+    }
+    run(&alice, "filter --all classic --show");
+
+    let reply = bob.ok(&["online"]);
+    assert!(reply.contains("came  alice edited 2 photos"), "{reply}");
+    assert!(reply.contains(" merged the edits of "), "{reply}");
+}
+
+#[test]
+fn online_lists_the_merge_that_this_computer_makes() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob", "carol"]);
+    let [alice, bob] = edit_apart(&world, &[], &[]);
+
+    // Carol passes Bob's edit on, and has no reason to merge.
+    run(&alice, "offline");
+    run(&alice, "filter a.bmp classic --show");
+    run(&bob, "filter a.bmp hide:8,8,20,20 --show");
+    world.sync(&["bob", "carol"]);
+    assert_eq!(peers.remove(1).end(), 0);
+
+    let reply = alice.ok(&["online"]);
+    assert!(reply.contains("went  alice merged the edits of a.bmp"), "{reply}");
+}
+
+#[test]
+fn an_edit_that_comes_together_with_its_merge_is_told_as_an_edit() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob", "carol"]);
+    let carol = world.home("carol");
+    let mut person = Person::sit(&world, "carol");
+    person.until("the prompt", |screen| screen.has("carol@trip"));
+
+    run(&carol, "offline");
+    edit_apart(&world, &["filter a.bmp classic --show"], &["filter a.bmp hide:8,8,20,20 --show"]);
+
+    let reply = carol.ok(&["online"]);
+    assert!(reply.contains("came  bob edited 1 photo"), "{reply}");
+    person.above("bob edited");
+}

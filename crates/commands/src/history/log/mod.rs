@@ -302,10 +302,10 @@ impl History {
                 (None, Some(work)) => format!(" ({})", work.fate_of_original()),
                 (None, None) => String::new(),
             };
-            let merge = merge_text(&entry.did).filter(|_| keys.merges.contains(&entry.id));
+            let merge = merge_entry_text(entry).filter(|_| keys.merges.contains(&entry.id));
             let text = match merge {
                 _ if keys.inherited.contains(&entry.id) => text_around(entry, inherited_text(&entry.did)),
-                Some(merge) => text_around(entry, merge),
+                Some(merge) => merge,
                 None => entry_text(entry),
             };
             text + &mark
@@ -354,6 +354,11 @@ impl History {
 
 pub(crate) fn entry_text(entry: &LogEntry) -> String {
     text_around(entry, effects_text(&entry.did))
+}
+
+/// As [`entry_text`], for a command that merges edits.
+pub(crate) fn merge_entry_text(entry: &LogEntry) -> Option<String> {
+    Some(text_around(entry, merge_text(&entry.did)?))
 }
 
 /// Adds to the words for an entry's effects who wrote it, and what became of it.

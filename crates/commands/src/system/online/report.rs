@@ -8,7 +8,7 @@ use crate::changes::activity::Activity;
 use crate::changes::effects::LogEntry;
 use crate::changes::history_reader::HistoryReader;
 use crate::changes::overruled::{OverruledKeys, OverruledWork};
-use crate::history::log::entry_text;
+use crate::history::log::{entry_text, merge_entry_text};
 use crate::prelude::*;
 use crate::system::offline::Marks;
 
@@ -87,7 +87,14 @@ impl ChangeList {
         self.count == 0 && self.chat_lines == 0
     }
 
-    fn lines(&self, overruled: &[OverruledWork]) -> Vec<String> {
+    /// Adds the commands of a list that came later.
+    fn extend(&mut self, later: ChangeList) {
+        self.count += later.count;
+        self.entries.extend(later.entries);
+        self.entries.drain(..self.entries.len().saturating_sub(LISTED_MAX));
+    }
+
+    fn lines(&self, overruled: &[OverruledWork], merges: &BTreeSet<String>) -> Vec<String> {
         let mut lines = Vec::new();
 
         // One command too many gets the line that would count it.
@@ -100,7 +107,8 @@ impl ChangeList {
         for entry in shown {
             let work = overruled.iter().find(|work| work.command == entry.id);
             let mark = work.map(|work| format!(" ({})", work.mark())).unwrap_or_default();
-            lines.push(brief_text(entry) + &mark);
+            let merge = merge_entry_text(entry).filter(|_| merges.contains(&entry.id));
+            lines.push(merge.unwrap_or_else(|| brief_text(entry)) + &mark);
         }
         if self.chat_lines > 0 {
             lines.push(human::count(self.chat_lines, "chat line", "chat lines"));
@@ -118,13 +126,16 @@ fn brief_text(entry: &LogEntry) -> String {
     format!("{}, and made {} more changes", entry_text(&first_effect), entry.did.len() - 1)
 }
 
-/// The added key of `online`, besides those about conflicts.
+/// The added keys of `online`, besides those about conflicts.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ActivityKeys {
     /// By album, what each member did, if more has come than is shown.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     activity: BTreeMap<String, Activity>,
+    /// The ids of the entries by which a computer has merged edits.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    merges: BTreeSet<String>,
 }
 
 impl ReplyKeys for ActivityKeys {}
@@ -170,9 +181,10 @@ impl BeforeSync {
         let mut exchanges = Vec::new();
         let mut keys = OverruledKeys::default();
         let mut activity = BTreeMap::new();
+        let mut merges = BTreeSet::new();
 
         for album in node.engine.albums() {
-            let before = self.0.remove(&album.id()).unwrap_or_default();
+            let mut before = self.0.remove(&album.id()).unwrap_or_default();
             let has_come = |command: &history::Command| {
                 Some(command.device) != node.device() && !before.commands.contains(&command.id)
             };
@@ -181,11 +193,20 @@ impl BeforeSync {
                 continue;
             }
 
+            // What has come may have made this computer merge edits, which then go out with its other changes.
+            let is_own_merge = |command: &history::Command| {
+                let is_new = Some(command.device) == node.device() && !before.commands.contains(&command.id);
+                is_new && album.is_merge(&command.id)
+            };
+            before.done_offline.extend(ChangeList::read(node, album, before.op_count, is_own_merge));
+
             if came.count > SHOWN_MAX as u64 + 1 {
                 activity.insert(album.name().to_owned(), Activity::since(node, album, before.op_count));
             }
 
             let listed = came.entries.iter().chain(&before.done_offline.entries);
+            let is_merge = |id: &String| CommandId::from_hex(id).is_some_and(|id| album.is_merge(&id));
+            merges.extend(listed.clone().map(|entry| entry.id.clone()).filter(is_merge));
             keys.overruled.extend(overruled_among(node, album, listed));
 
             let mut synced_with = members_in_sync(node, album);
@@ -208,7 +229,7 @@ impl BeforeSync {
         }
 
         exchanges.sort_by(|one, other| one.album.cmp(&other.album));
-        (exchanges, keys, ActivityKeys { activity })
+        (exchanges, keys, ActivityKeys { activity, merges })
     }
 }
 
@@ -266,7 +287,9 @@ impl OnlineReport {
             for (label, list) in lists {
                 let summary =
                     summaries.activity.get(&exchange.album).filter(|it| label == "came" && !it.is_empty());
-                for line in summary.map_or_else(|| list.lines(&keys.overruled), Activity::member_lines) {
+                for line in summary
+                    .map_or_else(|| list.lines(&keys.overruled, &summaries.merges), Activity::member_lines)
+                {
                     out.push_str(&format!("  {}  {}\n", paint.dim(label), clean(&line)));
                 }
             }
