@@ -25,7 +25,7 @@ esac
 "#;
 
 /// Ends the service of a home, also if the test fails.
-struct Removes<'a>(&'a Home<'a>);
+pub(super) struct Removes<'a>(pub &'a Home<'a>);
 
 impl Drop for Removes<'_> {
     fn drop(&mut self) {
@@ -33,7 +33,7 @@ impl Drop for Removes<'_> {
     }
 }
 
-fn world_with_systemd() -> World {
+pub(super) fn world_with_systemd() -> World {
     let world = World::new();
     std::fs::create_dir_all(world.path("system/run/systemd/system")).unwrap();
     std::fs::create_dir_all(world.path("system/bin")).unwrap();
@@ -120,6 +120,28 @@ fn a_service_keeps_its_flags_over_a_stop_and_a_restart_and_names_those_that_it_d
     assert!(again.out.contains("dropped  --no-internet\n"), "{again:?}");
     assert!(again.err.contains("calotype service install --no-lan --no-mdns --no-internet\n"), "{again:?}");
     assert_eq!(alice.json(&["service", "remove"])["dropped"], json!(["--no-lan", "--no-mdns"]));
+}
+
+#[test]
+fn a_service_that_is_removed_and_installed_again_has_its_flags_and_variables() {
+    let world = world_with_systemd();
+    let alice = world.home("alice");
+    let _removes = Removes(&alice);
+
+    let mut install = alice.command(&["service", "install", "--no-internet", "--replication", "delta"]);
+    assert!(install.env("NO_PROXY", "attic").output().unwrap().status.success());
+    let removed = alice.run(&["service", "uninstall"], "");
+    assert!(removed.err.contains("other commands do not get its flags"), "{removed:?}");
+
+    let again = alice.run(&["service", "install", "--replication", "op"], "");
+    assert!(again.err.contains("it has --no-internet again"), "{again:?}");
+
+    let node = node_of(&world, "alice").unwrap();
+    let read = |part: &str| std::fs::read_to_string(format!("/proc/{node}/{part}")).unwrap();
+    assert!(read("cmdline").contains("\0--replication=op\0--no-lan\0--no-mdns\0--no-internet\0"));
+    assert!(!read("cmdline").contains("delta") && read("environ").contains("NO_PROXY=attic"));
+
+    assert_eq!(alice.json(&["service", "install"])["flags"], json!(["--no-lan", "--no-mdns"]));
 }
 
 /// A node of its own could still hold the home's lock when the service starts.

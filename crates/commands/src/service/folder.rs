@@ -10,6 +10,9 @@ use serde::{Deserialize, Serialize};
 use super::ServiceState;
 use crate::settings::{Origin, Settings};
 
+const LAUNCH_FILE: &str = "launch.json";
+const REMOVED_LAUNCH_FILE: &str = "removed.json";
+
 /// At this size the log becomes `log.old`, and a new one begins.
 const LOG_BYTES_MAX: u64 = 1 << 20;
 
@@ -59,6 +62,19 @@ impl Launch {
         Launch { program, flags, variables }
     }
 
+    /// Takes over each flag and variable of `removed` for which this one has no value of its own. Returns those flags.
+    pub(super) fn take_over(&mut self, removed: Launch) -> Vec<String> {
+        let name_of = |flag: &str| flag.split('=').next().map(str::to_owned);
+        let mut taken = removed.flags;
+        taken.retain(|flag| !self.flags.iter().any(|own| name_of(own) == name_of(flag)));
+        self.flags.extend(taken.iter().cloned());
+
+        for (name, value) in removed.variables {
+            self.variables.entry(name).or_insert(value);
+        }
+        taken
+    }
+
     /// The flags of this one that `other` lacks.
     pub(super) fn flags_lacking_in(&self, other: &Launch) -> Vec<String> {
         self.flags.iter().filter(|flag| !other.flags.contains(flag)).cloned().collect()
@@ -79,12 +95,30 @@ impl ServiceFolder {
     }
 
     pub fn launch(&self) -> io::Result<Launch> {
-        Ok(serde_json::from_slice(&fs::read(self.0.join("launch.json"))?)?)
+        self.read_launch_from(LAUNCH_FILE)
     }
 
     /// `None` removes it.
     pub fn write_launch(&self, launch: Option<&Launch>) -> io::Result<()> {
-        let path = self.0.join("launch.json");
+        self.write_launch_to(LAUNCH_FILE, launch)
+    }
+
+    /// That of a service which was removed, and not installed again since.
+    pub(super) fn removed_launch(&self) -> Option<Launch> {
+        self.read_launch_from(REMOVED_LAUNCH_FILE).ok()
+    }
+
+    /// `None` removes it.
+    pub(super) fn write_removed_launch(&self, launch: Option<&Launch>) -> io::Result<()> {
+        self.write_launch_to(REMOVED_LAUNCH_FILE, launch)
+    }
+
+    fn read_launch_from(&self, file: &str) -> io::Result<Launch> {
+        Ok(serde_json::from_slice(&fs::read(self.0.join(file))?)?)
+    }
+
+    fn write_launch_to(&self, file: &str, launch: Option<&Launch>) -> io::Result<()> {
+        let path = self.0.join(file);
         match launch {
             Some(launch) => self.create().and_then(|()| self.write(&path, launch)),
             None if path.exists() => platform::scratch::remove_file(&path),

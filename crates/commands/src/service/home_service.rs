@@ -19,19 +19,22 @@ const KEEPER_WAIT: Duration = Duration::from_secs(20);
 /// Time between two looks at it meanwhile.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Installs the service and starts it. Returns when its node runs, or waits for the home.
+/// Installs the service and starts it. Returns when its node runs, or waits for the home. A service that was removed gets its flags
+/// again, besides the new ones.
 pub async fn install(settings: &Settings, album: Option<&str>) -> Result<ServiceReport> {
     Ok(install_and_name_flags(settings, album).await?.report)
 }
 
 /// For a switch, by which nobody can give flags: a service that is installed already keeps those that it has.
-pub async fn switch_on(settings: &Settings) -> Result<ServiceReport> {
+pub async fn switch_on(settings: &Settings) -> Result<ServiceAnswer> {
     let own = HomeService::of(settings);
-    let Ok((service, launch)) = own.service_and_launch() else { return install(settings, None).await };
+    let Ok((service, launch)) = own.service_and_launch() else {
+        return install_and_name_flags(settings, None).await;
+    };
 
     let launch = Launch { program: own_program()?, ..launch };
     own.register(service, &launch)?;
-    own.start_again(service, &launch).await
+    Ok(own.answer_with(own.start_again(service, &launch).await?))
 }
 
 /// As [`install`], and says which flags of an earlier installation are gone.
@@ -57,25 +60,36 @@ pub async fn install_and_name_flags(settings: &Settings, album: Option<&str>) ->
     node::prepare_home(settings.home.value.clone()).await?;
 
     let own = HomeService::of(settings);
-    let launch = Launch::new(own_program()?, settings, album);
-    let (mut dropped, mut way_back) = (Vec::new(), None);
-    if let Ok(former) = own.folder.launch() {
+    let mut launch = Launch::new(own_program()?, settings, album);
+    let (mut dropped, mut remark) = (Vec::new(), None);
+    if let Some(removed) = own.folder.removed_launch() {
+        let taken = launch.take_over(removed);
+        if !taken.is_empty() {
+            let taken = as_typed(&taken);
+            remark = Some(format!(
+                "it has {taken} again, as before its removal; installing it once more drops that"
+            ));
+        }
+    } else if let Ok(former) = own.folder.launch() {
         dropped = former.flags_lacking_in(&launch);
         if !dropped.is_empty() {
-            way_back = Some(format!("to have the earlier flags again: {}", install_line(&former.flags)));
+            remark = Some(format!("to have the earlier flags again: {}", install_line(&former.flags)));
         }
         dropped.extend(former.variables_lacking_in(&launch));
     }
 
     own.register(&*service, &launch)?;
-    match own.start_again(&*service, &launch).await {
-        Ok(report) => Ok(ServiceAnswer { dropped, remark: way_back, ..own.answer_with(report) }),
-        Err(failure) if dropped.is_empty() => Err(failure),
-        Err(failure) => {
-            let message = format!("{}; it no longer has {}", failure.message, as_typed(&dropped));
-            Err(Failure { message, ..failure })
-        }
+    let mut failure = match own.start_again(&*service, &launch).await {
+        Ok(report) => return Ok(ServiceAnswer { dropped, remark, ..own.answer_with(report) }),
+        Err(failure) => failure,
+    };
+
+    if dropped.is_empty() {
+        failure.message.extend(remark.map(|remark| format!("; {remark}")));
+    } else {
+        failure.message.push_str(&format!("; it no longer has {}", as_typed(&dropped)));
     }
+    Err(failure)
 }
 
 /// The service of one home, installed or not.
@@ -132,6 +146,7 @@ impl HomeService {
             let _ = self.folder.write_launch(former.as_ref());
             return Err(failed(error));
         }
+        self.folder.write_removed_launch(None).map_err(failed)?;
 
         // The service is of use without a launcher. The report names the launcher only if it is there.
         if let Err(error) = self.install_launcher(&launch.program) {
@@ -210,7 +225,10 @@ impl HomeService {
     pub async fn remove_and_name_flags(&self) -> Result<ServiceAnswer> {
         let dropped = self.flags();
         let report = self.remove().await?;
-        Ok(ServiceAnswer { dropped, ..self.answer_with(report) })
+
+        let remark = "other commands do not get its flags; the next installation has them again";
+        let remark = (!dropped.is_empty()).then(|| remark.to_owned());
+        Ok(ServiceAnswer { dropped, remark, ..self.answer_with(report) })
     }
 
     fn answer_with(&self, report: ServiceReport) -> ServiceAnswer {
@@ -328,7 +346,11 @@ impl HomeService {
 
     pub async fn remove(&self) -> Result<ServiceReport> {
         let removed = self.installed()?.is_some() || self.folder.keeper().is_some();
-        // This comes first, because removing the service may end this process.
+
+        // These two come first, because removing the service may end this process.
+        if let Ok(launch) = self.folder.launch() {
+            self.folder.write_removed_launch(Some(&launch)).map_err(failed)?;
+        }
         if let Some(Err(error)) = self.launcher().as_ref().map(Launcher::remove) {
             tracing::warn!("the launcher cannot be removed from the desktop's menu: {error}");
         }

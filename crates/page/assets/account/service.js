@@ -7,16 +7,17 @@ import { progress, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { section } from "./fields.js";
 
-/** @typedef {import("../../replies.js").ServiceReport} Report */
+/** @typedef {import("../../replies.js").ServiceAnswer} Report */
 
 export async function serviceSection() {
   const element = h("div", { class: "column" });
   const load = async () => show(await home.get("api/computer/service"));
 
   /** @type {(on: boolean, report: Report) => Promise<void>} */
-  async function turn(on, { state }) {
+  async function turn(on, { state, flags }) {
     const [mayEndPage, text] = [!on && state === "running", t("This page may stop working until you start calotype again.")];
-    if (mayEndPage && !(await confirm({ title: t("Run in the background"), text, yes: t("Turn off"), danger: true }))) return;
+    const warning = flags ? `${text} ${t("Until you turn it on again, calotype starts without {flags}.", { flags: flags.join(" ") })}` : text;
+    if (mayEndPage && !(await confirm({ title: t("Run in the background"), text: warning, yes: t("Turn off"), danger: true }))) return;
     const working = progress(t("Working…"));
     await home.post("api/computer/service", { on }).then(show, (failure) => {
       if (mayEndPage && failure.code === "offline") return toast(text);

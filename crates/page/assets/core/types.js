@@ -137,7 +137,7 @@
  *   "api/browsers/away": {url: string},
  *   "api/browsers/end": Rust.BrowserList,
  *   "api/computer/words-kept": {},
- *   "api/computer/service": Rust.ServiceReport,
+ *   "api/computer/service": Rust.ServiceAnswer,
  *   "api/computer/folders": {folders: string[]},
  *   "api/computer/last-backup": {last: {folder: string, at: string} | null},
  *   "api/computer/backup": Rust.BackupReport,

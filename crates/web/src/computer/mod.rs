@@ -18,7 +18,7 @@ use crate::responses::{Answer, json_response, or_failure, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{Access, Result};
 use commands::host::run_blocking;
-use commands::service::{HomeService, ServiceReport, switch_on};
+use commands::service::{HomeService, ServiceAnswer, switch_on};
 use commands::sharing::Browser;
 use commands::ui::json::to_line;
 
@@ -67,13 +67,13 @@ async fn switch_service(State(gallery): GalleryState, body: Body) -> Answer {
 }
 
 /// On a thread of its own: it waits for the system's programs, and must not stop halfway if the browser goes.
-async fn service(gallery: Arc<Gallery>, on: Option<bool>) -> Result<ServiceReport> {
+async fn service(gallery: Arc<Gallery>, on: Option<bool>) -> Result<ServiceAnswer> {
     run_blocking(move || {
         let (settings, runtime) = (gallery.node.settings(), tokio::runtime::Handle::current());
         match on {
             Some(true) => runtime.block_on(switch_on(settings)),
-            Some(false) => runtime.block_on(HomeService::of(settings).remove()),
-            None => runtime.block_on(HomeService::of(settings).report()),
+            Some(false) => runtime.block_on(HomeService::of(settings).remove_and_name_flags()),
+            None => runtime.block_on(HomeService::of(settings).status()),
         }
     })
     .await?

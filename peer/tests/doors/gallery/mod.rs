@@ -27,6 +27,7 @@ mod older_programs;
 mod page_commands;
 mod pairing;
 mod pictures;
+mod service;
 mod stacks;
 mod timeline;
 mod trash;
