@@ -5,6 +5,7 @@ use std::process::{Child, Stdio};
 
 use crate::world::central::Central;
 use crate::world::output::Capture as _;
+use crate::world::terminal::Person;
 use crate::world::{Home, Run, World, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -274,6 +275,56 @@ fn an_account_that_nobody_looks_for_goes_along() {
     let run = other.run(&["join", &told()], "");
     assert!(run.code == 1 && run.err.contains("somebody else"), "{run:?}");
     assert!(other.ok(&["config", "show"]).contains("embedded"));
+}
+
+/// Bob is killed while he waits at the central of the code. Carol fails there before she has an account.
+#[test]
+fn a_join_that_is_killed_or_makes_no_account_leaves_the_home_at_its_own_central() {
+    let world = World::new();
+    let central = Central::start(&world, "served", "127.0.0.1:0");
+    let at = ["--central", central.address.as_str()];
+    let alice_up = world.up("alice", &[&at[..], &["--register"]].concat());
+    let alice = world.home("alice");
+    alice.ok(&["create-album", "trip"]);
+    let told = format!("{}@{}", code(&alice, "viewer"), central.address);
+    assert_eq!(alice_up.end(), 0);
+
+    let bob = world.home("bob");
+    bob.ok(&["register", "bob", "--password-file", "pw"]);
+    let knock = || {
+        let bob_up = world.up("bob", &[]);
+        let mut joining = Person::start(&bob.command(&["join", &told]), 100, 24);
+        joining.until("the knock", |screen| screen.has("waiting for a member"));
+        (bob_up, joining)
+    };
+
+    let (bob_up, joining) = knock();
+    bob_up.kill();
+    drop(joining);
+    assert_eq!(node::account_central(&world.path("bob")).unwrap(), "embedded");
+
+    let carol = world.home("carol");
+    let taken = carol.run(&["join", &told, "--user", "alice", "--password-file", "pw"], "");
+    assert_eq!(taken.code, 1, "{taken:?}");
+    carol.ok(&["register", "carol", "--password-file", "pw"]);
+    assert_eq!(node::account_central(&world.path("carol")).unwrap(), "embedded");
+
+    // Bob is let in at his next try, and killed before the move is stored: a folder has the place of his account's file.
+    let (bob_up, joining) = knock();
+    let (account_file, aside) = (world.path("bob/account.json"), world.path("aside.json"));
+    std::fs::rename(&account_file, &aside).unwrap();
+    std::fs::create_dir(&account_file).unwrap();
+
+    let _alice_up = world.up("alice", &at);
+    assert_ne!(joining.ends(), 0);
+    assert_eq!(members(&alice), ["alice owner", "bob viewer"]);
+    bob_up.kill();
+    std::fs::remove_dir(&account_file).unwrap();
+    std::fs::rename(&aside, &account_file).unwrap();
+
+    // The code is used up, and the same line still finishes the join.
+    bob.ok(&["join", &told]);
+    assert_eq!(node::account_central(&world.path("bob")).unwrap(), central.address);
 }
 
 /// Two people got the same code and type it at the same moment: one is in, the other is told that it is used up.

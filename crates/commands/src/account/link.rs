@@ -70,6 +70,7 @@ impl Command for Link {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let code = codes::parse_code(&self.code)?;
         refuse_if_has_account(node).await?;
+        let _trial = locate::CentralOnTrial::begin(node).await?;
         locate::find_central(node, code.number, self.host, MailboxKind::Device, CENTRAL_WAIT).await?;
         let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
 

@@ -34,7 +34,7 @@ pub(crate) fn settle_centrals(
 ///
 /// 1. the configured one, unless that is the built-in one
 /// 2. the one where the home's account is
-/// 3. the one that `join CODE@HOST` named
+/// 3. the one at which `join CODE@HOST` has begun to make an account
 /// 4. the built-in one
 pub(crate) fn choose_central(
     db: &Db,

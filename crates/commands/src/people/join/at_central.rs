@@ -20,6 +20,7 @@ use node::code::MessageError;
 use node::code::answer::Mail;
 use node::code::exchange::{AlbumOffer, Answer, CodeTarget, Joiner, OpenedOffer};
 use node::code::invite_words::SpokenCode;
+use node::code::locate::CentralOnTrial;
 use tokio::sync::broadcast::Receiver;
 use tokio::time::Instant;
 
@@ -35,11 +36,13 @@ const CONNECTION_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Largest number of offers to read in one try, in case a central makes them up.
 const OFFERS_MAX: usize = 32;
 
-/// Exchanges the messages through the central. Returns the album that lets this user in.
+/// Exchanges the messages through the central. Returns the album that lets this user in. Only then does the account
+/// move to that central.
 pub(super) async fn join_at_central(
     node: &Handle,
     code: &SpokenCode,
     mut join_try: JoinTry,
+    trial: &CentralOnTrial,
     deadline: Instant,
     progress_sender: &ProgressSender,
 ) -> Result<AlbumOffer> {
@@ -57,7 +60,10 @@ pub(super) async fn join_at_central(
     let may_go_on =
         |failure: &Failure| matches!(failure.code, Code::Unreachable | Code::Busy | Code::DiskFull);
     match &joined {
-        Ok(offer) => finish_try(node, code, &join_try, offer).await?,
+        Ok(offer) => {
+            trial.keep().await?;
+            finish_try(node, code, &join_try, offer).await?;
+        }
         Err(failure) if may_go_on(failure) => {}
         Err(_) => delete_try(node, code).await?,
     }

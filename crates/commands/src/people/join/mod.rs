@@ -20,6 +20,7 @@ use messages::Progress;
 use node::code::exchange::{AlbumOffer, Joiner};
 use node::code::giving_back;
 use node::code::invite_words::SpokenCode;
+use node::code::locate::CentralOnTrial;
 use node::code::nearby::{self, CodeHost};
 use node::code::visiting::{self, JoinError};
 use tokio::time::Instant;
@@ -27,7 +28,7 @@ use vault::Link;
 
 use self::at_central::join_at_central;
 use self::failures::{host_went_away, no_connection, refusal, wrong_words};
-use self::tries::{JoinTry, ReturnUnlessClaimed, album_joined_by, delete_try, finish_try, resume_or_begin};
+use self::tries::{JoinTry, album_joined_by, delete_try, finish_try, resume_or_begin};
 use crate::account::new_device::RecoveredAccount;
 use crate::account::register::{Register, stopped_before_account};
 use crate::account::returning::search_albums;
@@ -90,7 +91,8 @@ impl Arguments {
             return Ok(DoorTask::Ask(join.into()));
         }
         let user = self.user.as_deref().map(check::new_user_name).transpose()?;
-        let line = format!("/join {} --user", if Link::is_meant(&code) { "LINK" } else { &code });
+        let with_central = codes::with_central(&code, host.as_deref());
+        let line = format!("/join {} --user", if Link::is_meant(&code) { "LINK" } else { &with_central });
         let from = context.password_source(&line, user.as_deref().unwrap_or("NAME"))?;
         if user.is_none() && !context.can_ask() {
             let message = "you have no account yet, and nobody can be asked for a name here";
@@ -174,6 +176,7 @@ impl Command for Begin {
         }
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
+        let _trial = CentralOnTrial::begin(node).await?;
         let inviter_host = tokio::select! {
             biased;
             () = progress_sender.closed() => return Err(stopped_before_account()),
@@ -215,8 +218,11 @@ impl Command for Join {
         }
         // Before the code is used up. Its album is not known yet.
         node.with(|node| node::swarm::require_room_for_album(node, Some(AlbumId([0; 32])))).await??;
-        let join_try = resume_or_begin(node, &code).await?;
-        let _return_unless_claimed = ReturnUnlessClaimed::new(node, &code).await?;
+        let mut join_try = resume_or_begin(node, &code).await?;
+        let trial = CentralOnTrial::begin(node).await?;
+        if let Some(address) = join_try.central.clone() {
+            trial.resume(address, CENTRAL_WAIT).await?;
+        }
         // What `Begin` has found, if it went before. There is an `inviter_host` only if the code is not open at
         // a central.
         let (located_number, mut inviter_host) = node.with(|node| node.codes.take_located()).await?;
@@ -230,6 +236,7 @@ impl Command for Join {
                 }
             }
         }
+        join_try.central = trial.address().await?;
         let session = sign_in(node, self.account, progress_sender).await?;
         let is_direct = inviter_host.is_some();
         let offer = match inviter_host {
@@ -238,7 +245,7 @@ impl Command for Join {
                 let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
                 join_directly(node, &code, &join_try, host, deadline, progress_sender).await
             }
-            None => join_at_central(node, &code, join_try, deadline, progress_sender).await,
+            None => join_at_central(node, &code, join_try, &trial, deadline, progress_sender).await,
         };
         let joined = match offer {
             Ok(offer) if giving_back::is_offer(&offer) => {

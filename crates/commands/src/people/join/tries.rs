@@ -10,7 +10,6 @@ use crdt::id::Digest;
 use decoder::explain::ExplainedError as _;
 use node::code::exchange::AlbumOffer;
 use node::code::invite_words::SpokenCode;
-use node::code::locate::CentralBeforeJoin;
 use rand::RngCore as _;
 use store::Write;
 
@@ -30,6 +29,9 @@ pub(super) struct JoinTry {
     pub at: u64,
     /// The album that was offered, once a member's device has answered.
     pub offer: Option<AlbumOffer>,
+    /// The central through which the offer came, unless it is this home's own. The account moves there only if the try succeeds.
+    #[serde(default)]
+    pub central: Option<String>,
     /// Whether this user was let into that album.
     #[serde(default)]
     pub has_succeeded: bool,
@@ -94,7 +96,8 @@ pub(super) async fn resume_or_begin(node: &Handle, code: &SpokenCode) -> Result<
     }
     let mut seed = [0; 32];
     rand::rngs::OsRng.fill_bytes(&mut seed);
-    let new_try = JoinTry { seed: Digest(seed), at: clock_ms(), offer: None, has_succeeded: false };
+    let new_try =
+        JoinTry { seed: Digest(seed), at: clock_ms(), offer: None, central: None, has_succeeded: false };
     store_try(node, code, &new_try).await?;
     Ok(new_try)
 }
@@ -113,35 +116,4 @@ async fn commit(node: &Handle, write: Write) -> Result<()> {
     let db = node.with(|node| node.db().clone()).await?;
     let written = blocking(move || db.commit_wait(vec![write])).await;
     written.map_err(|error| error.failure())
-}
-
-/// When a join ends, also by Ctrl-C, this takes the account back to the central where it was before.
-///
-/// The account stays at the code's central only if the stored try has an offer. Then this user has claimed the membership and was
-/// not refused: they are in, or the same command can find that out there.
-pub(super) struct ReturnUnlessClaimed {
-    node: Handle,
-    code: String,
-    before: Option<CentralBeforeJoin>,
-}
-
-impl ReturnUnlessClaimed {
-    pub(super) async fn new(node: &Handle, code: &SpokenCode) -> Result<Self> {
-        let before = node.with(|node| CentralBeforeJoin::of(node)).await?;
-        Ok(ReturnUnlessClaimed { node: node.clone(), code: code.to_string(), before })
-    }
-}
-
-impl Drop for ReturnUnlessClaimed {
-    fn drop(&mut self) {
-        let Some(before) = self.before.take() else { return };
-        let code = std::mem::take(&mut self.code);
-
-        self.node.enqueue(move |node| {
-            let has_claimed = read_try(node, &code).is_some_and(|join_try| join_try.offer.is_some());
-            if !has_claimed {
-                before.restore(node);
-            }
-        });
-    }
 }

@@ -1,7 +1,8 @@
 //! Moves this *home* (the node's folder, with one account) to another central server, because a typed code is open there.
 //!
 //! `locate/mod.rs` calls [`use_central`], and once it has found the code there, [`register_account`]. If anything fails, it goes back
-//! with [`FormerCentral::restore`]. [`CentralBeforeJoin`] does the same if the code was found, and lets nobody in.
+//! with [`FormerCentral::restore`]. None of that is stored, so a process that is killed meanwhile has moved nothing. The
+//! move lasts only once a new account is stored, or once the code has let the user in ([`CentralOnTrial::keep`]).
 //!
 //! A home has only one central of its own, so it may move only while nobody would miss it at the
 //! old one ([`may_change_central`]).
@@ -38,7 +39,7 @@ pub(super) fn may_change_central(node: &Node) -> bool {
         && !own_codes::all(node).iter().any(OwnCode::is_open)
 }
 
-/// Uses another central from now on. Returns the former one if it differs. Fails if other people may need this home's
+/// Uses another central until the node ends. Returns the former one if it differs. Fails if other people may need this home's
 /// account at the former central.
 pub(super) async fn use_central(handle: &Handle, host: String) -> Result<Option<FormerCentral>, Failure> {
     let change_central = move |node: &mut Node| {
@@ -56,9 +57,7 @@ pub(super) async fn use_central(handle: &Handle, host: String) -> Result<Option<
             return Err(Failure::new(Code::Exists, message, hint));
         }
 
-        let former = FormerCentral::of(node);
-        node.put("node", b"central", host.into_bytes());
-        node.config.central = chosen;
+        let former = FormerCentral(std::mem::replace(&mut node.config.central, chosen));
         node.central.leave_central();
         Ok(Some(former))
     };
@@ -74,10 +73,7 @@ pub(super) async fn register_account(handle: &Handle, central_wait: Duration) ->
     let client = central::wait_for_client(handle, central_wait).await?;
     let (name, certificate) = (&account.name, &account.certificate);
     match client.resume_or_reclaim(name, certificate, &account.device()).await {
-        Ok(_) => {
-            handle.with(move |node| node.keep_account(account)).await??;
-            reach::listen_for_other_machines(handle).await
-        }
+        Ok(_) => reach::listen_for_other_machines(handle).await,
         Err(error) if error.code() == Some(CentralCode::Exists) => Err(Failure::new(
             Code::Exists,
             format!("{name} is somebody else on the central server where the code is open"),
@@ -88,57 +84,78 @@ pub(super) async fn register_account(handle: &Handle, central_wait: Duration) ->
 }
 
 /// The central that a home used before.
-pub(super) struct FormerCentral {
-    choice: CentralChoice,
-    /// Its address in the database, if any.
-    stored_address: Option<Vec<u8>>,
-}
+#[derive(Clone)]
+pub(super) struct FormerCentral(CentralChoice);
 
 impl FormerCentral {
-    fn of(node: &Node) -> Self {
-        let stored_address = node.db().get("node", b"central").ok().flatten();
-        FormerCentral { choice: node.config.central.clone(), stored_address }
-    }
-
     /// Uses it again.
     pub(super) fn restore(self, node: &mut Node) {
-        match self.stored_address {
-            Some(address) => node.put("node", b"central", address),
-            None => node.delete("node", b"central"),
-        }
-        node.config.central = self.choice;
+        node.config.central = self.0;
         node.central.leave_central();
     }
+
+    /// Whether the node uses another one now.
+    fn is_left(&self, node: &Node) -> bool {
+        node.config.central != self.0
+    }
 }
 
-/// Where a home's account was before a join, which may move it.
-pub struct CentralBeforeJoin {
+/// While this exists, the node may use the central of a code. When it is dropped, also by Ctrl-C, the node goes back to its former
+/// central, unless its account has come to be at the new one.
+pub struct CentralOnTrial {
+    handle: Handle,
     former: FormerCentral,
-    /// The central as the account's file names it.
-    accounts_central: Option<String>,
 }
 
-impl CentralBeforeJoin {
-    /// `None` if the home has no account that a join could move.
-    pub fn of(node: &Node) -> Option<Self> {
-        let account = node.account.as_ref().filter(|account| account.confirmed)?;
-        let before =
-            CentralBeforeJoin { former: FormerCentral::of(node), accounts_central: account.central.clone() };
-
-        may_change_central(node).then_some(before)
+impl CentralOnTrial {
+    /// To be called before the code is looked for.
+    pub async fn begin(handle: &Handle) -> Result<Self, Failure> {
+        let former = handle.with(|node| FormerCentral(node.config.central.clone())).await?;
+        Ok(CentralOnTrial { handle: handle.clone(), former })
     }
 
-    /// Takes the account back there, if it has moved.
-    pub fn restore(self, node: &mut Node) {
-        if node.config.central == self.former.choice {
-            return;
-        }
-        self.former.restore(node);
+    /// The address of the new central. `None` if the node still uses its former one.
+    pub async fn address(&self) -> Result<Option<String>, Failure> {
+        let former = self.former.clone();
+        self.handle
+            .with(move |node| former.is_left(node).then(|| node.config.central.name().to_owned()))
+            .await
+    }
 
-        let Some(account) = node.readable.account.as_mut() else { return };
-        account.central = self.accounts_central;
-        if let Err(failure) = account.save(&node.readable.home) {
-            tracing::warn!("the next start uses the central server of the failed join: {}", failure.message);
-        }
+    /// Goes to the [`CentralOnTrial::address`] of an earlier trial. It does not look for the code, which may be used up by now.
+    pub async fn resume(&self, address: String, central_wait: Duration) -> Result<(), Failure> {
+        use_central(&self.handle, address).await?;
+        register_account(&self.handle, central_wait).await
+    }
+
+    /// Stores that the home's account has moved, if it has.
+    pub async fn keep(&self) -> Result<(), Failure> {
+        let former = self.former.clone();
+
+        let store = move |node: &mut Node| match node.account.clone() {
+            Some(account) if account.confirmed && former.is_left(node) => node.keep_account(account),
+            _ => Ok(()),
+        };
+        self.handle.with(store).await?
+    }
+}
+
+impl Drop for CentralOnTrial {
+    fn drop(&mut self) {
+        let former = self.former.clone();
+
+        self.handle.enqueue(move |node| {
+            if !former.is_left(node) {
+                return;
+            }
+
+            let address = node.config.central.name().to_owned();
+            match &node.account {
+                // The new central may have made this account without an answer, so `register` has to ask there.
+                Some(account) if !account.confirmed => node.put("node", b"central", address.into_bytes()),
+                Some(account) if account.central == Some(address) => {}
+                _ => former.restore(node),
+            }
+        });
     }
 }

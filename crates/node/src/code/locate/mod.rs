@@ -24,9 +24,9 @@ use changing::{FormerCentral, may_change_central, register_account, use_central}
 use local_centrals::{CentralWithCode, ask_local_centrals};
 
 #[doc(hidden)]
-pub use changing::CentralBeforeJoin;
+pub use changing::CentralOnTrial;
 
-/// Finds the central where a code of the kind `wanted` is open under this number, and uses that central from now on. If
+/// Finds the central where a code of the kind `wanted` is open under this number, and uses that central until the node ends. If
 /// the user named a central (`host`), only that one is asked. If the code is not found, the home keeps its former central.
 /// `central_wait` is how long to wait for the connection to a central.
 pub async fn find_central(
