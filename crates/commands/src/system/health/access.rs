@@ -67,11 +67,11 @@ impl PausedEntry {
         let (remove, add) = (format!("/removeUser {arguments}"), format!("/addUser {arguments}"));
 
         match &self.owner {
-            None => format!("type {remove} to keep them out, or {add} to keep them in"),
+            None => format!("type {remove}, which keeps them out, or {add}, which keeps them in"),
             Some(owner) => {
                 let (remove, add) = (Elsewhere::TO_TYPE.offer(&remove), Elsewhere::TO_TYPE.offer(&add));
                 format!(
-                    "ask {} {remove} to keep them out, or {add} to keep them in",
+                    "ask {} {remove}, which keeps them out, or {add}, which keeps them in",
                     shorten(owner, USER_NAME_COLUMNS)
                 )
             }
