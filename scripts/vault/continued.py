@@ -161,7 +161,10 @@ class Story:
 
     def library(self) -> None:
         """a disk for all albums is trusted for later ones, goes on after a time in a drawer, and loses what is purged"""
-        bob, place = self.bob, self.disk / "all"
+        # Without the link, the place is on the homes' disk, as after an unmount.
+        link = self.world / "link"
+        link.symlink_to(self.disk)
+        bob, place = self.bob, link / "all"
         bob("remove-vault", "attic")
         bob("add-vault", self.world / "near", "--all-albums", "--name", "near")
         assert "same disk" in refused(5, bob, "storage", "trust", "near", "--all-albums")
@@ -185,10 +188,10 @@ class Story:
             return {path.stat().st_ino for path in place.glob("*/packs/*/*")}
 
         before = stored_packs()
-        drawer = place.rename(self.disk / "drawer")
+        drawer = link.rename(self.world / "drawer")
         bob("continue-album")
         assert bob("status")["safety"]["in_vault"] >= len(self.first) and not place.exists()
-        drawer.rename(place)
+        drawer.rename(link)
         bob.attempt("sync")
         states = {vault["name"]: (vault["state"], vault["lacking_files"]) for vault in bob("vaults")["vaults"]}
         assert states == {"attic": ("unused", 0), "disk": ("ok", 0)} and stored_packs() == before, states

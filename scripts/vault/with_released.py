@@ -6,6 +6,7 @@ CALOTYPE names today's program. scripts/e2e/with_release.sh calls this.
 """
 
 import shutil
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -99,8 +100,26 @@ class Story:
         """the released program recovers an album from its folder in a place for all albums"""
         place = self.world / "library"
         self.desk("add-vault", place, "--all-albums")
-        (folder,) = (path for path in place.iterdir() if path.is_dir())
+        (folder,) = (path.parent for path in place.glob("*/log"))
         self.recover(self.released, folder, self.photos)
+
+    def account_file(self) -> None:
+        """the released program reads and writes a place that has today's account file, and leaves that file whole"""
+        place = self.world / "library"
+        self.desk("config", "set", "strip_gps", "true")
+        self.desk.sync()
+        account_files = {path: path.read_bytes() for path in files_in(place / "accounts")}
+        assert account_files
+
+        old = self.recover(self.released, place, self.photos)
+        old("create-album", "later")
+        old("add-image", self.photos[0])
+        old("vaults", "--all-albums", "--check", "--tidy")
+        assert {path: path.read_bytes() for path in files_in(place / "accounts")} == account_files
+
+        new = self.recover(PROGRAM, place, self.photos)
+        assert list(new.images("--album", "later")) == [self.photos[0].name]
+        assert "strip_gps = true" in (new.folder / ".config/calotype/config.toml").read_text()
 
 
 def assert_has(machine: Machine, photos: list[Path]) -> None:
@@ -117,7 +136,12 @@ def main() -> None:
     world = Path(tempfile.mkdtemp(prefix="calotype-released."))
     print(f"- one vault for both programs, in {world}, which stays after a failure", flush=True)
     story = Story(world, Path(sys.argv[1]).resolve())
-    for step in story.update, story.flip, story.go_back, story.merge, story.all_albums:
+    steps = [story.update, story.flip, story.go_back, story.merge, story.all_albums]
+    # An early release has no place for all albums.
+    if "--all-albums" in subprocess.run([story.released, "add-vault", "--help"], capture_output=True, text=True, check=True).stdout:
+        steps.append(story.account_file)
+
+    for step in steps:
         step()
         print(f"  ok: {step.__doc__}", flush=True)
     shutil.rmtree(world)

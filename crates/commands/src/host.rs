@@ -312,6 +312,7 @@ async fn start_node_for(
             crate::registry::start_for(settings.node_config(lock_wait), settings.start_choices(), need)
                 .await?;
         running.use_router(settings.router());
+        running.handle().vaults.use_settings(settings.for_vaults());
         Ok(running)
     });
     if let Some(computer) =

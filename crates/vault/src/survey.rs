@@ -114,6 +114,22 @@ impl Survey {
         survey
     }
 
+    /// Also takes these packs for lost. The device has found them damaged, and may not be able to say so in the log.
+    #[must_use]
+    pub fn with_lost(mut self, lost: &BTreeSet<Name>) -> Survey {
+        if lost.is_empty() {
+            return self;
+        }
+
+        let of_packs = self.packs.values_mut().map(|(standing, pack)| (standing, pack));
+        let of_pieces = self.pieces.iter_mut().map(|(_, standing, pack)| (standing, pack));
+        for (standing, _) in of_packs.chain(of_pieces).filter(|(_, pack)| lost.contains(&pack.name)) {
+            *standing = Standing::Lost;
+        }
+        self.pieces.sort_by_key(|(piece, standing, _)| (*piece, *standing));
+        self
+    }
+
     fn pieces_from(&self, first: Piece) -> impl Iterator<Item = &(Piece, Standing, Arc<Pack>)> {
         self.pieces[self.pieces.partition_point(|(piece, ..)| *piece < first)..].iter()
     }

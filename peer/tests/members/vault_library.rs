@@ -48,7 +48,11 @@ fn earlier_later_and_single_albums_come_back_by_one_command() {
     let added = alice.json(&["add-vault", "stick", "--all-albums"]);
     assert_eq!(added["albums"], 3);
     assert_eq!(packs_in(&stick.join("old")), packs_of_holidays);
-    assert_eq!(std::fs::read_dir(&stick).unwrap().count(), 4, "the marker, old, and two new folders");
+    assert_eq!(
+        std::fs::read_dir(&stick).unwrap().count(),
+        5,
+        "the marker, accounts, old, and two new folders"
+    );
     assert_fails(&alice, &["add-vault", "stick"], "--all-albums");
     alice.ok(&["delete-album", "gone", "--yes"]);
 

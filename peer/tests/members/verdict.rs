@@ -31,8 +31,11 @@ fn a_computer_and_a_vault_stop_counting_after_180_silent_days_and_are_named() {
     let peers = world.trip(&["alice", "bob"]);
     let alice = world.home("alice");
     let disk = other_disk();
-    let stick = disk.path().join("stick");
-    let drawer = disk.path().join("drawer");
+
+    // Without the link, the stick's path is on the homes' disk, as after an unmount.
+    let (link, drawer) = (world.path("link"), world.path("drawer"));
+    std::os::unix::fs::symlink(disk.path(), &link).unwrap();
+    let stick = link.join("stick");
     world.image("a.bmp", 1);
     alice.ok(&["add-image", "a.bmp"]);
     alice.ok(&["add-vault", stick.to_str().unwrap(), "--name", "stick"]);
@@ -47,7 +50,7 @@ fn a_computer_and_a_vault_stop_counting_after_180_silent_days_and_are_named() {
     alice.ok(&["remove-vault", "twin", "--yes"]);
 
     peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
-    fs::rename(&stick, &drawer).unwrap();
+    fs::rename(&link, &drawer).unwrap();
     let heard =
         alice.json(&["holders"])["images"][0]["holders"][0]["confirmed"].as_str().unwrap()[..10].to_owned();
     let later = |days: u32, words: &[&str]| {
@@ -67,7 +70,7 @@ fn a_computer_and_a_vault_stop_counting_after_180_silent_days_and_are_named() {
     }
     assert!(later(181, &["holders", "--copies", "1"]).contains("1 copy"));
 
-    fs::rename(&drawer, &stick).unwrap();
+    fs::rename(&drawer, &link).unwrap();
     later(181, &["sync"]);
     assert!(later(181, &["status"]).contains("on 1 computer and in a vault"));
 }

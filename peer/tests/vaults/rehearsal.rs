@@ -82,7 +82,7 @@ fn a_rehearsal_reads_everything_and_changes_nothing() {
 }
 
 #[test]
-fn a_damaged_photo_is_a_problem_until_it_is_repaired() {
+fn a_damaged_photo_is_sent_again_at_the_next_visit() {
     let world = World::new();
     let alice = alice_with_vault(&world);
     let safety =
@@ -93,10 +93,8 @@ fn a_damaged_photo_is_a_problem_until_it_is_repaired() {
     let run = alice.run(&["rehearse"], "");
     assert!(run.code == EXIT_PARTIAL && run.err.contains("a restore would lack 1 photo"), "{run:?}");
     assert_eq!(last_rehearsal(&alice)["photos_read"], 2);
-    assert!(has_problem(&alice));
-    assert_ne!(safety(), sound_safety, "the damaged photo is in no vault");
 
-    alice.ok(&["vaults", "--all-albums", "--check"]);
+    alice.ok(&["sync"]);
     alice.ok(&["rehearse"]);
     assert!(!has_problem(&alice));
     assert_eq!(safety(), sound_safety);
@@ -119,8 +117,40 @@ fn a_lost_log_file_is_found_although_this_computer_has_read_it_before() {
 }
 
 #[test]
-fn a_vault_that_is_away_keeps_its_last_result() {
+fn a_vault_of_previews_is_not_meant_to_have_originals() {
     let world = World::new();
+    let alice = alice_with_vault(&world);
+    alice.ok(&["add-vault", "small", "--all-albums", "--previews-only"]);
+    copy(&world.path("small"), &world.path("copied"));
+
+    for folder in ["small", "copied"] {
+        assert_eq!(alice.json(&["rehearse", folder])["copies"][0]["photos_not_stored"], 3);
+    }
+}
+
+#[test]
+fn a_vault_that_was_deleted_from_its_disk_is_a_problem_until_it_is_filled_again() {
+    let world = World::new();
+    let alice = alice_with_vault(&world);
+    alice.ok(&["rehearse"]);
+    fs::remove_dir_all(world.path("vault")).unwrap();
+
+    let status = alice.ok(&["status"]);
+    assert!(status.contains("PROBLEM") && status.contains("--all-albums fills it again"), "{status}");
+    assert!(last_rehearsal(&alice)["date"].is_null());
+    assert_eq!(alice.run(&["rehearse"], "").code, EXIT_PARTIAL);
+
+    alice.ok(&["add-vault", "vault", "--all-albums"]);
+    alice.ok(&["rehearse"]);
+    assert!(!has_problem(&alice));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_vault_that_is_away_keeps_its_last_result() {
+    // Without the link, the path is on the home's disk, as after an unmount.
+    let (world, disk) = (World::new(), tempfile::tempdir_in("/dev/shm").unwrap());
+    std::os::unix::fs::symlink(disk.path(), world.path("vault")).unwrap();
     let alice = alice_with_vault(&world);
     alice.ok(&["rehearse"]);
     let before = last_rehearsal(&alice);

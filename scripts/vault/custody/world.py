@@ -147,7 +147,11 @@ class World(Processes):
     def new_stick(self, name: str) -> Storage:
         disk = self.new_disk(name)
         (disk.folder / "vaults").mkdir()
-        return Storage(name, disk.folder / "vaults", disk)
+
+        # Without this link, the path is on another disk, as after an unmount.
+        link = self.folder / f"{name}-vaults"
+        link.symlink_to(disk.folder / "vaults")
+        return Storage(name, link, disk)
 
     def new_folders(self, name: str) -> Folders:
         pictures = self.folder / f"pictures-{name}"

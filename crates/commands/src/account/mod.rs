@@ -18,6 +18,7 @@ mod new_name;
 pub(crate) mod recover;
 pub(crate) mod recovering;
 mod recovering_people;
+mod recovering_settings;
 pub(crate) mod recovery_words;
 pub(crate) mod register;
 pub(crate) mod returning;

@@ -6,6 +6,7 @@ use node::account::Account;
 use node::sign_in;
 
 use crate::account::CENTRAL_WAIT;
+use crate::account::recovering_settings::{VaultCentral, VaultSettings};
 use crate::account::returning::AlbumSearch;
 use crate::albums::entering::knows_own_role;
 use crate::common::open_purges::OpenPurge;
@@ -15,7 +16,7 @@ use crate::prelude::*;
 const ARRIVE_WAIT: Duration = Duration::from_secs(5);
 /// Time between two searches for the albums' members.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
-/// Neither the central nor a vault has a computer's settings, so nobody can tell which of them the user had changed.
+/// Only a vault for all albums has a computer's settings. Without one, nobody can tell which of them the user had changed.
 const SETTINGS_NOTE: &str = "settings do not come with the account: unless you have changed them here, strip_gps is off, so new \
                              photos keep their location, and lan, mdns, internet and port_mapping are on; see /config show\n";
 
@@ -129,6 +130,15 @@ pub(crate) struct RecoveryKeys {
     /// The published links of the recovered accounts, in words. A vault does not have their keys.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub links_left_behind: Vec<String>,
+    /// Present if a vault had the account's settings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vault_settings: Option<VaultSettings>,
+    /// Present if a vault has named a central server other than the built-in one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vault_central: Option<VaultCentral>,
+    /// The albums that a vault lists, and does not have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub albums_not_found: Vec<String>,
     /// The purges that can still be cancelled. A thief may have made them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub open_purges: Vec<OpenPurge>,
@@ -184,7 +194,8 @@ impl RecoveredAccount {
             page.notes += &format!("only their own words bring {} back: {command}\n", clean(name));
         }
         page.notes.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| line + "\n"));
-        page.notes += SETTINGS_NOTE;
+        page.notes += &keys.vault_settings.as_ref().map_or(SETTINGS_NOTE.to_owned(), VaultSettings::notes);
+        page.notes.extend(keys.vault_central.as_ref().map(VaultCentral::note));
         page.notes +=
             "a stolen computer gets your new photos until /revokeDevice shuts it out; /devices lists it\n";
         page.notes.extend(keys.links_warning().map(|warning| format!("warning: {warning}\n")));

@@ -16,6 +16,7 @@ use crate::account::confirm_words::note_confirmed;
 use crate::account::new_device::{RecoveryKeys, adopt_account};
 use crate::account::recovering::FoundVaults;
 use crate::account::recovering_people::{first_home_around, join_household};
+use crate::account::recovering_settings::may_choose_central;
 use crate::account::returning::search_albums;
 use crate::arguments::context::RecoveryWordsSource;
 use crate::common::open_purges::OpenPurge;
@@ -34,7 +35,8 @@ use crate::vaults::reaching::{self, CertificateFlag, NamesPlace};
 /// member can create with /invite --back NAME.
 ///
 /// --vault restores all albums that have a vault in that location or in its subfolders. This needs no other member and no
-/// central server. It also restores the people of your household, except those who have confirmed their own recovery words.
+/// central server. A vault for all albums also restores your settings, and the people of your household who have not confirmed
+/// their own recovery words.
 #[derive(Debug, Args)]
 #[command(args = arguments_of::<CertificateFlag>())]
 #[command(after_help = "Example:
@@ -152,10 +154,17 @@ impl Command for Recover {
             } else {
                 let account = make_account.await?;
                 // The vault has shown that the words are right, and needs no central.
-                match tell_central(node, &account, &password, &root, true).await {
-                    Err(failure) if failure.code != Code::Unreachable => return Err(failure),
-                    _ => node.with(move |node| node.keep_account(account)).await??,
+                let tell = Box::pin(async {
+                    match tell_central(node, &account, &password, &root, true).await {
+                        Err(failure) if failure.code != Code::Unreachable => Err(failure),
+                        _ => Ok(()),
+                    }
+                });
+                match found.account.central().filter(|_| may_choose_central(node)) {
+                    Some(host) => node::code::locate::try_central(node, host, tell).await?,
+                    None => tell.await?,
                 }
+                node.with(move |node| node.keep_account(account)).await??;
                 node::sign_in(node).await?;
             }
 
@@ -166,7 +175,7 @@ impl Command for Recover {
             }
             join_household(node, user.clone()).await?;
 
-            let reply = Box::pin(found.bring_here(node, root.clone(), progress_sender)).await;
+            let reply = Box::pin(found.bring_here(node, root.clone(), is_person, progress_sender)).await;
             Box::pin(record_revocations(node, &root)).await;
             return reply;
         }

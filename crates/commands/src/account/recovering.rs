@@ -1,11 +1,14 @@
 //! `recover --vault`: finds all albums that the recovery words open in a place, and brings them here.
 
+use std::sync::Arc;
+
 use crdt::keys::KeyPair;
 use futures_util::StreamExt;
 use messages::Progress;
-use node::vaults::{Library, Place, Search, Site, SpareKey, patiently};
+use node::vaults::{KeptAccount, Library, Place, Search, Site, SpareKey, patiently};
 
 use crate::account::new_device::RecoveredAccount;
+use crate::account::recovering_settings::{VaultCentral, bring_settings, may_choose_central};
 use crate::common::open_purges::OpenPurge;
 use crate::entrances::announcements::Publication;
 use crate::prelude::*;
@@ -48,6 +51,7 @@ pub(crate) struct FoundVaults {
     people: Vec<SpareKey>,
     sites: Vec<Site>,
     libraries: Vec<(Place, vault::LibraryMarker)>,
+    pub account: Arc<KeptAccount>,
     pub report: VaultRecovery,
 }
 
@@ -62,7 +66,14 @@ impl FoundVaults {
         let _ = progress_sender.try_send(Progress::new("looking for vaults", 0, 0, "nothing"));
         let Search { vaults, libraries, mut failures } = Box::pin(Search::of(&place)).await?;
 
-        let people = Box::pin(find_people(&place, &libraries, root, &mut failures)).await;
+        // The place that the user has named may be a library that has lost its marker.
+        let mut library_places: Vec<&Place> = libraries.iter().map(|(place, _)| place).collect();
+        if !library_places.contains(&&place) {
+            library_places.push(&place);
+        }
+        let people = Box::pin(find_people(&library_places, root, &mut failures)).await;
+        let account = Arc::new(Box::pin(find_account(&library_places, root, &mut failures)).await);
+
         let places: Vec<Place> = vaults.iter().map(|(place, _)| place.clone()).collect();
 
         let open = |(place, _): (Place, _)| {
@@ -88,7 +99,7 @@ impl FoundVaults {
             return Err(nothing_found(&place, report.unopened, failures));
         }
         report.problems = failures.into_iter().map(|failure| failure.message).collect();
-        Ok(FoundVaults { place, people, sites, libraries, report })
+        Ok(FoundVaults { place, people, sites, libraries, account, report })
     }
 
     /// Fails if the albums know the owner of these words only by other names. A typing error would make a second account.
@@ -115,9 +126,10 @@ impl FoundVaults {
         self,
         node: &Handle,
         root: KeyPair,
+        is_person: bool,
         progress_sender: &ProgressSender,
     ) -> Result<Reply> {
-        let FoundVaults { place, people, sites, mut libraries, mut report } = self;
+        let FoundVaults { place, people, sites, mut libraries, account, mut report } = self;
 
         // A library of somebody else's must not get this user's later albums.
         let me = crdt::keys::user_id(&root.public());
@@ -144,6 +156,20 @@ impl FoundVaults {
         }
         drop(lent_root);
         Box::pin(node::succession::sort_recovered(node, albums.iter().copied().collect(), turn)).await?;
+
+        let (kept, found, chooses_centrals) = (account.clone(), albums.clone(), may_choose_central(node));
+        let take_over = move |node: &mut Node| {
+            kept.teach_computers(node);
+            if chooses_centrals {
+                kept.keep_more_centrals(node)?;
+            }
+            Ok::<_, Failure>(kept.await_missing_albums(node, &found))
+        };
+        let albums_not_found = node.with(take_over).await??;
+        report.problems.extend(albums_not_found.iter().map(|name| format!("the album {name} did not come")));
+
+        // The settings come before the libraries, into which this computer then writes its own. Those of a household are its owner's.
+        let settings = if is_person { None } else { Box::pin(bring_settings(node, &account)).await? };
 
         for (place, marker) in libraries {
             let id = marker.id;
@@ -186,6 +212,9 @@ impl FoundVaults {
             super::recovering_people::bring_all(node, people, &place, &mut report.problems, progress_sender);
         let mut keys = Box::pin(bring_people).await?;
         keys.links_left_behind.extend(node.read_snapshot(published_links).await?);
+        keys.vault_settings = settings;
+        keys.albums_not_found = albums_not_found;
+        keys.vault_central = node.with(move |node| Some(VaultCentral::of(node, account.central()?))).await?;
         keys.open_purges = node.read_snapshot(OpenPurge::all).await?;
         let distinct_photos = files.len() as u64;
         keys.distinct_photos = (distinct_photos < report.photos).then_some(distinct_photos);
@@ -224,19 +253,22 @@ fn published_links(node: &Snapshot) -> Vec<String> {
         .collect()
 }
 
-/// The people of the household that these libraries know of, by name.
-async fn find_people(
-    top: &Place,
-    libraries: &[(Place, vault::LibraryMarker)],
-    root: &KeyPair,
-    failures: &mut Vec<Failure>,
-) -> Vec<SpareKey> {
-    // The place that the user has named may be a library that has lost its marker.
-    let mut places: Vec<&Place> = libraries.iter().map(|(place, _)| place).collect();
-    if !places.contains(&top) {
-        places.push(top);
+/// What the libraries at these places know of the account.
+async fn find_account(places: &[&Place], root: &KeyPair, failures: &mut Vec<Failure>) -> KeptAccount {
+    let mut account = KeptAccount::default();
+    for place in places {
+        failures.extend(account.read_at(place, root).await.err());
     }
 
+    if account.is_damaged() {
+        let message = "the settings and the list of albums cannot be read in the vault";
+        failures.push(Failure::new(Code::Damaged, message, "check /config show and /list"));
+    }
+    account
+}
+
+/// The people of the household that the libraries at these places know of, by name.
+async fn find_people(places: &[&Place], root: &KeyPair, failures: &mut Vec<Failure>) -> Vec<SpareKey> {
     let mut people = Vec::new();
     for place in places {
         match patiently(|| SpareKey::all_at(place, root)).await {

@@ -52,7 +52,14 @@ impl RehearsedCopy {
         self.photos_not_stored += result.photos_not_stored;
         self.lacks_new_changes |= result.lacks_new_changes;
         self.bytes_read += result.bytes_read;
-        self.faults.extend(result.fault.map(|fault| format!("in {album}, a restore would lack {fault}")));
+
+        let lacking = result.fault.or(result.shortfall);
+        self.faults.extend(lacking.map(|lacking| format!("in {album}, a restore would lack {lacking}")));
+    }
+
+    /// Adds what the copy lacks outside of single albums.
+    pub(crate) fn add_lacking(&mut self, lacking: Vec<String>) {
+        self.faults.extend(lacking.into_iter().map(|lacking| format!("a restore would lack {lacking}")));
     }
 
     /// `vault attic`

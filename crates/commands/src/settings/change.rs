@@ -87,6 +87,20 @@ impl SettingChange {
         })
     }
 
+    /// A change that nobody has typed. `value` is TOML. `None` for an unknown key.
+    pub(super) fn of_file(file: &Path, key: &str, value: String) -> Option<Self> {
+        let setting = Settings::default().list_with(None).into_iter().find(|setting| setting.key == key)?;
+
+        Some(Self {
+            file: file.to_owned(),
+            key: setting.key,
+            value: Some(value),
+            overridden_by: None,
+            folder_binding: None,
+            typed_album: None,
+        })
+    }
+
     /// The album that was named for the watched folder. Only a node can tell whether there is one of that name.
     #[doc(hidden)]
     pub fn typed_album(&self) -> Option<String> {

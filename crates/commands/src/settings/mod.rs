@@ -8,6 +8,7 @@ mod change;
 mod checks;
 mod file;
 mod folder_binding;
+pub(crate) mod in_vaults;
 mod origin;
 mod rates;
 mod read;

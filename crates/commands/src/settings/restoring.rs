@@ -12,6 +12,14 @@ use super::file::ConfigFile;
 const KEYS_OF_ONE_COMPUTER: [&str; 5] =
     ["home", "central_dir", "watch_folder", "export_folder", "forwarded_port"];
 
+/// The settings that protect the user's privacy, each with the value at which it does.
+pub(super) const PROTECTIONS: [(&str, bool); 5] =
+    [("strip_gps", true), ("lan", false), ("mdns", false), ("internet", false), ("port_mapping", false)];
+
+pub(crate) fn is_protection(key: &str, value: &serde_json::Value) -> bool {
+    value.as_bool().is_some_and(|value| PROTECTIONS.contains(&(key, value)))
+}
+
 /// The text of a file with settings, without those that hold for one computer only. `None` if it is not understood.
 pub(crate) fn for_any_computer(text: &str) -> Option<String> {
     let file = ConfigFile::parse(text, Path::new("")).ok()?;
@@ -42,24 +50,14 @@ pub(crate) fn keys_missing_in(text: &str, other_text: &str) -> Vec<String> {
 
 /// The settings of `earlier` that protect the user's privacy, and that `present` does not have. Each is a key with its value.
 pub(crate) fn lost_protections(earlier: &str, present: &str) -> Vec<String> {
-    let protections_of = |text: &str| {
-        let file = ConfigFile::parse(text, Path::new("")).unwrap_or_default();
-        let settings = [
-            ("strip_gps true", file.strip_gps == Some(true)),
-            ("lan false", file.lan == Some(false)),
-            ("mdns false", file.mdns == Some(false)),
-            ("internet false", file.internet == Some(false)),
-            ("port_mapping false", file.port_mapping == Some(false)),
-        ];
-        settings.into_iter().filter_map(|(setting, is_set)| is_set.then_some(setting)).collect::<Vec<_>>()
+    let has = |text: &str, key: &str, value: bool| {
+        let settings: BTreeMap<String, toml::Value> = toml::from_str(text).unwrap_or_default();
+        settings.get(key).and_then(toml::Value::as_bool) == Some(value)
     };
 
-    let in_force = protections_of(present);
-    protections_of(earlier)
-        .into_iter()
-        .filter(|setting| !in_force.contains(setting))
-        .map(str::to_owned)
-        .collect()
+    let lost =
+        PROTECTIONS.into_iter().filter(|&(key, value)| has(earlier, key, value) && !has(present, key, value));
+    lost.map(|(key, value)| format!("{key} {value}")).collect()
 }
 
 #[cfg(test)]

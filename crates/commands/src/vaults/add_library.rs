@@ -141,7 +141,8 @@ impl Command for AddLibrary {
             name: name
                 .or(before.as_ref().map(|before| before.name.clone()))
                 .unwrap_or_else(|| free_name(node, &place)),
-            previews_only: previews_only.unwrap_or(before.is_some_and(|before| before.previews_only)),
+            previews_only: previews_only
+                .unwrap_or(before.as_ref().is_some_and(|before| before.previews_only)),
             place,
         };
         if !only_changes_settings {
@@ -152,6 +153,14 @@ impl Command for AddLibrary {
             include_all_albums(node, &library).await?;
         }
         update_choices(node, &library, previews_only, old_credentials.as_ref()).await?;
+
+        // The vaults of an emptied place have failed, and nobody would wait for them. A look makes them again.
+        if found.is_none() && before.is_some() {
+            for vault in vaults_in(node, &library) {
+                // Whatever still fails is reported when they are filled.
+                let _ = vault.look().await;
+            }
+        }
 
         let told_albums = match &old_credentials {
             Some(old_credentials) => replace_shared_secret(node, &library, old_credentials).await?,

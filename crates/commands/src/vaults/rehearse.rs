@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 
 use messages::Progress;
+use node::vaults::{Effort, update_account_files};
 
 use crate::common::covering;
 pub use crate::common::rehearsed::RehearsedCopy;
@@ -16,6 +17,7 @@ const NAMED_MAX: usize = 5;
 ///
 /// The command reads the history and all photos of all your albums, as a new computer would. It writes nothing to the
 /// storage, so it also works on a read-only disk. If anything is damaged or missing there, the exit code is 7.
+/// /sync then sends it to a vault again.
 ///
 /// A vault is opened with this computer's key, and only what is also encrypted for your recovery words counts. The words
 /// themselves are tested by /confirmWords.
@@ -117,12 +119,22 @@ async fn rehearse_vaults(
         groups.retain(|group| !group.is_empty());
     }
 
+    // Settings may have changed while no node ran, so the vaults get them as they get everything else.
+    if !groups.is_empty() {
+        update_account_files(node, Effort::IfDue, super::waiting::ACCOUNT_FILE_WAIT).await;
+    }
+
     let mut report = RehearsalReport::default();
     let mut first_failure = None;
-    let mut hint = "/vaults --all-albums --check repairs what it can; then type /rehearse again";
+    let mut hint = "/sync sends what this computer has, and /vaults --all-albums shows the rest; then type /rehearse again";
     for group in groups {
         let mut copy = RehearsedCopy::new("vault", group[0].1.name());
         group.iter().for_each(|(_, vault)| vault.forget_refusal());
+
+        // One album's folder is not meant to have what belongs to the whole library.
+        let library = group[0].1.library().filter(|library| {
+            dir.clone().is_none_or(|dir| remote::Address::Folder(dir).contains(&library.place.address))
+        });
 
         // A server that does not answer would make each further album in its library wait as long.
         let mut is_server_away = false;
@@ -140,6 +152,13 @@ async fn rehearse_vaults(
             first_failure = first_failure.or(result.as_ref().err().cloned());
             copy.add(&album, result.ok());
         }
+
+        if let Some(library) = library.filter(|_| copy.albums > 0) {
+            match Box::pin(library.rehearse_rest(node, std::slice::from_ref(&library.place))).await {
+                Ok(lacking) => copy.add_lacking(lacking),
+                Err(failure) => first_failure = first_failure.or(Some(failure)),
+            }
+        }
         report.copies.push(copy);
     }
 
@@ -148,9 +167,10 @@ async fn rehearse_vaults(
         hint = "keep your other copies; this computer repairs only the vaults that it uses";
         let mut copy = RehearsedCopy::new("vault", dir.display().to_string());
         let names = albums_left.clone();
-        let ids: Vec<AlbumId> = names.keys().copied().collect();
+        let found = Box::pin(node::vaults::rehearse_in_folder(node, dir, &names, progress_sender)).await?;
 
-        for (album, result) in node::vaults::rehearse_in_folder(node, dir, &ids, progress_sender).await? {
+        copy.add_lacking(found.lacking);
+        for (album, result) in found.albums {
             albums_left.remove(&album);
             first_failure = first_failure.or(result.as_ref().err().cloned());
             copy.add(&names[&album], result.ok());

@@ -197,8 +197,13 @@ impl RemoveVault {
             library.forget(node).await?;
             if delete {
                 library.delete_marker().await?;
+                library.delete_account_files(node).await?;
             }
         }
+
+        // A recovery must not miss an album that was taken out of a library.
+        let wait = super::waiting::ACCOUNT_FILE_WAIT;
+        node::vaults::update_account_files(node, node::vaults::Effort::IfDue, wait).await;
 
         let who = match &removals[..] {
             _ if all_albums => "no album uses",

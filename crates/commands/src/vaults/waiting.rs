@@ -1,13 +1,15 @@
 //! Waits until an album's vaults have all of this machine, and this machine all of theirs.
 
 use messages::Progress;
-use node::vaults::{Effort, VaultState, VaultStatus, patiently, search_for_own_albums};
+use node::vaults::{Effort, VaultState, VaultStatus, patiently, search_for_own_albums, update_account_files};
 use tokio::time::{Instant, sleep};
 
 use crate::prelude::*;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(30);
 const FIRST_LOOK_WAIT: Duration = Duration::from_secs(2);
+/// How long a command without a deadline waits until the vaults have the settings and the list of albums.
+pub(super) const ACCOUNT_FILE_WAIT: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Until {
@@ -141,6 +143,11 @@ pub(crate) async fn exchange_all(
             }
         };
         if is_done || progress_sender.is_closed() {
+            let (effort, wait) = match until {
+                Until::Time(deadline) => (Effort::Now, deadline.saturating_duration_since(began)),
+                Until::Sent | Until::Fetched => (Effort::IfDue, ACCOUNT_FILE_WAIT),
+            };
+            update_account_files(node, effort, wait).await;
             return Ok(all);
         }
 

@@ -122,7 +122,7 @@ pub(crate) fn given_up(node: &Snapshot) -> impl Iterator<Item = AlbumId> {
 }
 
 /// Whether this computer should have an album of the user's, and does not.
-pub(super) fn is_lacking(node: &Snapshot, id: &AlbumId) -> bool {
+pub(crate) fn is_lacking(node: &Snapshot, id: &AlbumId) -> bool {
     if is_stored(node, id) || has_quit(node, id) || has_ended(node, id) || node.engine.shelf(id).is_some() {
         return false;
     }

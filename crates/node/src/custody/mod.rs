@@ -15,7 +15,6 @@ mod archives;
 pub mod further;
 mod housemates;
 mod lost;
-mod lost_files;
 mod sources;
 mod verdict;
 
@@ -25,7 +24,7 @@ use std::sync::Arc;
 
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{BlobHash, PublicKey, UserId, VaultId};
+use crdt::id::{BlobHash, PublicKey, UserId};
 use engine::Copies;
 use vault::Survey;
 
@@ -35,7 +34,6 @@ pub use archives::{Archives, not_taken_over};
 pub(crate) use housemates::Housemates;
 pub use housemates::is_housemate;
 pub use lost::Losses;
-pub(crate) use lost_files::LostFiles;
 pub use sources::{is_holder_near, is_in_any_vault, is_starting};
 pub use verdict::{Contact, HomePlace, Level, Location, Place, SILENT_DAYS, VaultPlace, Verdict, judge};
 
@@ -51,8 +49,6 @@ pub struct Custody<'a> {
     homes: Vec<(u128, HomePlace)>,
     /// Each with the list of what it has.
     vaults: Vec<(Arc<Survey>, VaultPlace)>,
-    /// What those lists have, although the last rehearsal could not read it.
-    lost_in_rehearsals: Vec<(VaultId, LostFiles)>,
 }
 
 impl<'a> Custody<'a> {
@@ -65,11 +61,7 @@ impl<'a> Custody<'a> {
         archives::cut_off_those_elsewhere(node, album, &mut homes);
         let vaults = vault_places(node, album, is_removed, now);
 
-        let used_vaults = node.handle.vaults.of(album.id());
-        let lost_in_rehearsals =
-            used_vaults.iter().map(|vault| (vault.id, vault.lost_in_rehearsal())).collect();
-
-        Custody { node, album, copies, homes, vaults, lost_in_rehearsals }
+        Custody { node, album, copies, homes, vaults }
     }
 
     /// All places that have said that they have a file, also those that do not count.
@@ -91,12 +83,7 @@ impl<'a> Custody<'a> {
 
     /// The vaults among them.
     pub fn vaults_with(&self, file: &BlobHash) -> impl Iterator<Item = VaultPlace> {
-        let is_lost_in = move |vault: &VaultPlace| {
-            self.lost_in_rehearsals.iter().any(|(id, lost)| *id == vault.id && lost.contains(file))
-        };
-
-        let listing = self.vaults.iter().filter(move |(survey, _)| survey.holds(*file));
-        listing.map(|(_, vault)| *vault).filter(move |vault| !is_lost_in(vault))
+        self.vaults.iter().filter(move |(survey, _)| survey.holds(*file)).map(|(_, vault)| *vault)
     }
 
     pub fn verdict(&self, file: &BlobHash) -> Verdict {

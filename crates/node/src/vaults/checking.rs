@@ -23,7 +23,7 @@ const NOT_SEEN_BY_OTHERS: &str = "counts for photos that you added to somebody e
     it, which never happens in a private vault: if you had been removed meanwhile, it would not give them back";
 const DAMAGED: &str = "has missing or damaged files, which /vaults --check repairs";
 
-/// How many packs the weekly check reads, and how many log files of a dormant vault.
+/// How many log files of a dormant vault the weekly check reads.
 const SAMPLED_FILES: usize = 2;
 /// A node looks this often whether that check is due, and not at its start.
 const CHECK_PAUSE: Duration = Duration::from_secs(20 * 60);
@@ -33,8 +33,6 @@ const CHECK_PAUSE: Duration = Duration::from_secs(20 * 60);
 pub(super) enum Depth<'a> {
     /// Only the packs that the listing does not show whole.
     Listing,
-    /// Also a few others.
-    Sample,
     /// All packs, for a person who gets the progress.
     All(&'a ProgressSender),
 }
@@ -115,7 +113,7 @@ impl Vault {
 
             // An error in one step must not keep the others from repairing what they can. The first one is reported.
             let log_check = self.check_log(person.is_some()).await;
-            let pack_check = self.check_packs(person.map_or(Depth::Sample, Depth::All)).await;
+            let pack_check = self.check_packs(person.map_or(Depth::Listing, Depth::All)).await;
 
             self.handle.vaults.change_in_memory(key, |choices| choices.rescued.clear());
             let repair = self.repair(person.is_some()).await;
@@ -169,8 +167,7 @@ impl Vault {
     /// Returns the number of bad packs.
     async fn check_packs(&self, depth: Depth<'_>) -> Result<u64> {
         let survey = self.survey();
-        let mut packs: Vec<_> = survey.packs().filter(|pack| survey.is_sound(&pack.name)).cloned().collect();
-        packs.shuffle(&mut rand::rngs::OsRng);
+        let packs: Vec<_> = survey.packs().filter(|pack| survey.is_sound(&pack.name)).cloned().collect();
 
         self.marked_store().await?;
         let listing = self.list_packs().await?;
@@ -180,15 +177,9 @@ impl Vault {
         let mut damaged = 0;
         let mut first_failure = None;
 
-        for (at, pack) in packs.iter().enumerate() {
+        for pack in &packs {
             let looks_whole = listing.has(&pack.name.pack_path(), pack.file_bytes());
-            let is_read = match depth {
-                Depth::Listing => !looks_whole,
-                Depth::Sample => !looks_whole || at < SAMPLED_FILES,
-                Depth::All(_) => true,
-            };
-
-            if is_read {
+            if !looks_whole || matches!(depth, Depth::All(_)) {
                 match self.check_pack(pack, &listing, depth).await {
                     Ok(is_bad) => damaged += u64::from(is_bad),
                     Err(failure) => {
@@ -281,6 +272,9 @@ impl Vault {
             reasons.push("counts only after /storage trust with its name");
             return Ok(());
         }
+
+        // This comes first, since the folder of a disk that is away would be taken for one on the home's disk.
+        self.visit(true).await?;
         if self.is_on_own_disk().await? {
             reasons.push("is on the same disk as this home, or in the temporary folder");
             return Ok(());
@@ -294,7 +288,6 @@ impl Vault {
             }
         };
 
-        self.visit(true).await?;
         let user = self.me().await?.author.certificate.user();
         let accepted = self.with_album(move |album, state| {
             state.survey.retain_accepted(album, user, &mut blobs);

@@ -116,6 +116,27 @@ impl Vault {
         Ok(bad_count)
     }
 
+    /// Reads back the log files that a rehearsal has found damaged, so that this visit repairs them.
+    pub(super) async fn check_damaged_logs(&self) -> Result<()> {
+        let names = self.state().unlogged.damaged_logs.clone();
+        if names.is_empty() {
+            return Ok(());
+        }
+
+        let present: Vec<Name> = self.state().catalog.present().map(|file| file.name).collect();
+        for name in present.into_iter().filter(|name| names.contains(name)) {
+            self.check_copies(name, true).await?;
+        }
+        Ok(())
+    }
+
+    /// Call this after a visit that has written all. A file stays noted until its remains are deleted.
+    pub(super) fn forget_repaired_logs(&self) {
+        let state = &mut *self.state();
+        let rotten = state.catalog.rotten();
+        state.unlogged.damaged_logs.retain(|name| rotten.iter().any(|file| file.name == *name));
+    }
+
     /// Deletes a log file at all of its paths.
     pub(super) async fn delete_log_file(&self, name: Name) -> Result<()> {
         let paths: Vec<String> = self.state().progress.log_listing.all_paths(&name).cloned().collect();

@@ -6,16 +6,20 @@ use crdt::id::VaultId;
 use engine::Engine;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
-use vault::Unreadable;
+use vault::{Marker, Unreadable};
 
 use super::Vault;
 use super::visiting::State;
+use crate::common::blocking;
+use crate::custody::further::Presence;
 use crate::run::clock_ms;
 
 /// For so long an incomplete log file may be an upload that is still going on.
 const ARRIVAL_MS: u64 = 10 * 60_000;
 /// How long it may take to find out on which disks the vaults of an album are.
 const DISK_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
+/// A share that does not answer within this time is away.
+const GONE_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 /// How many of the lost originals are named.
 const LOST_NAMED: usize = 20;
 
@@ -26,7 +30,7 @@ pub struct VaultHealth {
     /// The last visit that left nothing to send.
     pub last_success: Option<u64>,
     pub failing_since: Option<u64>,
-    /// `unreachable` if the storage is only away, `not_found` if its server no longer has it, and `damaged` for a damaged log or marker.
+    /// `unreachable` if the storage is only away, `not_found` if its server or its disk no longer has it, and `damaged` for a damaged log or marker.
     pub error: Option<Failure>,
     /// The files that it lacks. Unsent changes count as one if it lacks nothing else.
     pub lacking_files: u64,
@@ -51,7 +55,9 @@ pub(super) struct Record {
     is_separate: bool,
     /// The album's other vaults that were on its disk then.
     on_same_disk: BTreeSet<VaultId>,
-    /// Whether its server has last answered that it is not there.
+    /// Where that disk was mounted.
+    disk: Option<String>,
+    /// Whether it was missing at the last look, although its server or its disk was there.
     pub is_gone: bool,
 }
 
@@ -78,7 +84,10 @@ impl Record {
             )
         };
 
-        essence(self) != essence(old) || self.is_gone != old.is_gone || self.on_same_disk != old.on_same_disk
+        essence(self) != essence(old)
+            || self.is_gone != old.is_gone
+            || self.disk != old.disk
+            || self.on_same_disk != old.on_same_disk
     }
 }
 
@@ -111,7 +120,22 @@ impl State {
         damaged_log_failure(&damaged_paths)
     }
 
-    fn lacking_count(&self) -> u64 {
+    /// The failure if it is a folder that is gone from its disk.
+    pub(super) fn gone_failure(&self) -> Option<Failure> {
+        let place = &self.settings.place;
+        if !self.progress.is_gone || !place.is_folder() {
+            return None;
+        }
+
+        let (top, flag) = match &self.settings.library {
+            Some(library) => (&library.place.address, " --all-albums"),
+            None => (&place.address, ""),
+        };
+        let message = format!("there is no vault at {top} any more, although its disk was plugged in");
+        Some(Failure::new(Code::Unreachable, message, format!("/addVault PLACE{flag} fills it again")))
+    }
+
+    pub(super) fn lacking_count(&self) -> u64 {
         (self.lacking.len() as u64).max(u64::from(self.lacks_ops))
     }
 
@@ -149,7 +173,7 @@ impl Vault {
         let error = if state.progress.has_tried { state.error(&record) } else { record.error.clone() };
 
         // A vault that was emptied is not merely away, and waiting does not bring it back.
-        let error = match error {
+        let error = match state.gone_failure().or(error) {
             Some(error) if state.progress.is_gone => Some(Failure { code: Code::NotFound, ..error }),
             other => other,
         };
@@ -202,16 +226,36 @@ impl Vault {
         has_seen(self, other) || has_seen(other, self)
     }
 
-    /// Disks are compared only while both are there, since sticks that take turns in one port get the same number.
-    async fn find_vaults_on_same_disk(&self) -> BTreeSet<VaultId> {
-        let folder_of = |vault: &Vault| match vault.place().address {
+    fn folder(&self) -> Option<std::path::PathBuf> {
+        match self.place().address {
             remote::Address::Folder(folder) => Some(folder),
             _ => None,
+        }
+    }
+
+    /// Whether it is a folder whose disk is there without it. Two looks at the disk tell that, so it needs no visit.
+    pub(super) async fn is_gone_from_its_disk(&self) -> bool {
+        let disk = self.handle.vaults.record_of((self.album, self.id)).disk;
+        let Some(folder) = self.folder().filter(|_| disk.is_some()) else { return false };
+
+        let look = move || {
+            let lacks_marker = matches!(folder.join(Marker::PATH).try_exists(), Ok(false));
+            let has_log =
+                || std::fs::read_dir(folder.join("log")).is_ok_and(|mut files| files.next().is_some());
+
+            lacks_marker
+                && !has_log()
+                && Presence::of_missing_copy(&folder, disk.as_deref()) == Presence::Gone
         };
-        let Some(own_folder) = folder_of(self) else { return BTreeSet::new() };
+        tokio::time::timeout(GONE_WAIT, blocking(look)).await.unwrap_or(false)
+    }
+
+    /// Disks are compared only while both are there, since sticks that take turns in one port get the same number.
+    async fn find_vaults_on_same_disk(&self) -> BTreeSet<VaultId> {
+        let Some(own_folder) = self.folder() else { return BTreeSet::new() };
 
         let others = self.handle.vaults.of(self.album).into_iter().filter(|other| other.id != self.id);
-        let others: Vec<_> = others.filter_map(|other| Some((other.id, folder_of(&other)?))).collect();
+        let others: Vec<_> = others.filter_map(|other| Some((other.id, other.folder()?))).collect();
         let compare = move || {
             let own_disk = platform::disk::disk_number(&own_folder);
             let same = others
@@ -221,7 +265,7 @@ impl Vault {
         };
 
         // Another vault may be on a share that hangs, which must not stop this one.
-        tokio::time::timeout(DISK_WAIT, crate::common::blocking(compare)).await.unwrap_or_default()
+        tokio::time::timeout(DISK_WAIT, blocking(compare)).await.unwrap_or_default()
     }
 
     /// The failure that names the log files of which no copy is whole, if there are any.
@@ -247,6 +291,9 @@ impl Vault {
         };
         if may_look_at_disk {
             new.is_separate = self.is_on_own_disk().await == Ok(false);
+            let folder = self.folder();
+            let disk = blocking(move || platform::disk::mount_point(&folder?)).await;
+            new.disk = disk.map(|disk| disk.display().to_string());
             new.on_same_disk = self.find_vaults_on_same_disk().await;
         }
 

@@ -208,6 +208,28 @@ impl Library {
     }
 }
 
+/// The people of the household whose file is whole at none of these places, by name.
+pub(super) async fn people_without_key(handle: &Handle, places: &[Place]) -> Result<Vec<String>> {
+    let owner = own_account(handle).await?.certificate.user();
+    let home = handle.with(|node| node.home.path().to_owned()).await?;
+    let read = move || -> Vec<Account> {
+        People::read(&home).present.iter().filter_map(|(home, _)| Account::read_confirmed(home)).collect()
+    };
+
+    let mut names = Vec::new();
+    for person in blocking(read).await {
+        let mut has_file = false;
+        for place in places {
+            for path in paths_of(&owner, &person.certificate.user()) {
+                let file = get(&place.open()?, &path, BYTES_MAX).await?.unwrap_or_default();
+                has_file |= check(&file).is_some();
+            }
+        }
+        names.extend((!has_file).then_some(person.name));
+    }
+    Ok(names)
+}
+
 async fn own_account(handle: &Handle) -> Result<Account> {
     let account = handle.with(|node| node.account.clone()).await?;
     account.ok_or_else(|| Failure::new(Code::Auth, "this home has no account", "check --home"))

@@ -79,6 +79,10 @@ impl Library {
     /// Uses the library from now on, in place of one with the same id.
     pub async fn keep(self, handle: &Handle) -> Result<()> {
         handle.keep_json(SPACE, &self.id.0, &self).await?;
+
+        // The place may have been emptied since the account file was last written.
+        let id = self.id;
+        handle.with(move |node| node.delete(super::account_upkeep::SPACE, &id.0)).await?;
         spare_settings::update(handle, None).await;
 
         lock(&handle.vaults.0).libraries.insert(self.id, self);

@@ -81,8 +81,14 @@ impl Vault {
             self.state().stored_unlogged = unlogged.clone();
             self.state().unlogged = unlogged;
 
-            let is_gone = self.handle.vaults.record_of((self.album, self.id)).is_gone;
+            // `status` must not count a deleted vault, although it may end before the vault's turn for a visit.
+            let key = (self.album, self.id);
+            if !self.handle.vaults.record_of(key).is_gone && self.is_gone_from_its_disk().await {
+                super::remember(&self.handle, key, |choices| choices.record.is_gone = true).await;
+            }
+            let is_gone = self.handle.vaults.record_of(key).is_gone;
             self.state().progress.is_gone = is_gone;
+
             self.state().stored = catalog.files().keys().copied().collect();
             self.state().catalog = catalog;
             self.take_stock().await
@@ -144,7 +150,7 @@ impl Vault {
         let Ok(listing) = list(store, &Folders::default().log).await else { return failure };
         if !listing.names().any(|name| self.state().catalog.files().contains_key(&name)) {
             let state = &mut *self.state();
-            state.progress.is_gone = !state.settings.place.is_folder();
+            state.progress.is_gone |= !state.settings.place.is_folder();
             return failure;
         }
 

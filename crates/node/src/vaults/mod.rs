@@ -7,7 +7,10 @@
 //! `passing` sends what only another vault has. `household_turn` and `household_keys` are for homes that share a computer.
 //! `own_albums` finds the user's further albums in a library. `spare_settings` keeps the settings outside the database too.
 //! `trust` says which vaults count as a copy, and `succession` how they go on when an album is continued.
+//! `account_file` has what a library keeps besides the albums. It and `spare_key` are `sealed` files.
 
+mod account_file;
+mod account_upkeep;
 mod checking;
 mod copies;
 mod deleting;
@@ -27,6 +30,7 @@ mod passing;
 mod rehearsal;
 mod rescuing;
 mod schedule;
+mod sealed;
 mod searching;
 mod sending;
 mod settings;
@@ -52,6 +56,10 @@ use engine::{Engine, VaultStock};
 use messages::Failure;
 use tokio_util::task::AbortOnDropHandle;
 
+#[doc(hidden)]
+pub use account_file::{AccountFile, KeptAccount, SettingValues};
+#[doc(hidden)]
+pub use account_upkeep::{HomeSettings, update_account_files};
 pub use files::patiently;
 pub use guests::{InviteLink, LinkState, keep_until_admitted, links_of};
 pub use health::VaultHealth;
@@ -63,7 +71,7 @@ pub(crate) use own_albums::keep_searching;
 #[doc(hidden)]
 pub use own_albums::{Effort, search_for_own_albums};
 #[doc(hidden)]
-pub use rehearsal::{Rehearsal, rehearse_in_folder};
+pub use rehearsal::{Rehearsal, RehearsedFolder, rehearse_in_folder};
 pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};
 pub use spare_key::SpareKey;
@@ -103,6 +111,9 @@ struct Shared {
     key_updates: Arc<tokio::sync::Mutex<BTreeMap<VaultId, household_keys::LastUpdate>>>,
     key_failures: BTreeMap<VaultId, Failure>,
     searches: own_albums::Searches,
+    home_settings: Option<HomeSettings>,
+    /// Held while account files are written or deleted.
+    account_turn: Arc<tokio::sync::Mutex<()>>,
     has_started: bool,
     has_ended: bool,
 }
@@ -378,6 +389,8 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     Ok(async move {
         let rehearsing = rehearsal::keep_rehearsing(running.0.clone());
         let _rehearsing = AbortOnDropHandle::new(platform::tasks::spawn(rehearsing));
+        let updating = account_upkeep::keep_updating(running.0.clone());
+        let _updating = AbortOnDropHandle::new(platform::tasks::spawn(updating));
 
         while refresh(&running.0).await.is_ok() {
             crate::run::rest::sleep_or_rest(4 * TICK).await;

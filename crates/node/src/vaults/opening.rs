@@ -271,7 +271,7 @@ impl Site {
 }
 
 /// A vault in a library has its id as the name of its folder.
-fn id_in_library(place: &Place) -> Option<VaultId> {
+pub(super) fn id_in_library(place: &Place) -> Option<VaultId> {
     let folder = match &place.address {
         remote::Address::Folder(path) => path.file_name()?.to_str()?,
         remote::Address::Bucket { folder, .. } => folder.rsplit('/').next()?,

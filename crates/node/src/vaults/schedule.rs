@@ -17,7 +17,7 @@ const DORMANT_FOLDER_PAUSE_MS: u64 = MINUTE_MS;
 /// A server is asked after a quarter of the time for which nothing has happened, within these limits.
 const SERVER_PAUSE_MIN_MS: u64 = MINUTE_MS;
 const SERVER_PAUSE_MAX_MS: u64 = 30 * MINUTE_MS;
-/// So often all packs are listed, and a few are read.
+/// So often all packs are listed, and the log is read back.
 const CHECK_MS: u64 = 7 * DAY_MS;
 /// The pause between the checks of two dormant vaults of one storage. It lets 250 of them have their turn in a week.
 const DORMANT_CHECK_PAUSE_MS: u64 = 39 * MINUTE_MS;

@@ -1,20 +1,17 @@
 //! The file by which the owner's recovery words bring a person of the household back (docs/internals/protocol.md §25).
 //!
-//! It lies in a library, signed by a device of the owner and sealed to the owner's root key. Its writer cannot open it again, so
-//! its beginning tells whether it is whole and whether it has the person's key.
+//! It is a `sealed` file of the owner in a library. Its header tells whether it has the person's key.
 
-use crdt::id::{Digest, Signature, UserId};
-use crdt::keys::{Certificate, Domain, KeyPair, sealing_key, verify};
+use crdt::id::{Digest, UserId};
+use crdt::keys::{Certificate, KeyPair};
 use serde::{Deserialize, Serialize};
 
+use super::sealed::{Sealed, split};
 use crate::account::Account;
 
 /// The folder of these files in a library.
 pub(super) const FOLDER: &str = "household/";
 pub(super) const BYTES_MAX: u64 = 16 << 10;
-/// The text is padded to this length, so that the file does not tell the length of a name.
-const TEXT_BYTES: usize = 1024;
-const VERSION: u8 = 1;
 
 /// What a library knows of a person of the household.
 #[doc(hidden)]
@@ -40,15 +37,15 @@ pub(super) fn paths_of(owner: &UserId, person: &UserId) -> [String; 2] {
 
 /// Whether a file has a key, and its sealed part. `None` if it is damaged.
 pub(super) fn check(file: &[u8]) -> Option<(bool, &[u8])> {
-    let (checksum, rest) = file.split_first_chunk::<32>()?;
-    let [VERSION, has_key, sealed @ ..] = rest else { return None };
-
-    (blake3::hash(rest) == *checksum).then_some((*has_key == 1, sealed))
+    split(file).map(|([has_key], sealed)| (*has_key == 1, sealed))
 }
 
-/// No log file has this hash, so a signature of one cannot pass for the other.
-fn signed_hash(text: &[u8]) -> [u8; 32] {
-    blake3::derive_key("calotype 1 household key", text)
+impl Sealed for SpareKey {
+    const CONTEXT: &str = "calotype 1 household key";
+
+    fn writer(&self) -> &Certificate {
+        &self.by
+    }
 }
 
 impl SpareKey {
@@ -65,32 +62,18 @@ impl SpareKey {
             seed: root.map(|root| Digest(*root.seed())),
             by: owner.certificate.clone(),
         };
-        let mut text = serde_json::to_vec(&key).expect("plain data has a JSON text");
-        text.resize(text.len().max(TEXT_BYTES), b' ');
-        let signature = owner.device().sign(Domain::VaultLog, &signed_hash(&text));
-
-        let reader = crypto_box::PublicKey::from(sealing_key(&owner.certificate.root)?);
-        let mut rest = vec![VERSION, u8::from(root.is_some())];
-        rest.extend(reader.seal(&mut rand::rngs::OsRng, &[&signature.0[..], &text].concat()).ok()?);
-
-        Some([&blake3::hash(&rest).as_bytes()[..], &rest].concat())
+        key.to_file(&[u8::from(root.is_some())], owner)
     }
 
     /// `None` if the file is damaged, or was not written by a device of this owner.
     pub(super) fn open(file: &[u8], owner: &KeyPair) -> Option<SpareKey> {
         let (_, sealed) = check(file)?;
-        let plain = crypto_box::SecretKey::from(*owner.opening_key()).unseal(sealed).ok()?;
-        let (signature, text) = plain.split_first_chunk()?;
-        let key: SpareKey = serde_json::from_slice(text).ok()?;
-
-        let is_of_owner = key.by.root == owner.public()
-            && key.by.is_valid()
-            && verify(&key.by.device, Domain::VaultLog, &signed_hash(text), &Signature(*signature));
+        let key = SpareKey::unseal(sealed, owner)?;
 
         // The name becomes that of a folder.
         let is_plain_name =
             !key.name.is_empty() && !key.name.starts_with('.') && !key.name.contains(['/', '\\', ':']);
-        (is_of_owner && is_plain_name).then_some(key)
+        is_plain_name.then_some(key)
     }
 }
 

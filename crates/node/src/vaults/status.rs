@@ -164,7 +164,8 @@ impl Vault {
         !state.progress.is_gone && state.survey.holds(*blob)
     }
 
-    /// What it has, and what kind of place it is; `None` if it is gone. `is_removed` says that the user was removed from the album.
+    /// What it has, and what kind of place it is; `None` if it is gone, or if its log cannot be believed.
+    /// `is_removed` says that the user was removed from the album.
     pub(crate) fn as_place(
         &self,
         node: &Snapshot,
@@ -192,6 +193,10 @@ impl Vault {
             {
                 return Some((survey, VaultPlace { id: self.id, ..place }));
             }
+        }
+
+        if self.is_disproved_by_rehearsal() {
+            return None;
         }
 
         // These two take the lock of all vaults, which must not be waited for while this one's is held.

@@ -80,13 +80,15 @@ impl Vault {
             (album.clone(), state.catalog.clone(), state.files.clone(), state.settings.previews_only)
         });
         let (album, catalog, mut files, previews_only) = copied.await?;
+        let lost_packs = self.state().unlogged.news.lost.clone();
         let (op_count, last_basis) = (album.op_count(), last.basis.clone());
         let (home, user) = self.handle.with(|node| (node.home.path().to_owned(), node.user())).await?;
         let id = self.id;
         let is_shelved = self.is_shelved();
         let is_offered = self.is_offered();
         let compare = move || {
-            let (survey, mut basis) = (Survey::new(&catalog, &album), Some(Basis::of(&album, previews_only)));
+            let survey = Survey::new(&catalog, &album).with_lost(&lost_packs);
+            let mut basis = Some(Basis::of(&album, previews_only));
             if basis != last_basis {
                 let mut all = vault::album_files(&album);
                 all.retain(|file| file.is_preview || !previews_only);

@@ -19,6 +19,9 @@ pub(super) struct Unlogged {
     /// The uploads that were not confirmed. The storage may have all of such a file, a part, or nothing.
     pub doubtful_packs: Vec<Pack>,
     pub doubtful_logs: BTreeSet<Name>,
+    /// The log files that a rehearsal has found damaged or missing, until a visit has repaired them.
+    #[serde(default)]
+    pub damaged_logs: BTreeSet<Name>,
 }
 
 impl Unlogged {

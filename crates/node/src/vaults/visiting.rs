@@ -84,7 +84,7 @@ pub(super) struct Progress {
     pub has_seen_marker: bool,
     /// Whether the last try to read it failed. One that is read-only or full still gives its files.
     pub is_away: bool,
-    /// Whether its server has answered that it is not there. Of a folder that is never known: it may be an empty mount point.
+    /// Whether it was missing at the last look, although its server or its disk was there.
     pub is_gone: bool,
     pub failure: Option<Failure>,
     pub fetch_failure: Option<Failure>,
@@ -468,13 +468,14 @@ impl Vault {
             self.handle.vaults.note_library_reached(&library, was_away);
         }
 
-        let is_folder = self.place().is_folder();
+        let is_found_gone = match &read {
+            Ok(()) => false,
+            Err(_) if self.place().is_folder() => self.is_gone_from_its_disk().await,
+            Err(failure) => failure.code == Code::NotFound,
+        };
         let has_other_offers = {
             let progress = &mut self.state().progress;
-            match &read {
-                Ok(()) => progress.is_gone = false,
-                Err(failure) => progress.is_gone |= !is_folder && failure.code == Code::NotFound,
-            }
+            progress.is_gone = read.is_err() && (progress.is_gone || is_found_gone);
 
             let is_away = read.is_err();
             let was_away = std::mem::replace(&mut progress.is_away, is_away);
@@ -493,7 +494,10 @@ impl Vault {
         if has_other_offers {
             self.offer().await?;
         }
-        read
+
+        // Any other failure, such as that of a full disk, tells better why the vault was not made again.
+        let gone_failure = self.state().gone_failure();
+        read.map_err(|failure| gone_failure.filter(|_| failure.code == Code::Unreachable).unwrap_or(failure))
     }
 
     async fn take_steps(&self, writes: bool) -> Result<bool> {
@@ -509,6 +513,7 @@ impl Vault {
             }
             (progress.done, progress.looked_at) = (None, now);
         }
+        self.check_damaged_logs().await?;
         self.take_stock().await?;
         if self.is_offered() {
             self.state().progress.done = Some(stamp);
@@ -563,6 +568,7 @@ impl Vault {
 
         let has_more = sent? | deleted?;
         copied.and(cleaned).and(rescued)?;
+        self.forget_repaired_logs();
         Ok(has_more)
     }
 

@@ -34,7 +34,7 @@
  *   "approval": Rust.ApprovedDevice,
  *   "revoke-device": Rust.RevokedDevice & Pick<Rust.AddedKeys, "shut_out" | "also_revoked" | "not_revoked">,
  *   "link": Rust.RecoveredAccount,
- *   "recover": Rust.RecoveredAccount & {distinct_photos?: number},
+ *   "recover": Rust.RecoveredAccount & {distinct_photos?: number, vault_settings?: {computer: string, protections_off: string[]}, vault_central?: {address: string, is_connected: boolean}},
  *   "notices": Rust.NoticeSwitches,
  *   "devices": Rust.DeviceList,
  *   "join": Rust.JoinedAlbum | Rust.RecoveredAccount,

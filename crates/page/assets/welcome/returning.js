@@ -55,17 +55,36 @@ function missingText({ album, names }) {
 }
 
 /**
+ * The vault may be an older copy, so this names each protection of privacy that is off.
+ * @param {import("../core/types.js").Commands["recover"]} reply
+ */
+function accountTexts({ vault_settings: settings, vault_central: central }) {
+  const texts = [];
+  if (settings) {
+    const ways = settings.protections_off.filter((key) => key !== "strip_gps");
+    texts.push(t("The settings of {computer} are back. Some take effect only when calotype starts again.", { computer: settings.computer }));
+    if (settings.protections_off.includes("strip_gps")) texts.push(t("New photos keep the place where they were taken."));
+    if (ways.length > 0) texts.push(t("These ways to find other computers are on: {names}.", { names: ways.join(", ") }));
+  }
+  if (central && !central.is_connected) {
+    texts.push(t("This computer is not connected to your server {address}. Members may not hear that you shut a computer out.", { address: central.address }));
+  }
+  return texts;
+}
+
+/**
  * Brings the account back with all albums in a place, and says what came and what did not.
  * @type {(fields: object, options: PostOptions) => Promise<import("../core/dom.js").Child>}
  */
 async function recoverFromVaults(fields, options) {
   let cause = "";
-  const { albums = [], vault: found, distinct_photos: distinctPhotos } = await run("recover", fields, options).catch((failure) => {
+  const reply = await run("recover", fields, options).catch((failure) => {
     // If only some photos are missing, the account and all the rest are here.
     if (!failure.reply?.vault) throw failure;
     cause = adviceText(failure.hint);
     return /** @type {import("../core/types.js").Commands["recover"]} */ (failure.reply);
   });
+  const { albums = [], vault: found, distinct_photos: distinctPhotos } = reply;
   if (!found) return null;
 
   const shortfalls = [...found.missing.map(missingText), ...found.problems.map((message) => errorText({ code: "partial", message }))];
@@ -77,6 +96,7 @@ async function recoverFromVaults(fields, options) {
     found.unopened > 0 && h("p", null, tn(found.unopened, "Your words do not open {n} vault in this place.", "Your words do not open {n} vaults in this place.")),
     found.libraries.length > 0 && h("p", null, t("All your albums go to this place as before, later ones too.")),
     found.keeps_old_password && h("p", { class: "problem" }, t("The server cannot be reached, so your password stays the one that this computer had.")),
+    accountTexts(reply).map((text) => h("p", null, text)),
   ];
 }
 

@@ -37,7 +37,7 @@ pub(crate) fn set_strip_gps(strip_gps: bool) {
 }
 
 pub(crate) fn strips_gps() -> bool {
-    STRIP_GPS.load(Ordering::Relaxed)
+    STRIP_GPS.load(Ordering::Relaxed) || crate::settings::in_vaults::has_recovered_strip_gps()
 }
 
 /// Whether something came as an answer to a published link, and not by a guest link.

@@ -32,6 +32,15 @@ pub enum Presence {
     Gone,
 }
 
+impl Presence {
+    /// Why a copy is not in its folder. `disk` is the mount point that the folder had when the copy was last seen. Blocks.
+    pub(crate) fn of_missing_copy(folder: &Path, disk: Option<&str>) -> Presence {
+        let is_disk_there = disk.is_some_and(|disk| mount_point(folder).as_deref() == Some(Path::new(disk)));
+
+        if is_disk_there { Presence::Gone } else { Presence::Away }
+    }
+}
+
 /// Times are in milliseconds since 1970.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -120,11 +129,9 @@ impl CopyRecord {
             if now.abs_diff(self.seen_ms) >= DAY_MS {
                 record.seen_ms = now;
             }
-        } else if mount_point(folder).as_deref() == self.disk.as_deref().map(Path::new) {
-            record.presence = Presence::Gone;
         } else {
             // Taking the disk out does not bring back what was missing on it.
-            record.presence = self.presence.max(Presence::Away);
+            record.presence = self.presence.max(Presence::of_missing_copy(folder, self.disk.as_deref()));
         }
         record
     }

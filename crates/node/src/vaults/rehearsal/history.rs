@@ -27,6 +27,7 @@ pub(super) struct Expected {
     /// What the vault should have. Both are empty for a vault that this home does not use.
     pub survey: Arc<Survey>,
     pub log_files: Vec<Arc<LogFile>>,
+    pub previews_only: bool,
 }
 
 /// What a new computer would know after it has read the log.
@@ -80,6 +81,11 @@ impl Restored {
         Restored { album, catalog, survey, unreadable }
     }
 
+    /// Whether a log file has no whole copy. A new computer cannot tell what was in it, so `recover` fails.
+    pub fn has_incomplete_log(&self) -> bool {
+        self.unreadable.contains(&Unreadable::Incomplete)
+    }
+
     /// The ops of this home that a restore would not bring.
     pub fn lacking_ops(&self, expected: &Expected) -> BTreeSet<HeaderHash> {
         let lacking = expected.album.op_views().filter(|op| op.needed && !self.album.knows(&op.hash));
@@ -89,9 +95,7 @@ impl Restored {
     /// Whether the vault has lost a part of the album's history. Fails if this computer cannot tell.
     pub fn has_lost_history(&self, expected: &Expected) -> Result<bool> {
         let has_lost = if expected.log_files.is_empty() {
-            !self.album.has_genesis()
-                || self.album.waiting_count() > 0
-                || self.unreadable.contains(&Unreadable::Incomplete)
+            !self.album.has_genesis() || self.album.waiting_count() > 0 || self.has_incomplete_log()
         } else {
             let lacking = self.lacking_ops(expected);
             let is_of_member = |file: &&Arc<LogFile>| vault::is_member(&expected.album, &file.log.visit.by);

@@ -2,30 +2,27 @@
 //!
 //! It begins with an empty album, and uses nothing that this home has read earlier. `history` rebuilds the album from the log,
 //! `photos` chooses and judges the packs, and `reading` asks the storage. Only the verdict compares the result with this home.
-//! `monthly` decides when a running node rehearses.
+//! `monthly` decides when a running node rehearses, and `whole_library` judges what belongs to no single album.
+//!
+//! The damage that it finds is noted like that which a check finds, so the next visit repairs it.
 
 mod history;
 mod monthly;
 mod photos;
 mod reading;
+mod whole_library;
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
-
-use crdt::id::AlbumId;
 use messages::{Code, Failure};
-use remote::{Address, Credentials};
 use serde::{Deserialize, Serialize};
 use vault::Name;
 
 pub(super) use monthly::keep_rehearsing;
+pub use whole_library::{RehearsedFolder, rehearse_in_folder};
 
-use super::{Place, Result, Search, Vault, remember};
+use super::{Result, Vault, remember};
 use crate::ProgressSender;
-use crate::custody::LostFiles;
-use crate::run::Handle;
 use photos::Share;
-use reading::Reader;
+use reading::{Findings, Reader};
 
 /// What a rehearsal has found out about one album.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -38,13 +35,15 @@ pub struct Rehearsal {
     pub photos: u64,
     /// How many of their originals were read, and were whole.
     pub photos_read: u64,
-    /// How many of their originals were never stored in this copy. That is no fault of the copy.
+    /// How many of their originals were never stored in this copy.
     pub photos_not_stored: u64,
     /// Whether this home had changes that were not stored in the copy yet.
     pub lacks_new_changes: bool,
     pub bytes_read: u64,
     /// What the copy should have given, and did not. It follows the words "a restore would lack".
     pub fault: Option<String>,
+    /// What the copy is meant to have, and has not got yet. It follows the same words.
+    pub shortfall: Option<String>,
 }
 
 /// What this home remembers of a vault's last rehearsal.
@@ -58,9 +57,10 @@ pub(super) struct LastRehearsal {
     file_count: usize,
     /// The next share of the photos begins after this pack.
     last_pack: Option<Name>,
-    /// Some of the packs that were bad. The next rehearsal reads them again, so that another share cannot hide the fault.
-    bad_packs: BTreeSet<Name>,
-    lost_files: LostFiles,
+    /// The vault's [`Vault::count_repairs_due`] after the rehearsal.
+    repairs_due: u64,
+    /// Whether this home has known, since the rehearsal, of each file that the vault does not give.
+    knows_all_losses: bool,
 }
 
 impl Vault {
@@ -76,17 +76,65 @@ impl Vault {
         let place = self.place().address.to_string();
         let file_count = self.state().files.len();
 
+        let previews_only = self.state().settings.previews_only;
         let reader = Reader::new(&self.handle, self.store()?, self.album, Some(self), person);
-        let found = LastRehearsal { place, file_count, ..reader.rehearse(share).await? };
+        let found = reader.rehearse(share, previews_only).await.map_err(|failure| {
+            self.state().gone_failure().map_or(failure, |gone| Failure { code: Code::Partial, ..gone })
+        })?;
 
-        let result = found.result.clone();
-        remember(&self.handle, (self.album, self.id), |choices| choices.rehearsal = Some(found)).await;
-        Ok(result)
+        // No visit may repair anything before the repairs are counted.
+        let _turn = self.turn.lock().await;
+        self.note_findings(&found).await?;
+
+        let survey = self.survey();
+        let last = LastRehearsal {
+            result: found.result.clone(),
+            place,
+            file_count,
+            last_pack: found.last_pack,
+            repairs_due: self.count_repairs_due(),
+            knows_all_losses: !found.has_lost_history
+                && !found.lost_files.iter().any(|file| survey.holds(*file)),
+        };
+        remember(&self.handle, (self.album, self.id), |choices| choices.rehearsal = Some(last)).await;
+        Ok(found.result)
     }
 
+    /// Leaves the damage to the next visit, also to one after a restart.
+    async fn note_findings(&self, found: &Findings) -> Result<()> {
+        let survey = self.survey();
+        for pack in found.damaged_packs.iter().filter(|pack| survey.is_sound(pack)) {
+            self.note_damaged(*pack, []);
+        }
+
+        if !found.damaged_logs.is_empty() {
+            let state = &mut *self.state();
+            state.unlogged.damaged_logs.extend(&found.damaged_logs);
+            state.progress.done = None;
+        }
+
+        self.store_unlogged().await;
+        self.take_stock().await
+    }
+
+    /// How many files this home knows the vault to lack, or to have only damaged.
+    fn count_repairs_due(&self) -> u64 {
+        let state = self.state();
+        state.lacking_count() + (state.unlogged.damaged_logs.len() + state.damaged_log_paths().len()) as u64
+    }
+
+    /// The last rehearsal, unless the vault has moved or was deleted since.
     fn remembered_rehearsal(&self) -> Option<LastRehearsal> {
         let last = self.handle.vaults.choices((self.album, self.id)).rehearsal?;
-        (last.place == self.place().address.to_string()).then_some(last)
+        let is_gone = self.state().progress.is_gone;
+
+        (!is_gone && last.place == self.place().address.to_string()).then_some(last)
+    }
+
+    /// The last rehearsal if it has found a fault, and nothing has been repaired since.
+    fn unanswered_fault(&self) -> Option<LastRehearsal> {
+        let failed = self.remembered_rehearsal().filter(|last| last.result.fault.is_some())?;
+        (self.count_repairs_due() >= failed.repairs_due).then_some(failed)
     }
 
     /// The result of its last rehearsal. This asks no storage.
@@ -95,38 +143,16 @@ impl Vault {
         self.remembered_rehearsal().map(|last| last.result)
     }
 
-    pub(crate) fn lost_in_rehearsal(&self) -> LostFiles {
-        self.remembered_rehearsal().map(|last| last.lost_files).unwrap_or_default()
+    /// Whether a restore would lack more than the log admits. The vault is then no copy of anything.
+    pub(super) fn is_disproved_by_rehearsal(&self) -> bool {
+        self.unanswered_fault().is_some_and(|failed| !failed.knows_all_losses)
     }
 
     /// If its last rehearsal has failed: when that was, and the failure.
     pub(super) fn failed_rehearsal(&self) -> Option<(u64, Failure)> {
-        let Rehearsal { at, fault, .. } = self.last_rehearsal()?;
+        let Rehearsal { at, fault, .. } = self.unanswered_fault()?.result;
         let message = format!("a restore would lack {}", fault?);
 
         Some((at, Failure::new(Code::Damaged, message, "keep your other copies until /rehearse succeeds")))
     }
-}
-
-/// Searches a folder that this home does not use, and rehearses each vault there that belongs to one of these albums.
-pub async fn rehearse_in_folder(
-    handle: &Handle,
-    folder: PathBuf,
-    albums: &[AlbumId],
-    person: &ProgressSender,
-) -> Result<Vec<(AlbumId, Result<Rehearsal>)>> {
-    let top =
-        Place { address: Address::Folder(folder), credentials: Credentials::default(), is_chosen: true };
-    let search = Box::pin(Search::of(&top)).await?;
-
-    let mut results = Vec::new();
-    for (place, marker) in search.vaults {
-        let album = albums.iter().find(|album| marker.is_some_and(|marker| marker.is_of(**album)));
-        let Some(&album) = album else { continue };
-
-        let reader = Reader::new(handle, place.open()?, album, None, Some(person));
-        let found = Box::pin(reader.rehearse(Share::All)).await;
-        results.push((album, found.map(|found| found.result)));
-    }
-    Ok(results)
 }

@@ -20,7 +20,7 @@ const LOST_NAMED: usize = 5;
 #[derive(Clone)]
 pub(super) enum Share {
     All,
-    Next { last_pack: Option<Name>, bad_packs: BTreeSet<Name> },
+    Next { last_pack: Option<Name> },
 }
 
 /// The packs that were read, each with the files that it did not give.
@@ -43,10 +43,7 @@ impl Plan {
 
         match share {
             Share::All => plan.chosen_packs = plan.restored.survey.packs().map(|pack| pack.name).collect(),
-            Share::Next { last_pack, bad_packs } => {
-                plan.choose_share_after(*last_pack);
-                plan.chosen_packs.extend(bad_packs);
-            }
+            Share::Next { last_pack } => plan.choose_share_after(*last_pack),
         }
         plan
     }
@@ -105,6 +102,7 @@ impl Plan {
             for pack in self.packs_of(file, read).unwrap_or_default() {
                 let is_wanted = self.chosen_packs.contains(&pack.name)
                     || !self.is_listed(&pack)
+                    || self.restored.survey.is_lost(&pack.name)
                     || failed_files.contains(&file.blob);
 
                 if is_wanted && !read.contains_key(&pack.name) {
@@ -125,12 +123,13 @@ impl Plan {
         absent.flat_map(|pack| &pack.pieces).map(|piece| piece.blob).collect()
     }
 
-    /// Counts the photos, and names those that the vault should have given. Also returns the files of those.
+    /// Counts the photos, and names those that the vault should have given. Also returns the files of those. Blocks.
     pub fn judge(
         &self,
         read: &ReadPacks,
         expected: &Expected,
         on_their_way: &BTreeSet<BlobHash>,
+        here: &store::Blobs,
     ) -> (Rehearsal, BTreeSet<BlobHash>) {
         let Restored { album, survey, .. } = &self.restored;
 
@@ -155,6 +154,7 @@ impl Plan {
         let mut lost_names = Vec::new();
         let mut lost_files = BTreeSet::new();
         let mut lost_others = 0;
+        let mut others_not_stored = 0;
         for file in &self.files {
             let name = names.get(&file.blob);
             if let Some(packs) = self.packs_of(file, read) {
@@ -171,7 +171,12 @@ impl Plan {
             match name {
                 Some(name) if is_lost => lost_names.push(name.clone()),
                 Some(_) => result.photos_not_stored += 1,
-                None => lost_others += u64::from(is_lost),
+                None if is_lost => lost_others += 1,
+                // Nobody may have such a file, so it is missed only if this computer could send it.
+                None if file.is_preview || !expected.previews_only => {
+                    others_not_stored += u64::from(here.size(&file.blob.0).is_some());
+                }
+                None => {}
             }
         }
 
@@ -183,6 +188,20 @@ impl Plan {
             let count = human::count(lost_others, "file", "files");
             result.fault = Some(format!("{count} of the previews or the trash"));
         }
+        result.shortfall = self.shortfall(&result, others_not_stored, expected.previews_only);
         (result, lost_files)
+    }
+
+    fn shortfall(&self, result: &Rehearsal, others_not_stored: u64, previews_only: bool) -> Option<String> {
+        if result.photos_not_stored > 0 && !previews_only {
+            let count = human::count(result.photos_not_stored, "photo that is", "photos that are");
+            Some(format!("{count} not stored there"))
+        } else if result.lacks_new_changes {
+            Some("the newest changes".to_owned())
+        } else if others_not_stored > 0 {
+            Some(format!("{} of the previews or the trash", human::count(others_not_stored, "file", "files")))
+        } else {
+            self.restored.has_incomplete_log().then(|| "a file of the log, which is incomplete".to_owned())
+        }
     }
 }

@@ -14,9 +14,9 @@ use messages::{Code, Failure, Progress};
 use remote::{Address, Store};
 use vault::{Catalog, Listing, Name, Pack, Piece, Salvage};
 
+use super::Rehearsal;
 use super::history::{Expected, OpenedLog, Restored};
 use super::photos::{Plan, ReadPacks, Share};
-use super::{LastRehearsal, LostFiles};
 use crate::ProgressSender;
 use crate::common::blocking;
 use crate::run::{Handle, clock_ms};
@@ -27,8 +27,20 @@ use crate::vaults::storage::ROUNDS_AT_ONCE;
 use crate::vaults::{Result, Vault};
 
 const ATTEMPTS_MAX: usize = 4;
-/// Most bad packs that are remembered.
-const BAD_PACKS_MAX: usize = 64;
+
+/// All that a rehearsal has found in one vault.
+pub(super) struct Findings {
+    pub result: Rehearsal,
+    /// Where its share of the photos has ended.
+    pub last_pack: Option<Name>,
+    pub has_lost_history: bool,
+    /// The files that the vault should have given.
+    pub lost_files: BTreeSet<BlobHash>,
+    /// The packs that should have given them.
+    pub damaged_packs: BTreeSet<Name>,
+    /// Those of the log files that this home has read which need a repair.
+    pub damaged_logs: BTreeSet<Name>,
+}
 
 pub(super) struct Reader<'a> {
     handle: &'a Handle,
@@ -39,6 +51,10 @@ pub(super) struct Reader<'a> {
     /// `None` for the monthly rehearsal.
     person: Option<&'a ProgressSender>,
     read_packs: ReadPacks,
+    /// The log files and packs that were bad at one of their paths.
+    bad_files: BTreeSet<Name>,
+    /// Those of them for which the disk gave an error.
+    failed_files: BTreeSet<Name>,
     bytes_read: u64,
 }
 
@@ -50,17 +66,21 @@ impl<'a> Reader<'a> {
         vault: Option<&'a Vault>,
         person: Option<&'a ProgressSender>,
     ) -> Self {
-        Reader { handle, store, album, vault, person, read_packs: ReadPacks::new(), bytes_read: 0 }
+        let (read_packs, bad_files, failed_files) = Default::default();
+        Reader { handle, store, album, vault, person, read_packs, bad_files, failed_files, bytes_read: 0 }
     }
 
-    pub async fn rehearse(mut self, share: Share) -> Result<LastRehearsal> {
+    /// `previews_only` says that the vault is not meant to have originals.
+    pub async fn rehearse(mut self, share: Share, previews_only: bool) -> Result<Findings> {
         for attempt in 0..ATTEMPTS_MAX {
             // This comes first, so that all that is expected was in the vault before the listing.
-            let expected = self.expected().await?;
+            let expected = self.expected(previews_only).await?;
             let log_listing = self.list_log().await?;
 
             let found = Box::pin(self.attempt(expected, &log_listing, share.clone())).await?;
-            if found.result.fault.is_none() {
+
+            // What is merely not stored yet may be on its way, so a running visit gets one chance to bring it.
+            if found.result.fault.is_none() && (found.result.shortfall.is_none() || attempt > 0) {
                 return Ok(found);
             }
 
@@ -80,12 +100,13 @@ impl<'a> Reader<'a> {
         ))
     }
 
-    async fn expected(&self) -> Result<Expected> {
+    async fn expected(&self, previews_only: bool) -> Result<Expected> {
         if let Some(vault) = self.vault {
-            let expected = vault.with_album(|album, state| Expected {
+            let expected = vault.with_album(move |album, state| Expected {
                 album: album.clone(),
                 survey: state.survey.clone(),
                 log_files: state.catalog.present().cloned().collect(),
+                previews_only,
             });
             return expected.await;
         }
@@ -93,7 +114,7 @@ impl<'a> Reader<'a> {
         let id = self.album;
         let album = self.handle.with(move |node| node.engine.album(&id).cloned()).await?;
         let album = album.unwrap_or_else(|| Album::empty(id));
-        Ok(Expected { album, survey: Arc::default(), log_files: Vec::new() })
+        Ok(Expected { album, survey: Arc::default(), log_files: Vec::new(), previews_only })
     }
 
     /// Fails if there is no log, as in an empty mount point. The visits report a vault that was emptied.
@@ -103,22 +124,25 @@ impl<'a> Reader<'a> {
 
         if listing.is_empty() {
             require_marker(&self.store, Some(self.album)).await?;
-            return Err(Failure::new(Code::NotFound, "the vault is empty", "/sync fills it"));
+            return Err(Failure::new(Code::Partial, "the vault is empty", "/sync fills it"));
         }
         Ok(listing)
     }
 
-    async fn attempt(
-        &mut self,
-        expected: Expected,
-        log_listing: &Listing,
-        share: Share,
-    ) -> Result<LastRehearsal> {
+    async fn attempt(&mut self, expected: Expected, log_listing: &Listing, share: Share) -> Result<Findings> {
         let me = self.handle.with(|node| node.engine.me().cloned()).await?;
         let me = me.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "/login NAME"))?;
         let (main_key, own_device) = (me.author.certificate.root, me.author.certificate.device);
 
         let log = self.read_log(log_listing, &me.author.device).await?;
+        let is_damaged =
+            |name: &Name| self.bad_files.contains(name) || !log.catalog.files().contains_key(name);
+        let damaged_logs = expected.log_files.iter().map(|file| file.name).filter(is_damaged).collect();
+
+        // `recover` brings no photos of an album that was deleted, or from which the user was removed.
+        let is_in_use =
+            !expected.album.is_deleted() && vault::is_member(&expected.album, &me.author.certificate);
+
         let folders = Folders::find(&self.store).await;
         let pack_listing = Arc::new(patiently(|| list(&self.store, &folders.packs)).await?);
 
@@ -132,22 +156,26 @@ impl<'a> Reader<'a> {
         self.read_packs_of(&plan, &pack_listing).await?;
 
         let (last_pack, read, is_folder) = (plan.last_pack, self.read_packs.clone(), self.is_folder());
+        let here = self.handle.blobs.clone();
         let judge = move || {
             let on_their_way =
                 if is_folder { plan.files_on_their_way(own_device, clock_ms()) } else { BTreeSet::new() };
-            plan.judge(&read, &expected, &on_their_way)
+            plan.judge(&read, &expected, &on_their_way, &here)
         };
         let (mut result, lost_files) = blocking(judge).await;
-        let lost_files = if has_lost_history { LostFiles::Any } else { LostFiles::of(lost_files) };
+        result.shortfall.take_if(|_| !is_in_use);
         result.at = clock_ms();
         result.bytes_read = self.bytes_read;
         if has_lost_history {
             result.fault = Some("a part of the album's history".to_owned());
         }
 
-        let bad_packs = self.read_packs.iter().filter(|(_, lost)| !lost.is_empty());
-        let bad_packs = bad_packs.map(|(name, _)| *name).take(BAD_PACKS_MAX).collect();
-        Ok(LastRehearsal { result, last_pack, bad_packs, lost_files, ..LastRehearsal::default() })
+        // As in a check, an error of the disk makes a pack lost only if a person has asked.
+        let is_proved = |pack: &Name| self.person.is_some() || !self.failed_files.contains(pack);
+        let damaged = self.read_packs.iter().filter(|(_, not_given)| !not_given.is_disjoint(&lost_files));
+        let damaged_packs = damaged.map(|(name, _)| *name).filter(is_proved).collect();
+
+        Ok(Findings { result, last_pack, has_lost_history, lost_files, damaged_packs, damaged_logs })
     }
 
     async fn read_log(&mut self, listing: &Listing, device: &KeyPair) -> Result<OpenedLog> {
@@ -239,6 +267,8 @@ impl<'a> Reader<'a> {
         let found = patiently(|| self.search(name, paths.clone(), bytes_max)).await?;
         let bytes = found.whole.iter().chain(&found.damaged).map(|file| file.len() as u64).sum::<u64>();
         self.bytes_read += bytes;
+        self.bad_files.extend((!found.bad_paths.is_empty()).then_some(name));
+        self.failed_files.extend(found.failure.is_some().then_some(name));
 
         if let Some(rate) = rate {
             tokio::time::sleep(Duration::from_millis(bytes * 1000 / rate).saturating_sub(began.elapsed()))
@@ -252,7 +282,7 @@ impl<'a> Reader<'a> {
         found.search(&self.store, name, paths, bytes_max).await?;
 
         // A disk's error is damage. A server's error is not, and neither is a file that is only in the cloud.
-        match found.failure.take().filter(|_| found.whole.is_none()) {
+        match found.failure.clone().filter(|_| found.whole.is_none()) {
             Some(failure) if !self.is_folder() || failure.code == Code::Unreachable => Err(failure),
             _ => Ok(found),
         }

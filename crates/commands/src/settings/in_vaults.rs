@@ -1,0 +1,142 @@
+//! Decides which settings a vault for all albums keeps, and what `recover` does with them.
+//!
+//! They are added to config.toml one by one, and a setting that the file has stays. The vault may be an older copy, which lacks a
+//! protection that the user turned on later. So the reply always names the protections of privacy that are off.
+
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use node::vaults::{HomeSettings, SettingValues};
+use serde::{Deserialize, Serialize};
+
+use super::change::SettingChange;
+use super::checks::parse_purge_delay;
+use super::file::read_text;
+use super::read::PURGE_DELAY;
+use super::restoring::{PROTECTIONS, for_any_computer, is_protection};
+use super::{Origin, Settings};
+
+/// The new computer needs a name of its own, and the central servers come with the account.
+const KEYS_NOT_KEPT: [&str; 2] = ["device_name", "central"];
+/// These have this computer talk to a server, so they are not taken from a revoked computer.
+const KEYS_WITH_SERVERS: [&str; 2] = ["notify_url", "dht"];
+
+/// Whether a recovery has turned `strip_gps` on since this process has read its settings.
+static HAS_RECOVERED_STRIP_GPS: AtomicBool = AtomicBool::new(false);
+
+/// A prompt or a gallery that was opened before the recovery still sends its photos with the old setting.
+pub(crate) fn has_recovered_strip_gps() -> bool {
+    HAS_RECOVERED_STRIP_GPS.load(Ordering::Relaxed)
+}
+
+impl Settings {
+    pub(crate) fn for_vaults(&self) -> HomeSettings {
+        // The other settings are the owner's, and `notify_url` may have a password in it.
+        let is_housemate = node::household::Household::person_of(&self.home.value).is_some();
+
+        HomeSettings {
+            file: self.file.clone(),
+            read: if is_housemate { read_protections } else { read_kept },
+            is_central_chosen: self.central.origin != Origin::Default,
+        }
+    }
+}
+
+fn read_kept(file: &Path) -> Option<SettingValues> {
+    kept_of(&read_text(file).ok()?)
+}
+
+fn read_protections(file: &Path) -> Option<SettingValues> {
+    let mut values = read_kept(file)?;
+    values.retain(|key, value| is_protection(key, value));
+    Some(values)
+}
+
+fn kept_of(text: &str) -> Option<SettingValues> {
+    let mut values: SettingValues = toml::from_str(&for_any_computer(text)?).ok()?;
+    values.retain(|key, _| !KEYS_NOT_KEPT.contains(&key.as_str()));
+    Some(values)
+}
+
+/// What has become of the settings in a vault.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct RecoveredSettings {
+    /// The keys that config.toml has got, each with its value.
+    pub added: Vec<String>,
+    /// The keys that have another value here.
+    pub left_out: Vec<String>,
+    /// The keys of the protections of privacy that config.toml does not turn on.
+    pub protections_off: Vec<String>,
+}
+
+/// Adds settings to the file. `is_of_revoked` says that a revoked computer has written them. Blocks.
+pub(crate) fn recover(file: &Path, values: &SettingValues, is_of_revoked: bool) -> RecoveredSettings {
+    let read_present = || {
+        let text = read_text(file).unwrap_or_default();
+        toml::from_str::<SettingValues>(&text).unwrap_or_default()
+    };
+    let before = read_present();
+
+    let mut recovered = RecoveredSettings::default();
+    for (key, value) in values.iter().filter(|(key, value)| before.get(*key) != Some(value)) {
+        let is_trusted = !(is_of_revoked && KEYS_WITH_SERVERS.contains(&key.as_str()));
+        let may_add = !before.contains_key(key) && is_trusted && is_harmless(key, value);
+
+        // A value of JSON is one of TOML too. The change is checked as one that was typed.
+        let change = SettingChange::of_file(file, key, value.to_string()).filter(|_| may_add);
+        match change.map(|change| change.write(false)) {
+            Some(Ok(changed)) => recovered.added.push(format!("{key} {}", changed.value)),
+            _ => recovered.left_out.push(key.clone()),
+        }
+    }
+
+    // This holds for the running program even if the file could not be written.
+    if values.get("strip_gps") == Some(&true.into()) && !before.contains_key("strip_gps") {
+        HAS_RECOVERED_STRIP_GPS.store(true, Ordering::Relaxed);
+    }
+
+    let after = read_present();
+    for (key, protecting_value) in PROTECTIONS {
+        if after.get(key) != Some(&protecting_value.into()) {
+            recovered.protections_off.push(key.to_owned());
+        }
+    }
+    recovered
+}
+
+/// A thief may have written the setting. With a short delay, a purge by the thief would delete photos before anybody could cancel them.
+fn is_harmless(key: &str, value: &serde_json::Value) -> bool {
+    let is_kept = kept_of(&format!("{key} = {value}")).is_some_and(|kept| kept.contains_key(key));
+    let delay = || parse_purge_delay(toml::Value::deserialize(value).ok()?, &Origin::Default).ok();
+
+    is_kept && (key != "purge_delay" || delay().is_some_and(|delay| delay >= PURGE_DELAY))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_harmless_settings_that_the_file_lacks_are_added() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("config.toml");
+        std::fs::write(&file, "lan = true # mine\nmdns = false\n").unwrap();
+
+        let values = json!({
+            "lan": false, "mdns": false, "internet": false, "color": "never", "verify": "perhaps", "of_a_newer_version": 1,
+            "home": "/elsewhere", "device_name": "laptop", "purge_delay": "0s", "notify_url": "https://example.com/topic",
+        });
+        let recovered = recover(&file, &serde_json::from_value(values).unwrap(), true);
+
+        let text = std::fs::read_to_string(&file).unwrap();
+        assert_eq!(text, "lan = true # mine\nmdns = false\ncolor = \"never\"\ninternet = false\n");
+        assert_eq!(recovered.added, ["color never", "internet false"]);
+        assert_eq!(
+            recovered.left_out,
+            ["device_name", "home", "lan", "notify_url", "of_a_newer_version", "purge_delay", "verify"]
+        );
+        assert_eq!(recovered.protections_off, ["strip_gps", "lan", "port_mapping"]);
+    }
+}
