@@ -185,23 +185,73 @@ fn a_member_gets_the_edit_and_goes_on_counting_the_copies_of_the_album_left_out(
     with_one_album(&alice, "get-images --album trip");
 }
 
+/// How many rows of the database a start for `get-images` reads.
+fn scanned_rows(home: &Home<'_>) -> usize {
+    let log = String::from_utf8(quick(home, "get-images").output().unwrap().stderr).unwrap();
+    assert!(log.contains("only one album is loaded"), "{log}");
+
+    let (_, rest) = log.split_once("scanned_values=").unwrap();
+    rest.split_whitespace().next().unwrap().parse().unwrap()
+}
+
 /// Each single add stores its time of arrival, so these rows grow with an album's history.
 #[test]
 fn a_start_reads_no_more_rows_when_an_album_that_it_leaves_out_has_grown() {
     let world = World::new();
     let alice = two_albums(&world);
-    let scanned_rows = || {
-        let log = String::from_utf8(quick(&alice, "get-images").output().unwrap().stderr).unwrap();
-        assert!(log.contains("only one album is loaded"), "{log}");
-
-        let (_, rest) = log.split_once("scanned_values=").unwrap();
-        rest.split_whitespace().next().unwrap().parse::<usize>().unwrap()
-    };
-    let before = scanned_rows();
+    let before = scanned_rows(&alice);
 
     for seed in 110..115 {
         world.image("more.bmp", seed);
         with_one_album(&alice, "add-image more.bmp --album trip");
     }
-    assert_eq!(scanned_rows(), before);
+    assert_eq!(scanned_rows(&alice), before);
+}
+
+/// A member's receipts grow with the files that they hold.
+#[test]
+fn a_start_reads_only_the_receipts_of_its_album_and_keeps_the_others() {
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+
+    let share = |album: &str, seeds: std::ops::Range<u8>| {
+        for seed in seeds {
+            world.image(&format!("{seed}.bmp"), seed);
+            alice.ok(&["add-image", &format!("{seed}.bmp"), "--album", album]);
+        }
+        wait_for("bob's copies", || {
+            has_two_copies_of_each(&alice.ok(&["get-images", "--json", "--album", album])).then_some(())
+        });
+    };
+    alice.ok(&["create-album", "small"]);
+    alice.ok(&["add-user", "bob"]);
+    bob.ok(&["enter-album", "small"]);
+    share("small", 1..2);
+    share("trip", 2..3);
+    peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
+    with_all_albums(&alice, "list");
+    let before = scanned_rows(&alice);
+
+    let peers = [alice.up(&[]), bob.up(&[])];
+    share("trip", 3..13);
+    peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
+    with_all_albums(&alice, "list");
+    assert_eq!(scanned_rows(&alice), before);
+    assert!(has_two_copies_of_each(&with_one_album(&alice, "get-images --json")));
+
+    // Bob's receipt for a new photo is stored beside those that were not read at the start.
+    let bobs_peer = bob.up(&[]);
+    world.image("new.bmp", 20);
+    with_one_album(&alice, "add-image new.bmp");
+    wait_for("bob's copy", || {
+        has_two_copies_of_each(&with_one_album(&alice, "get-images --json")).then_some(())
+    });
+    assert_eq!(bobs_peer.end(), 0);
+    assert!(has_two_copies_of_each(&with_one_album(&alice, "get-images --json --album trip")));
+}
+
+fn has_two_copies_of_each(listing: &str) -> bool {
+    let listing: Value = serde_json::from_str(listing).unwrap();
+    listing["images"].as_array().unwrap().iter().all(|image| image["copies"] == 2)
 }

@@ -320,6 +320,13 @@ impl Engine {
         }
     }
 
+    /// The keys of the stored values that say who has these blobs. Until a device is linked, no other values are changed.
+    #[doc(hidden)]
+    pub fn receipt_keys(blobs: &[BlobHash]) -> BTreeSet<Vec<u8>> {
+        let pages: BTreeSet<u16> = blobs.iter().map(|blob| page_of(short(blob))).collect();
+        pages.into_iter().map(|page| page.to_be_bytes().to_vec()).chain([HOLDERS_KEY.to_vec()]).collect()
+    }
+
     /// Whether any other device has said that it has a blob, however long ago.
     #[doc(hidden)]
     pub fn has_any_receipt(&self, blob: &BlobHash) -> bool {

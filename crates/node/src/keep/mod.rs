@@ -75,6 +75,8 @@ pub(crate) struct Keep {
     choosing: Arc<Mutex<()>>,
     /// Lets only few peers have files read for proofs at once.
     provers: Arc<Semaphore>,
+    /// The keys of the stored receipts that the engine has got so far; `None` once it has all.
+    receipts_read: Option<Arc<BTreeSet<Vec<u8>>>>,
 }
 
 impl Default for Keep {
@@ -88,12 +90,13 @@ impl Default for Keep {
             tending: Arc::default(),
             choosing: Arc::default(),
             provers: Arc::new(Semaphore::new(proofs::AT_ONCE)),
+            receipts_read: Some(Arc::default()),
         }
     }
 }
 
 impl Keep {
-    /// Reads the choices and receipts. It comes before the albums, so that nothing is wanted that is not kept.
+    /// Reads the choices. It comes before the albums, so that nothing is wanted that is not kept.
     pub(crate) fn load(
         &mut self,
         db: &Db,
@@ -101,9 +104,6 @@ impl Keep {
         engine: &mut Engine,
         now: u64,
     ) -> Result<(), Failure> {
-        for (key, value) in db.scan(RECEIPTS, b"").map_err(explain_read_error)? {
-            engine.load_receipts(&key, &value);
-        }
         let (policy, limits) = read_choices(db)?;
         self.limits = limits.unwrap_or(self.limits);
         engine.set_policy(now, policy);
@@ -119,6 +119,39 @@ impl Keep {
     /// Waits until nothing is being freed. Nothing is freed until the result is dropped.
     pub(crate) fn pause(&self) -> impl Future<Output = impl Send + use<>> + use<> {
         self.tending.clone().lock_owned()
+    }
+}
+
+impl Node {
+    /// Reads the devices that have given receipts, and the receipts of these files. The others grow with the albums that are left out.
+    pub(crate) fn read_receipts_of(&mut self, files: &[BlobHash]) -> Result<(), Failure> {
+        let db = self.db().clone();
+        let Snapshot { keep, engine, .. } = &mut self.readable;
+        let Some(keys_read) = &mut keep.receipts_read else { return Ok(()) };
+
+        for key in Engine::receipt_keys(files) {
+            if !keys_read.contains(&key) {
+                if let Some(value) = db.get(RECEIPTS, &key).map_err(explain_read_error)? {
+                    engine.load_receipts(&key, &value);
+                }
+                Arc::make_mut(keys_read).insert(key);
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the remaining receipts. That has to come before any link, since a peer can change those of any file.
+    pub(crate) fn read_all_receipts(&mut self) -> Result<(), Failure> {
+        let Some(keys_read) = self.keep.receipts_read.clone() else { return Ok(()) };
+
+        for (key, value) in self.db().scan(RECEIPTS, b"").map_err(explain_read_error)? {
+            // What was read earlier may have changed in the engine since.
+            if !keys_read.contains(&key) {
+                self.engine.load_receipts(&key, &value);
+            }
+        }
+        self.keep.receipts_read = None;
+        Ok(())
     }
 }
 

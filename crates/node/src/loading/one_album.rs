@@ -114,7 +114,7 @@ impl Node {
         let outlines = stored.album().entry_refs().map(|entry| entry.outline());
         let files = outlines.flat_map(|image| [Some(image.file), image.preview.map(|preview| preview.hash)]);
         let late_previews = stored.album().late_previews().map(|preview| preview.hash);
-        self.look_for_files(files.flatten().chain(late_previews));
+        self.look_for_files(files.flatten().chain(late_previews).collect())?;
 
         self.left_out = others;
         self.adopt_album(stored);
@@ -153,13 +153,16 @@ impl Node {
         (is_worthwhile && !stubs.is_empty()).then_some((id, stubs))
     }
 
-    /// Tells the engine which of these files are here. Listing all files would cost more than loading all albums.
-    fn look_for_files(&mut self, files: impl Iterator<Item = BlobHash>) {
+    /// Tells the engine which of these files are here, and who else has them. Listing all files would cost more than loading all albums.
+    fn look_for_files(&mut self, files: Vec<BlobHash>) -> Result<(), Failure> {
+        self.read_receipts_of(&files)?;
+
         let is_found = |file: &BlobHash| !self.engine.is_here(file) && self.handle.blobs.has(&file.0);
-        let blobs = files.filter(is_found).collect();
+        let blobs = files.into_iter().filter(is_found).collect();
 
         let now = self.now();
         self.engine.handle(now, Event::BlobsHere { blobs });
+        Ok(())
     }
 
     /// Called with new ops. They may name files that are here for an album that is left out.
@@ -175,7 +178,9 @@ impl Node {
                 files.extend(image.preview.map(|preview| preview.hash));
             }
         }
-        self.look_for_files(files.into_iter());
+        if let Err(failure) = self.look_for_files(files) {
+            self.end_with(failure);
+        }
     }
 
     /// Whether to answer a peer's request. One that gets no answer is sent again later. After a refusal the peer would believe that

@@ -52,6 +52,7 @@ async fn load_rest(handle: &Handle) -> Result<JoinSet<()>, Failure> {
 
     // It is one turn of the loop, so that nobody sees a state in between.
     let adopt_all = move |node: &mut Node| {
+        node.read_all_receipts()?;
         node.feed(Event::BlobsHere { blobs });
         for album in albums {
             node.adopt_album(album);

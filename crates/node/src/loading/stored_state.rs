@@ -16,6 +16,7 @@ impl Node {
     pub(crate) fn open_albums(&mut self, need: Option<&OneAlbum>) -> Result<(), Failure> {
         let (db, now) = (self.db().clone(), self.now());
         self.readable.keep.load(&db, &self.readable.handle.blobs, &mut self.readable.engine, now)?;
+        self.read_receipts_of(&[])?;
         self.load_entered_albums()?;
         self.load_blocked()?;
         self.follow_offline_switch();
@@ -98,6 +99,7 @@ impl Node {
             return Ok(());
         }
 
+        self.read_all_receipts()?;
         let blobs = list_image_files(&self.handle.blobs)?;
         if blobs.is_empty() {
             crate::unlisted::note_all_listed(self);

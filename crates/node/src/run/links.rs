@@ -65,6 +65,10 @@ impl Node {
 
         match event {
             net::Event::LinkUp { peer, certificate, address, dialled, hello } => {
+                if let Err(failure) = self.read_all_receipts() {
+                    return self.end_with(failure);
+                }
+
                 self.refusals.reset_faults(peer);
                 self.small_blobs.on_link_up(&peer);
                 self.learn_device(peer, certificate.clone(), None, Vec::new());
