@@ -122,6 +122,8 @@ pub use album::{Album, FactId, Receipt, Trust};
 pub use author::{Author, AuthorError, Draft, Revision};
 pub use change::Change;
 pub use checkpoint::CheckpointError;
+#[doc(hidden)]
+pub use held::HeldChange;
 pub use held::{HeldCommand, HeldSums};
 pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;

@@ -7,10 +7,13 @@
 //!
 //! [`Album::held`] lists the held commands, and [`Album::accepts`] makes the facts that accept some. Nothing here
 //! decides anything: an accept is judged like every op (docs/internals/protocol.md §3).
+//!
+//! No accept releases the ops of the owner's revoked device. She writes their facts again instead, and then names those ops in
+//! an accept. They stay held, but nothing of them is missed any more, so they are left out of all lists and counts here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::album::Album;
+use crate::album::{Album, FactId};
 use crate::fact::{AcceptRun, Fact, Role};
 use crate::graph::{FactPosition, OpNumber, UserNumber};
 use crate::header::OpRef;
@@ -48,6 +51,20 @@ impl HeldCommand {
     pub fn op_count(&self) -> u64 {
         self.ops.len() as u64
     }
+}
+
+/// One fact that a held op adds or removes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HeldChange {
+    /// The held op.
+    pub op: HeaderHash,
+    /// The fact's identity.
+    pub id: FactId,
+    /// What the fact says.
+    pub fact: Fact,
+    /// Whether the op removes it.
+    pub is_removal: bool,
 }
 
 /// How many things of each kind held ops would bring.
@@ -95,12 +112,17 @@ impl Album {
         self.held_commands(numbers)
     }
 
+    /// Whether an op is held, and its facts have not been written again.
+    pub(crate) fn awaits_accept(&self, op: OpNumber) -> bool {
+        !self.graph.node(op).valid && !self.rights.is_repeated_by_owner(&self.graph, op)
+    }
+
     /// Groups held ops by command, the newest first. `ops` must ascend; valid ones are left out.
     fn held_commands(&self, ops: impl IntoIterator<Item = OpNumber>) -> Vec<HeldCommand> {
         let mut first_ops = FirstOps::new();
         // The held ops of each command, by the command's first op.
         let mut held_ops: BTreeMap<OpNumber, Vec<OpNumber>> = BTreeMap::new();
-        for op in ops.into_iter().filter(|op| !self.graph.node(*op).valid) {
+        for op in ops.into_iter().filter(|op| self.awaits_accept(*op)) {
             let first_op = first_op_of(&self.graph, op, &mut first_ops);
             held_ops.entry(first_op).or_default().push(op);
         }
@@ -194,8 +216,26 @@ impl Album {
         AcceptRun { actor, seq, header, count }
     }
 
-    /// The images that a held command adds, with its previews, notes and ratings. Where no accept helps, because the owner's
-    /// own device was revoked, the owner can write these facts again.
+    /// All that a held command adds and removes, in the order of its ops.
+    #[doc(hidden)]
+    pub fn held_changes(&self, command: &HeldCommand) -> Vec<HeldChange> {
+        let mut changes = Vec::new();
+        for op in &command.ops {
+            let node = self.graph.node(*op);
+            let change = |fact: FactPosition, is_removal: bool| HeldChange {
+                op: node.hash,
+                id: self.fact_id(fact),
+                fact: self.graph.read_fact(fact),
+                is_removal,
+            };
+
+            changes.extend(node.removed_facts().iter().map(|fact| change(*fact, true)));
+            changes.extend(self.graph.facts_of(*op).map(|fact| change(fact, false)));
+        }
+        changes
+    }
+
+    /// The images that a held command adds, with its previews, notes and ratings.
     pub fn held_content(&self, command: &HeldCommand) -> Vec<Fact> {
         let positions = command.ops.iter().flat_map(|op| self.graph.facts_of(*op));
         let facts = positions.map(|position| self.graph.read_fact(position));
@@ -212,15 +252,16 @@ impl Album {
         if self.held_count() == 0 {
             return 0;
         }
-        let held_ops = self.graph.numbers().filter(|op| !self.graph.node(*op).valid);
+        let held_ops = self.graph.numbers().filter(|op| self.awaits_accept(*op));
         let facts = held_ops.flat_map(|op| self.graph.facts_of(op));
-        facts.filter(|fact| self.graph.packed(*fact).class() == Class::Image).count() as u64
+        let images = facts.filter_map(|fact| self.graph.packed(fact).image_keys());
+        images.filter(|image| !self.has_file(&image.hash)).count() as u64
     }
 
-    /// The ids of those of `commands` that are no longer held.
+    /// The ids of those of `commands` that are no longer held, or were written again.
     pub fn freed<'a>(&self, commands: impl IntoIterator<Item = &'a HeldCommand>) -> Vec<HeaderHash> {
-        let is_valid = |command: &&HeldCommand| command.ops.iter().all(|op| self.graph.node(*op).valid);
-        commands.into_iter().filter(is_valid).map(|command| command.id).collect()
+        let is_settled = |command: &&HeldCommand| !command.ops.iter().any(|op| self.awaits_accept(*op));
+        commands.into_iter().filter(is_settled).map(|command| command.id).collect()
     }
 
     /// Who lowered a user's role last, to what, and when by that person's clock (ms since 1970). A limit after

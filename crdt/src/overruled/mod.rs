@@ -133,8 +133,11 @@ impl Album {
         let is_apart = self.graph.made_apart(first);
         let mut finder = Finder::new(self);
 
+        let may_be_overruled =
+            |op: &OpNumber| (self.graph.node(*op).valid && is_apart[*op as usize]) || self.awaits_accept(*op);
+
         let mut found = Vec::new();
-        for op in ops.filter(|op| is_apart[*op as usize] || !self.graph.node(*op).valid) {
+        for op in ops.filter(may_be_overruled) {
             found.extend(self.graph.facts_of(op).filter_map(|fact| finder.examine(fact)));
             found.extend(finder.held_removal(op));
         }
@@ -156,7 +159,8 @@ impl Album {
 
     fn held_facts(&self) -> impl Iterator<Item = FactPosition> {
         let held_ops = self.graph.numbers().rev().filter(|op| !self.graph.node(*op).valid);
-        held_ops.take(self.held_count()).flat_map(|op| self.graph.facts_of(op))
+        let awaiting = held_ops.take(self.held_count()).filter(|op| self.awaits_accept(*op));
+        awaiting.flat_map(|op| self.graph.facts_of(op))
     }
 
     fn shows_file(&self, file: &BlobHash) -> bool {

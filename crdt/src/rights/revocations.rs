@@ -56,6 +56,11 @@ impl Rights {
         limits.iter().all(holds)
     }
 
+    /// Whether the owner has named an op of her own in an accept. That changes no verdict, but says that she has written its facts again.
+    pub(crate) fn is_repeated_by_owner(&self, graph: &Graph, op: OpNumber) -> bool {
+        self.owner == Some(graph.user_of(op)) && self.accepts_of(graph, op).any(|accept| accept.by_owner)
+    }
+
     /// The ops in which the owner limited `user` after receiving `op`.
     fn owners_limits_that_saw(&self, graph: &Graph, user: UserNumber, op: OpNumber) -> BTreeSet<OpNumber> {
         let limits = self.facts_about(user).filter(|fact| fact.is_limit && fact.by_owner);
