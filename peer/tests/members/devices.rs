@@ -264,8 +264,10 @@ fn a_stolen_machine() {
 
     let desk_up = desk.up(&[]);
     let bob_up = bob.up(&[]);
+    wait_for("Bob to pass the picture on", || desk.ok(&["status"]).contains("not show").then_some(()));
     world.sync(&["alice", "bob"]);
     for home in [&desk, &bob] {
+        assert_eq!(home.json(&["held"])["held"][0]["names"][0], "stolen.bmp");
         assert_eq!(home.names(), ["a.bmp"]);
     }
     let digest = bob.digest();

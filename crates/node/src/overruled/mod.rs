@@ -45,6 +45,8 @@ const REPAIRS_AT_ONCE: usize = 500;
 struct Repairs {
     turns: Vec<Fact>,
     edits_to_restore: Vec<FactId>,
+    /// Whether this copy has held ops of a revoked computer that other members would not fetch.
+    has_unshared_work: bool,
 }
 
 /// What the node knows of its user's overruled work.
@@ -192,6 +194,7 @@ pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
             let repairs = Repairs {
                 turns: album.missed_turns(&device, clock_ms()),
                 edits_to_restore: album.missed_edits(&device),
+                has_unshared_work: has_unshared_revoked_work(album),
             };
             Some((Findings::of(album, &node.user()?), repairs))
         };
@@ -200,6 +203,14 @@ pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
         }
     }
     Ok(has_written)
+}
+
+/// A revoked computer cannot pass its last work on, so whoever has received that work does it.
+fn has_unshared_revoked_work(album: &Album) -> bool {
+    let is_by_revoked_device = |op: &crdt::OpView| {
+        album.signer_of(&op.hash).is_some_and(|(user, device)| album.device_revoked(&user, &device))
+    };
+    album.held_count() > 0 && album.op_views().any(|op| !op.needed && is_by_revoked_device(&op))
 }
 
 /// Returns whether it wrote to the album.
@@ -211,7 +222,9 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, repairs: Repairs) -
     let is_deleted = album.is_deleted();
 
     // Members fetch a held op only if a valid one builds on it. Without this empty one, no curator might ever get to accept it.
-    let has_passed_on = record_of(node, id).lacks_held_work_of(&findings) && write(node, id, Vec::new());
+    let is_due =
+        record_of(node, id).lacks_held_work_of(&findings) || (is_current && repairs.has_unshared_work);
+    let has_passed_on = is_due && write(node, id, Vec::new());
 
     // Two readers may finish in the wrong order.
     let record = record_of(node, id);
@@ -235,7 +248,7 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, repairs: Repairs) -
 }
 
 /// Returns whether it wrote to the album. A user who may not edit any more is refused, and leaves the turns to the other device.
-fn repair(node: &mut Node, id: AlbumId, Repairs { mut turns, mut edits_to_restore }: Repairs) -> bool {
+fn repair(node: &mut Node, id: AlbumId, Repairs { mut turns, mut edits_to_restore, .. }: Repairs) -> bool {
     turns.truncate(REPAIRS_AT_ONCE);
     let has_turned = !turns.is_empty() && write(node, id, turns);
 
