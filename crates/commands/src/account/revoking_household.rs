@@ -112,12 +112,18 @@ fn accounts_left_with(node: &Snapshot, revoked: &PublicKey) -> Vec<(UserId, Publ
 }
 
 impl UnrevokedPerson {
-    /// Somebody whose home is not on this computer.
-    fn elsewhere(name: String, device: Option<PublicKey>) -> Self {
+    /// Somebody whose home is not on this computer. `revoked` is the device of this home's user, who is called `own_name`.
+    fn elsewhere(name: String, device: Option<PublicKey>, own_name: &str, revoked: &PublicKey) -> Self {
         let which = device.map_or("NAME".to_owned(), |device| human::short_id(&device.hex()));
+
+        // A person of a household seldom has recovery words, but the owner's words open their key in the vault.
         let command = format!(
-            "`calotype revoke-device {which}` on another computer of theirs; without one, `calotype recover {}` comes first",
-            quote_if_needed(&name)
+            "`calotype revoke-device {which}` on another computer of theirs, or after `calotype recover {}` with their own \
+             words. If they are of your household, type `calotype recover {} --vault PLACE` here instead, which brings their \
+             home back, and then `calotype revoke-device {}` again",
+            quote_if_needed(&name),
+            quote_if_needed(own_name),
+            human::short_id(&revoked.hex())
         );
         UnrevokedPerson {
             name,
@@ -176,11 +182,14 @@ impl OtherAccounts {
         let in_vaults = household_in_vaults(node, root).await.into_iter();
         others.extend(in_vaults.filter(|key| !placed_users.contains(&key.user)).map(|key| (key.name, None)));
 
-        for (name, device) in others {
+        let me = crdt::keys::user_id(&root.public());
+        let own_name = node.with(move |node| node.name_of(&me)).await?;
+
+        for (name, their_device) in others {
             let is_covered = people.iter().any(|person| person.name == name)
                 || accounts.not_revoked.iter().any(|person| person.name == name);
             if !is_covered {
-                accounts.not_revoked.push(UnrevokedPerson::elsewhere(name, device));
+                accounts.not_revoked.push(UnrevokedPerson::elsewhere(name, their_device, &own_name, &device));
             }
         }
 

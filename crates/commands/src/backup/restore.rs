@@ -234,8 +234,14 @@ impl Show for RestoreReport {
             notes += &format!("{state}; take what you need from {}\n", path(file));
         }
         notes += &damage_notes(self);
-        if self.user.is_some() {
+        if let Some(user) = &self.user {
             notes += "this is the same device as the old home: do not run both\n";
+            notes += &format!(
+                "if the old computer was stolen, it gets your new photos, and this home cannot revoke it; use a new home \
+                 instead: `calotype --home NEW recover {}`, then `calotype --home NEW restore-backup DIR`, then \
+                 `calotype --home NEW revoke-device COMPUTER`\n",
+                quote_if_needed(user)
+            );
         }
         Page { out, notes, next: Some("calotype".into()) }
     }
