@@ -35,6 +35,7 @@ mod roles;
 mod set_aside;
 mod staying_out;
 mod swarm;
+mod thefts;
 mod true_reports;
 mod vault_bad_days;
 mod vault_library;

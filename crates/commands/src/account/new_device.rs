@@ -9,6 +9,7 @@ use crate::account::CENTRAL_WAIT;
 use crate::account::recovering_settings::{VaultCentral, VaultSettings};
 use crate::account::returning::AlbumSearch;
 use crate::albums::entering::knows_own_role;
+use crate::common::held_work::HeldWork;
 use crate::common::open_purges::OpenPurge;
 use crate::prelude::*;
 
@@ -142,6 +143,9 @@ pub(crate) struct RecoveryKeys {
     /// The purges that can still be cancelled. A thief may have made them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub open_purges: Vec<OpenPurge>,
+    /// The albums in which work of the user's revoked computers is on hold.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub on_hold: Vec<HeldWork>,
 }
 
 impl ReplyKeys for RecoveryKeys {}
@@ -194,6 +198,7 @@ impl RecoveredAccount {
             page.notes += &format!("only their own words bring {} back: {command}\n", clean(name));
         }
         page.notes.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| line + "\n"));
+        page.notes.extend(keys.on_hold.iter().map(HeldWork::line));
         page.notes += &keys.vault_settings.as_ref().map_or(SETTINGS_NOTE.to_owned(), VaultSettings::notes);
         page.notes.extend(keys.vault_central.as_ref().map(VaultCentral::note));
         page.notes +=

@@ -19,6 +19,7 @@ use crate::account::recovering_people::{first_home_around, join_household};
 use crate::account::recovering_settings::may_choose_central;
 use crate::account::returning::search_albums;
 use crate::arguments::context::RecoveryWordsSource;
+use crate::common::held_work::HeldWork;
 use crate::common::open_purges::OpenPurge;
 use crate::prelude::*;
 use crate::vaults::PlaceFlags;
@@ -194,7 +195,8 @@ impl Command for Recover {
         Box::pin(record_revocations(node, &root)).await;
 
         let open_purges = node.read_snapshot(OpenPurge::all).await?;
-        Ok(reply.with_keys(&RecoveryKeys { open_purges, ..RecoveryKeys::default() }))
+        let on_hold = node.read_snapshot(HeldWork::all).await?;
+        Ok(reply.with_keys(&RecoveryKeys { open_purges, on_hold, ..RecoveryKeys::default() }))
     }
 }
 

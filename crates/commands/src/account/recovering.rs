@@ -9,6 +9,7 @@ use node::vaults::{KeptAccount, Library, Place, Search, Site, SpareKey, patientl
 
 use crate::account::new_device::RecoveredAccount;
 use crate::account::recovering_settings::{VaultCentral, bring_settings, may_choose_central};
+use crate::common::held_work::HeldWork;
 use crate::common::open_purges::OpenPurge;
 use crate::entrances::announcements::Publication;
 use crate::prelude::*;
@@ -216,6 +217,7 @@ impl FoundVaults {
         keys.albums_not_found = albums_not_found;
         keys.vault_central = node.with(move |node| Some(VaultCentral::of(node, account.central()?))).await?;
         keys.open_purges = node.read_snapshot(OpenPurge::all).await?;
+        keys.on_hold = node.read_snapshot(HeldWork::all).await?;
         let distinct_photos = files.len() as u64;
         keys.distinct_photos = (distinct_photos < report.photos).then_some(distinct_photos);
 

@@ -1,6 +1,6 @@
 //! `restore-backup` in a home that has the backup's account already: adds the albums, edits and files that the home lacks.
 //!
-//! `node::backup::Merge` has the steps, and `revoked_work.rs` deals with a backup whose computer has been revoked.
+//! `node::backup::Merge` has the steps, and `people::held::revoked_work` repeats the work of a backup's computer that has been revoked.
 
 use messages::Progress;
 use node::backup::{Merge, RestoreReport};
@@ -8,10 +8,11 @@ use node::household::CoveredPerson;
 use node::vaults::{Effort, search_for_own_albums};
 
 use super::restore::{RestoreKeys, damage_failure, damage_notes, has_lost_history};
-use super::revoked_work::{add_photos_again, repeat_removals};
 use crate::common::covering;
+use crate::common::held_work::HeldWork;
 use crate::common::holders::device_name;
 use crate::extension::AddedFlags;
+use crate::people::held::revoked_work::RevokedWork;
 use crate::prelude::*;
 use crate::settings::restoring;
 
@@ -34,10 +35,12 @@ pub(super) struct Merged {
     edits: u64,
     /// The albums that the user has quit, or was removed from.
     albums_left_out: Vec<String>,
-    /// The albums in which work of a revoked computer is on hold.
+    /// The albums in which work of a revoked computer is still on hold.
     on_hold_in: Vec<String>,
-    /// How many photos of that work were added again.
+    /// How many photos of such a computer were added again.
     added_again: u64,
+    /// How many photos that it had removed were moved to the trash again.
+    trashed_again: u64,
     /// The members whom that computer had removed or given a lower role, which was repeated.
     removed_again: Vec<String>,
     /// The photos that it had purged, and that their albums still show.
@@ -142,6 +145,7 @@ fn add_person(
         let of_person = |text: String| format!("{name}: {text}");
         merged.edits += theirs.edits;
         merged.added_again += theirs.added_again;
+        merged.trashed_again += theirs.trashed_again;
         merged.other_files += theirs.other_files;
         merged.albums_left_out.extend(theirs.albums_left_out.into_iter().map(of_person));
         merged.on_hold_in.extend(theirs.on_hold_in.into_iter().map(of_person));
@@ -182,8 +186,11 @@ impl Merged {
                 self.problems.push(format!("{}: the backup lacks the album's beginning", name_of(&album)));
             } else {
                 new_ids.extend((!is_here).then_some(album.id()));
-                match Box::pin(self.add_history(node, album.clone())).await {
-                    Ok(()) => taken.push(album),
+                match Box::pin(Merge::add_ops(node, album.clone())).await {
+                    Ok(count) => {
+                        self.edits += count;
+                        taken.push(album);
+                    }
                     Err(failure) => self.problems.push(format!("{}: {}", name_of(&album), failure.message)),
                 }
             }
@@ -208,22 +215,37 @@ impl Merged {
         Ok(count)
     }
 
-    async fn add_history(&mut self, node: &Handle, album: Album) -> Result<()> {
-        // A member must be out before the ops arrive that were written after their removal.
-        self.removed_again.extend(repeat_removals(node, album.clone()).await?);
-        self.edits += Merge::add_ops(node, album).await?;
-        Ok(())
-    }
+    /// Repeats what counts in the backup's album, and is on hold here. So a thief's later changes have no part in it.
+    async fn add_held_work(&mut self, node: &Handle, theirs: Album) -> Result<()> {
+        let (id, name) = (theirs.id(), name_of(&theirs));
 
-    async fn add_held_work(&mut self, node: &Handle, album: Album) -> Result<()> {
-        // The revocation may have been recorded in the album only while its ops were arriving.
-        self.removed_again.extend(repeat_removals(node, album.clone()).await?);
+        let choose = move |node: &Snapshot| {
+            let ours = album_here(node, id)?;
+            let is_in_use = node.engine.shelf(&id).is_none() && !ours.is_deleted();
+            let counts_in_backup = |command: &crdt::HeldCommand| {
+                ours.held_changes(command).iter().all(|change| theirs.is_valid(&change.op) == Some(true))
+            };
 
-        let name = name_of(&album);
-        let outcome = add_photos_again(node, album).await?;
-        self.added_again += outcome.added;
-        self.not_purged.extend(outcome.still_shown);
-        self.on_hold_in.extend(outcome.has_held_work.then_some(name));
+            let mut commands = ours.held();
+            commands.retain(|command| is_in_use && counts_in_backup(command));
+
+            // A thief may have made the backup too, so nothing is named, and nobody is let in.
+            let work = RevokedWork::choose(node, ours, &commands, &BTreeSet::new());
+            let still_shown = work.purged_files.iter().flat_map(|file| ours.images_of_blob(file));
+            let still_shown: Vec<String> = still_shown.map(|view| view.name).collect();
+            Ok::<_, Failure>((work, still_shown))
+        };
+        let (work, still_shown) = node.read_snapshot(choose).await??;
+        self.not_purged.extend(still_shown);
+
+        let repeated = work.repeat(node).await?;
+        self.added_again += repeated.added;
+        self.trashed_again += repeated.trashed;
+        self.removed_again.extend(repeated.lowered.iter().map(|member| format!("{member} in {name}")));
+
+        let is_any_left =
+            move |node: &Snapshot| node.engine.album(&id).and_then(|ours| HeldWork::of(node, ours));
+        self.on_hold_in.extend(node.read_snapshot(is_any_left).await?.map(|_| name));
         Ok(())
     }
 
@@ -287,12 +309,15 @@ impl Merged {
     fn revocation_notes(&self) -> String {
         let mut notes = String::new();
 
+        if self.added_again + self.trashed_again > 0 {
+            let (added, trashed) = (human::count(self.added_again, "photo", "photos"), self.trashed_again);
+            notes += &format!(
+                "the last edits of a revoked computer were repeated: {added} added, {trashed} moved to the trash\n"
+            );
+        }
         if !self.on_hold_in.is_empty() {
             let albums = human::list_names(&self.on_hold_in, 10);
-            let photos = human::count(self.added_again, "photo was", "photos were");
-            notes += &format!(
-                "the last edits of a revoked computer are on hold in {albums}: {photos} added again, and /held lists the rest\n"
-            );
+            notes += &format!("edits of a revoked computer are on hold in {albums}; /held lists them\n");
         }
         if !self.removed_again.is_empty() {
             let members = human::list_names(&self.removed_again, 20);

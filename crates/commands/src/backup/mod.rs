@@ -5,7 +5,6 @@ pub(crate) mod first_start;
 pub(crate) mod merge;
 mod moving_out;
 pub(crate) mod restore;
-mod revoked_work;
 
 pub use node::backup::{BackupReport, LackingImage, RestoreReport};
 pub use restore::RestoreBackup;

@@ -188,6 +188,11 @@ impl<'a> HistoryReader<'a> {
                 if is_taken_back { Effect::Unnoted(notes) } else { Effect::Noted(notes) }
             }
             Deed::Renamed { name } => Effect::Renamed { name },
+            // Only the grant itself may have the name of somebody whose invitation is on hold.
+            Deed::Granted { user, role, name } if self.node.stated_name(&user).is_none() => {
+                let user = self.node.display_name(&user, crdt::name::clean_for_display(&name));
+                Effect::MemberAdded { user, role: role.to_string() }
+            }
             Deed::Granted { user, role, .. } => {
                 Effect::MemberAdded { user: self.name(&user), role: role.to_string() }
             }

@@ -1,5 +1,6 @@
 //! The receipt of a removal or a revocation: on how many of the members' computers it has taken effect, and which have not heard.
 
+use node::albums::{Gap, Inventory};
 use node::shut_out::{Progress, Subject};
 use tokio::time::{Instant, sleep};
 
@@ -22,6 +23,9 @@ pub(crate) struct ShutOutReceipt {
     pub(crate) computers: u64,
     /// Those of them that are not known to have heard, each by its user and, if it is known, its name.
     pub(crate) not_heard: Vec<String>,
+    /// For a revocation: the user's albums that have not arrived here, and whose members' computers are therefore not counted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) awaited_albums: Vec<String>,
 }
 
 impl ShutOutReceipt {
@@ -43,11 +47,13 @@ impl ShutOutReceipt {
         not_heard.extend(progress.unseen_members.iter().map(|user| node.name_of(user)));
         not_heard.sort();
 
+        let awaited_albums = if album.is_none() { awaited_albums(node) } else { Vec::new() };
         Some(ShutOutReceipt {
             who,
             album,
             computers: (progress.heard_count + not_heard.len()) as u64,
             not_heard,
+            awaited_albums,
         })
     }
 
@@ -81,13 +87,28 @@ impl ShutOutReceipt {
         if !self.not_heard.is_empty() {
             line += &format!("; not heard yet: {}", human::list_names(&self.not_heard, NAMED_MAX));
         }
+        if !self.awaited_albums.is_empty() {
+            line += &format!(
+                "; albums that have not arrived: {}",
+                human::list_names(&self.awaited_albums, NAMED_MAX)
+            );
+        }
         line
     }
 
-    /// What follows from computers that have not heard.
+    /// What follows from computers that have not heard, or that are not known yet.
     pub(crate) fn advice(&self) -> Option<&'static str> {
-        let advice = "such a computer can send them new photos until it has heard; leave this one on, to tell it and the central server";
-        (!self.not_heard.is_empty()).then_some(advice)
+        if !self.not_heard.is_empty() {
+            Some(
+                "such a computer can send them new photos until it has heard; leave this one on, to tell it and the central server",
+            )
+        } else if !self.awaited_albums.is_empty() {
+            Some(
+                "their members are not counted, and can send it new photos until they have heard; leave this computer on",
+            )
+        } else {
+            None
+        }
     }
 
     /// Adds the receipt to the page of the command that has shut somebody out.
@@ -95,6 +116,20 @@ impl ShutOutReceipt {
         page.out += &format!("{}\n", self.line());
         page.notes.extend(self.advice().map(|advice| format!("{advice}; /status shows who has heard\n")));
     }
+}
+
+fn awaited_albums(node: &Snapshot) -> Vec<String> {
+    let name_of = |gap: Gap| match gap {
+        Gap::Awaited { album, name } | Gap::NotEntered { album, name } => {
+            Some(name.unwrap_or_else(|| human::short_id(&album.hex())))
+        }
+        Gap::Unread { album } => Some(human::short_id(&album.hex())),
+        Gap::Closed { .. } | Gap::NotSearched { .. } => None,
+    };
+
+    let mut names: Vec<String> = Inventory::of(node).gaps().into_iter().filter_map(name_of).collect();
+    names.sort();
+    names
 }
 
 pub(crate) fn seems_online(node: &Node, device: &PublicKey) -> bool {

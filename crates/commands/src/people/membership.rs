@@ -1,6 +1,6 @@
 //! Changes who may do what: the shared part of `add-user`, `set-role` and `remove-user`.
 //!
-//! [`RoleChange::write`] writes the new role into the album, as an element (a fact) like any other. [`RoleChange::finish`]
+//! [`RoleChange::write`] writes the new role into the album, as an element (a fact) like any other. [`RoleChange::announce`]
 //! waits for the disk, and tells the central server, which keeps a list of each album's members.
 
 use std::cmp::Ordering;
@@ -76,7 +76,7 @@ impl RoleChange {
     /// then on, if they are let in or get a higher role.
     pub fn write(node: &mut Node, album_id: AlbumId, user: UserId, name: String, role: Role) -> Result<Self> {
         let was = album_here(node, album_id)?.role_of(&user);
-        Self::write_over(node, album_id, user, name, (was, role))
+        Self::write_over(node, album_id, user, name, (was, role), clock_ms())
     }
 
     /// Lets a user in who is no member, or about whom there is news that the album here lacks. The owner's grant overrules that.
@@ -87,31 +87,32 @@ impl RoleChange {
         name: String,
         role: Role,
     ) -> Result<Self> {
-        Self::write_over(node, album_id, user, name, (Role::None, role))
+        Self::write_over(node, album_id, user, name, (Role::None, role), clock_ms())
     }
 
-    fn write_over(
+    /// As [`RoleChange::write`], for a user who counts as having the role `was`. `at` is the time that the change states.
+    pub(super) fn write_over(
         node: &mut Node,
         album_id: AlbumId,
         user: UserId,
         name: String,
         (was, role): (Role, Role),
+        at: u64,
     ) -> Result<Self> {
         let album = album_here(node, album_id)?;
         rights::require_role_for_change(node, album, was, role)?;
         let before = (role == Role::None).then(|| Box::new(node.snapshot()));
-        let now = clock_ms();
         // A `Fact::Role` also draws a line through the user's edits. Those that this device has not seen yet lose their effect if
         // the new role forbids them; those that it has seen are safe from a later revocation. A higher role should do neither,
         // so it is written as a `Fact::Grant`.
         let fact = match role.cmp(&was) {
             Ordering::Equal => None,
-            Ordering::Less => Some(Fact::Role { user, role, at: now }),
+            Ordering::Less => Some(Fact::Role { user, role, at }),
             Ordering::Greater => {
                 node::swarm::require_room_for_member(album, Some((user, &name)))?;
                 // Fails if this node knows another user by this name.
                 node.claim_name(&name, user)?;
-                Some(Fact::Grant { user, role, name, at: now, invite: None })
+                Some(Fact::Grant { user, role, name, at, invite: None })
             }
         };
         let (facts, removes) = (fact.into_iter().collect(), Vec::new());
@@ -120,10 +121,6 @@ impl RoleChange {
     }
 
     /// Waits until the change is on disk, and tells the central.
-    pub async fn finish(self, node: &Handle) -> Result<Reply> {
-        self.announce(node).await.map(Reply::Membership)
-    }
-
     pub(super) async fn announce(self, node: &Handle) -> Result<Membership> {
         wait_until_stored(self.durable).await?;
         let announced = central::announce_members(node, self.album).await;

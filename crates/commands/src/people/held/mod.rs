@@ -2,20 +2,23 @@
 //! member keeps it, but it has no effect. The list has one entry for each command of such an author, such as one `/addImage`.
 //!
 //! Accepting is an edit of the album, which reaches all members. Dropping only writes a note into this machine's database, which
-//! hides the entry from the list. `held/page.rs` shows the reply as text.
+//! hides the entry from the list. `revoked_work` repeats what no accept can release, and `page` shows the reply as text.
 
 mod page;
-mod revoked_owner;
+pub(crate) mod revoked_work;
+mod slots;
 
 use clap::Subcommand;
 use crdt::HeldCommand;
+use crdt::history::HeldReason;
 use crdt::id::HeaderHash;
 use store::Write;
 
-use self::revoked_owner::OwnPhotos;
+use self::revoked_work::{RevokedWork, gives_access, is_repeatable};
+use crate::changes::effects::Effect;
 use crate::changes::history_reader::HistoryReader;
-use crate::changes::overruled::OverruledKeys;
 use crate::changes::overruled::OverruledWork;
+use crate::common::held_work::LostInvitation;
 use crate::prelude::*;
 
 /// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.
@@ -24,8 +27,8 @@ const DROPPED_SPACE: &str = "held-dropped";
 /// List changes on hold because their author lacked permission
 ///
 /// A change is put on hold if, for example, a member adds photos while they are being removed or given a lower role. Such
-/// changes are kept, but not shown. A curator or the owner can accept them, and they then take effect for all members. From
-/// a revoked device of the owner, only photos can be accepted.
+/// changes are kept, but not shown. A curator or the owner can accept them, and they then take effect for all members. An
+/// invitation by a revoked computer is accepted only by its id.
 ///
 /// If you do not want to see changes in this list, drop them. This has no effect on other members, and the changes can
 /// still be accepted.
@@ -125,6 +128,25 @@ pub struct HeldEntry {
     pub names: Vec<String>,
 }
 
+/// The added keys of `held`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct HeldKeys {
+    /// The words that the listed commands have written.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overruled: Vec<OverruledWork>,
+    /// By id, what the commands have done that change members, or that the counts do not describe.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    did: BTreeMap<String, Vec<Effect>>,
+    /// The ids of the commands that their author's name does not accept.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    only_by_id: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lost_invitations: Vec<LostInvitation>,
+}
+
+impl ReplyKeys for HeldKeys {}
+
 impl Command for Held {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
@@ -147,87 +169,155 @@ impl Command for Held {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let label = self.album.clone();
-        let carry_out = move |node: &mut Node| match self.act {
-            HeldAct::List => self.list(node),
-            HeldAct::Accept => self.accept(node),
-            HeldAct::Drop => self.note_as_dropped(node),
+        let held = match self.act {
+            HeldAct::List => node.read_snapshot(move |node| self.list(node)).await??,
+            HeldAct::Accept => Box::pin(self.accept(node)).await?,
+            HeldAct::Drop => {
+                let (held, durable) = node.with(move |node| self.note_as_dropped(node)).await??;
+                wait_until_stored(durable).await?;
+                held
+            }
         };
-        let (held, durable) = node.with(carry_out).await??;
-        wait_until_stored(durable).await?;
 
-        // The list names images itself, but only counts words.
-        let add_words = move |node: &Snapshot| {
+        let add_keys = move |node: &Snapshot| {
             let Ok(album) = node.album(label.as_deref()) else { return Reply::Held(held) };
-            let listed: BTreeSet<_> =
-                held.held.iter().filter_map(|entry| HeaderHash::from_hex(&entry.id)).collect();
-
-            let mut found = if listed.is_empty() { Vec::new() } else { album.overruled() };
-            found.retain(|work| {
-                listed.contains(&work.command) && matches!(album.read_fact(&work.id), Some(Fact::Note(_)))
-            });
-            Reply::Held(held).with_keys(&OverruledKeys {
-                overruled: OverruledWork::first_of_each(node, album, &found, |work| work.command),
-            })
+            let keys = HeldKeys::of(node, album, &held.held);
+            Reply::Held(held).with_keys(&keys)
         };
-        node.read_snapshot(add_words).await
+        node.read_snapshot(add_keys).await
     }
 }
 
-/// The reply, and the write that has to be on disk before it is given.
-type ListAndWrite = Result<(HeldList, Option<Durable>)>;
+impl HeldKeys {
+    fn of(node: &Snapshot, album: &Album, entries: &[HeldEntry]) -> Self {
+        let id_of = |entry: &HeldEntry| HeaderHash::from_hex(&entry.id);
+        let listed: BTreeSet<HeaderHash> = entries.iter().filter_map(id_of).collect();
+        let lost_invitations = LostInvitation::all_in(node, album);
+        if listed.is_empty() {
+            return HeldKeys { lost_invitations, ..HeldKeys::default() };
+        }
+
+        // The list names images itself, but only counts words.
+        let mut words = album.overruled();
+        words.retain(|work| {
+            listed.contains(&work.command) && matches!(album.read_fact(&work.id), Some(Fact::Note(_)))
+        });
+        let overruled = OverruledWork::first_of_each(node, album, &words, |work| work.command);
+
+        let has_words: BTreeSet<&String> = overruled.iter().map(|work| &work.command).collect();
+        let needs_description = |entry: &&HeldEntry| {
+            let is_described = entry.images + entry.ratings + entry.chat > 0 || has_words.contains(&entry.id);
+            entry.members > 0 || !is_described
+        };
+        let undescribed: BTreeSet<HeaderHash> =
+            entries.iter().filter(needs_description).filter_map(id_of).collect();
+
+        let mut reader = HistoryReader::new(node, album);
+        let commands = album.history().filter(|command| undescribed.contains(&command.id));
+        let mut log: Vec<_> =
+            commands.take(undescribed.len()).map(|command| reader.entry(&command)).collect();
+        reader.fill_rated_names(&mut log);
+
+        let mut still_held = album.held();
+        still_held.retain(|command| listed.contains(&command.id));
+        let by_name = Acceptance::plan(node, album, &still_held, &BTreeSet::new());
+
+        HeldKeys {
+            overruled,
+            did: log.into_iter().map(|entry| (entry.id, entry.did)).collect(),
+            only_by_id: by_name.only_by_id.iter().map(|id| id.hex()).collect(),
+            lost_invitations,
+        }
+    }
+}
+
+/// What this user's `held accept` does with some commands.
+struct Acceptance {
+    /// The facts that release those for which an accept is enough.
+    accepts: Vec<Fact>,
+    own_work: RevokedWork,
+    /// The commands that stay on hold, because they were not named by their ids.
+    only_by_id: Vec<HeaderHash>,
+}
+
+impl Acceptance {
+    fn plan(node: &Snapshot, album: &Album, chosen: &[HeldCommand], named: &BTreeSet<HeaderHash>) -> Self {
+        let own_role = node.my_role(album);
+
+        // Other members need not repeat anything, since the owner can release their work.
+        let own_commands = if own_role == Role::Owner { chosen } else { &[] };
+        let own_work = RevokedWork::choose(node, album, own_commands, named);
+        let mut only_by_id = own_work.only_by_id.clone();
+
+        let mut released = Vec::new();
+        for command in chosen.iter().filter(|command| command.accept.is_some_and(|needed| needed <= own_role))
+        {
+            let may_admit_a_thief = command.reason == HeldReason::Revoked
+                && album.held_changes(command).iter().any(|change| gives_access(node, album, change));
+
+            if may_admit_a_thief && !revoked_work::is_named(command, named) {
+                only_by_id.push(command.id);
+            } else {
+                released.push(command);
+            }
+        }
+        Acceptance { accepts: album.accepts(released, clock_ms()), own_work, only_by_id }
+    }
+}
 
 impl Held {
-    fn list(&self, node: &Snapshot) -> ListAndWrite {
+    fn list(&self, node: &Snapshot) -> Result<HeldList> {
         let album = node.album(self.album.as_deref())?;
         let dropped = read_dropped(node, &album.id());
         let mut held = album.held();
-        let own_photos = OwnPhotos::among(album, &held);
-        held.retain(|command| !own_photos.is_brought_in(command));
+
         let count_before = held.len();
         held.retain(|command| self.all || !dropped.contains(&command.id));
-        let list = HeldList {
+        Ok(HeldList {
             dropped: (count_before - held.len()) as u64,
             ..self.build_reply(node, album, &held, &dropped)
-        };
-        Ok((list, None))
+        })
     }
 
-    fn accept(&self, node: &mut Node) -> ListAndWrite {
-        let album = node.album(self.album.as_deref())?;
-        rights::require_role(node, album, Role::Curator)?;
-        let (id, own_role) = (album.id(), node.my_role(album));
-        let chosen = self.find_commands(node, album)?;
-        // `command.accept` is the role that it takes to accept the command.
-        let may_accept =
-            |command: &&HeldCommand| command.accept.is_some_and(|needed_role| needed_role <= own_role);
-        let acceptable: Vec<&HeldCommand> = chosen.iter().filter(may_accept).collect();
-        let mut facts = album.accepts(acceptable, clock_ms());
-        if own_role == Role::Owner {
-            facts.extend(OwnPhotos::among(album, &chosen).into_facts());
-        }
-        if facts.is_empty() {
-            return Err(why_not_acceptable(node, album, &chosen, own_role));
-        }
-        let no_removes = Vec::new();
-        let durable = edit_by(node, Origin::Person, id, facts, no_removes)?;
-        let album = album_here(node, id)?;
-        // The commands that have an effect now. The others are still on hold.
-        let freed: BTreeSet<HeaderHash> = album.freed(&chosen).into_iter().collect();
-        let own_photos = OwnPhotos::among(album, &chosen);
-        let mut held = self.build_reply(node, album, &chosen, &read_dropped(node, &id));
-        // `find_commands` has grouped them by member too, so both lists have the same order.
-        for (entry, command) in held.held.iter_mut().zip(&chosen) {
-            if freed.contains(&command.id) || own_photos.is_brought_in(command) {
-                entry.state = "accepted".into();
-                node.delete(DROPPED_SPACE, &dropped_key(&id, &command.id));
+    async fn accept(self, node: &Handle) -> Result<HeldList> {
+        let plan = move |node: &Snapshot| {
+            let album = node.album(self.album.as_deref())?;
+            rights::require_role(node, album, Role::Curator)?;
+
+            let (chosen, named) = self.find_commands(node, album)?;
+            let acceptance = Acceptance::plan(node, album, &chosen, &named);
+            if acceptance.accepts.is_empty() && acceptance.own_work.is_empty() {
+                return Err(why_not_acceptable(node, album, &chosen, &acceptance.only_by_id));
             }
-        }
-        Ok((held, durable))
+
+            let list = self.build_reply(node, album, &chosen, &read_dropped(node, &album.id()));
+            Ok((album.id(), list, chosen, acceptance))
+        };
+        let (id, mut list, chosen, Acceptance { accepts, own_work, .. }) = node.read_snapshot(plan).await??;
+
+        own_work.repeat(node).await?;
+        let durable = node.with(move |node| edit_by(node, Origin::Person, id, accepts, Vec::new())).await??;
+        wait_until_stored(durable).await?;
+
+        let mark_accepted = move |node: &mut Node| {
+            let freed: BTreeSet<HeaderHash> = album_here(node, id)?.freed(&chosen).into_iter().collect();
+
+            for entry in &mut list.held {
+                if let Some(command) =
+                    HeaderHash::from_hex(&entry.id).filter(|command| freed.contains(command))
+                {
+                    entry.state = "accepted".into();
+                    node.delete(DROPPED_SPACE, &dropped_key(&id, &command));
+                }
+            }
+            Ok(list)
+        };
+        node.with(mark_accepted).await?
     }
 
-    fn note_as_dropped(&self, node: &Node) -> ListAndWrite {
+    fn note_as_dropped(&self, node: &Node) -> Result<(HeldList, Durable)> {
         let album = node.album(self.album.as_deref())?;
-        let chosen = self.find_commands(node, album)?;
+        let (chosen, _) = self.find_commands(node, album)?;
         let note = |command: &HeldCommand| Write::Put {
             space: DROPPED_SPACE,
             key: dropped_key(&album.id(), &command.id),
@@ -235,13 +325,18 @@ impl Held {
         };
         let durable = node.write_durably(chosen.iter().map(note).collect());
         let dropped = chosen.iter().map(|command| command.id).collect();
-        Ok((self.build_reply(node, album, &chosen, &dropped), Some(durable)))
+        Ok((self.build_reply(node, album, &chosen, &dropped), durable))
     }
 
-    /// The commands on hold that are meant, grouped by member.
-    fn find_commands(&self, node: &Node, album: &Album) -> Result<Vec<HeldCommand>> {
+    /// The commands on hold that are meant, the newest first, and those of them that were named by their ids.
+    fn find_commands(
+        &self,
+        node: &Snapshot,
+        album: &Album,
+    ) -> Result<(Vec<HeldCommand>, BTreeSet<HeaderHash>)> {
         let held_commands = album.held();
         let mut ids = BTreeSet::new();
+        let mut named = BTreeSet::new();
         for word in &self.which {
             let of_user = held_commands.iter().filter(|command| node.name_of(&command.user) == *word);
             let mut command_ids: BTreeSet<HeaderHash> = of_user.map(|command| command.id).collect();
@@ -255,6 +350,7 @@ impl Held {
                     let message = format!("{word:?} could be several commands");
                     return Err(Failure::new(Code::Ambiguous, message, hint));
                 }
+                named.extend(command_ids.first().copied());
             }
             if command_ids.is_empty() {
                 let message = format!("nothing of {word:?} is on hold in {}", album.name());
@@ -262,10 +358,8 @@ impl Held {
             }
             ids.extend(command_ids);
         }
-        let mut chosen: Vec<HeldCommand> =
-            held_commands.into_iter().filter(|command| ids.contains(&command.id)).collect();
-        chosen.sort_by_cached_key(|command| node.name_of(&command.user));
-        Ok(chosen)
+        let chosen = held_commands.into_iter().filter(|command| ids.contains(&command.id)).collect();
+        Ok((chosen, named))
     }
 
     /// Builds the reply. It keeps the order of `held`, but groups by member.
@@ -277,9 +371,7 @@ impl Held {
         dropped: &BTreeSet<HeaderHash>,
     ) -> HeldList {
         let mut reader = HistoryReader::new(node, album);
-        let own_photos = OwnPhotos::among(album, held);
         let entry = |command: &HeldCommand| {
-            let accept = command.accept.or(own_photos.can_bring_in(command).then_some(Role::Owner));
             let state = if dropped.contains(&command.id) { "dropped" } else { "held" };
             HeldEntry {
                 id: command.id.hex(),
@@ -288,7 +380,7 @@ impl Held {
                 device: command.device.hex(),
                 at: command.at.map(rfc3339),
                 why: reader.reason(&command.user, command.reason),
-                accept: accept.map(|role| role.to_string()),
+                accept: role_to_accept(album, command).map(|role| role.to_string()),
                 state: state.into(),
                 images: command.sums.images,
                 ratings: command.sums.ratings,
@@ -305,15 +397,35 @@ impl Held {
     }
 }
 
-/// The failure if the user can accept none of the chosen commands: their role is too low, or nobody can accept them.
-fn why_not_acceptable(node: &Node, album: &Album, chosen: &[HeldCommand], own_role: Role) -> Failure {
-    if let Some(needed_role) = chosen.iter().find_map(|command| command.accept) {
-        return rights::missing_role_failure(needed_role, own_role);
+/// `None` if nobody can accept the command.
+fn role_to_accept(album: &Album, command: &HeldCommand) -> Option<Role> {
+    let can_owner_repeat = Some(command.user) == album.owner() && is_repeatable(&album.held_changes(command));
+    if can_owner_repeat { Some(Role::Owner) } else { command.accept }
+}
+
+/// The failure if the user can accept none of the chosen commands: they need their ids or a higher role, or nobody can accept them.
+fn why_not_acceptable(
+    node: &Snapshot,
+    album: &Album,
+    chosen: &[HeldCommand],
+    only_by_id: &[HeaderHash],
+) -> Failure {
+    if !only_by_id.is_empty() {
+        let hint = "/held shows what each change does; /held accept ID accepts one";
+        return Failure::new(Code::Denied, page::ONLY_BY_ID, hint);
     }
+    if let Some(needed_role) = chosen.iter().find_map(|command| role_to_accept(album, command)) {
+        return rights::missing_role_failure(needed_role, node.my_role(album));
+    }
+
     let reader = HistoryReader::new(node, album);
     let why = chosen.first().map(|command| reader.reason(&command.user, command.reason));
     let message = format!("this cannot be accepted: {}", why.unwrap_or_default());
-    let hint = "give them the role with /addUser or /setRole; then they can do it again";
+    let hint = if chosen.iter().all(|command| command.reason == HeldReason::Revoked) {
+        "purges, vaults and links of a revoked computer are not repeated; do that again if you want it, or /held drop ID"
+    } else {
+        "give them the role with /addUser or /setRole; then they can do it again"
+    };
     Failure::new(Code::Denied, message, hint)
 }
 

@@ -2,13 +2,18 @@
 //! authors had no right to them. Each author gets a heading with sums, and each command two lines: what it does, and why it
 //! is on hold.
 
-use super::{HeldAct, HeldEntry, HeldList};
-use crate::changes::overruled::{OverruledKeys, OverruledWork};
+use super::{HeldAct, HeldEntry, HeldKeys, HeldList};
+use crate::changes::effects::effects_text;
+use crate::changes::overruled::OverruledWork;
+use crate::common::held_work::LostInvitation;
 use crate::prelude::*;
+
+pub(super) const ONLY_BY_ID: &str = "a thief may have used the revoked computer, so a change that lets somebody in, or that adds \
+                                     a photo which was purged there, is accepted only by its id";
 
 impl Show for HeldList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&OverruledKeys::default(), paint)
+        self.render(&HeldKeys::default(), paint)
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
@@ -17,18 +22,20 @@ impl Show for HeldList {
 }
 
 impl HeldList {
-    fn render(&self, keys: &OverruledKeys, paint: Paint) -> Page {
+    fn render(&self, keys: &HeldKeys, paint: Paint) -> Page {
         let album = clean(&self.album);
         let words: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
         let mut out = String::new();
         for group in self.held.chunk_by(|a, b| a.user_id == b.user_id) {
             let user = paint.bold(&shorten(&group[0].user, 60));
             out.push_str(&format!("{user}: {}\n", describe_content(group)));
-            out.extend(group.iter().map(|entry| entry_lines(entry, words.get(&entry.id).copied(), paint)));
+            out.extend(
+                group.iter().map(|entry| entry_lines(entry, words.get(&entry.id).copied(), keys, paint)),
+            );
         }
         let commands = |count| human::count(count, "command", "commands");
         let commands_text = commands(self.held.len() as u64);
-        let (notes, next) = match self.act {
+        let (mut notes, next) = match self.act {
             HeldAct::List => {
                 let mut notes = String::new();
                 if self.held.is_empty() {
@@ -40,7 +47,9 @@ impl HeldList {
                         "{dropped} dropped on this computer; /held --all lists them too\n"
                     ));
                 }
-                let next = self.held.iter().find(|entry| entry.accept.is_some()).map(|entry| {
+                let is_accepted_by_name =
+                    |entry: &&HeldEntry| entry.accept.is_some() && !keys.only_by_id.contains(&entry.id);
+                let next = self.held.iter().find(is_accepted_by_name).map(|entry| {
                     let who = terminal::quote_if_needed(&entry.user);
                     format!("/held accept {who}, /held drop {who}")
                 });
@@ -61,6 +70,13 @@ impl HeldList {
                 Some("/held --all".to_owned()),
             ),
         };
+
+        if let Some(id) = keys.only_by_id.first().filter(|_| self.act != HeldAct::Drop) {
+            notes += &format!("{ONLY_BY_ID}; if you trust it: /held accept {}\n", human::short_id(id));
+        }
+        for (text, advice) in keys.lost_invitations.iter().map(LostInvitation::text_and_advice) {
+            notes += &format!("{text}; {advice}\n");
+        }
         Page { out, notes, next }
     }
 }
@@ -81,7 +97,7 @@ fn describe_content(entries: &[HeldEntry]) -> String {
     parts.join(", ")
 }
 
-fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, paint: Paint) -> String {
+fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, keys: &HeldKeys, paint: Paint) -> String {
     let time = entry.at.as_deref().map(terminal::time::date_and_time).unwrap_or_default();
     let names = match entry.names.len() {
         0 => String::new(),
@@ -90,12 +106,15 @@ fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, paint: Paint) -
     let mark = match entry.state.as_str() {
         "accepted" => " (accepted)",
         "dropped" => " (dropped on this computer)",
+        _ if keys.only_by_id.contains(&entry.id) => " (only by its id)",
         _ => "",
     };
     let (id, what) = (human::short_id(&entry.id), describe_content(std::slice::from_ref(entry)));
     let why = format!("{:12}{}\n", "", shorten(&entry.why, REASON_COLUMNS));
-    let what = match words {
-        Some(words) if entry.images + entry.removals == 0 => {
+    let effects = keys.did.get(&entry.id).filter(|effects| !effects.is_empty());
+    let what = match (effects, words) {
+        (Some(effects), _) => effects_text(effects),
+        (None, Some(words)) if entry.images + entry.removals == 0 => {
             let photo = words.name.as_ref().map(|name| format!("{}: ", shorten(name, IMAGE_NAME_COLUMNS)));
             photo.unwrap_or_default() + &words.short_text()
         }

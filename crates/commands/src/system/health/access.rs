@@ -7,6 +7,7 @@ use node::shut_out::{PausedMember, Recipients, Subject};
 use super::jobs::album_flag;
 use crate::account::revoking_household::{UnrevokedPerson, people_still_to_revoke};
 use crate::backup::restore::recipients_text;
+use crate::common::held_work::LostInvitation;
 use crate::common::holders::device_name;
 use crate::common::shut_out_receipt::ShutOutReceipt;
 use crate::common::transfers::has_other_members;
@@ -22,6 +23,9 @@ pub(crate) struct AccessReport {
     pub(crate) receipts: Vec<ShutOutReceipt>,
     /// The other accounts on those revoked computers, as far as they are not revoked.
     pub(crate) not_revoked: Vec<UnrevokedPerson>,
+    /// The invitations by revoked computers that have not arrived, while a revocation has a receipt.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lost_invitations: Vec<LostInvitation>,
     pub(crate) paused: Vec<PausedEntry>,
     /// The members who get nothing because whoever let them in may have lost that right.
     pub(crate) waiting: Vec<PausedEntry>,
@@ -99,6 +103,12 @@ impl AccessReport {
             }
         }
 
+        if report.receipts.iter().any(|receipt| receipt.album.is_none()) {
+            report
+                .lost_invitations
+                .extend(node.engine.albums().flat_map(|album| LostInvitation::all_in(node, album)));
+        }
+
         let is_unheard_removal = |it: &ShutOutReceipt| it.album.is_some() && !it.not_heard.is_empty();
         report.older_central =
             node.is_central_without_member_ops() && report.receipts.iter().any(is_unheard_removal);
@@ -171,6 +181,10 @@ impl AccessReport {
                 text,
                 format!("if they had an account there, they have to type {}", person.command),
             );
+        }
+
+        for (text, advice) in self.lost_invitations.iter().map(LostInvitation::text_and_advice) {
+            add("warning", text, advice);
         }
 
         for entry in &self.paused {

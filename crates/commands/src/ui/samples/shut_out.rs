@@ -21,6 +21,7 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
     let of_removal =
         json!({"who": "bob", "album": "trip", "computers": 4, "not_heard": ["carol (desk)", HOSTILE_TEXT]});
     let of_revocation = json!({"who": "laptop", "album": null, "computers": 2, "not_heard": []});
+    let incomplete = json!({"who": "tablet", "album": null, "computers": 1, "not_heard": [], "awaited_albums": ["trip", HOSTILE_TEXT]});
     let unrevoked = json!({
         "name": "ben",
         "is_certain": true,
@@ -54,7 +55,7 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
     );
 
     let access = json!({
-        "receipts": [of_removal, of_revocation],
+        "receipts": [of_removal, of_revocation, incomplete],
         "not_revoked": [unrevoked],
         "paused": [
             {"user": HOSTILE_TEXT, "album": "trip", "by": "bob"},
