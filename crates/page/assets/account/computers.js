@@ -8,7 +8,7 @@ import { t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { ownMachineName } from "../core/people.js";
 import { ago, listed } from "../core/text.js";
-import { receiptText, unrevokedTexts } from "../safety/access_texts.js";
+import { receiptText, receiptWarnings, unrevokedTexts } from "../safety/access_texts.js";
 import { unreadVaultsText, unreadVaultsWarning } from "../storage/vault_texts.js";
 import { passwordField, run, section } from "./fields.js";
 
@@ -80,7 +80,7 @@ function showRevocation({ shut_out: receipt, also_revoked: others = [], not_revo
   const warnings = [...left.map((person) => unrevokedTexts(person).join(" · ")), ...(unread.length ? [unreadVaultsText(unread)] : [])];
   const doneText = done.filter(Boolean).join(" · ");
 
-  if (!warnings.length) return toast(doneText, receipt?.not_heard.length ? { kind: "error" } : {});
+  if (!warnings.length) return toast(doneText, receipt && receiptWarnings(receipt).length ? { kind: "error" } : {});
 
   // Somebody has to act on these, so they stay until they are read.
   const body = [h("p", null, doneText), ...warnings.map((text) => h("p", { class: "problem" }, text))];

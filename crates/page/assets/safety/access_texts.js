@@ -16,8 +16,17 @@ function receiptTitle({ who, album, computers, not_heard: notHeard }) {
 /** @param {ShutOutReceipt} receipt */
 const notHeardText = ({ who, not_heard: names }) => t("Not told yet: {names}. From there, {who} can still get new photos. Leave this computer on.", { who, names: listed(names) });
 
+/** The sentences on who may still send photos; none if the receipt is complete. @param {ShutOutReceipt} receipt */
+export function receiptWarnings(receipt) {
+  const warnings = receipt.not_heard.length ? [notHeardText(receipt)] : [];
+  const albums = receipt.awaited_albums ?? [];
+
+  if (albums.length) warnings.push(t("Not here yet: {albums}. Their members may not have been told.", { albums: listed(albums) }));
+  return warnings;
+}
+
 /** The whole receipt, for the message after a removal or a revocation. @param {ShutOutReceipt} receipt */
-export const receiptText = (receipt) => (receipt.not_heard.length ? `${receiptTitle(receipt)} · ${notHeardText(receipt)}` : receiptTitle(receipt));
+export const receiptText = (receipt) => [receiptTitle(receipt), ...receiptWarnings(receipt)].join(" · ");
 
 /**
  * @param {UnrevokedPerson} person
@@ -69,7 +78,8 @@ export function accessFindings({ receipts, not_revoked: notRevoked, paused, wait
   }
 
   for (const receipt of receipts) {
-    if (receipt.not_heard.length) add("warning", receiptTitle(receipt), notHeardText(receipt));
+    const warnings = receiptWarnings(receipt);
+    if (warnings.length) add("warning", receiptTitle(receipt), warnings.join(" "));
     else add("safe", receiptTitle(receipt));
   }
   return findings;
