@@ -233,7 +233,7 @@ stays_out() {
 }
 
 # shutting_out OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST: the owner removes a member and revokes a computer. Those two run the guest's
-# program, and the guest has, which keeps them out.
+# program, and the guest has to keep them out.
 shutting_out() {
   local third="$2-friend" laptop="$2-laptop"
   "$1" does "$2" set-role "$4" contributor
