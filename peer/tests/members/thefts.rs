@@ -166,6 +166,33 @@ fn the_words_and_the_vault_give_all_back_if_the_vault_is_read_after_revoking() {
 }
 
 #[test]
+fn a_repeated_edit_does_not_uncover_what_another_member_has_hidden() {
+    let world = World::new();
+    let alice = begin(&world);
+    let shown = |home: &Home<'_>, name: &str| {
+        let images = home.json(&["get-images", "--album", "trip"])["images"].take();
+        let photo = images.as_array().unwrap().iter().find(|image| image["name"] == name).cloned();
+        photo.unwrap()["stack"]["top"].take()
+    };
+
+    let bob = world.home("bob");
+    bob.ok(&["filter", "old.bmp", "hide:0,0,1,1", "--show"]);
+    for photo in ["old.bmp", "blurred.bmp"] {
+        alice.ok(&["filter", photo, "invert", "--show"]);
+    }
+    alice.run(&["sync", "--timeout", "3s"], "");
+
+    let desk = revoke_against_old_copy(&world);
+    desk.ok(&recover_from("shelf"));
+    let accepted = printed(&desk, &["held", "accept", "alice"]);
+    assert!(accepted.contains("the album keeps another edit of old.bmp, without"), "{accepted}");
+
+    assert!(shown(&bob, "old.bmp").is_string() && shown(&alice, "blurred.bmp").is_string());
+    assert_eq!(shown(&desk, "old.bmp"), shown(&bob, "old.bmp"));
+    assert_eq!(shown(&desk, "blurred.bmp"), shown(&alice, "blurred.bmp"));
+}
+
+#[test]
 fn a_thiefs_invitation_and_purge_are_not_accepted_with_the_rest() {
     let world = World::new();
     let alice = begin(&world);

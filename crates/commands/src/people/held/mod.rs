@@ -141,6 +141,9 @@ pub(crate) struct HeldKeys {
     /// The ids of the commands that their author's name does not accept.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     only_by_id: Vec<String>,
+    /// The names of the photos whose held edit is not repeated, because somebody else has edited them too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    edited_meanwhile: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lost_invitations: Vec<LostInvitation>,
 }
@@ -221,11 +224,13 @@ impl HeldKeys {
         let mut still_held = album.held();
         still_held.retain(|command| listed.contains(&command.id));
         let by_name = Acceptance::plan(node, album, &still_held, &BTreeSet::new());
+        let edited = by_name.own_work.edited_meanwhile.iter().flat_map(|photo| album.images_of_blob(photo));
 
         HeldKeys {
             overruled,
             did: log.into_iter().map(|entry| (entry.id, entry.did)).collect(),
             only_by_id: by_name.only_by_id.iter().map(|id| id.hex()).collect(),
+            edited_meanwhile: edited.map(|view| view.name).collect(),
             lost_invitations,
         }
     }

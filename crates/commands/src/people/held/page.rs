@@ -74,6 +74,12 @@ impl HeldList {
         if let Some(id) = keys.only_by_id.first().filter(|_| self.act != HeldAct::Drop) {
             notes += &format!("{ONLY_BY_ID}; if you trust it: /held accept {}\n", human::short_id(id));
         }
+        if !keys.edited_meanwhile.is_empty() && self.act != HeldAct::Drop {
+            let photos = human::list_names(&keys.edited_meanwhile, 6);
+            notes += &format!(
+                "the album keeps another edit of {photos}, without what the revoked computer has cropped or hidden; make that edit again\n"
+            );
+        }
         for (text, advice) in keys.lost_invitations.iter().map(LostInvitation::text_and_advice) {
             notes += &format!("{text}; {advice}\n");
         }

@@ -16,7 +16,7 @@ use crdt::id::HeaderHash;
 use crdt::{FactId, HeldChange, HeldCommand};
 use node::shut_out::Subject;
 
-use super::slots::{Rivals, Slot, is_about_its_command, slot_of};
+use super::slots::{Rivals, Slot, edited_photo, is_about_its_command, slot_of};
 use crate::common::held_work::is_own_revoked;
 use crate::people::membership::RoleChange;
 use crate::prelude::*;
@@ -53,6 +53,8 @@ pub(crate) struct RevokedWork {
     settled: Vec<HeldCommand>,
     /// The commands that are left out, wholly or in part, because they were not named by their ids.
     pub(super) only_by_id: Vec<HeaderHash>,
+    /// The photos that keep their picture, because somebody else has edited them too. Those commands stay on hold.
+    pub(super) edited_meanwhile: BTreeSet<BlobHash>,
     /// The files that the revoked computer has purged. The purge is not repeated, but nor are they shared unasked.
     pub(crate) purged_files: BTreeSet<BlobHash>,
 }
@@ -85,6 +87,11 @@ impl RevokedWork {
             changes: Vec::new(),
             settled: Vec::new(),
             only_by_id: Vec::new(),
+            edited_meanwhile: photos_edited_meanwhile(
+                node,
+                album,
+                commands.iter().flat_map(|(_, changes)| changes),
+            ),
             purged_files: purged_files(commands.iter().rev().flat_map(|(_, changes)| changes).collect()),
         };
         commands.retain(|(_, changes)| is_repeatable(changes));
@@ -116,10 +123,15 @@ impl RevokedWork {
                 }
                 _ => false,
             };
+            let change_count = changes.len();
             if changes.iter().any(adds_purged) && !named.contains(&command.id) {
                 changes.retain(|change| !adds_purged(change));
                 work.only_by_id.push(command.id);
-            } else {
+            }
+
+            changes
+                .retain(|change| edited_photo(change).is_none_or(|it| !work.edited_meanwhile.contains(&it)));
+            if changes.len() == change_count {
                 work.settled.push(command.clone());
             }
             work.changes.extend(changes.into_iter().rev());
@@ -225,6 +237,24 @@ impl RevokedWork {
             self.changes.iter().filter(is_final).filter_map(|removal| rivals.target_of(removal)).collect();
         Ok(targets.into_iter().collect())
     }
+}
+
+/// The photos that the revoked computer has edited without seeing another's edit. The oldest change comes last.
+fn photos_edited_meanwhile<'a>(
+    node: &Snapshot,
+    album: &Album,
+    changes: impl Iterator<Item = &'a HeldChange>,
+) -> BTreeSet<BlobHash> {
+    // A photo's last edit builds on its earlier ones, and so stands for them.
+    let mut photos = BTreeSet::new();
+    let last_edits = changes.filter(|change| edited_photo(change).is_some_and(|photo| photos.insert(photo)));
+    let last_edits: Vec<HeldChange> = last_edits.cloned().collect();
+    if last_edits.is_empty() {
+        return BTreeSet::new();
+    }
+
+    let rivals = Rivals::of(album, node.user(), &last_edits);
+    last_edits.iter().filter(|edit| rivals.is_edited_meanwhile(edit)).filter_map(edited_photo).collect()
 }
 
 /// The files that these changes purge without cancelling it, and the versions of those. The oldest change comes first.

@@ -44,6 +44,14 @@ pub(super) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
     })
 }
 
+/// The photo whose shown picture a change chooses.
+pub(super) fn edited_photo(change: &HeldChange) -> Option<BlobHash> {
+    match &change.fact {
+        Fact::Note(note) if note.field == Field::Top && !change.is_removal => note.image,
+        _ => None,
+    }
+}
+
 /// Whether a fact only says how its own command came about, and so would be wrong in another one.
 pub(super) fn is_about_its_command(fact: &Fact) -> bool {
     match fact {
@@ -102,6 +110,17 @@ impl<'a> Rivals<'a> {
             Slot::Member(_) => unseen.any(|(id, at)| *at >= held_at && self.is_answer(id, change)),
             _ => unseen.any(|(id, at)| *at == held_at || (*at > held_at && album.is_fact_live(id))),
         }
+    }
+
+    /// Whether a held edit of a photo would replace one that the revoked computer had not seen. A repeated choice of a picture has
+    /// seen all others, so it would not merge with that edit, and could uncover what that has hidden.
+    pub(super) fn is_edited_meanwhile(&self, change: &HeldChange) -> bool {
+        let Some((slot, held_at)) = slot_of(&change.fact) else { return false };
+        let rivals = self.by_slot.get(&slot).into_iter().flatten();
+        let unseen: Vec<_> = rivals.filter(|(id, _)| !self.album.sees(&change.op, &id.header)).collect();
+
+        let is_repeated = unseen.iter().any(|(_, at)| *at == held_at);
+        !is_repeated && unseen.iter().any(|(id, _)| self.album.is_fact_live(id))
     }
 
     /// Whether the owner, or the user of the revoked computer, has written a fact knowing of the revocation.
