@@ -57,7 +57,7 @@ pub(super) async fn bring_settings(node: &Handle, kept: &KeptAccount) -> Result<
 
 impl VaultSettings {
     pub(super) fn notes(&self) -> String {
-        let RecoveredSettings { added, left_out, protections_off } = &self.outcome;
+        let RecoveredSettings { added, left_out, notify_url, protections_off } = &self.outcome;
         let list = |items: &[String]| terminal::clean::clean_uncut(&items.join(", ")).to_string();
 
         let computer = shorten(&self.computer, DEVICE_NAME_COLUMNS);
@@ -70,6 +70,11 @@ impl VaultSettings {
         }
         if !left_out.is_empty() {
             notes += &format!("not taken over: {}\n", list(left_out));
+        }
+        if let Some(url) = notify_url {
+            let url = as_argument(&terminal::clean::clean_uncut(url)).to_string();
+            notes +=
+                &format!("if this address for notifications is yours, type /config set notify_url {url}\n");
         }
 
         let (gps, network): (Vec<_>, Vec<_>) =
@@ -93,7 +98,7 @@ impl VaultCentral {
     pub(super) fn note(&self) -> String {
         let address = shorten(&self.address, REASON_COLUMNS);
         if self.is_connected {
-            return format!("your account is at the central server {address}, as before\n");
+            return format!("your account is at the central server {address}, which the vault names\n");
         }
         format!(
             "warning: your account was at the central server {address}, and this computer is not connected to it; members \

@@ -18,8 +18,10 @@ use super::{Origin, Settings};
 
 /// The new computer needs a name of its own, and the central servers come with the account.
 const KEYS_NOT_KEPT: [&str; 2] = ["device_name", "central"];
-/// These have this computer talk to a server, so they are not taken from a revoked computer.
-const KEYS_WITH_SERVERS: [&str; 2] = ["notify_url", "dht"];
+/// A thief may have written the file before the revocation, and would get the user's notifications. So the user has to set this.
+const NOTIFY_URL: &str = "notify_url";
+/// This has the computer talk to a server, so it is not taken from a revoked computer.
+const DHT: &str = "dht";
 
 /// Whether a recovery has turned `strip_gps` on since this process has read its settings.
 static HAS_RECOVERED_STRIP_GPS: AtomicBool = AtomicBool::new(false);
@@ -65,6 +67,9 @@ pub(crate) struct RecoveredSettings {
     pub added: Vec<String>,
     /// The keys that have another value here.
     pub left_out: Vec<String>,
+    /// The vault's value of that setting, if this computer has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notify_url: Option<String>,
     /// The keys of the protections of privacy that config.toml does not turn on.
     pub protections_off: Vec<String>,
 }
@@ -79,7 +84,12 @@ pub(crate) fn recover(file: &Path, values: &SettingValues, is_of_revoked: bool) 
 
     let mut recovered = RecoveredSettings::default();
     for (key, value) in values.iter().filter(|(key, value)| before.get(*key) != Some(value)) {
-        let is_trusted = !(is_of_revoked && KEYS_WITH_SERVERS.contains(&key.as_str()));
+        if key == NOTIFY_URL && !before.contains_key(key) {
+            recovered.notify_url = value.as_str().map(str::to_owned);
+            continue;
+        }
+
+        let is_trusted = !(is_of_revoked && key == DHT);
         let may_add = !before.contains_key(key) && is_trusted && is_harmless(key, value);
 
         // A value of JSON is one of TOML too. The change is checked as one that was typed.
@@ -128,15 +138,16 @@ mod tests {
             "lan": false, "mdns": false, "internet": false, "color": "never", "verify": "perhaps", "of_a_newer_version": 1,
             "home": "/elsewhere", "device_name": "laptop", "purge_delay": "0s", "notify_url": "https://example.com/topic",
         });
-        let recovered = recover(&file, &serde_json::from_value(values).unwrap(), true);
+        let recovered = recover(&file, &serde_json::from_value(values).unwrap(), false);
 
         let text = std::fs::read_to_string(&file).unwrap();
         assert_eq!(text, "lan = true # mine\nmdns = false\ncolor = \"never\"\ninternet = false\n");
         assert_eq!(recovered.added, ["color never", "internet false"]);
         assert_eq!(
             recovered.left_out,
-            ["device_name", "home", "lan", "notify_url", "of_a_newer_version", "purge_delay", "verify"]
+            ["device_name", "home", "lan", "of_a_newer_version", "purge_delay", "verify"]
         );
+        assert_eq!(recovered.notify_url.as_deref(), Some("https://example.com/topic"));
         assert_eq!(recovered.protections_off, ["strip_gps", "lan", "port_mapping"]);
     }
 }
