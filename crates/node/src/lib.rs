@@ -115,7 +115,6 @@ use integrity::incarnation;
 #[doc(hidden)]
 pub use integrity::{missing, rescue};
 use news::copied_home;
-use run::slot;
 pub use run::{activity, watchdog};
 #[doc(hidden)]
 pub use storage::declined;

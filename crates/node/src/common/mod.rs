@@ -1,6 +1,7 @@
 //! Small types and functions that many folders need. They use no other folder but `run`.
 
 mod addresses;
+mod any_result;
 mod blocking_pool;
 mod known_device;
 mod listed_album;
@@ -15,6 +16,7 @@ use tokio::sync::mpsc;
 
 pub(crate) use addresses::{is_built_in_central, is_nearby};
 pub use addresses::{is_loopback, own_addresses, reachable_addresses, way_name};
+pub(crate) use any_result::AnyResult;
 pub use blocking_pool::blocking;
 pub use known_device::{ADDRESSES_MAX, DEVICES_MAX, KnownDevice};
 pub use listed_album::ListedAlbum;

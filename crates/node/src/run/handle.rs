@@ -11,9 +11,8 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 
 use super::Node;
 use crate::activity::RunningCommands;
-use crate::common::blocking;
+use crate::common::{AnyResult, blocking};
 use crate::find::Finding;
-use crate::slot::slot;
 use crate::traffic_counters::BlobTraffic;
 
 /// What the loop calls with the node.
@@ -58,25 +57,22 @@ impl Handle {
         &self,
         closure: impl FnOnce(&mut Node) -> T + Send + 'static,
     ) -> Result<T, Failure> {
-        let (slot_to_fill, result) = slot();
-        self.call_on_loop(Box::new(move |node| slot_to_fill.fill(closure(node)))).await;
-        result.take().ok_or_else(|| {
-            Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again")
-        })
+        let result = self.call_on_loop(Box::new(move |node| AnyResult::new(closure(node)))).await?;
+        Ok(result.into_inner())
     }
 
-    /// Returns when the closure was called, or can never be. This is a function of its own because `with` is compiled
-    /// anew for each closure.
-    async fn call_on_loop(&self, closure: Closure) {
-        // No value is ever sent. The channel is closed when its sending end is dropped.
-        let (end_of_call, call_ended) = oneshot::channel::<()>();
-        let closure = move |node: &mut Node| {
-            closure(node);
-            drop(end_of_call);
-        };
-        if self.inputs.send(Input::Closure(Box::new(closure))).is_ok() {
-            let _ = call_ended.await;
-        }
+    /// This is a function of its own because `with` is compiled anew for each closure.
+    async fn call_on_loop(
+        &self,
+        closure: Box<dyn FnOnce(&mut Node) -> AnyResult + Send>,
+    ) -> Result<AnyResult, Failure> {
+        let (sender, result) = oneshot::channel();
+        self.enqueue(move |node| drop(sender.send(closure(node))));
+
+        // A loop that has ended drops the closure, and that closes the channel.
+        result
+            .await
+            .map_err(|_| Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again"))
     }
 
     /// Stores a small value, and returns once it is on the disk.

@@ -25,7 +25,6 @@ mod origin;
 mod peer_requests;
 #[doc(hidden)]
 pub mod rest;
-pub(crate) mod slot;
 mod small_values;
 mod snapshot;
 mod standstill;

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use messages::Failure;
 use tokio::sync::mpsc;
 
-use super::slot::slot;
 use super::{Handle, Node, Snapshot};
+use crate::common::AnyResult;
 
 /// Work that takes longer has freed enough memory to be worth giving back.
 const LONG_WORK: Duration = Duration::from_millis(100);
@@ -43,7 +43,13 @@ impl Handle {
         &self,
         read: impl FnOnce(&Snapshot) -> T + Send + 'static,
     ) -> Result<T, Failure> {
-        Ok(self.take_snapshot().await?.read_off_loop(read).await)
+        let result = self.call_with_snapshot(Box::new(move |node| AnyResult::new(read(node)))).await?;
+        Ok(result.into_inner())
+    }
+
+    /// A function of its own, because `read_snapshot` is compiled anew for each closure.
+    async fn call_with_snapshot(&self, read: Reader) -> Result<AnyResult, Failure> {
+        Ok(self.take_snapshot().await?.call(read).await)
     }
 
     /// Like [`Handle::read_snapshot`], but the closure gets a whole [`Node`], in which all that a snapshot lacks is empty.
@@ -74,14 +80,12 @@ impl Snapshot {
         self: Box<Self>,
         read: impl FnOnce(&Snapshot) -> T + Send + 'static,
     ) -> T {
-        let (slot_to_fill, result) = slot();
-        self.call(Box::new(move |node| slot_to_fill.fill(read(node)))).await;
-        result.take().expect("the closure was called")
+        self.call(Box::new(move |node| AnyResult::new(read(node)))).await.into_inner()
     }
 
     /// A function of its own, because `read_off_loop` is compiled anew for each closure.
-    async fn call(self: Box<Self>, read: Reader) {
-        crate::common::blocking(move || releasing_memory(move || read(&self))).await;
+    async fn call(self: Box<Self>, read: Reader) -> AnyResult {
+        crate::common::blocking(move || releasing_memory(move || read(&self))).await
     }
 
     /// As [`Handle::read`].
@@ -100,7 +104,7 @@ impl Snapshot {
     }
 }
 
-type Reader = Box<dyn FnOnce(&Snapshot) + Send>;
+type Reader = Box<dyn FnOnce(&Snapshot) -> AnyResult + Send>;
 
 /// Does some work, and if that was long, gives the memory that it has freed back to the system.
 pub(crate) fn releasing_memory<T>(work: impl FnOnce() -> T) -> T {
