@@ -4,6 +4,7 @@
 
 use std::future::Future;
 use std::path::PathBuf;
+use std::pin::Pin;
 
 use messages::{Code, Failure};
 
@@ -261,13 +262,17 @@ macro_rules! selects_by {
 }
 pub(crate) use selects_by;
 
+/// A command that runs, with its state on the heap.
+pub(crate) type RunningCommand<'a> = Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>>;
+
 /// Runs a command with its state on the heap. Without optimisation, each arm of a `match` takes room of its own on the stack, and
-/// the states of all commands together fill half of a thread's.
-pub(crate) fn run_boxed(
-    command: impl Command,
-    node: &Handle,
-    progress_sender: &ProgressSender,
-) -> impl Future<Output = Result<Reply>> + Send {
+/// the states of all commands together fill half of a thread's. The box also gives all commands one type, so `Request::run` needs
+/// no `await` in each arm, which would be slow to compile.
+pub(crate) fn run_boxed<'a>(
+    command: impl Command + 'a,
+    node: &'a Handle,
+    progress_sender: &'a ProgressSender,
+) -> RunningCommand<'a> {
     Box::pin(command.run(node, progress_sender))
 }
 

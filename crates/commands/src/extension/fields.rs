@@ -26,8 +26,9 @@ impl Fields {
 
     /// Makes a struct of the fields that it knows.
     pub(super) fn read<T: DeserializeOwned>(&self) -> serde_json::Result<T> {
-        let json = serde_json::to_string(self)?;
-        serde_json::from_str(&json)
+        // From bytes, like the replies, because a second source of JSON would copy the parser of every reply that `T` holds.
+        let json = serde_json::to_vec(self)?;
+        serde_json::from_slice(&json)
     }
 
     /// The names of the fields that are set. `false` and `null` mean the same as a field that is left out.

@@ -35,7 +35,8 @@ pub fn to_line<T: Serialize>(content: &T) -> String {
 }
 
 pub(crate) fn envelope_line<T: Serialize>(envelope: Envelope<'_, T>) -> String {
-    let mut text = escape(serde_json::to_string(&envelope).unwrap_or_default());
+    let json = node::control::json_bytes(&envelope).unwrap_or_default();
+    let mut text = escape(String::from_utf8(json).unwrap_or_default());
     text.push('\n');
     text
 }

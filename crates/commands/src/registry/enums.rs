@@ -13,7 +13,7 @@
 //! enum CommonCommand { …, Why(why::Why), … }
 //! enum Request       { …, Why(why::Why), … }
 //! enum Reply         { …, Why(Story), … }
-//! match self         { …, Self::Why(request) => run_boxed(request, node, progress_sender).await, … }    in Request::run
+//! match self         { …, Self::Why(request) => run_boxed(request, node, progress_sender), … }    in Request::run
 //! ```
 //!
 //! Where repetitions are nested, the outer `$( … )*` goes over the lines of the list, and the inner ones over the words of
@@ -116,12 +116,12 @@ macro_rules! commands {
         // Each method calls its namesake in the trait `Command`, unless the word `changes` or `says` in the list settles the
         // answer.
         impl Request {
-            async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+            fn run<'a>(self, node: &'a Handle, progress_sender: &'a ProgressSender) -> crate::command::RunningCommand<'a> {
                 use crate::command::run_boxed;
                 match self {$(
-                    $(Self::$Ask(request) => run_boxed(request, node, progress_sender).await,)*
-                    $(Self::$Change(request) => run_boxed(request, node, progress_sender).await,)*
-                    $(Self::$Say => run_boxed($file::$Say {}, node, progress_sender).await,)*
+                    $(Self::$Ask(request) => run_boxed(request, node, progress_sender),)*
+                    $(Self::$Change(request) => run_boxed(request, node, progress_sender),)*
+                    $(Self::$Say => run_boxed($file::$Say {}, node, progress_sender),)*
                 )*}
             }
 

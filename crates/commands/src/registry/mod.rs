@@ -342,7 +342,8 @@ commands! {
 impl Reply {
     /// The reply as a value for the field `Failure::reply`.
     pub fn for_failure(&self) -> Option<Box<serde_json::Value>> {
-        serde_json::to_value(self).ok().map(Box::new)
+        // By way of text, since each form of output costs a copy of the code that writes all replies.
+        serde_json::from_slice(&node::control::json_bytes(self).ok()?).ok()
     }
 
     /// The reply that a failure carries, if a part of the work was done.

@@ -141,7 +141,7 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
     if matches!(limited_reader.read_line(&mut line).await, Ok(0) | Err(_)) {
         return;
     }
-    let request: R = match serde_json::from_str(&line) {
+    let request: R = match serde_json::from_slice(line.as_bytes()) {
         Ok(RequestLine { request }) => request,
         Err(error) => {
             let message =
@@ -248,10 +248,18 @@ async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer<impl Ser
 }
 
 fn line_of(answer: &Answer<impl Serialize>) -> Vec<u8> {
+    let mut line = json_bytes(answer).expect("plain data has a JSON text");
+    line.push(b'\n');
+    line
+}
+
+/// Does what `serde_json::to_vec` does. Whoever writes a reply uses this function, because the code that writes all replies
+/// is compiled once for each type of writer.
+#[doc(hidden)]
+pub fn json_bytes(value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
     let mut line = Line(Vec::new());
-    serde_json::to_writer(&mut line, answer).expect("plain data has a JSON text");
-    line.0.push(b'\n');
-    line.0
+    serde_json::to_writer(&mut line, value)?;
+    Ok(line.0)
 }
 
 /// Collects JSON. Most writes are a single quote, colon or comma, for which a `Vec` that is optimised for size would call `memcpy`.
