@@ -19,7 +19,7 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | bottom: the core | `prelude`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes`, `extension` |
+//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes`, `extension` |
 //! | bottom: on the core | `control`, `common`, `outsiders`, `entrances` |
 //! | features: an album's content | `albums`, `notes`, `dates`, `images`, `copying`, `editing`, `find`, `viewing` |
 //! | features: copies and members | `vaults`, `keep`, `account`, `people` |
@@ -85,6 +85,7 @@ mod selection;
 pub mod service;
 pub mod settings;
 pub mod sharing;
+mod struct_fields;
 mod succession;
 mod system;
 mod tv;

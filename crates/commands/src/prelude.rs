@@ -15,7 +15,10 @@ pub use node::blobs::blocking;
 pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc3339};
 pub use node::view::{ImageEntry, Rating, image_named};
 pub use node::{ProgressSender, central};
-pub use serde::{Deserialize, Serialize};
+pub use serde::Serialize;
+// The trait is serde's, and the derive of the same name is ours.
+pub use serde::de::Deserialize;
+pub use short_derive::Deserialize;
 pub use terminal::table::{lay_out_rows, left, right, sentence};
 pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
 

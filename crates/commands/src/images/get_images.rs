@@ -51,7 +51,7 @@ impl GetImages {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, serde::Deserialize)]
 pub struct Images<Entry = ImageEntry> {
     pub album: String,
     /// Oldest first, or as asked.
