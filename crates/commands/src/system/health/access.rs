@@ -238,7 +238,7 @@ impl AccessReport {
                 human::list_names(users, ALBUMS_NAMED)
             );
             let advice = format!(
-                "a calotype before 0.1.3, on {by}'s computer or as the central server, does not pass a removal on; /sync with {by} settles it, and /offline sends nothing until then"
+                "a calotype before 0.1.3, on {by}'s computer or as the central server, does not pass a removal on; /sync with {by} settles it; to send nothing until then, type /offline"
             );
             add("warning", text, advice);
         }
