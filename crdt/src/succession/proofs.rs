@@ -1,19 +1,24 @@
 //! Proves that an album continues another by the will of that one's owner, to a device that has missed the hand-over.
 //!
 //! Such a device will follow as soon as it meets somebody who has. Until then it needs the proof in order to believe what the
-//! successor's owner says about members.
+//! successor's owner says about members. So the heir's first grant carries the proof, and reaches it through the central server.
+
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::records::{GENESIS, Record, continued_album, hand_over_bytes, intro_of};
+use super::records::{GENESIS, Record, Statement, continued_album, hand_over_bytes, intro_of};
 use crate::album::Album;
-use crate::fact::Role;
+use crate::fact::{Fact, Role};
 use crate::id::{AlbumId, Signature, UserId};
 use crate::keys::{user_id, verify_message};
+use crate::limits::FACT_BYTES_MAX;
+use crate::member_ops::MemberOp;
 use crate::op::Op;
+use crate::text;
 
-/// Most hand-overs in a row that are proved.
-pub const HAND_OVERS_MAX: usize = 4;
+/// Most hand-overs in a row that are proved. Their proofs have to fit into a fact.
+pub const HAND_OVERS_MAX: usize = 3;
 
 /// The owner's signature for her heir, and the op by which the heir began the successor. Nothing of it is checked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +46,57 @@ impl HandOverProof {
     }
 }
 
+/// The optional key of a grant, which older programs ignore.
+#[derive(Serialize, Deserialize)]
+struct ProofsKey {
+    hand_overs: Vec<HandOverProof>,
+}
+
+impl MemberOp {
+    /// The proofs that the op's last fact carries, the oldest first.
+    #[doc(hidden)]
+    pub fn hand_over_proofs(&self) -> Vec<HandOverProof> {
+        let read = || {
+            let op = Op::decode(&self.text.op).ok()?;
+            let last_fact = op.fact_text(op.facts.len().checked_sub(1)?)?;
+            serde_json::from_str::<ProofsKey>(last_fact).ok()
+        };
+        read().map(|key| key.hand_overs).unwrap_or_default()
+    }
+}
+
+/// The text of a grant with these proofs. `None` if they do not fit.
+fn with_proofs(grant: &Fact, proofs: &[HandOverProof]) -> Option<String> {
+    let (grant, key) = (grant.to_text(), text::write(&ProofsKey { hand_overs: proofs.to_vec() }));
+
+    let joined = format!("{},{}", grant.strip_suffix('}')?, key.strip_prefix('{')?);
+    (joined.len() <= FACT_BYTES_MAX).then_some(joined)
+}
+
 impl Album {
+    /// The part of [`Album::inherit_members`] that a device needs in order to judge this successor's removals: the curators, and
+    /// the proofs. It is an op of its own, so that it is short enough to travel alone. It is empty without proofs.
+    #[doc(hidden)]
+    pub fn inherit_curators(
+        &self,
+        old: &Album,
+        without: &BTreeSet<UserId>,
+        proofs: &[HandOverProof],
+        at: u64,
+    ) -> Statement {
+        let grants = self.inherit_members(old, without, at).facts.into_iter();
+        let grants = grants.filter(|fact| matches!(fact, Fact::Grant { .. }));
+        let (mut facts, mut others): (Vec<Fact>, Vec<Fact>) =
+            grants.partition(|fact| matches!(fact, Fact::Grant { role: Role::Curator, .. }));
+
+        // The oldest proofs are left out if there is not room for all.
+        let Some(last) = facts.pop().or_else(|| others.pop()) else { return Statement::default() };
+        let Some(last) = (0..proofs.len()).find_map(|first| with_proofs(&last, &proofs[first..])) else {
+            return Statement::default();
+        };
+        Statement { facts, records: vec![last], removes: Vec::new() }
+    }
+
     /// `None` unless the owner's word stands that the owner of `successor` shall continue this album.
     #[doc(hidden)]
     pub fn prove_hand_over(&self, successor: &Album) -> Option<HandOverProof> {

@@ -276,8 +276,14 @@ fn write_members(
     let paused = node.paused_members().into_iter().filter(|paused| paused.album == old);
     let without = paused.map(|paused| paused.user).chain(without.iter().copied()).collect();
 
-    let statement = successor.inherit_members(album_here(node, old)?, &without, clock_ms());
-    succession::write(node, new, &statement).map_err(edit_failure)
+    // All grants state one time, by which a newcomer's later grant is told from them.
+    let (at, proofs) = (clock_ms(), node.engine.hand_over_proofs(new));
+    let curators = successor.inherit_curators(album_here(node, old)?, &without, &proofs, at);
+    let curators_stored = succession::write(node, new, &curators).map_err(edit_failure)?;
+
+    let others = album_here(node, new)?.inherit_members(album_here(node, old)?, &without, at);
+    let others_stored = succession::write(node, new, &others).map_err(edit_failure)?;
+    Ok(others_stored.or(curators_stored))
 }
 
 /// Offers the successor again if a curator has removed the offer, or its computer was revoked.

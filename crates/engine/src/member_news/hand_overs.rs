@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, Digest, UserId};
-use crdt::member_ops::RoleChange;
+use crdt::member_ops::{MemberOp, RoleChange};
 use crdt::succession::{HandOver, HandOverProof};
 
 use super::{MemberNews, NewsRecord, NewsToStore, Pause, PauseCause};
@@ -44,9 +44,16 @@ impl Engine {
         proofs
     }
 
-    /// Takes in such proofs from anybody. If they lead from an album that is in use here to `successor`, its ops about members are
-    /// welcome from now on.
-    pub fn take_hand_over_proofs(&mut self, now: u64, successor: AlbumId, proofs: &[HandOverProof]) {
+    /// Takes in the proofs that an op carries. If they lead from an album that is in use here to the op's album, that one's ops
+    /// about members are welcome from now on.
+    pub(super) fn take_hand_over_proofs(&mut self, now: u64, op: &MemberOp) {
+        let successor = op.album;
+        let is_in_use = self.albums.contains_key(&successor) && self.shelf(&successor).is_none();
+        if is_in_use {
+            return;
+        }
+
+        let proofs = op.hand_over_proofs();
         let check_from = |first: usize| {
             let in_use = proofs[first].album().filter(|album| self.shelf(album).is_none())?;
             self.album(&in_use)?.check_hand_overs(&proofs[first..], successor)
@@ -69,7 +76,7 @@ impl Engine {
     }
 
     /// Whether proved hand-overs lead from the album that is in use here to this one, and the user has not chosen against it.
-    pub fn is_about_to_follow(&self, successor: &AlbumId) -> bool {
+    pub(super) fn is_about_to_follow(&self, successor: &AlbumId) -> bool {
         let Some(news) = self.member_news.get(successor) else { return false };
         let Some(first) = news.hand_overs.first() else { return false };
 

@@ -104,6 +104,10 @@ impl Engine {
     /// Takes in ops about members that a peer or the central has passed on. Returns for each whether it is here now. One that is
     /// not may be welcome later, when its album or its signer's appointment has arrived.
     pub fn take_member_ops(&mut self, now: u64, ops: &[Arc<MemberOp>]) -> Vec<bool> {
+        for op in ops {
+            self.take_hand_over_proofs(now, op);
+        }
+
         // The owner's ops come first, since they may appoint the signers of the others.
         let is_owners = |op: &&Arc<MemberOp>| {
             let heir = self.member_news.get(&op.album).and_then(|news| news.heir());

@@ -49,12 +49,18 @@ impl Scene {
         self.world.peers[at].who.author(Incarnation([7; 16]))
     }
 
-    fn successor(&self, old: &Album, heir: PeerIndex) -> Album {
+    /// Begins a successor. Its first grants carry the `earlier` proofs, and that of its own hand-over if there is one.
+    fn successor(&self, old: &Album, heir: PeerIndex, earlier: &[HandOverProof]) -> Album {
         let author = self.author(heir);
-        let (mut successor, _) =
-            Album::create_successor(&author, AlbumSeed([1; 16]), old, "heir", 2).unwrap();
-        successor.author_statement(&author, &successor.inherit_members(old, &BTreeSet::new(), 2)).unwrap();
-        successor
+        let (mut album, _) = Album::create_successor(&author, AlbumSeed([1; 16]), old, "heir", 2).unwrap();
+
+        let proofs: Vec<_> = earlier.iter().cloned().chain(old.prove_hand_over(&album)).collect();
+        let curators = album.inherit_curators(old, &BTreeSet::new(), &proofs, 2);
+        if !curators.is_empty() {
+            album.author_statement(&author, &curators).unwrap();
+        }
+        album.author_statement(&author, &album.inherit_members(old, &BTreeSet::new(), 2)).unwrap();
+        album
     }
 
     /// Returns whether the album allows the change.
@@ -66,15 +72,12 @@ impl Scene {
         album.author(&self.author(by), Draft { facts: vec![fact], removes: Vec::new() }).is_ok()
     }
 
-    fn tell_dave(&mut self, successor: &Album, proofs: &[HandOverProof]) {
+    fn tell_dave(&mut self, successor: &Album) {
         let about_members = successor.ops_about_members().filter_map(|(op, _)| successor.member_op(&op));
         let mut ops: Vec<Arc<MemberOp>> = about_members.map(Arc::new).collect();
         ops.shuffle(self.world.rng());
 
-        self.world.with_engine(DAVE, |engine, now| {
-            engine.take_hand_over_proofs(now, successor.id(), proofs);
-            engine.take_member_ops(now, &ops)
-        });
+        self.world.with_engine(DAVE, |engine, now| engine.take_member_ops(now, &ops));
         self.world.run(1_000);
     }
 
@@ -93,16 +96,14 @@ fn a_computer_that_has_missed_a_hand_over_refuses_whoever_was_removed_since() {
     let mut refusal_count = 0;
     for seed in 0..60 {
         let mut scene = Scene::new(seed);
-        let mut album = scene.successor(&scene.old_album(), BOB);
-        let mut proofs = vec![scene.old_album().prove_hand_over(&album).unwrap()];
+        let mut album = scene.successor(&scene.old_album(), BOB, &[]);
 
         // Bob may hand it on to Erin before Dave returns.
         if seed % 3 == 0 {
             let hand_over = Scene::hand_over(&scene.world, &album, BOB, ERIN);
             album.author_statement(&scene.author(BOB), &hand_over).unwrap();
-            let next = scene.successor(&album, ERIN);
-            proofs.push(album.prove_hand_over(&next).unwrap());
-            album = next;
+            let first_proof = scene.old_album().prove_hand_over(&album).unwrap();
+            album = scene.successor(&album, ERIN, &[first_proof]);
         }
 
         let mut ever_removed = BTreeSet::new();
@@ -115,7 +116,7 @@ fn a_computer_that_has_missed_a_hand_over_refuses_whoever_was_removed_since() {
             if by != user && scene.change(&mut album, by, user, role) && role == Role::None {
                 ever_removed.insert(user);
             }
-            scene.tell_dave(&album, &proofs);
+            scene.tell_dave(&album);
             if crashes {
                 scene.world.crash(DAVE);
                 scene.world.start(DAVE);
@@ -141,18 +142,18 @@ fn a_computer_that_has_missed_a_hand_over_refuses_whoever_was_removed_since() {
 fn a_successor_without_the_owners_word_pauses_nobody() {
     let mut scene = Scene::new(0);
     let old = scene.old_album();
-    let bobs_proof = old.prove_hand_over(&scene.successor(&old, BOB)).unwrap();
+    let bobs_proof = old.prove_hand_over(&scene.successor(&old, BOB, &[])).unwrap();
 
-    let mut erins = scene.successor(&old, ERIN);
-    assert!(scene.change(&mut erins, ERIN, CAROL, Role::None));
-    assert_eq!(old.prove_hand_over(&erins), None);
-
+    let erins_genesis = scene.successor(&old, ERIN, &[]).genesis_op().unwrap().bytes().to_owned();
     let mut with_erins_genesis = serde_json::to_value(&bobs_proof).unwrap();
-    with_erins_genesis["genesis"] = erins.genesis_op().unwrap().bytes().into();
+    with_erins_genesis["genesis"] = erins_genesis.into();
     let with_erins_genesis = serde_json::from_value(with_erins_genesis).unwrap();
 
     for proofs in [vec![], vec![bobs_proof], vec![with_erins_genesis]] {
-        scene.tell_dave(&erins, &proofs);
+        let mut erins = scene.successor(&old, ERIN, &proofs);
+        assert!(scene.change(&mut erins, ERIN, CAROL, Role::None));
+
+        scene.tell_dave(&erins);
         assert_eq!(scene.refused_by_dave(), [0; 0]);
     }
 }
@@ -162,8 +163,7 @@ fn a_successor_without_the_owners_word_pauses_nobody() {
 fn a_hand_over_that_was_taken_back_ends_the_pauses() {
     let mut scene = Scene::new(0);
     let (id, old) = (scene.old, scene.old_album());
-    let mut bobs = scene.successor(&old, BOB);
-    let proofs = [old.prove_hand_over(&bobs).unwrap()];
+    let mut bobs = scene.successor(&old, BOB, &[]);
 
     let take_back = old.take_back_hand_over();
     scene.world.with_engine(ALICE, |engine, now| engine.write_statement(now, id, &take_back)).unwrap();
@@ -171,23 +171,22 @@ fn a_hand_over_that_was_taken_back_ends_the_pauses() {
     for member in [ALICE, CAROL, ERIN] {
         assert!(scene.change(&mut bobs, BOB, member, Role::None));
     }
-    scene.tell_dave(&bobs, &proofs);
+    scene.tell_dave(&bobs);
     assert_eq!(scene.refused_by_dave(), [ALICE, CAROL, ERIN]);
 
     scene.world.heal();
     scene.world.isolate(BOB);
     scene.world.run(30_000);
-    scene.tell_dave(&bobs, &proofs);
+    scene.tell_dave(&bobs);
     assert_eq!(scene.refused_by_dave(), [0; 0]);
 }
 
 #[test]
 fn a_user_who_has_chosen_against_the_successor_does_not_follow_its_removals() {
     let mut scene = Scene::new(0);
-    let mut bobs = scene.successor(&scene.old_album(), BOB);
-    let proofs = [scene.old_album().prove_hand_over(&bobs).unwrap()];
+    let mut bobs = scene.successor(&scene.old_album(), BOB, &[]);
     assert!(scene.change(&mut bobs, BOB, CAROL, Role::None));
-    scene.tell_dave(&bobs, &proofs);
+    scene.tell_dave(&bobs);
     assert_eq!(scene.refused_by_dave(), [CAROL]);
 
     let (left, shelf) = (bobs.id(), Shelf::Archive { followed: scene.old });

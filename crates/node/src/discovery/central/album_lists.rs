@@ -8,15 +8,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use central::limits::LIST_BYTES_MAX;
 use central::proto::{AlbumEntry, AlbumList, Genesis, Member};
 use central::{Client, ClientError};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, Signature, UserId};
 use crdt::keys::{Certificate, Domain, KeyPair};
-use crdt::succession::HandOverProof;
-use serde::{Deserialize, Serialize};
 
 use super::Identity;
 use super::list_to_send::ListToSend;
@@ -45,7 +42,7 @@ pub(super) async fn send_member_list(
     let prepare = move |node: &mut Node| {
         let album = node.engine.album(&album)?;
         let to_send = node.list_to_send(album)?;
-        Some((sign_list(album, &to_send, node.hand_overs_to_send(album), &device), to_send.announces))
+        Some((sign_list(album, &to_send, &device), to_send.announces))
     };
     let Ok(Some((list, announces))) = handle.with(prepare).await else { return Ok(false) };
 
@@ -115,21 +112,7 @@ impl ListToSend {
     }
 }
 
-/// A list with the optional key that only peers read.
-#[derive(Serialize, Deserialize)]
-struct ListWithHandOvers {
-    #[serde(flatten)]
-    list: AlbumList,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    hand_overs: Vec<HandOverProof>,
-}
-
-pub(crate) fn sign_list(
-    album: &Album,
-    to_send: &ListToSend,
-    hand_overs: Vec<HandOverProof>,
-    device: &KeyPair,
-) -> SignedList {
+pub(crate) fn sign_list(album: &Album, to_send: &ListToSend, device: &KeyPair) -> SignedList {
     let list = AlbumList {
         v: central::proto::VERSION,
         album: album.id(),
@@ -138,17 +121,7 @@ pub(crate) fn sign_list(
         members: to_send.members(album),
     };
 
-    let text_with = |hand_overs| {
-        let list = ListWithHandOvers { list: list.clone(), hand_overs };
-        serde_json::to_string(&list).expect("plain data has a JSON text")
-    };
-
-    // The members come first if there is not room for both.
-    let mut text = text_with(hand_overs);
-    if text.len() > LIST_BYTES_MAX {
-        text = text_with(Vec::new());
-    }
-
+    let text = serde_json::to_string(&list).expect("plain data has a JSON text");
     let signature = device.sign(Domain::AlbumList, text.as_bytes());
     let genesis = album.genesis_op().map(|op| Genesis { header: op.header_text().to_owned(), sig: op.sig });
     SignedList { text, list, signature, genesis }
@@ -159,7 +132,6 @@ pub(crate) fn sign_list(
 struct Listing {
     albums: Vec<ListedAlbum>,
     lists: BTreeMap<AlbumId, (Certificate, AlbumList)>,
-    hand_overs: BTreeMap<AlbumId, Vec<HandOverProof>>,
     /// How many lists had no valid signature.
     unsigned_count: u64,
 }
@@ -175,10 +147,6 @@ impl Listing {
             };
 
             if let Some(listed) = listed_album(&list, user) {
-                let with_proofs = serde_json::from_str::<ListWithHandOvers>(&entry.list).ok();
-                let proofs = with_proofs.map(|it| it.hand_overs).filter(|proofs| !proofs.is_empty());
-                listing.hand_overs.extend(proofs.map(|proofs| (list.album, proofs)));
-
                 listing.albums.push(listed);
                 listing.lists.insert(list.album, (entry.cert, list));
             }
@@ -227,12 +195,9 @@ pub(super) async fn read_lists(
     // These calls can fail only if the node is ending.
     let (revocations, keeps_ops) = (answer.revocations, answer.member_ops.is_some());
     let _ = handle.with(move |node| take_central_revocations(node, revocations)).await;
-
-    // The hand-overs come before the ops, because they decide which successors' ops are wanted.
-    let Listing { albums, lists, hand_overs, unsigned_count } = Listing::of(answer.albums, user);
-    let _ = handle.with(move |node| node.take_hand_overs(hand_overs)).await;
     member_ops.exchange(handle, client, only).await?;
 
+    let Listing { albums, lists, unsigned_count } = Listing::of(answer.albums, user);
     let listed = lists.keys().copied().collect();
 
     let take_in = move |node: &mut Node| {

@@ -11,7 +11,6 @@ use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 use crdt::keys::Certificate;
-use crdt::succession::HandOverProof;
 
 use crate::program_versions;
 use crate::run::{Node, Snapshot};
@@ -26,8 +25,6 @@ const OLDER_SPACE: &str = "member-lists";
 pub(crate) struct MemberLists {
     /// The lists of the albums here, each with the device that has signed it.
     at_central: BTreeMap<AlbumId, (Certificate, AlbumList)>,
-    /// The proofs of hand-overs that those lists carry.
-    hand_overs: BTreeMap<AlbumId, Vec<HandOverProof>>,
     /// Whether the central keeps the ops about members. `None` until it has been asked.
     keeps_ops: Option<bool>,
     /// The albums with an unannounced change, each with a number that every further change raises.
@@ -113,16 +110,6 @@ impl Snapshot {
         album.members().any(|member| member.role == Role::None && is_listed(member.user))
     }
 
-    /// The proofs that the list of a successor carries for the members who have missed the hand-over. A newcomer to the successor
-    /// lacks the old album, and passes on those of the central's list.
-    pub(super) fn hand_overs_to_send(&self, album: &Album) -> Vec<HandOverProof> {
-        match album.continues() {
-            Some(old) if self.engine.album(&old).is_some() => self.engine.hand_over_proofs(album.id()),
-            Some(_) => self.central.lists.hand_overs.get(&album.id()).cloned().unwrap_or_default(),
-            None => Vec::new(),
-        }
-    }
-
     /// How to make the list of an album's members. `None` if the central's may know more, and this device has nothing to add.
     pub(super) fn list_to_send(&self, album: &Album) -> Option<ListToSend> {
         let (id, lists) = (album.id(), &self.central.lists);
@@ -197,17 +184,6 @@ impl Node {
         lists.retain(|id, _| self.engine.album(id).is_some() || self.left_out.contains(id));
         self.central.lists.at_central = lists;
         self.central.lists.keeps_ops = Some(keeps_ops);
-    }
-
-    /// Takes in the proofs of hand-overs that those lists carry.
-    pub(super) fn take_hand_overs(&mut self, proofs: BTreeMap<AlbumId, Vec<HandOverProof>>) {
-        let now = self.now();
-        for (successor, proofs) in &proofs {
-            self.engine.take_hand_over_proofs(now, *successor, proofs);
-        }
-
-        self.central.lists.hand_overs = proofs;
-        self.carry_out();
     }
 
     /// Notes that this device has just changed a role.

@@ -9,7 +9,8 @@ use std::sync::Arc;
 
 use central::proto::MemberOpsSummary;
 use central::{Client, ClientError};
-use crdt::id::{AlbumId, Digest};
+use crdt::fact::Role;
+use crdt::id::{AlbumId, Digest, UserId};
 use crdt::member_ops::{UncheckedOp, digest_of_ids};
 
 use crate::common::blocking;
@@ -25,10 +26,12 @@ pub(super) struct MemberOpExchange {
 /// How far the exchange about one album has come.
 #[derive(Default)]
 struct Progress {
+    /// The album's owner, according to the central.
+    owner: Option<UserId>,
     /// What the central had when it last listed the album.
     summary: Option<MemberOpsSummary>,
     /// The summary, and the version of the ops here, at the last exchange.
-    exchanged: Option<(Option<MemberOpsSummary>, (usize, usize))>,
+    exchanged: Option<(Option<MemberOpsSummary>, Version)>,
     /// How many ops were here then.
     own_count: usize,
     /// How many of the central's ops, from the first on, are here.
@@ -36,6 +39,29 @@ struct Progress {
     /// The ids of the ops that the central has, or was offered.
     known_there: BTreeSet<Digest>,
     has_refused: bool,
+}
+
+/// Changes whenever another exchange about an album may achieve more.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Version {
+    Here((usize, usize)),
+    /// The album may be the successor of one of these many albums, in which its owner is a member. Its ops then prove that.
+    Absent {
+        shared_count: usize,
+    },
+}
+
+impl Version {
+    /// `None` if the album's ops are of no use here.
+    fn of(node: &Node, id: AlbumId, owner: Option<UserId>) -> Option<Version> {
+        if node.engine.album(&id).is_some_and(crdt::Album::has_genesis) {
+            return Some(Version::Here(node.engine.member_ops_version(&id)));
+        }
+
+        let owner = owner.filter(|_| !node.left_out.contains(&id))?;
+        let shared_count = node.engine.albums().filter(|album| album.may(&owner, Role::Viewer)).count();
+        (shared_count > 0).then_some(Version::Absent { shared_count })
+    }
 }
 
 impl MemberOpExchange {
@@ -46,7 +72,8 @@ impl MemberOpExchange {
         let mut before = self.albums.take().unwrap_or_default();
         let with_progress = listing.albums.iter().map(|entry| {
             let progress = before.remove(&entry.album).unwrap_or_default();
-            (entry.album, Progress { summary: summaries.get(&entry.album).copied(), ..progress })
+            let summary = summaries.get(&entry.album).copied();
+            (entry.album, Progress { owner: Some(entry.owner), summary, ..progress })
         });
         self.albums = Some(with_progress.collect());
     }
@@ -73,17 +100,21 @@ impl MemberOpExchange {
     ) -> Result<(), ClientError> {
         let Some(albums) = self.albums.as_mut().filter(|_| !handle.is_offline()) else { return Ok(()) };
 
-        let ids: Vec<AlbumId> = albums.keys().copied().filter(|id| only.is_none_or(|it| it == *id)).collect();
+        let chosen = albums.iter().filter(|(id, _)| only.is_none_or(|it| it == **id));
+        let owners: Vec<(AlbumId, Option<UserId>)> = chosen.map(|(id, it)| (*id, it.owner)).collect();
         let read_versions = move |node: &mut Node| {
-            let is_here = |id: &AlbumId| node.engine.album(id).is_some_and(crdt::Album::has_genesis);
-            let wanted = ids.into_iter().filter(|id| is_here(id) || node.engine.is_about_to_follow(id));
-            wanted.map(|id| (id, node.engine.member_ops_version(&id))).collect::<Vec<_>>()
+            let version_of = |(id, owner)| Some((id, Version::of(node, id, owner)?));
+            owners.into_iter().filter_map(version_of).collect::<Vec<_>>()
         };
 
         for (id, version) in handle.with(read_versions).await.unwrap_or_default() {
             let progress = albums.entry(id).or_default();
             if progress.exchanged == Some((progress.summary, version)) {
                 continue;
+            }
+            if matches!(version, Version::Absent { .. }) {
+                *progress =
+                    Progress { owner: progress.owner, summary: progress.summary, ..Progress::default() };
             }
 
             match progress.exchange(handle, client, id).await {
