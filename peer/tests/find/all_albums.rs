@@ -175,7 +175,9 @@ fn whatever_gives_an_album_to_others_tells_of_a_part_that_another_album_hides() 
     for line in
         ["export files", "export prints --shown", "export --zip prints.zip --shown", "save 1.bmp saved.bmp"]
     {
-        assert_eq!(run(line)["may_show_more"], json!(["1.bmp"]), "{line}");
+        let reply = run(line);
+        assert_eq!(reply["may_show_more"], json!(["1.bmp"]), "{line}");
+        assert_eq!(reply["hidden_in"], json!({"family": ["1.bmp"]}), "{line}");
     }
 
     let link = run("publish space --url http://127.0.0.1:0 --tag sea");

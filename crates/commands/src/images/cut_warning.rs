@@ -14,6 +14,9 @@ pub(super) struct CutWarning {
     /// The names of such files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub may_show_more: Vec<String>,
+    /// Those of them that show a part which another album hides, by that album's name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub hidden_in: BTreeMap<String, Vec<String>>,
 }
 
 impl ReplyKeys for CutWarning {}
@@ -28,7 +31,7 @@ impl CutWarning {
         let stacks = node::stacks::current(node, album);
         let edits = Edits::of(album);
         let hidden = HiddenParts::in_other_albums(node, album);
-        let mut names = Vec::new();
+        let mut warning = CutWarning::default();
 
         for (file, name) in files {
             let photo = stacks.top_above(&file).unwrap_or(file);
@@ -36,25 +39,41 @@ impl CutWarning {
             let is_cut = lineage.iter().flat_map(|lineage| &lineage.steps).any(|step| has_cut(step));
             let lacks_cut = edits.undone_by(&stacks, photo, lineage.as_ref()).is_some();
 
-            if is_cut || lacks_cut || hidden.shown_by(file, lineage.as_ref()).is_some() {
-                names.push(name.clone());
-            }
+            warning.note_file(name, is_cut || lacks_cut, hidden.shown_by(file, lineage.as_ref()));
         }
-        CutWarning { may_show_more: names }
+        warning
+    }
+
+    /// Notes a file if it may show more than an edit of its own album, or shows what another album hides.
+    pub fn note_file(&mut self, name: &str, may_show_more: bool, uncovered: Option<UncoveredPhoto>) {
+        if may_show_more || uncovered.is_some() {
+            self.may_show_more.push(name.to_owned());
+        }
+        if let Some(album) = uncovered.and_then(|uncovered| uncovered.album) {
+            self.hidden_in.entry(album).or_default().push(name.to_owned());
+        }
     }
 
     fn warnings(&self) -> Vec<String> {
-        if self.may_show_more.is_empty() {
-            return Vec::new();
+        let mut warnings = Vec::new();
+        for (album, names) in &self.hidden_in {
+            let (album, images) = (clean(album), human::list_names(names, 5));
+            warnings.push(format!("these files show a part that the album {album} hides: {images}"));
+            warnings.push(format!("to pass on its edit, export from {album} with --shown"));
         }
 
-        let images = human::list_names(&self.may_show_more, 5);
-        vec![
-            format!(
+        let named: BTreeSet<&String> = self.hidden_in.values().flatten().collect();
+        let others: Vec<String> =
+            self.may_show_more.iter().filter(|it| !named.contains(it)).cloned().collect();
+        if !others.is_empty() {
+            let images = human::list_names(&others, 5);
+            warnings.push(format!(
                 "what an edit crops or hides may still be in these files, if only as a preview: {images}"
-            ),
-            "to pass on just an edit, have the album show it, and export with --shown".to_owned(),
-        ]
+            ));
+            warnings
+                .push("to pass on just an edit, have the album show it, and export with --shown".to_owned());
+        }
+        warnings
     }
 
     pub fn notes(&self) -> String {

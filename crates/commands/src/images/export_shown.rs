@@ -121,9 +121,7 @@ impl ExportShown {
 
             // Whoever selects a crop that the album does not show may expect to get that crop.
             let lacks_crop = selected.iter().all(|file| edits.shows_more(lineage.as_ref(), *file));
-            if lacks_crop || hidden.shown_by(picture, lineage.as_ref()).is_some() {
-                warning.may_show_more.push(name);
-            }
+            warning.note_file(&name, lacks_crop, hidden.shown_by(picture, lineage.as_ref()));
             pictures.push(picture);
         }
 
