@@ -1,6 +1,7 @@
 //! After a theft, the honest work of the stolen computer comes back, and nobody is let in whom the owner has not seen.
 
 use std::fs;
+use std::net::TcpListener;
 
 use serde_json::{Value, json};
 
@@ -165,6 +166,73 @@ fn the_words_and_the_vault_give_all_back_if_the_vault_is_read_after_revoking() {
     assert_has(&world, &desk, "trip", "thumb.bmp");
 }
 
+/// Alice revokes her computer on a new one that has no album yet, and that reaches no central server. The thief then goes on with
+/// the old computer. Returns the new one, and what `trip` showed at the revocation.
+fn revoke_before_the_album_arrives(world: &World) -> (Home<'_>, Value) {
+    let alice = begin(world);
+    alice.ok(&["remove-image", "blurred.bmp"]);
+    add_photo(world, &alice, "lake.bmp", 3);
+    let honest = contents(&alice);
+
+    let desk = recover(world, "desk");
+    desk.ok(&["devices"]);
+    let silent_server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = silent_server.local_addr().unwrap().to_string();
+    let revoked = desk.json(&[&REVOKE[..], &["--central", &address]].concat());
+    assert_eq!(revoked["albums"], json!([]), "{revoked}");
+
+    // The removal states no time, and builds on nothing that is late.
+    alice.ok(&["remove-image", "old.bmp"]);
+    alice.ok(&["add-user", "dave", "--role", "curator"]);
+    add_photo(world, &alice, "thief.bmp", 4);
+    alice.run(&["sync", "--timeout", "3s"], "");
+    (desk, honest)
+}
+
+fn assert_the_thiefs_work_is_on_hold(world: &World, desk: &Home<'_>, honest: &Value) {
+    assert_eq!(contents(desk), *honest);
+    assert_eq!(desk.json(&["held"])["held"].as_array().unwrap().len(), 3);
+    assert!(invitation_of(desk, "dave").is_some());
+
+    let status = printed(desk, &["status"]);
+    assert!(status.contains("3 of your changes in trip do not show"), "{status}");
+
+    add_photo(world, desk, "hill.bmp", 5);
+    world.home("dave").run(&["enter-album", "trip"], "");
+    assert_stays_out(world, "dave", "hill.bmp", 5);
+}
+
+#[test]
+fn what_a_thief_does_after_the_revocation_is_on_hold_in_an_album_that_comes_from_a_vault() {
+    let world = World::new();
+    let (desk, honest) = revoke_before_the_album_arrives(&world);
+
+    let recovered = printed(&desk, &recover_from("shelf"));
+    assert!(recovered.contains("on hold in trip: 3 changes of a revoked computer"), "{recovered}");
+
+    let _desk = desk.up(&[]);
+    assert_the_thiefs_work_is_on_hold(&world, &desk, &honest);
+}
+
+#[test]
+fn what_a_thief_does_after_the_revocation_is_on_hold_in_an_album_that_comes_from_a_member() {
+    let world = World::new();
+    let (desk, honest) = revoke_before_the_album_arrives(&world);
+
+    let (thiefs_peer, _bob) = (world.home("alice").up(&[]), world.home("bob").up(&[]));
+    world.sync(&["alice", "bob"]);
+    assert_eq!(thiefs_peer.end(), 0);
+
+    let _desk = desk.up(&[]);
+    desk.ok(&["enter-album", "trip"]);
+    world.sync(&["desk", "bob"]);
+    desk.ok(&REVOKE);
+
+    world.sync(&["desk", "bob"]);
+    assert_eq!(members(&world.home("bob")), members(&desk));
+    assert_the_thiefs_work_is_on_hold(&world, &desk, &honest);
+}
+
 #[test]
 fn a_repeated_edit_does_not_uncover_what_another_member_has_hidden() {
     let world = World::new();
@@ -217,7 +285,8 @@ fn a_thiefs_invitation_and_purge_are_not_accepted_with_the_rest() {
     let accepted = printed(&desk, &["held", "accept", "alice", "--yes"]);
     assert!(accepted.contains("let dave in as contributor (only by its id)"), "{accepted}");
     assert!(accepted.contains("3 commands still on hold"), "{accepted}");
-    assert_ne!(desk.run(&["held", "accept", "alice", "--yes"], "").code, 0);
+    let again = desk.run(&["held", "accept", "alice", "--yes"], "");
+    assert!(again.code == 4 && again.err.contains("nothing else is left"), "{again:?}");
 
     assert_eq!(members(&desk), ["alice owner", "bob contributor", "eve contributor"]);
     assert_eq!(desk.names(), ["old.bmp", "blurred.bmp", "lake.bmp"]);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crdt::keys::KeyPair;
 use futures_util::StreamExt;
 use messages::Progress;
+use node::account::revoke_ops::record_revocations;
 use node::vaults::{KeptAccount, Library, Place, Search, Site, SpareKey, patiently};
 
 use crate::account::new_device::RecoveredAccount;
@@ -137,7 +138,7 @@ impl FoundVaults {
         libraries.retain(|(_, marker)| marker.is_used_by(&me));
 
         let turn = node.successions().turn().await;
-        let lent_root = node.vaults.lend_root(root);
+        let lent_root = node.vaults.lend_root(root.clone());
         let mut albums = BTreeSet::new();
         let total = sites.len() as u64;
         for (done, site) in (0..).zip(sites) {
@@ -157,6 +158,9 @@ impl FoundVaults {
         }
         drop(lent_root);
         Box::pin(node::succession::sort_recovered(node, albums.iter().copied().collect(), turn)).await?;
+
+        // Fetching the photos can take hours, and whomever a revoked computer has let in must not be served meanwhile.
+        Box::pin(record_revocations(node, &root)).await;
 
         let (kept, found, chooses_centrals) = (account.clone(), albums.clone(), may_choose_central(node));
         let take_over = move |node: &mut Node| {
@@ -184,6 +188,9 @@ impl FoundVaults {
         let ids: Vec<AlbumId> = albums.iter().copied().collect();
         node.with(move |node| enter_one_of(node, &ids)).await?;
         let vaults = waiting::exchange_all(node, albums.clone(), Until::Fetched, progress_sender).await?;
+
+        // The history may be whole only now, and the reply has to say what the revocations put on hold.
+        Box::pin(record_revocations(node, &root)).await;
 
         let mut cause = None;
         let mut files: BTreeSet<BlobHash> = BTreeSet::new();

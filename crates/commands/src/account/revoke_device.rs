@@ -129,12 +129,14 @@ async fn revoke(
         let before = Box::new(node.snapshot());
         // This also stores the revocation. So if anything fails from here on, the central still gets it when this node
         // signs in there next.
-        node.learn_revocation(&revocation_for_albums);
+        let is_new = node.learn_revocation(&revocation_for_albums);
         node.begin_receipt(subject);
 
+        // Typing the command again must not make valid what the device has done since the first time.
+        let write_op = if is_new { Node::write_revoke_op } else { Node::write_late_revoke_op };
         let mut written_ops = Vec::new();
         for album in node.unaware_albums(&user, &device) {
-            written_ops.push(node.write_revoke_op(&root_for_albums, album, device).map_err(edit_failure)?);
+            written_ops.push(write_op(node, &root_for_albums, album, device).map_err(edit_failure)?);
         }
         Ok::<_, Failure>((written_ops, before))
     };

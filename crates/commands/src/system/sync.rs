@@ -300,12 +300,15 @@ impl Sync {
                 return Err(no_copy_failure(state));
             }
             if is_late {
-                let failure = timeout_failure(state.report, is_nobody_online, timeout_ms);
-
                 // Members do not answer a removed one, so they only seem to be offline.
                 let refusal = node
                     .with(move |node| rights::refusal_of_removed(node, album_here(node, id).ok()?))
                     .await?;
+
+                // They do not tell a removed one what they have either, so nothing can be said to have reached them.
+                state.report.to_send.take_if(|unsent| refusal.is_some() && unsent.bytes == 0);
+
+                let failure = timeout_failure(state.report, is_nobody_online, timeout_ms);
                 return Err(match refusal {
                     Some(Failure { message, hint, .. }) => Failure { message, hint, ..failure },
                     None => failure,

@@ -6,6 +6,7 @@
 //! encrypts with it. Only a few commands need the root key: those that approve or revoke a device, show the recovery words
 //! or leave an encrypted copy of it at the central ([`escrow`]).
 
+mod before_revocation;
 pub mod called;
 pub mod devices;
 pub mod display_names;

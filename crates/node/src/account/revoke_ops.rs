@@ -6,12 +6,14 @@
 
 use std::time::Duration;
 
+use crdt::fact::Fact;
 use crdt::id::{AlbumId, Incarnation, PublicKey};
 use crdt::keys::KeyPair;
-use crdt::{Album, Author};
+use crdt::{Album, Author, Draft};
 use engine::{EditError, Reception};
 use tokio::time::Instant;
 
+use super::before_revocation::album_before;
 use crate::common::blocking;
 use crate::run::{Durable, Handle, Node, Snapshot, clock_ms};
 
@@ -65,7 +67,7 @@ impl Snapshot {
 }
 
 impl Node {
-    /// Writes the op that revokes one of the user's devices in an album.
+    /// Writes the op that revokes one of the user's devices in an album. All that the album has of that device stays valid.
     #[doc(hidden)]
     pub fn write_revoke_op(
         &mut self,
@@ -81,12 +83,31 @@ impl Node {
         Ok(self.durable(token))
     }
 
+    /// As [`Node::write_revoke_op`], for a revocation that this computer has known for some time. What the device has done since
+    /// then is put on hold.
+    #[doc(hidden)]
+    pub fn write_late_revoke_op(
+        &mut self,
+        root: &KeyPair,
+        id: AlbumId,
+        device: PublicKey,
+    ) -> Result<Durable, EditError> {
+        let album = self.engine.album(&id).ok_or(EditError::NoAlbum)?;
+        let earlier = self.revoked_since(&device).and_then(|since_ms| album_before(album, device, since_ms));
+        let Some(mut earlier) = earlier else { return self.write_revoke_op(root, id, device) };
+
+        let author = Author::root(root.clone(), Incarnation(crate::random_bytes()));
+        let draft = Draft { facts: vec![Fact::Revoke { device, at: clock_ms() }], removes: Vec::new() };
+        let ops = earlier.author(&author, draft)?;
+        Ok(self.store_and_take(id, ops))
+    }
+
     fn write_due_revoke_ops(&mut self, root: &KeyPair) -> Vec<Durable> {
         let mut writes = Vec::new();
         for (device, mut albums) in self.unrecorded_revocations() {
             albums.retain(|album| self.has_whole_history(*album) && !crate::common::has_quit(self, album));
             writes.extend(
-                albums.into_iter().filter_map(|album| self.write_revoke_op(root, album, device).ok()),
+                albums.into_iter().filter_map(|album| self.write_late_revoke_op(root, album, device).ok()),
             );
         }
         writes

@@ -108,6 +108,17 @@ impl Node {
         }
     }
 
+    /// Stores ops that were signed here on another copy of the album, and puts them into the engine's copy at once.
+    pub(crate) fn store_and_take(&mut self, album: AlbumId, ops: Vec<Arc<Op>>) -> Durable {
+        // The ops on which these build must reach the disk first.
+        self.carry_out();
+
+        let (token, now) = (self.engine.begin_write(album), self.now());
+        self.persist(token, album, &ops);
+        self.engine.take_stored(now, album, ops);
+        self.durable(token)
+    }
+
     /// Called when a write of the engine's has ended: tells the engine, and whoever waits for the write.
     pub(super) fn on_persisted(&mut self, token: Token, album: AlbumId, result: Result<(), CommitError>) {
         let waiters = self.pending_writes.remove(&token).unwrap_or_default();

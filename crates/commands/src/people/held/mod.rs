@@ -417,7 +417,8 @@ fn why_not_acceptable(
 ) -> Failure {
     if !only_by_id.is_empty() {
         let hint = "/held shows what each change does; /held accept ID accepts one";
-        return Failure::new(Code::Denied, page::ONLY_BY_ID, hint);
+        let message = format!("nothing else is left to accept; {}", page::ONLY_BY_ID);
+        return Failure::new(Code::NotFound, message, hint);
     }
     if let Some(needed_role) = chosen.iter().find_map(|command| role_to_accept(album, command)) {
         return rights::missing_role_failure(needed_role, node.my_role(album));

@@ -52,6 +52,8 @@ pub enum Subject {
 #[derive(Clone, Default)]
 pub(crate) struct ShutOut {
     revocations: Arc<revocations::Revocations>,
+    /// See [`Node::revoked_since`].
+    own_times: Arc<BTreeMap<PublicKey, u64>>,
     /// The albums from which the user was told that a signed op removes them.
     told_own_removals: Arc<BTreeSet<AlbumId>>,
     receipts: Arc<BTreeMap<Subject, receipts::Receipt>>,
@@ -62,6 +64,7 @@ impl ShutOut {
     pub(crate) fn load(db: &Db) -> Result<Self, store::ReadError> {
         Ok(ShutOut {
             revocations: Arc::new(revocations::Revocations::load(db)?),
+            own_times: Arc::new(revocations::load_own_times(db)?),
             told_own_removals: Arc::default(),
             receipts: Arc::new(receipts::load(db)?),
             restored: Arc::new(restored::Restored::load(db)?),

@@ -11,10 +11,12 @@ use crdt::keys::Revocation;
 use store::Db;
 
 use crate::news;
-use crate::run::Node;
+use crate::run::{Node, clock_ms};
 
 /// The database's space of the user's own revocations, by device. Earlier releases read it, and refuse each key in it.
 pub(crate) const OWN_SPACE: &str = "revoked";
+/// The space of the times at which this computer first knew of the user's own revocations, by device.
+const OWN_TIMES_SPACE: &str = "revoked-since";
 /// The space of other users' revocations, by user and device.
 const OTHERS_SPACE: &str = "revoked-of-others";
 /// Most revocations of other users. When the set is full, a further one can only take the place of a less deserving one.
@@ -24,6 +26,13 @@ const CHECKS_PER_TURN_MAX: usize = 512;
 
 #[derive(Clone, Default)]
 pub(super) struct Revocations(BTreeMap<UserId, BTreeMap<PublicKey, Revocation>>);
+
+pub(super) fn load_own_times(db: &Db) -> Result<BTreeMap<PublicKey, u64>, store::ReadError> {
+    let read = |(key, value): store::KeyValue| {
+        Some((PublicKey(key.try_into().ok()?), serde_json::from_slice(&value).ok()?))
+    };
+    Ok(db.scan(OWN_TIMES_SPACE, b"")?.into_iter().filter_map(read).collect())
+}
 
 /// What a further revocation needs in order to be kept.
 #[derive(Debug, PartialEq, Eq)]
@@ -128,6 +137,9 @@ impl Node {
             }
 
             if Some(user) == me {
+                let since_ms = clock_ms();
+                Arc::make_mut(&mut self.shut_out.own_times).insert(device, since_ms);
+                self.put_json(OWN_TIMES_SPACE, &device.0, &since_ms);
                 self.put_json(OWN_SPACE, &device.0, &revocation);
             } else {
                 self.put_json(OTHERS_SPACE, &[user.0, device.0].concat(), &revocation);
@@ -140,6 +152,11 @@ impl Node {
             self.access_changed();
         }
         kept
+    }
+
+    /// When this computer first knew that the user has revoked a device, in ms since 1970. Earlier releases did not note that.
+    pub(crate) fn revoked_since(&self, device: &PublicKey) -> Option<u64> {
+        self.shut_out.own_times.get(device).copied()
     }
 
     /// Adds a revocation in memory only.
