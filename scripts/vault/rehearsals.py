@@ -4,6 +4,10 @@
   2. After the rehearsal, `status` counts no photo as in the vault that `recover` does not bring.
   3. `status` stops counting a vault at once if it is deleted from its drive, and not if the drive is unplugged.
   4. `sync` repairs what a rehearsal has found.
+  5. `status` on the new computer counts no photo that did not come, and has a problem for them. A late pack counts once it is there.
+  6. `status` does not show an earlier success after a rehearsal has failed.
+
+Before the seeds, each kind of damage in `FIXED_CASES` is played once.
 
 CALOTYPE names the program. All seeds begin with copies of one home and one vault. The drive is read-only while it is judged, so
 that no repair comes between the commands.
@@ -30,6 +34,7 @@ PHOTO_BYTES = 70_000
 DRIVE_SIZE = "size=100m"
 # A rehearsal finds the damaged packs that a damaged log file names only after the log was repaired.
 REPAIR_ROUNDS = 2
+FIXED_CASES = ("cut_packs", "delete_packs", "delete_album")
 
 
 def mount(*words: str | Path) -> None:
@@ -82,6 +87,7 @@ class World:
             self.alice("add-image", photo, "--album", album)
             self.alice("caption", photo.name, f"in {album}", "--album", album)
         self.alice(*SYNC)
+        self.alice("rehearse")
 
         self.digests = digests_of(self.alice)
         assert len(self.digests) == len(ALBUMS), self.digests
@@ -103,7 +109,8 @@ class World:
 
 
 class Seed:
-    def __init__(self, world: World, number: int) -> None:
+    def __init__(self, world: World, number: int, case: str | None = None) -> None:
+        self.case = case
         self.world = world
         self.alice = world.alice
         self.random = random.Random(number)
@@ -111,7 +118,7 @@ class Seed:
         self.digests = world.digests
         world.reset()
 
-        self.is_copy = self.random.random() < 0.3
+        self.is_copy = self.random.random() < 0.3 and not case
         self.place = world.vault
         if self.is_copy:
             self.place = shutil.copytree(world.vault, world.drive / "copy")
@@ -158,6 +165,19 @@ class Seed:
         for path in files[kept_count:]:
             path.unlink()
 
+    def album_folder(self) -> Path:
+        return min(self.place.glob("*/log")).parent
+
+    def cut_packs(self) -> None:
+        for path in files_in(self.album_folder() / "packs"):
+            os.truncate(path, 500)
+
+    def delete_packs(self) -> None:
+        shutil.rmtree(self.album_folder() / "packs")
+
+    def delete_album(self) -> None:
+        shutil.rmtree(self.album_folder())
+
     def fill_drive(self) -> None:
         usage = os.statvfs(self.world.drive)
         size = (usage.f_blocks - usage.f_bfree) * usage.f_frsize + self.random.randrange(4 * PHOTO_BYTES)
@@ -181,7 +201,8 @@ class Seed:
         """Returns whether the vault was still good."""
         damages: list[Callable[[], None]] = [self.cut, self.change, self.delete] * 3
         damages += [self.put_back_old, self.copy_half, self.fill_drive] * 2 + [self.unplug_and_delete]
-        for damage in self.random.sample(damages, self.random.choice([1, 1, 1, 2, 3])):
+        chosen = [getattr(self, self.case)] if self.case else self.random.sample(damages, self.random.choice([1, 1, 1, 2, 3]))
+        for damage in chosen:
             self.story.append(f"{damage.__name__}:")
             damage()
 
@@ -189,6 +210,11 @@ class Seed:
         rehearsal = self.alice.attempt("rehearse", self.place)
         self.story.append(f"\nrehearse {self.place.name}: {rehearsal.stdout}")
         counted = self.world.count_in_vault()
+        if not self.is_copy and rehearsal.returncode != 0:
+            (shown,) = json.loads(self.alice.attempt("status").stdout)["rehearsals"]
+            assert shown["faults"] or not shown["date"], f"status shows a success: {shown}"
+        if self.case == "delete_album":
+            assert any(f"in {album}, a restore would lack the whole album" in rehearsal.stdout for album in ALBUMS), "no album is named"
 
         new = Machine(self.world.folder, "new")
         recovery = new.attempt("recover", "alice", "--vault", self.place, "--words-file", "../words", "--password-file", "password")
@@ -199,12 +225,34 @@ class Seed:
         has_all = has_all and digests_of(new) == self.digests
         assert (rehearsal.returncode == 0) == has_all, f"rehearse ended with {rehearsal.returncode}, and all came back: {has_all}"
 
+        recovered = sum(photo.read_bytes() in blobs for photo in self.world.photos)
+        if json.loads(recovery.stdout.splitlines()[-1]).get("vault"):
+            self.judge_new_computer(new, recovered, lacks_originals="did not come in" in recovery.stdout)
         if not self.is_copy:
-            recovered = sum(photo.read_bytes() in blobs for photo in self.world.photos)
             assert counted <= recovered and (counted == recovered or not has_all), f"status counts {counted}, and {recovered} came back"
         if not self.is_copy and not has_all:
             self.repair()
         return has_all
+
+    def judge_new_computer(self, new: Machine, recovered: int, lacks_originals: bool) -> None:
+        def read_status() -> tuple[int, bool]:
+            status = json.loads(new.attempt("status").stdout)
+            return status["safety"]["in_vault"], any(job["state"] == "attention" for job in status["jobs"])
+
+        for moment in ("recover", "rehearse"):
+            counted, has_problem = read_status()
+            assert counted <= recovered, f"after {moment} the new computer counts {counted}, and {recovered} came"
+            assert has_problem or not lacks_originals, f"after {moment} the new computer has no problem"
+            new.attempt("rehearse")
+
+        # The packs were only late, as in a folder that a sync program fills.
+        if self.case in ("cut_packs", "delete_packs"):
+            self.world.remount("rw")
+            replace_folder(self.world.folder / "damaged-vault", self.place)
+            shutil.copytree(self.world.folder / "whole-vault", self.place, dirs_exist_ok=True)
+            new(*SYNC)
+            assert read_status() == (sum(photo.read_bytes() in blobs_of(self.alice) for photo in self.world.photos), False), "late packs do not count"
+            replace_folder(self.place, self.world.folder / "damaged-vault")
 
     def has_damaged(self, pattern: str) -> bool:
         """Whether such a file is missing or changed. One that is missing with its whole folder inside the vault does not count."""
@@ -241,13 +289,13 @@ def play_seeds(folder: Path, numbers: range) -> int:
     world = World(folder)
 
     failed_count = good_count = 0
-    for number in numbers:
-        seed = Seed(world, number)
+    for number, case in [(0, case) for case in FIXED_CASES] + [(number, None) for number in numbers]:
+        seed = Seed(world, number, case)
         try:
             good_count += seed.play()
         except AssertionError as error:
             failed_count += 1
-            print(f"SEED {number}: {error}\n{' '.join(seed.story)}", flush=True)
+            print(f"SEED {case or number}: {error}\n{' '.join(seed.story)}", flush=True)
 
     print(f"{len(numbers)} seeds, {failed_count} failed, {good_count} vaults were still good, {sum(os.times()[:4]):.0f} s of processor time")
     return failed_count

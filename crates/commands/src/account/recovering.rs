@@ -209,6 +209,9 @@ impl FoundVaults {
             report.photos += result.files.len() as u64;
             files.extend(result.files);
             if !result.missing.is_empty() {
+                for vault in node.vaults.of(album) {
+                    Box::pin(vault.account_for_missing_photos()).await?;
+                }
                 cause =
                     cause.or(statuses.into_iter().find_map(|vault| vault.error).map(|error| error.message));
                 report.missing.push(MissingPhotos { album: result.name, names: result.missing });

@@ -57,7 +57,7 @@ pub(super) async fn bring_settings(node: &Handle, kept: &KeptAccount) -> Result<
 
 impl VaultSettings {
     pub(super) fn notes(&self) -> String {
-        let RecoveredSettings { added, left_out, notify_url, protections_off } = &self.outcome;
+        let RecoveredSettings { added, left_out_reasons, notify_url, protections_off, .. } = &self.outcome;
         let list = |items: &[String]| terminal::clean::clean_uncut(&items.join(", ")).to_string();
 
         let computer = shorten(&self.computer, DEVICE_NAME_COLUMNS);
@@ -68,8 +68,8 @@ impl VaultSettings {
             notes += &format!("now set here: {}\n", list(added));
             notes += &format!("if calotype is running, they take effect when you {}\n", node::RESTART_ADVICE);
         }
-        if !left_out.is_empty() {
-            notes += &format!("not taken over: {}\n", list(left_out));
+        for reason in left_out_reasons {
+            notes += &format!("not taken over: {}\n", terminal::clean::clean_uncut(reason));
         }
         if let Some(url) = notify_url {
             let url = as_argument(&terminal::clean::clean_uncut(url)).to_string();

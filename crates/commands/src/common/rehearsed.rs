@@ -46,7 +46,8 @@ impl RehearsedCopy {
         };
 
         self.date = self.date.take().into_iter().chain([rfc3339(result.at)]).min();
-        self.albums += 1;
+        self.albums += u64::from(!result.is_missing);
+        self.albums_not_rehearsed += u64::from(result.is_missing);
         self.photos += result.photos;
         self.photos_read += result.photos_read;
         self.photos_not_stored += result.photos_not_stored;
@@ -55,6 +56,7 @@ impl RehearsedCopy {
 
         let lacking = result.fault.or(result.shortfall);
         self.faults.extend(lacking.map(|lacking| format!("in {album}, a restore would lack {lacking}")));
+        self.add_lacking(result.library_lacks);
     }
 
     /// Adds what the copy lacks outside of single albums.

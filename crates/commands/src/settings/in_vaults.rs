@@ -65,8 +65,11 @@ fn kept_of(text: &str) -> Option<SettingValues> {
 pub(crate) struct RecoveredSettings {
     /// The keys that config.toml has got, each with its value.
     pub added: Vec<String>,
-    /// The keys that have another value here.
+    /// The keys whose values were not taken over.
     pub left_out: Vec<String>,
+    /// For each of them: the key, the vault's value and the reason, in words.
+    #[serde(default)]
+    pub left_out_reasons: Vec<String>,
     /// The vault's value of that setting, if this computer has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub notify_url: Option<String>,
@@ -89,14 +92,26 @@ pub(crate) fn recover(file: &Path, values: &SettingValues, is_of_revoked: bool) 
             continue;
         }
 
-        let is_trusted = !(is_of_revoked && key == DHT);
-        let may_add = !before.contains_key(key) && is_trusted && is_harmless(key, value);
+        let objection = if before.contains_key(key) {
+            Some("this computer has another value")
+        } else if is_of_revoked && key == DHT {
+            Some("a revoked computer has written it")
+        } else {
+            harm_of(key, value)
+        };
 
         // A value of JSON is one of TOML too. The change is checked as one that was typed.
-        let change = SettingChange::of_file(file, key, value.to_string()).filter(|_| may_add);
+        let change = SettingChange::of_file(file, key, value.to_string()).filter(|_| objection.is_none());
         match change.map(|change| change.write(false)) {
             Some(Ok(changed)) => recovered.added.push(format!("{key} {}", changed.value)),
-            _ => recovered.left_out.push(key.clone()),
+            _ => {
+                let reason = objection.unwrap_or("it cannot be set here");
+
+                // That address may have a password in it.
+                let shown = if key == NOTIFY_URL { key.clone() } else { format!("{key} = {value}") };
+                recovered.left_out.push(key.clone());
+                recovered.left_out_reasons.push(format!("{shown}, because {reason}"));
+            }
         }
     }
 
@@ -114,12 +129,20 @@ pub(crate) fn recover(file: &Path, values: &SettingValues, is_of_revoked: bool) 
     recovered
 }
 
-/// A thief may have written the setting. With a short delay, a purge by the thief would delete photos before anybody could cancel them.
-fn is_harmless(key: &str, value: &serde_json::Value) -> bool {
+/// Why a setting is not safe to take, as a thief may have written it. With a short delay, a purge by the thief would delete photos
+/// before anybody could cancel it.
+fn harm_of(key: &str, value: &serde_json::Value) -> Option<&'static str> {
     let is_kept = kept_of(&format!("{key} = {value}")).is_some_and(|kept| kept.contains_key(key));
     let delay = || parse_purge_delay(toml::Value::deserialize(value).ok()?, &Origin::Default).ok();
 
-    is_kept && (key != "purge_delay" || delay().is_some_and(|delay| delay >= PURGE_DELAY))
+    if !is_kept {
+        return Some("each computer has its own");
+    }
+
+    let is_too_short = key == "purge_delay" && delay().is_none_or(|delay| delay < PURGE_DELAY);
+    is_too_short.then_some(
+        "a thief could have shortened it to hurry a purge; if it is yours, set it with /config set",
+    )
 }
 
 #[cfg(test)]
@@ -147,6 +170,7 @@ mod tests {
             recovered.left_out,
             ["device_name", "home", "lan", "of_a_newer_version", "purge_delay", "verify"]
         );
+        assert!(recovered.left_out_reasons[4].starts_with(r#"purge_delay = "0s", because a thief"#));
         assert_eq!(recovered.notify_url.as_deref(), Some("https://example.com/topic"));
         assert_eq!(recovered.protections_off, ["strip_gps", "lan", "port_mapping"]);
     }

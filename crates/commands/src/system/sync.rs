@@ -182,6 +182,12 @@ impl Command for Sync {
         }
         report.jobs.retain(|job| job.state != node::jobs::JobState::Fine);
 
+        // Waiting longer does not bring files that the vault does not have.
+        let failure = failure.map(|failure| match report.fix_for_stuck_vault() {
+            Some(hint) => Failure { hint, ..failure },
+            None => failure,
+        });
+
         // Nobody links with a revoked computer, which would look as if nobody were there to sync with.
         let refusal = if quiet { None } else { rights::refuse_if_revoked(node).await.err() };
         report.synced &= refusal.is_none();
@@ -382,6 +388,17 @@ impl SyncReport {
             0 => "not in sync with any vault".to_owned(),
             good_count => format!("in sync with {good_count} of its {used_count} vaults"),
         }
+    }
+
+    /// What to do about a vault from which files are still to come, if it needs attention.
+    fn fix_for_stuck_vault(&self) -> Option<String> {
+        let is_fetching = |job: &&JobStatus| {
+            self.vaults.iter().any(|vault| vault.name == job.name && vault.state == VaultState::Fetching)
+        };
+        let of_album =
+            |job: &&JobStatus| job.kind == JobKind::Vault && job.album.as_ref() == Some(&self.album);
+
+        self.jobs.iter().filter(of_album).filter(is_fetching).find_map(|job| job.fix.clone())
     }
 
     /// A vault that has nothing left to send may still need attention, for example because it has lost an original.

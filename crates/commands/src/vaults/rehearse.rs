@@ -15,9 +15,9 @@ const NAMED_MAX: usize = 5;
 
 /// Test that your vaults or a backup can be restored
 ///
-/// The command reads the history and all photos of all your albums, as a new computer would. It writes nothing to the
-/// storage, so it also works on a read-only disk. If anything is damaged or missing there, the exit code is 7.
-/// /sync then sends it to a vault again.
+/// The command reads the history and all photos of all your albums, as a new computer would. It also works on a read-only
+/// disk. A vault in use is updated and repaired meanwhile, as during any command; a backup or a copy is only read. If anything
+/// is still damaged or missing, the exit code is 7. /sync then sends it to a vault again.
 ///
 /// A vault is opened with this computer's key, and only what is also encrypted for your recovery words counts. The words
 /// themselves are tested by /confirmWords.
@@ -138,6 +138,7 @@ async fn rehearse_vaults(
 
         // A server that does not answer would make each further album in its library wait as long.
         let mut is_server_away = false;
+        let mut judged_vault = None;
         for (album, vault) in group {
             albums_left.remove(&vault.album());
             if is_server_away {
@@ -150,12 +151,16 @@ async fn rehearse_vaults(
             is_server_away = is_away && vault.library().is_some() && !vault.place().is_folder();
 
             first_failure = first_failure.or(result.as_ref().err().cloned());
+            judged_vault = result.is_ok().then_some(vault).or(judged_vault);
             copy.add(&album, result.ok());
         }
 
-        if let Some(library) = library.filter(|_| copy.albums > 0) {
+        if let Some((library, judged_vault)) = library.zip(judged_vault) {
             match Box::pin(library.rehearse_rest(node, std::slice::from_ref(&library.place))).await {
-                Ok(lacking) => copy.add_lacking(lacking),
+                Ok(lacking) => {
+                    judged_vault.note_library_lacks(lacking.clone()).await;
+                    copy.add_lacking(lacking);
+                }
                 Err(failure) => first_failure = first_failure.or(Some(failure)),
             }
         }

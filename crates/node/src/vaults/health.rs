@@ -8,8 +8,8 @@ use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 use vault::{Marker, Unreadable};
 
-use super::Vault;
 use super::visiting::State;
+use super::{Library, Vault};
 use crate::common::blocking;
 use crate::custody::further::Presence;
 use crate::run::clock_ms;
@@ -22,6 +22,8 @@ const DISK_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 const GONE_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 /// How many of the lost originals are named.
 const LOST_NAMED: usize = 20;
+/// How many of the awaited originals a message names.
+const AWAITED_NAMED: usize = 5;
 
 /// How a vault is doing. Times are in ms since 1970.
 #[derive(Debug, Clone, PartialEq)]
@@ -64,6 +66,16 @@ pub(super) struct Record {
 impl Record {
     pub fn has_error(&self) -> bool {
         self.error.is_some()
+    }
+
+    /// Whether a visit has left nothing to send since the vault was made, or was found empty.
+    pub fn has_succeeded(&self) -> bool {
+        self.last_success.is_some()
+    }
+
+    /// Call this when the vault was found empty.
+    pub fn forget_success(&mut self) {
+        self.last_success = None;
     }
 
     /// Has the log files that are incomplete now called damaged at once, as a person has asked for a check.
@@ -131,8 +143,37 @@ impl State {
             Some(library) => (&library.place.address, " --all-albums"),
             None => (&place.address, ""),
         };
+        if self.progress.is_library_left {
+            let message = format!("the album's folder is missing in the vault at {top}");
+            return Some(Failure::new(
+                Code::Unreachable,
+                message,
+                "it is filled again once the disk can be written to",
+            ));
+        }
+
         let message = format!("there is no vault at {top} any more, although its disk was plugged in");
         Some(Failure::new(Code::Unreachable, message, format!("/addVault PLACE{flag} fills it again")))
+    }
+
+    /// The failure if originals that are not on this computer are only in packs that are missing or too short.
+    fn awaited_failure(&self, engine: &Engine) -> Option<Failure> {
+        let absent = self.awaited.iter().filter(|(blob, _)| !engine.is_here(blob));
+        let mut names: Vec<String> = absent.map(|(_, name)| name.clone()).collect();
+        if names.is_empty() {
+            return None;
+        }
+        names.sort();
+
+        let count = terminal::human::count(names.len() as u64, "original is", "originals are");
+        Some(Failure::new(
+            Code::Damaged,
+            format!(
+                "{count} missing or incomplete there: {}",
+                terminal::human::list_names(&names, AWAITED_NAMED)
+            ),
+            "if a sync program is still bringing the folder, let it finish; if not, you need another copy",
+        ))
     }
 
     pub(super) fn lacking_count(&self) -> u64 {
@@ -194,6 +235,12 @@ impl Vault {
             _ => (error, failing_since),
         };
 
+        // The same goes for packs that have not arrived.
+        let error = match error {
+            Some(error) if error.code != Code::Unreachable => Some(error),
+            other => state.awaited_failure(engine).or(other),
+        };
+
         let lacking_files = state.lacking_count();
         let (lost_files, lost_names) = state.lost_names(engine);
 
@@ -247,7 +294,17 @@ impl Vault {
                 && !has_log()
                 && Presence::of_missing_copy(&folder, disk.as_deref()) == Presence::Gone
         };
-        tokio::time::timeout(GONE_WAIT, blocking(look)).await.unwrap_or(false)
+        let is_gone = tokio::time::timeout(GONE_WAIT, blocking(look)).await.unwrap_or(false);
+
+        let is_library_left = is_gone && Box::pin(self.is_library_there()).await;
+        self.state().progress.is_library_left = is_library_left;
+        is_gone
+    }
+
+    /// Whether it belongs to a library whose marker can be read now.
+    pub(super) async fn is_library_there(&self) -> bool {
+        let Some(library) = self.library() else { return false };
+        matches!(Library::marker_at(&library.place).await, Ok(Some(_)))
     }
 
     /// Disks are compared only while both are there, since sticks that take turns in one port get the same number.

@@ -144,10 +144,11 @@ impl Vault {
         store.put(Marker::PATH, Marker::new(self.id, self.album).text().into()).await?;
 
         // If it was emptied, log files may be left that name packs which are gone.
-        self.handle.vaults.change_in_memory((self.album, self.id), |choices| {
+        super::remember(&self.handle, (self.album, self.id), |choices| {
             choices.listed = None;
-            choices.rehearsal = None;
-        });
+            choices.rehearsal.take_if(|last| !last.has_found_nothing());
+        })
+        .await;
         Ok(true)
     }
 }

@@ -83,7 +83,7 @@ impl Vault {
 
             // `status` must not count a deleted vault, although it may end before the vault's turn for a visit.
             let key = (self.album, self.id);
-            if !self.handle.vaults.record_of(key).is_gone && self.is_gone_from_its_disk().await {
+            if self.is_gone_from_its_disk().await && !self.handle.vaults.record_of(key).is_gone {
                 super::remember(&self.handle, key, |choices| choices.record.is_gone = true).await;
             }
             let is_gone = self.handle.vaults.record_of(key).is_gone;

@@ -2,7 +2,8 @@
 //! the others.
 //!
 //! In a folder, a sync program may bring a log file before the packs that it names. So a pack that another computer has written
-//! counts as lost only when this computer has missed it for an hour.
+//! counts as lost only when this computer has missed it for an hour. Until then it is *awaited*: it is no copy of anything,
+//! but the log does not call it lost, and nobody sends its files again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -52,12 +53,55 @@ impl Vault {
         let packs: Vec<Arc<Pack>> = sound.cloned().collect();
         let awaited = if packs.is_empty() { BTreeMap::new() } else { self.compare_sizes(packs).await? };
 
+        let mut has_changed = false;
         remember(&self.handle, (self.album, self.id), |choices| {
+            has_changed = choices.awaited_packs != awaited;
             choices.listed = Some(clock_ms());
             choices.awaited_packs = awaited;
         })
         .await;
+
+        if has_changed {
+            self.take_stock().await?;
+        }
         Ok(())
+    }
+
+    /// Finds out which packs to blame for photos that did not come, and remembers that. It needs no visit that can write.
+    #[doc(hidden)]
+    pub async fn account_for_missing_photos(&self) -> Result<()> {
+        self.ask_for_listing();
+        if let Err(failure) = Box::pin(self.list_packs_if_due()).await {
+            tracing::info!("the packs of a vault are listed later: {}", failure.message);
+        }
+
+        self.store_unlogged().await;
+        self.take_stock().await
+    }
+
+    /// Counts the awaited packs again that have come.
+    pub(super) async fn notice_arrived_packs(&self) -> Result<()> {
+        let key = (self.album, self.id);
+        let awaited = self.handle.vaults.choices(key).awaited_packs;
+        if awaited.is_empty() {
+            return Ok(());
+        }
+        let Ok(listing) = self.list_packs().await else { return Ok(()) };
+
+        let survey = self.survey();
+        let has_arrived = |pack: &&Arc<Pack>| {
+            awaited.contains_key(&pack.name) && listing.has(&pack.name.pack_path(), pack.file_bytes())
+        };
+        let arrived: BTreeSet<Name> = survey.packs().filter(has_arrived).map(|pack| pack.name).collect();
+        if arrived.is_empty() {
+            return Ok(());
+        }
+
+        remember(&self.handle, key, |choices| {
+            choices.awaited_packs.retain(|name, _| !arrived.contains(name))
+        })
+        .await;
+        self.take_stock().await
     }
 
     /// Returns the packs that may still arrive, each with the time since which it is missed.

@@ -161,7 +161,7 @@ impl State {
 impl Vault {
     pub fn holds(&self, blob: &BlobHash) -> bool {
         let state = self.state();
-        !state.progress.is_gone && state.survey.holds(*blob)
+        !state.progress.is_gone && state.arrived.holds(*blob)
     }
 
     /// What it has, and what kind of place it is; `None` if it is gone, or if its log cannot be believed.
@@ -221,7 +221,7 @@ impl Vault {
             is_within_reach: !state.progress.is_away,
             contact: Contact { heard_ms, silence_ms: now.saturating_sub(heard_ms), is_cut_off },
         };
-        Some((state.survey.clone(), place))
+        Some((state.arrived.clone(), place))
     }
 
     /// About how much room it takes once it has all of the album.

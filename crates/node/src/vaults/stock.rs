@@ -81,13 +81,14 @@ impl Vault {
         });
         let (album, catalog, mut files, previews_only) = copied.await?;
         let lost_packs = self.state().unlogged.news.lost.clone();
+        let awaited_packs = self.handle.vaults.choices((self.album, self.id)).awaited_packs;
         let (op_count, last_basis) = (album.op_count(), last.basis.clone());
         let (home, user) = self.handle.with(|node| (node.home.path().to_owned(), node.user())).await?;
         let id = self.id;
         let is_shelved = self.is_shelved();
         let is_offered = self.is_offered();
         let compare = move || {
-            let survey = Survey::new(&catalog, &album).with_lost(&lost_packs);
+            let survey = Arc::new(Survey::new(&catalog, &album).with_lost(&lost_packs));
             let mut basis = Some(Basis::of(&album, previews_only));
             if basis != last_basis {
                 let mut all = vault::album_files(&album);
@@ -109,9 +110,18 @@ impl Vault {
 
             let lost = lost_originals(&album, &survey, &lacking);
             let lacks_ops = !is_offered && survey.lacks_ops(&album);
-            (Arc::new(survey), files, Arc::new(lacking), lost, lacks_ops, basis)
+
+            let (mut arrived, mut awaited) = (survey.clone(), Vec::new());
+            if !awaited_packs.is_empty() {
+                let absent_packs = lost_packs.into_iter().chain(awaited_packs.into_keys()).collect();
+                arrived = Arc::new(Survey::new(&catalog, &album).with_lost(&absent_packs));
+
+                let logged: Vec<_> = files.iter().filter(|file| survey.holds(file.blob)).copied().collect();
+                awaited = lost_originals(&album, &arrived, &logged);
+            }
+            (survey, arrived, files, Arc::new(lacking), lost, awaited, lacks_ops, basis)
         };
-        let (survey, files, lacking, lost, lacks_ops, basis) = blocking(compare).await;
+        let (survey, arrived, files, lacking, lost, awaited, lacks_ops, basis) = blocking(compare).await;
 
         let visitors: Vec<_> = survey.visits.values().cloned().collect();
         let id = self.album;
@@ -128,6 +138,8 @@ impl Vault {
         {
             let state = &mut *self.state();
             state.lost = lost;
+            state.arrived = arrived;
+            state.awaited = awaited;
             state.tells_of_removal = user.is_some_and(|user| survey.tells_of_removal(&state.catalog, &user));
             state.lacks_ops = lacks_ops;
             state.progress.had_new_ops |= lacks_ops;

@@ -58,6 +58,8 @@ pub(super) struct State {
     /// The log files that the database has.
     pub stored: BTreeSet<Name>,
     pub survey: Arc<Survey>,
+    /// The same without the packs that may still arrive. Copies are counted by this one, and files are sent by the other.
+    pub arrived: Arc<Survey>,
     /// The album's files that belong into this vault, and those of them that it lacks.
     pub files: Arc<Vec<AlbumFile>>,
     pub lacking: Arc<Vec<AlbumFile>>,
@@ -67,6 +69,8 @@ pub(super) struct State {
     pub lacks_ops: bool,
     /// The originals that it has lost, with their names.
     pub lost: Vec<(BlobHash, String)>,
+    /// The originals that it has only in packs that may still arrive, with their names.
+    pub awaited: Vec<(BlobHash, String)>,
     /// Whether a member says in it that this user was removed.
     pub tells_of_removal: bool,
     pub unlogged: Unlogged,
@@ -86,6 +90,8 @@ pub(super) struct Progress {
     pub is_away: bool,
     /// Whether it was missing at the last look, although its server or its disk was there.
     pub is_gone: bool,
+    /// Whether its library was still there then.
+    pub is_library_left: bool,
     pub failure: Option<Failure>,
     pub fetch_failure: Option<Failure>,
     /// Whether a visit has tried to write, or has failed. Until then `failure` says nothing.
@@ -145,11 +151,13 @@ impl Vault {
             catalog: Catalog::new(album, []),
             stored: BTreeSet::new(),
             survey: Arc::default(),
+            arrived: Arc::default(),
             files: Arc::default(),
             lacking: Arc::default(),
             op_count: 0,
             lacks_ops: false,
             lost: Vec::new(),
+            awaited: Vec::new(),
             tells_of_removal: false,
             unlogged: Unlogged::default(),
             stored_unlogged: Unlogged::default(),
@@ -280,10 +288,11 @@ impl Vault {
     async fn try_offering(&self) -> Result<bool> {
         let (album, id, shared) = (self.album, self.id, self.state.clone());
         let (survey, faults) = (self.survey(), self.pack_faults());
+        let arrived = self.state().arrived.clone();
         let (used_survey, used_faults) = (survey.clone(), faults.clone());
         let (held, mut offered) = blocking(move || {
             // A lost pack counts for nothing, but it is still asked for what no other has.
-            let held = survey.blobs(&|pack| !survey.is_lost(pack));
+            let held = arrived.blobs(&|pack| !arrived.is_lost(pack));
             let mut offered = survey.blobs(&|_| true);
             if faults != PackFaults::default() {
                 offered.retain(|blob| survey.locate(*blob, &|pack| faults.allows(pack, blob)).is_some());
@@ -502,6 +511,7 @@ impl Vault {
 
     async fn take_steps(&self, writes: bool) -> Result<bool> {
         self.arrive().await?;
+        Box::pin(self.notice_arrived_packs()).await?;
 
         let (stamp, now) = (self.stamp().await?, clock_ms());
         {

@@ -1,4 +1,4 @@
-//! A *rehearsal* reads a vault as a new computer would, to show that a restore works. It writes nothing to the storage.
+//! A *rehearsal* reads a vault as a new computer would, to show that a restore works. The vault's visits go on meanwhile.
 //!
 //! It begins with an empty album, and uses nothing that this home has read earlier. `history` rebuilds the album from the log,
 //! `photos` chooses and judges the packs, and `reading` asks the storage. Only the verdict compares the result with this home.
@@ -44,6 +44,10 @@ pub struct Rehearsal {
     pub fault: Option<String>,
     /// What the copy is meant to have, and has not got yet. It follows the same words.
     pub shortfall: Option<String>,
+    /// Whether the copy had nothing of the album, so that no history was read.
+    pub is_missing: bool,
+    /// What the vault's library lacked besides its albums. Each follows the same words. Only one album of a library has it.
+    pub library_lacks: Vec<String>,
 }
 
 /// What this home remembers of a vault's last rehearsal.
@@ -61,6 +65,13 @@ pub(super) struct LastRehearsal {
     repairs_due: u64,
     /// Whether this home has known, since the rehearsal, of each file that the vault does not give.
     knows_all_losses: bool,
+}
+
+impl LastRehearsal {
+    /// Such a result still holds when the vault's folder is gone, or has just been made again.
+    pub(super) fn has_found_nothing(&self) -> bool {
+        self.result.is_missing
+    }
 }
 
 impl Vault {
@@ -92,12 +103,30 @@ impl Vault {
             place,
             file_count,
             last_pack: found.last_pack,
-            repairs_due: self.count_repairs_due(),
+            // No visit may have noticed yet that all is gone.
+            repairs_due: self.count_repairs_due().max(u64::from(found.result.is_missing)),
             knows_all_losses: !found.has_lost_history
                 && !found.lost_files.iter().any(|file| survey.holds(*file)),
         };
-        remember(&self.handle, (self.album, self.id), |choices| choices.rehearsal = Some(last)).await;
+        remember(&self.handle, (self.album, self.id), |choices| {
+            if last.has_found_nothing() {
+                choices.record.forget_success();
+            }
+            choices.rehearsal = Some(last);
+        })
+        .await;
         Ok(found.result)
+    }
+
+    /// Adds what its library lacks to its last rehearsal.
+    #[doc(hidden)]
+    pub async fn note_library_lacks(&self, lacking: Vec<String>) {
+        remember(&self.handle, (self.album, self.id), |choices| {
+            if let Some(last) = &mut choices.rehearsal {
+                last.result.library_lacks = lacking;
+            }
+        })
+        .await;
     }
 
     /// Leaves the damage to the next visit, also to one after a restart.
@@ -113,6 +142,12 @@ impl Vault {
             state.progress.done = None;
         }
 
+        // Their packs may be on their way, so they are not called damaged. But they are no copies either.
+        if found.result.shortfall.is_some() && found.result.photos_not_stored > 0 && self.place().is_folder()
+        {
+            return self.account_for_missing_photos().await;
+        }
+
         self.store_unlogged().await;
         self.take_stock().await
     }
@@ -126,7 +161,7 @@ impl Vault {
     /// The last rehearsal, unless the vault has moved or was deleted since.
     fn remembered_rehearsal(&self) -> Option<LastRehearsal> {
         let last = self.handle.vaults.choices((self.album, self.id)).rehearsal?;
-        let is_gone = self.state().progress.is_gone;
+        let is_gone = self.state().progress.is_gone && !last.has_found_nothing();
 
         (!is_gone && last.place == self.place().address.to_string()).then_some(last)
     }
@@ -134,7 +169,12 @@ impl Vault {
     /// The last rehearsal if it has found a fault, and nothing has been repaired since.
     fn unanswered_fault(&self) -> Option<LastRehearsal> {
         let failed = self.remembered_rehearsal().filter(|last| last.result.fault.is_some())?;
-        (self.count_repairs_due() >= failed.repairs_due).then_some(failed)
+        let is_answered = if failed.has_found_nothing() {
+            self.handle.vaults.record_of((self.album, self.id)).has_succeeded()
+        } else {
+            self.count_repairs_due() < failed.repairs_due
+        };
+        (!is_answered).then_some(failed)
     }
 
     /// The result of its last rehearsal. This asks no storage.

@@ -12,7 +12,7 @@ use crdt::id::{AlbumId, BlobHash};
 use crdt::keys::KeyPair;
 use messages::{Code, Failure, Progress};
 use remote::{Address, Store};
-use vault::{Catalog, Listing, Name, Pack, Piece, Salvage};
+use vault::{Catalog, Listing, Marker, Name, Pack, Piece, Salvage};
 
 use super::Rehearsal;
 use super::history::{Expected, OpenedLog, Restored};
@@ -20,7 +20,7 @@ use super::photos::{Plan, ReadPacks, Share};
 use crate::ProgressSender;
 use crate::common::blocking;
 use crate::run::{Handle, clock_ms};
-use crate::vaults::files::{Folders, Found, list, patiently};
+use crate::vaults::files::{Folders, Found, get, list, patiently};
 use crate::vaults::log::open_file;
 use crate::vaults::opening::require_marker;
 use crate::vaults::storage::ROUNDS_AT_ONCE;
@@ -29,6 +29,7 @@ use crate::vaults::{Result, Vault};
 const ATTEMPTS_MAX: usize = 4;
 
 /// All that a rehearsal has found in one vault.
+#[derive(Default)]
 pub(super) struct Findings {
     pub result: Rehearsal,
     /// Where its share of the photos has ended.
@@ -40,6 +41,15 @@ pub(super) struct Findings {
     pub damaged_packs: BTreeSet<Name>,
     /// Those of the log files that this home has read which need a repair.
     pub damaged_logs: BTreeSet<Name>,
+}
+
+impl Findings {
+    fn of_missing_album() -> Self {
+        let fault = Some("the whole album".to_owned());
+        let result = Rehearsal { at: clock_ms(), is_missing: true, fault, ..Rehearsal::default() };
+
+        Findings { result, has_lost_history: true, ..Findings::default() }
+    }
 }
 
 pub(super) struct Reader<'a> {
@@ -76,6 +86,9 @@ impl<'a> Reader<'a> {
             // This comes first, so that all that is expected was in the vault before the listing.
             let expected = self.expected(previews_only).await?;
             let log_listing = self.list_log().await?;
+            if log_listing.is_empty() {
+                return Ok(Findings::of_missing_album());
+            }
 
             let found = Box::pin(self.attempt(expected, &log_listing, share.clone())).await?;
 
@@ -117,16 +130,32 @@ impl<'a> Reader<'a> {
         Ok(Expected { album, survey: Arc::default(), log_files: Vec::new(), previews_only })
     }
 
-    /// Fails if there is no log, as in an empty mount point. The visits report a vault that was emptied.
+    /// Fails if neither the vault nor its library is there, as in an empty mount point. The visits report that.
     async fn list_log(&self) -> Result<Listing> {
         let folders = Folders::find(&self.store).await;
-        let listing = patiently(|| list(&self.store, &folders.log)).await?;
+        let failure = match patiently(|| list(&self.store, &folders.log)).await {
+            Ok(listing) if !listing.is_empty() => return Ok(listing),
+            Ok(listing) => match require_marker(&self.store, Some(self.album)).await {
+                Ok(_) => return Ok(listing),
+                Err(failure) => failure,
+            },
+            Err(failure) => failure,
+        };
 
-        if listing.is_empty() {
-            require_marker(&self.store, Some(self.album)).await?;
-            return Err(Failure::new(Code::Partial, "the vault is empty", "/sync fills it"));
+        // An error that may pass says nothing about the album's folder.
+        let Some(vault) = self.vault else { return Err(failure) };
+        let was_gone = vault.state().progress.is_gone;
+        let is_gone = if self.is_folder() {
+            was_gone || Box::pin(vault.is_gone_from_its_disk()).await
+        } else {
+            matches!(get(&self.store, Marker::PATH, Marker::BYTES_MAX).await, Ok(None))
+        };
+
+        if is_gone && Box::pin(vault.is_library_there()).await {
+            Ok(Listing::default())
+        } else {
+            Err(failure)
         }
-        Ok(listing)
     }
 
     async fn attempt(&mut self, expected: Expected, log_listing: &Listing, share: Share) -> Result<Findings> {
