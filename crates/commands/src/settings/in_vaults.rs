@@ -140,9 +140,7 @@ fn harm_of(key: &str, value: &serde_json::Value) -> Option<&'static str> {
     }
 
     let is_too_short = key == "purge_delay" && delay().is_none_or(|delay| delay < PURGE_DELAY);
-    is_too_short.then_some(
-        "a thief could have shortened it to hurry a purge; if it is yours, set it with /config set",
-    )
+    is_too_short.then_some("a thief could have shortened it to hurry a purge; if it is yours, set it again")
 }
 
 #[cfg(test)]
