@@ -251,7 +251,9 @@ class Seed:
             replace_folder(self.world.folder / "damaged-vault", self.place)
             shutil.copytree(self.world.folder / "whole-vault", self.place, dirs_exist_ok=True)
             new(*SYNC)
-            assert read_status() == (sum(photo.read_bytes() in blobs_of(self.alice) for photo in self.world.photos), False), "late packs do not count"
+            blobs = blobs_of(self.alice)
+            photo_count = sum(photo.read_bytes() in blobs for photo in self.world.photos)
+            assert read_status() == (photo_count, False), "late packs do not count"
             replace_folder(self.place, self.world.folder / "damaged-vault")
 
     def has_damaged(self, pattern: str) -> bool:
