@@ -34,7 +34,7 @@ PHOTO_BYTES = 70_000
 DRIVE_SIZE = "size=100m"
 # A rehearsal finds the damaged packs that a damaged log file names only after the log was repaired.
 REPAIR_ROUNDS = 2
-FIXED_CASES = ("cut_packs", "delete_packs", "delete_album")
+FIXED_CASES = ("cut_packs", "delete_packs", "delete_album", "delete_album_and_marker")
 
 
 def mount(*words: str | Path) -> None:
@@ -177,6 +177,10 @@ class Seed:
 
     def delete_album(self) -> None:
         shutil.rmtree(self.album_folder())
+
+    def delete_album_and_marker(self) -> None:
+        self.delete_album()
+        (self.place / "calotype.txt").unlink()
 
     def fill_drive(self) -> None:
         usage = os.statvfs(self.world.drive)

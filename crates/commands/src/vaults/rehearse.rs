@@ -139,6 +139,7 @@ async fn rehearse_vaults(
         // A server that does not answer would make each further album in its library wait as long.
         let mut is_server_away = false;
         let mut judged_vault = None;
+        let mut lacking = Vec::new();
         for (album, vault) in group {
             albums_left.remove(&vault.album());
             if is_server_away {
@@ -150,6 +151,11 @@ async fn rehearse_vaults(
             let is_away = result.as_ref().is_err_and(|failure| failure.code == Code::Unreachable);
             is_server_away = is_away && vault.library().is_some() && !vault.place().is_folder();
 
+            // If another album can be read there, the disk is not away.
+            if result.is_err() && vault.place().is_folder() {
+                lacking.push(format!("the album {album}, which could not be read"));
+            }
+
             first_failure = first_failure.or(result.as_ref().err().cloned());
             judged_vault = result.is_ok().then_some(vault).or(judged_vault);
             copy.add(&album, result.ok());
@@ -157,12 +163,12 @@ async fn rehearse_vaults(
 
         if let Some((library, judged_vault)) = library.zip(judged_vault) {
             match Box::pin(library.rehearse_rest(node, std::slice::from_ref(&library.place))).await {
-                Ok(lacking) => {
-                    judged_vault.note_library_lacks(lacking.clone()).await;
-                    copy.add_lacking(lacking);
-                }
+                Ok(rest) => lacking.extend(rest),
                 Err(failure) => first_failure = first_failure.or(Some(failure)),
             }
+
+            judged_vault.note_library_lacks(lacking.clone()).await;
+            copy.add_lacking(lacking);
         }
         report.copies.push(copy);
     }
