@@ -74,6 +74,9 @@ impl Request {
         node: Handle,
         progress_sender: ProgressSender,
     ) -> Result<Reply> {
+        if let Request::Invite(invite) = &mut self {
+            invite.name_current_album(&node).await?;
+        }
         if self.changes() {
             crate::rights::refuse_if_revoked(&node).await?;
         }

@@ -136,6 +136,16 @@ pub struct InviteCode {
     pub back: Option<String>,
 }
 
+impl Invite {
+    /// Another album may become the current one while the request is checked. The code has to be for the one that was meant.
+    pub(crate) async fn name_current_album(&mut self, node: &Handle) -> Result<()> {
+        if self.album.is_none() {
+            self.album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
+        }
+        Ok(())
+    }
+}
+
 impl Command for Invite {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
