@@ -34,7 +34,7 @@ PHOTO_BYTES = 70_000
 DRIVE_SIZE = "size=100m"
 # A rehearsal finds the damaged packs that a damaged log file names only after the log was repaired.
 REPAIR_ROUNDS = 2
-FIXED_CASES = ("cut_packs", "delete_packs", "delete_album", "delete_album_and_marker")
+FIXED_CASES = ("cut_packs", "delete_packs", "cut_packs_and_readme", "delete_album", "delete_album_and_marker")
 
 
 def mount(*words: str | Path) -> None:
@@ -174,6 +174,10 @@ class Seed:
 
     def delete_packs(self) -> None:
         shutil.rmtree(self.album_folder() / "packs")
+
+    def cut_packs_and_readme(self) -> None:
+        self.cut_packs()
+        os.truncate(self.album_folder() / "README.txt", 0)
 
     def delete_album(self) -> None:
         shutil.rmtree(self.album_folder())

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use messages::Code;
 use vault::{DAY_MS, Name, Pack};
 
 use super::checking::Depth;
@@ -106,7 +107,13 @@ impl Vault {
 
     /// Returns the packs that may still arrive, each with the time since which it is missed.
     async fn compare_sizes(&self, mut packs: Vec<Arc<Pack>>) -> Result<BTreeMap<Name, u64>> {
-        self.marked_store().await?;
+        // A vault of which only the marker is damaged is still the right place, and may lack packs too.
+        if let Err(failure) = self.marked_store().await
+            && failure.code != Code::Damaged
+        {
+            return Err(failure);
+        }
+
         let listing = self.list_packs().await?;
         packs.retain(|pack| !listing.has(&pack.name.pack_path(), pack.file_bytes()));
 
