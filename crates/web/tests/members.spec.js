@@ -86,7 +86,7 @@ test("members are shown by the names that they choose, and nobody passes for ano
     await album.run(bob, "comment", "photo-1.jpg", "Lovely");
     await open(alice, `#/album/${album.id}/photo/${(await album.hashes())["photo-1.jpg"]}`);
     await page.getByRole("button", { name: "Details" }).press("Enter");
-    await expect(page.getByRole("complementary")).toContainText(/Added by Alice Berg.*Opa Bob[^L]*Lovely/);
+    await expect(page.getByRole("complementary")).toContainText(/Opa Bob[^L]*Lovely.*Added by Alice Berg/);
   } finally {
     await Promise.all([alice, bob].map((member) => member.run("set-name", "--clear")));
   }
