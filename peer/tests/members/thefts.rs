@@ -496,6 +496,11 @@ fn the_lines_that_a_laptop_names_revoke_a_person_of_the_household() {
     alice.ok(&["add-vault", "shelf", "--all-albums", "--password-file", "pw"]);
     let laptops_peer = laptop.up(&[]);
     world.sync(&["alice", "alice/household/anna", "laptop"]);
+
+    // The laptop learns of Anna's home from a link with it, or from her key in the vault. Equal digests show neither.
+    for home in ["alice/household/anna", "laptop"] {
+        world.home(home).ok(&["sync", "--timeout", "30s"]);
+    }
     end_all(peers);
 
     let revoked = laptop.run(&[&REVOKE[..], &["--json"]].concat(), "");
