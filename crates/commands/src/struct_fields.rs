@@ -5,11 +5,16 @@
 use std::fmt;
 use std::marker::PhantomData;
 
-use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, Visitor};
+use serde::de::{
+    Deserialize, DeserializeOwned, DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess,
+    Visitor,
+};
+use serde_json::{Map, Value};
 
 /// What the derive implements for a struct, with the help of [`fill_slots`].
-pub(crate) trait FromFields: Sized {
+pub(crate) trait FromFields: DeserializeOwned {
     const NAME: &str;
+    const KEYS: &[&str];
 
     fn from_fields<'de, A: MapAccess<'de>>(object: A) -> Result<Self, A::Error>;
 }
@@ -31,6 +36,27 @@ impl<'de, T: FromFields> Visitor<'de> for StructVisitor<T> {
     fn visit_map<A: MapAccess<'de>>(self, object: A) -> Result<T, A::Error> {
         T::from_fields(object)
     }
+
+    /// serde's derive also takes an array of the values. Nothing here writes one, so this goes through the text of an object, for
+    /// which the code exists already.
+    fn visit_seq<A: SeqAccess<'de>>(self, array: A) -> Result<T, A::Error> {
+        let object = as_object_text(array, T::KEYS)?;
+
+        match T::deserialize(&mut serde_json::Deserializer::from_slice(&object)) {
+            Ok(value) => Ok(value),
+            Err(error) => Err(A::Error::custom(error)),
+        }
+    }
+}
+
+/// The JSON object that has the values of an array under these keys.
+fn as_object_text<'de, A: SeqAccess<'de>>(mut array: A, keys: &[&str]) -> Result<Vec<u8>, A::Error> {
+    let mut object = Map::new();
+    for key in keys {
+        let Some(value) = array.next_element::<Value>()? else { break };
+        object.insert((*key).to_owned(), value);
+    }
+    serde_json::to_vec(&object).map_err(A::Error::custom)
 }
 
 /// Holds the value of one field, of whatever type, until the whole object has been read.
@@ -272,8 +298,18 @@ mod tests {
     }
 
     #[test]
-    fn an_array_is_not_taken_for_a_struct() {
-        let error = serde_json::from_slice::<ours::Plain>(b"[1,2,[3]]").unwrap_err();
-        assert!(error.to_string().contains("expected struct Plain"), "{error}");
+    fn an_array_of_the_values_is_read_as_by_serdes_derive() {
+        for input in ["[1,2,[3]]", "[1,null]"] {
+            assert_eq!(outcomes::<ours::Plain>(input), outcomes::<serdes::Plain>(input), "{input}");
+            assert_eq!(
+                outcomes::<ours::WithDefaults>(input),
+                outcomes::<serdes::WithDefaults>(input),
+                "{input}"
+            );
+        }
+
+        for input in ["[]", "[300,2]", "[1,2,[3],4]"] {
+            assert!(serde_json::from_str::<ours::Plain>(input).is_err(), "{input}");
+        }
     }
 }

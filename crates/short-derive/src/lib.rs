@@ -4,8 +4,7 @@
 //! For a plain struct, this derive only lists the fields, and `commands/src/struct_fields.rs` reads them. Any other type is
 //! passed on to serde's derive, so all of serde's attributes keep their meaning.
 //!
-//! There are two differences. A plain struct is read only from a JSON object, whereas serde would also take an array of its
-//! values. And a type with generic parameters has to derive `serde::Deserialize`.
+//! A type with generic parameters has to derive `serde::Deserialize`.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
@@ -118,17 +117,18 @@ impl<'a> PlainStruct<'a> {
             #[automatically_derived]
             impl<'de> ::serde::Deserialize<'de> for #name {
                 fn deserialize<D: ::serde::Deserializer<'de>>(source: D) -> ::core::result::Result<Self, D::Error> {
-                    source.deserialize_struct(#name_text, &[#(#keys),*], crate::struct_fields::StructVisitor::NEW)
+                    source.deserialize_struct(#name_text, <Self as crate::struct_fields::FromFields>::KEYS, crate::struct_fields::StructVisitor::NEW)
                 }
             }
 
             #[automatically_derived]
             impl crate::struct_fields::FromFields for #name {
                 const NAME: &str = #name_text;
+                const KEYS: &[&str] = &[#(#keys),*];
 
                 fn from_fields<'de, A: ::serde::de::MapAccess<'de>>(object: A) -> ::core::result::Result<Self, A::Error> {
                     #(let mut #slots: Option<#slot_types> = None;)*
-                    match crate::struct_fields::fill_slots(object, &[#(#keys),*], &[#(#are_required),*], &mut [#(&mut #slots),*]) {
+                    match crate::struct_fields::fill_slots(object, Self::KEYS, &[#(#are_required),*], &mut [#(&mut #slots),*]) {
                         Ok(()) => {
                             #defaults
                             Ok(Self { #(#field_values),* })
