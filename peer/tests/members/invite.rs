@@ -327,6 +327,29 @@ fn a_join_that_is_killed_or_makes_no_account_leaves_the_home_at_its_own_central(
     assert_eq!(node::account_central(&world.path("bob")).unwrap(), central.address);
 }
 
+#[test]
+fn a_newcomer_who_mistypes_the_words_does_not_stay_at_the_named_central() {
+    let world = World::new();
+    let central = Central::start(&world, "served", "127.0.0.1:0");
+    let _alice_up = world.up("alice", &["--central", &central.address, "--register"]);
+    let alice = world.home("alice");
+    alice.ok(&["create-album", "trip"]);
+
+    let first_code = code(&alice, "viewer");
+    let number = first_code.split('-').next().unwrap();
+    let failed = join(&world, "bob", &format!("{number}-carpet-monkey-lamp@{}", central.address), &[]);
+    assert!(failed.code != 0 && failed.err.contains("does not stay at that server"), "{failed:?}");
+    assert_eq!(node::account_central(&world.path("bob")).unwrap(), "embedded");
+
+    let bob = world.home("bob");
+    bob.ok(&["logout"]);
+    bob.ok(&["login", "bob", "--password-file", "pw"]);
+
+    bob.ok(&["join", &format!("{}@{}", code(&alice, "viewer"), central.address)]);
+    assert_eq!(node::account_central(&world.path("bob")).unwrap(), central.address);
+    assert_eq!(members(&alice), ["alice owner", "bob viewer"]);
+}
+
 /// Two people got the same code and type it at the same moment: one is in, the other is told that it is used up.
 #[test]
 fn two_at_once_are_one_member() {

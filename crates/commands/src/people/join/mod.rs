@@ -46,7 +46,7 @@ const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 ///
 /// If you have no account yet, the command creates one first. The code also guarantees that you join the album of the
 /// person who gave it to you, and not somebody else's album. If the code is not found, as in a VPN, add
-/// the address of its central server: CODE@HOST:PORT. That server then keeps your account.
+/// the address of its central server: CODE@HOST:PORT. That server keeps your account if you get in.
 ///
 /// An invitation link, which begins with "calotype:", works even while all members are offline. You can see the album
 /// immediately. Photos that you add become part of the album once a curator has been online.
@@ -176,13 +176,14 @@ impl Command for Begin {
         }
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
-        let _trial = CentralOnTrial::begin(node).await?;
+        let trial = CentralOnTrial::begin(node).await?;
         let inviter_host = tokio::select! {
             biased;
             () = progress_sender.closed() => return Err(stopped_before_account()),
             found = find_code(node, code.number, self.host, deadline, progress_sender) => found?,
         };
         let reply = self.account.run(node, progress_sender).await?;
+        trial.hand_on(code.number).await?;
         // Kept for the join that follows: asking the central for a code's number counts against a limit.
         node.with(move |node| node.codes.note_located(code.number, inviter_host)).await?;
         Ok(reply)
@@ -219,7 +220,7 @@ impl Command for Join {
         // Before the code is used up. Its album is not known yet.
         node.with(|node| node::swarm::require_room_for_album(node, Some(AlbumId([0; 32])))).await??;
         let mut join_try = resume_or_begin(node, &code).await?;
-        let trial = CentralOnTrial::begin(node).await?;
+        let trial = CentralOnTrial::begin_join(node, code.number).await?;
         if let Some(address) = join_try.central.clone() {
             trial.resume(address, CENTRAL_WAIT).await?;
         }
@@ -261,7 +262,12 @@ impl Command for Join {
                 }
                 joined.map(Reply::Joined)
             }
-            Err(failure) => Err(failure),
+            Err(mut failure) => {
+                if trial.take_account_back().await? {
+                    failure.hint += "; your new account does not stay at that server";
+                }
+                Err(failure)
+            }
         };
         with_account(joined, session)
     }

@@ -44,6 +44,8 @@ pub struct Codes {
     pub located_host: Option<InviterHost>,
     /// Where it was found in the local network.
     located_nearby: Option<SocketAddr>,
+    /// The number of a code for which an account was just made, and the central that the home used before.
+    pub(crate) central_before_account: Option<(u32, crate::CentralChoice)>,
     /// The code by which another machine becomes a device of this account.
     pub device_approval: Option<DeviceApproval>,
     /// Brings the outcome of `device_approval` to the command that waits for it.
@@ -62,6 +64,7 @@ impl Default for Codes {
             located_number: None,
             located_host: None,
             located_nearby: None,
+            central_before_account: None,
             device_approval: None,
             approval_outcome: None,
         }

@@ -2,7 +2,8 @@
 //!
 //! `locate/mod.rs` calls [`use_central`], and once it has found the code there, [`register_account`]. If anything fails, it goes back
 //! with [`FormerCentral::restore`]. None of that is stored, so a process that is killed meanwhile has moved nothing. The
-//! move lasts only once a new account is stored, or once the code has let the user in ([`CentralOnTrial::keep`]).
+//! move lasts only once the code has let the user in ([`CentralOnTrial::keep`]). A guest without an account needs one at the new
+//! central to try the code at all. That is stored at once, and [`CentralOnTrial::take_account_back`] moves it if the code fails.
 //!
 //! A home has only one central of its own, so it may move only while nobody would miss it at the
 //! old one ([`may_change_central`]).
@@ -14,6 +15,7 @@ use crdt::fact::Role;
 use crdt::id::AlbumId;
 use messages::{Code, Failure};
 
+use crate::account::Account;
 use crate::code::own_codes;
 use crate::code::own_codes::OwnCode;
 use crate::run::{Handle, Node};
@@ -112,6 +114,41 @@ impl CentralOnTrial {
     pub async fn begin(handle: &Handle) -> Result<Self, Failure> {
         let former = handle.with(|node| FormerCentral(node.config.central.clone())).await?;
         Ok(CentralOnTrial { handle: handle.clone(), former })
+    }
+
+    /// Notes the former central for [`CentralOnTrial::begin_join`], after an account was made for the code with this number.
+    pub async fn hand_on(&self, number: u32) -> Result<(), Failure> {
+        let FormerCentral(former) = self.former.clone();
+        self.handle.with(move |node| node.codes.central_before_account = Some((number, former))).await
+    }
+
+    /// As [`CentralOnTrial::begin`], but it goes on with the trial that has made an account for this code.
+    pub async fn begin_join(handle: &Handle, number: u32) -> Result<Self, Failure> {
+        let find_former = move |node: &mut Node| match node.codes.central_before_account.take() {
+            Some((noted_number, former)) if noted_number == number => FormerCentral(former),
+            _ => FormerCentral(node.config.central.clone()),
+        };
+        Ok(CentralOnTrial { handle: handle.clone(), former: handle.with(find_former).await? })
+    }
+
+    /// Moves an account that was made at the new central to the former one, unless it has an album by now. Returns whether it did.
+    pub async fn take_account_back(&self) -> Result<bool, Failure> {
+        let former = self.former.clone();
+
+        let move_back = move |node: &mut Node| {
+            let is_at_new_central = |account: &Account| {
+                account.confirmed && account.central.as_deref() == Some(node.config.central.name())
+            };
+            let account = node.account.clone().filter(is_at_new_central);
+            let Some(account) = account.filter(|_| former.is_left(node) && node.entered_albums.is_empty())
+            else {
+                return Ok(false);
+            };
+
+            former.restore(node);
+            node.keep_account(account).map(|()| true)
+        };
+        self.handle.with(move_back).await?
     }
 
     /// The address of the new central. `None` if the node still uses its former one.
