@@ -27,6 +27,9 @@ pub(crate) struct OtherAccounts {
     pub(crate) also_revoked: Vec<RevokedPerson>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_revoked: Vec<UnrevokedPerson>,
+    /// Set if a vault that lists the household could not be read, so that `not_revoked` may lack somebody.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) household_unread: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -94,6 +97,17 @@ impl LostComputer {
     fn has(&self, device: &Device) -> bool {
         let has_same_name = self.label.is_some() && device.label == self.label;
         !device.here && self.is_there.get(&device.device).copied().unwrap_or(has_same_name)
+    }
+
+    /// Whether links have shown of each of this user's devices whether it is there. Then a vault has nothing to add about them.
+    fn has_placed(&self, node: &Snapshot, user: UserId) -> bool {
+        let theirs = node.known_devices.iter().filter(|(_, known)| known.certificate.user() == user);
+        let in_use: Vec<&PublicKey> = theirs
+            .map(|(device, _)| device)
+            .filter(|device| !node.is_device_revoked(&user, device))
+            .collect();
+
+        !in_use.is_empty() && in_use.iter().all(|device| self.is_there.contains_key(&device.hex()))
     }
 }
 
@@ -168,19 +182,17 @@ impl OtherAccounts {
             }
         }
 
+        let (in_vaults, is_complete) = household_in_vaults(node, root).await;
+        accounts.household_unread = !is_complete;
+
         let read_others = move |node: &mut Node| {
             let left = accounts_left_with(node, &device).into_iter();
-            let left: Vec<_> = left.map(|(user, device)| (node.name_of(&user), Some(device))).collect();
+            let left = left.map(|(user, device)| (node.name_of(&user), Some(device)));
 
-            // Links have shown where these people's computers are, so the vault has nothing to add about them.
-            let placed =
-                node.known_devices.iter().filter(|(device, _)| computer.is_there.contains_key(&device.hex()));
-            (left, placed.map(|(_, known)| known.certificate.user()).collect::<BTreeSet<_>>())
+            let unplaced = in_vaults.into_iter().filter(|key| !computer.has_placed(node, key.user));
+            left.chain(unplaced.map(|key| (key.name, None))).collect::<Vec<_>>()
         };
-        let (mut others, placed_users) = node.with(read_others).await?;
-
-        let in_vaults = household_in_vaults(node, root).await.into_iter();
-        others.extend(in_vaults.filter(|key| !placed_users.contains(&key.user)).map(|key| (key.name, None)));
+        let others = node.with(read_others).await?;
 
         let me = crdt::keys::user_id(&root.public());
         let own_name = node.with(move |node| node.name_of(&me)).await?;
@@ -301,18 +313,31 @@ impl OtherAccounts {
             page.notes +=
                 &format!("warning: not revoked for {name}: {why}; {condition}they have to type {command}\n");
         }
+
+        if self.household_unread {
+            page.notes += "warning: your vault could not tell who else has an account on that computer; if you have a household, \
+                           type this command again when the vault can be reached\n";
+        }
     }
 }
 
-/// The people who have lived in a household of this user, as far as the vaults for all albums tell in time.
-async fn household_in_vaults(node: &Handle, root: &KeyPair) -> Vec<SpareKey> {
+/// The people who have lived in a household of this user, as the vaults for all albums tell, and whether each vault has told all.
+async fn household_in_vaults(node: &Handle, root: &KeyPair) -> (Vec<SpareKey>, bool) {
+    let libraries = node.vaults.libraries();
+    if node.is_offline() {
+        return (Vec::new(), libraries.is_empty());
+    }
+
     let mut people = Vec::new();
-    for library in node.vaults.libraries().into_iter().filter(|_| !node.is_offline()) {
-        if let Ok(Ok(keys)) =
-            tokio::time::timeout(VAULT_WAIT, Box::pin(SpareKey::all_at(&library.place, root))).await
-        {
-            people.extend(keys.into_iter().flatten());
+    let mut is_complete = true;
+    for library in libraries {
+        match tokio::time::timeout(VAULT_WAIT, Box::pin(SpareKey::all_at(&library.place, root))).await {
+            Ok(Ok(keys)) => {
+                is_complete &= keys.iter().all(Option::is_some);
+                people.extend(keys.into_iter().flatten());
+            }
+            Ok(Err(_)) | Err(_) => is_complete = false,
         }
     }
-    people
+    (people, is_complete)
 }
