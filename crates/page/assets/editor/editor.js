@@ -1,10 +1,9 @@
 // Edits one photo, and saves the result as the version that the album shows of it.
 
-import { adoptFact, turnEverywhere } from "../all/corrections.js";
+import { adoptFact, filterAsSeen, turnEverywhere } from "../all/corrections.js";
 import { offerEdit } from "../all/edits.js";
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
-import { filterOf, stepsOf } from "./names.js";
 import { resume } from "./resume.js";
 import { openWorkbench } from "./workbench.js";
 
@@ -14,8 +13,6 @@ import { openWorkbench } from "./workbench.js";
 /** @typedef {import("../all/albums.js").Shown & {top: string}} Place The album, and the hash of the photo in whose stack the edit is saved. */
 
 const QUARTER_TURN = /^rotate:(90|180|270)$/;
-/** What these make of a photo depends on how its album has turned it. */
-const UPRIGHT_FILTERS = ["rotate", "background", "backdrop"];
 
 /**
  * Opens the editor.
@@ -81,8 +78,8 @@ async function saveAsNew(place, { photo, recipe }, closed) {
 
   // No other album has the new photo, so it cannot follow their corrections.
   if (made && photo.album_ids && answer.commands.length > 0) {
-    answer.commands.unshift(...(await adoptFact(api, "turn", made.hash, photo.hash)));
-    answer.commands.unshift(...(await adoptFact(api, "taken", made.hash, top)));
+    answer.commands.unshift(...(await adoptFact(api, "turn", new Map([[made.hash, photo.hash]]))));
+    answer.commands.unshift(...(await adoptFact(api, "taken", new Map([[made.hash, top]]))));
   }
 
   await change(api, answer, made && t("Saved as {name}", { name: made.name }));
@@ -90,23 +87,13 @@ async function saveAsNew(place, { photo, recipe }, closed) {
 }
 
 /**
- * Among all photos the editor may show a turn that only another album has. If the result depends on it, this album gets it first.
  * @param {Place} place
  * @param {import("./photo.js").Photo} photo
  * @param {Parameters<typeof runFilter>[2]} request
  * @param {AbortSignal} closed
  */
-async function saveUpright({ api, top }, photo, request, closed) {
-  const needsTurn = photo.album_ids && stepsOf(request.recipe).some((step) => UPRIGHT_FILTERS.includes(filterOf(step)));
-  const commands = needsTurn ? await adoptFact(api, "turn", top, top) : [];
-
-  try {
-    const answer = await runFilter(api, photo, request, closed);
-    return { ...answer, commands: [...answer.commands, ...commands] };
-  } catch (error) {
-    if (commands.length > 0) await api.run("undo", { commands });
-    throw error;
-  }
+function saveUpright({ api, top }, photo, request, closed) {
+  return filterAsSeen(api, [{ hash: top, album_ids: photo.album_ids }], request.recipe, () => runFilter(api, photo, request, closed));
 }
 
 /**

@@ -234,7 +234,11 @@ async function setPlace(targets) {
 
 /** @param {Targets} targets */
 async function filter(targets) {
-  const [{ chooseRecipe }, { offerRecipe }] = await Promise.all([import("../editor/choose.js"), import("../all/edits.js")]);
+  const [{ chooseRecipe }, { offerRecipe }, { filterAsSeen }] = await Promise.all([
+    import("../editor/choose.js"),
+    import("../all/edits.js"),
+    import("../all/corrections.js"),
+  ]);
   const stills = targets.images.filter(isStill);
   const groups = byOwnAlbum({ ...targets, images: stills });
 
@@ -245,7 +249,9 @@ async function filter(targets) {
   if (!recipe) return;
 
   const work = (/** @type {import("../core/api.js").PostOptions} */ options) =>
-    inEach(groups, ({ api, images }) => api.run("filter", { recipe, on_shown: true }, images.map(asShown), options));
+    inEach(groups, ({ api, images }) =>
+      filterAsSeen(api, images, recipe, () => api.run("filter", { recipe, on_shown: true }, images.map(asShown), options)),
+    );
   const answer = await withProgress(t("Working…"), work).catch(showError);
   if (!answer) return;
 
