@@ -25,6 +25,12 @@ pub fn has_cut(recipe: &str) -> bool {
     recipe.split('+').any(|step| CUTTING_FILTERS.contains(&step.split(':').next().unwrap_or(step)))
 }
 
+/// Whether a stored recipe, or one step of it, covers a part of the picture.
+#[doc(hidden)]
+pub fn has_hide(recipe: &str) -> bool {
+    recipe.split('+').any(|step| step.split(':').next() == Some("hide"))
+}
+
 /// The format in which a still picture is written under this name.
 pub fn media_for(to: &Path) -> Result<Media, Failure> {
     let ending = to.extension().and_then(|ending| ending.to_str());

@@ -14,6 +14,7 @@ use crdt::note::{Field, Note, NoteView};
 
 use super::time_text;
 use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
+use crate::outsiders::hidden_parts::albums_showing_otherwise;
 use crate::outsiders::is_edited;
 use crate::prelude::*;
 
@@ -327,11 +328,22 @@ pub(crate) struct HideWarning {
     /// Set if a picture with a `hide` is shown now: the links of other members, whose programs may not know that filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub links_of_others: Option<Vec<MembersLink>>,
+    /// The user's other albums that have such a photo, and show another picture of it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_hidden_in: Vec<String>,
 }
 
 impl ReplyKeys for HideWarning {}
 
 impl HideWarning {
+    /// `covered` are the photos that get a picture with a `hide`, each with that picture.
+    pub(crate) fn of(node: &Snapshot, album: &Album, covered: &[(BlobHash, BlobHash)]) -> Self {
+        HideWarning {
+            links_of_others: (!covered.is_empty()).then(|| Publication::names_of_others(node, album)),
+            not_hidden_in: albums_showing_otherwise(node, album, covered),
+        }
+    }
+
     pub(crate) fn warnings(&self) -> Vec<String> {
         let Some(links) = &self.links_of_others else { return Vec::new() };
         let mut warnings = vec!["members can still open the original, with all that is hidden".to_owned()];
@@ -343,6 +355,11 @@ impl HideWarning {
                 "these links may give it out too, if an older calotype serves them: {}",
                 clean(&links)
             ));
+        }
+
+        if !self.not_hidden_in.is_empty() {
+            let albums = human::list_names(&self.not_hidden_in, 5);
+            warnings.push(format!("the box counts only in this album, and not in {albums} or their links"));
         }
         warnings
     }

@@ -4,7 +4,7 @@ use crdt::note::{Field, Note};
 use node::stacks::{self, Stacks};
 
 use super::writing::write_notes;
-use crate::entrances::announcements::{HideWarning, Publication};
+use crate::entrances::announcements::HideWarning;
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -135,9 +135,10 @@ impl Command for SetTop {
             let unchanged = skipped.iter().filter(|top| !chosen.contains_key(*top));
             let kept_edits =
                 unchanged.filter_map(|top| Some(album.images_of_blob(top).pop()?.name)).collect();
-            let hides = chosen.iter().any(|(top, (file, _))| file != top && edits.hides(*file));
-            let links_of_others = hides.then(|| Publication::names_of_others(node, album));
-            let _ = keys_sender.send(SetTopKeys { kept_edits, hide: HideWarning { links_of_others } });
+            let pictures = chosen.iter().map(|(top, (file, _))| (*top, *file));
+            let covered: Vec<_> = pictures.filter(|(top, file)| file != top && edits.hides(*file)).collect();
+
+            let _ = keys_sender.send(SetTopKeys { kept_edits, hide: HideWarning::of(node, album, &covered) });
             Ok(())
         })
         .await?;

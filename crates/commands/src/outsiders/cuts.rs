@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 use crdt::fact::{Image, Version};
 use crdt::note::Field;
 use node::stacks::{Reach, Stacks};
-pub(crate) use versions::finishing::has_cut;
+pub(crate) use versions::finishing::{has_cut, has_hide};
 
 use crate::prelude::*;
 
@@ -19,10 +19,6 @@ pub(crate) const GENERATIONS_MAX: usize = 64;
 
 fn filter_of(step: &str) -> &str {
     step.split(':').next().unwrap_or(step)
-}
-
-pub(crate) fn has_hide(recipe: &str) -> bool {
-    recipe.split('+').any(|step| filter_of(step) == "hide")
 }
 
 /// Whether a step fits any photo, since it neither moves pixels nor names a part of the picture.

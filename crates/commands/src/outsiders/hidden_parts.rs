@@ -1,12 +1,13 @@
 //! Whether a picture that leaves one album shows a part which another album of the user hides.
 //!
-//! An edit is saved in one album, but whoever hides a face means the photo. So copies, links, invitations, downloads and exports
-//! all ask [`HiddenParts`]. A crop does not count here, since each album may frame a photo in its own way.
+//! An edit is saved in one album, but whoever hides a face means the photo. So copies, added files, links, invitations, downloads
+//! and exports all ask [`HiddenParts`]. A crop does not count here, since each album may frame a photo in its own way.
 
 use node::find::photo::Photo;
 use node::stacks;
 
 use super::cuts::{Edits, Lineage};
+use super::uncovering::UncoveredKeys;
 use super::{Grant, OutgoingPhoto, Outside};
 use crate::prelude::*;
 use crate::selection::all_albums::library_with;
@@ -97,4 +98,54 @@ pub(crate) fn uncovered_by_files(
 
     let uncovered = files.into_iter().filter_map(|file| hidden.shown_by_file(file));
     uncovered.filter(|it| named.insert((it.album.clone(), it.photo.clone()))).collect()
+}
+
+/// As [`uncovered_by_files`], for a command that may have loaded only the album into which it has just put these files.
+pub(crate) async fn uncovered_by_adding(
+    node: &Handle,
+    id: AlbumId,
+    files: Vec<BlobHash>,
+) -> Result<Vec<UncoveredPhoto>> {
+    let needs_others =
+        move |node: &mut Node| album_here(node, id).map(|it| node.may_be_hidden_in_left_out(it));
+    if node.with(needs_others).await?? {
+        node.load_whole_home().await?;
+    }
+
+    // Most new files are in no other album, and asking that is cheaper than a snapshot.
+    let find_shared = move |node: &mut Node| {
+        let is_elsewhere =
+            |file: &BlobHash| node.engine.albums().any(|it| it.id() != id && it.has_file(file));
+        files.into_iter().filter(is_elsewhere).collect::<Vec<_>>()
+    };
+    let shared = node.with(find_shared).await?;
+    if shared.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    node.read_snapshot(move |node| Ok(uncovered_by_files(node, album_here(node, id)?, shared))).await?
+}
+
+/// The names of the user's other albums that have one of these photos, and do not show the same picture of it.
+pub(crate) fn albums_showing_otherwise(
+    node: &Snapshot,
+    album: &Album,
+    pictures: &[(BlobHash, BlobHash)],
+) -> Vec<String> {
+    let shows_otherwise = |other: &&Album| {
+        pictures.iter().any(|(photo, picture)| {
+            other.has_file(photo) && Edits::of(other).choices(photo).first() != Some(picture)
+        })
+    };
+
+    let others = library_with(node, album).into_iter().filter(|other| other.id() != album.id());
+    others.filter(shows_otherwise).map(|other| other.name().to_owned()).collect()
+}
+
+impl UncoveredPhoto {
+    /// Refuses to make a new photo of this one. No album would know later that it shows the hidden part.
+    pub(crate) fn refusal(self) -> Failure {
+        let message = UncoveredKeys { uncovered: vec![self] }.lines("would show");
+        Failure::new(Code::Usage, message.trim_end(), "hide that part in this album too, and name that edit")
+    }
 }

@@ -1,21 +1,24 @@
-//! A *stub* has the few facts of an album that matter in other albums too: its name, its members and its revoked devices.
+//! A *stub* has the few facts of an album that matter in other albums too: its name, its members, its revoked devices, and the
+//! photos of which it hides a part.
 //!
 //! A node writes the stubs of all albums into one file at a clean end. As with a checkpoint, nothing depends on that file. If it is
 //! missing, damaged or old, or does not fit the database, the next start loads all albums.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::fact::Role;
-use crdt::id::{AlbumId, HeaderHash, PublicKey, UserId};
+use crdt::fact::{Role, Version};
+use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use engine::Access;
 use serde::{Deserialize, Serialize};
+use versions::finishing::has_hide;
 
 use super::one_album::left_out_history_min;
 use crate::jobs::DAY_MS;
 use crate::returning::NO_ALBUM;
 use crate::run::{Node, Snapshot, clock_ms};
+use crate::stacks::{self, Reach};
 
 /// The file is stored as the checkpoint of an album that does not exist. So every program that loads all albums or drops one deletes
 /// it, also an older release, and after a crash of such a node the next start finishes its chores.
@@ -34,18 +37,42 @@ pub(super) struct Stub {
     /// Former members too.
     members: Vec<(UserId, String, Role)>,
     revoked: Vec<(UserId, PublicKey)>,
+    /// The photos that have a version with a `hide`, and the files that lie beneath them except versions.
+    covered_photos: BTreeSet<BlobHash>,
 }
 
 impl Stub {
-    fn of(album: &Album) -> Option<Self> {
+    fn of(node: &Snapshot, album: &Album) -> Option<Self> {
         Some(Stub {
             name: album.name().to_owned(),
             history_size: album.history_size(),
             last_op: album.hashes().last()?,
             members: album.members().map(|member| (member.user, member.name, member.role)).collect(),
             revoked: album.revoked_devices().collect(),
+            covered_photos: covered_photos(node, album),
         })
     }
+}
+
+/// Each version of an album, with how it was made.
+fn versions_in(album: &Album) -> impl Iterator<Item = Box<Version>> {
+    album.versions_from(BlobHash([0; 32])).filter_map(|(_, image, _)| image.version)
+}
+
+fn covered_photos(node: &Snapshot, album: &Album) -> BTreeSet<BlobHash> {
+    let with_box = versions_in(album).filter(|version| has_hide(&version.recipe));
+    let mut files: BTreeSet<BlobHash> = with_box.map(|version| version.source).collect();
+
+    // Finding the stacks takes a pass over the album, and most albums hide nothing.
+    if !files.is_empty() {
+        let stacks = stacks::current(node, album);
+        let photos: Vec<BlobHash> =
+            files.iter().map(|file| stacks.top_above(file).unwrap_or(*file)).collect();
+
+        files.extend(stacks.others(photos.iter().copied(), Reach::PairBeneath));
+        files.extend(photos);
+    }
+    files
 }
 
 #[derive(Serialize, Deserialize)]
@@ -104,6 +131,20 @@ impl Stubs {
 }
 
 impl Snapshot {
+    /// Whether an album that is not loaded may hide a part of a picture of this one.
+    #[doc(hidden)]
+    pub fn may_be_hidden_in_left_out(&self, album: &Album) -> bool {
+        let covered: BTreeSet<&BlobHash> =
+            self.left_out.iter().flat_map(|(_, stub)| &stub.covered_photos).collect();
+        if covered.is_empty() {
+            return false;
+        }
+
+        // An album may have a version without its original.
+        covered.iter().any(|file| album.has_file(file))
+            || versions_in(album).any(|version| covered.contains(&version.source))
+    }
+
     /// Who may link and read, by all albums of the home.
     pub(crate) fn access_of_home(&self) -> Access {
         let mut access = self.engine.access();
@@ -160,7 +201,7 @@ impl Node {
 
         // During a large edit the database has ops that the album in memory lacks.
         let settled = self.engine.all_albums().filter(|album| !self.handle.edit_turns.is_writing(album.id()));
-        albums.extend(settled.filter_map(|album| Some((album.id(), Stub::of(album)?))));
+        albums.extend(settled.filter_map(|album| Some((album.id(), Stub::of(self, album)?))));
         if albums.iter().map(|(_, stub)| stub.history_size).sum::<usize>() < left_out_history_min() {
             return;
         }

@@ -53,6 +53,12 @@ export async function mayGiveFiles(groups, stacks = false) {
 }
 
 /**
+ * Those of an album's files that show what another album hides.
+ * @type {(api: Api, hashes: string[]) => Promise<UncoveredPhotos>}
+ */
+export const findHiddenElsewhere = (api, hashes) => findUncovered(api, { of: "download" }, hashes.map((hash) => ({ hash, name: "" })));
+
+/**
  * Resolves to whether the user agrees that these are uncovered. Nobody is asked about an empty list.
  * @param {UncoveredPhotos} photos
  * @returns {Promise<boolean>}

@@ -4,6 +4,7 @@
 import { noteUpload } from "../activity/runs.js";
 import { ApiError } from "../core/api.js";
 import { t } from "../core/language.js";
+import { findHiddenElsewhere } from "../core/uncovering.js";
 import { byShot, isFilm } from "./files.js";
 import { SAMPLED_BYTES_MIN, fingerprint } from "./fingerprint.js";
 import { framesOf } from "./frames.js";
@@ -41,6 +42,8 @@ export class Sending extends EventTarget {
   failed = [];
   /** @type {string[]} Names of files that may still tell where they were taken. */
   unsure = [];
+  /** @type {import("../core/uncovering.js").UncoveredPhotos} The files that show what another album hides. */
+  uncovered = [];
   /** @type {Set<string>} The photos and sidecars whose words did not come along, each with the reason. */
   unread = new Set();
   /** @type {Map<string | null, {api: Api, commands: string[]}>} What undoes the adding, by album. */
@@ -246,6 +249,9 @@ export class Sending extends EventTarget {
     if (api.id && commands.length) this.undoable.set(api.id, { api, commands });
     noteUpload(commands);
     if (answer.added) document.dispatchEvent(new Event("photos-added"));
+
+    // The files are in the album whatever becomes of this question.
+    if (api.id && answer.added) this.uncovered.push(...(await findHiddenElsewhere(api, answer.hashes).catch(() => [])));
   }
 
   /** After Stop, the shots that have arrived are added, and the server need not keep what has come of the others. */

@@ -1,5 +1,6 @@
 // A photo that is in a private album and in the family's: its conversations, its corrections and its edits. And the next album.
 import { execFileSync } from "node:child_process";
+import { join } from "node:path";
 
 import { Album } from "../harness/albums.js";
 import { checkAccessible, expect, fromAlbumMenu, newFolder, shot, test as base } from "../harness/index.js";
@@ -284,6 +285,36 @@ test("in Photos, downloads and the editor have a member's turn and date", async 
   await expect(page.getByText("Saved in Camera")).toBeVisible();
   const { images } = await user.run("get-images", "--all-albums", "--name", "a.jpg");
   expect(images[0].stack.shows.turn).toBe(90);
+});
+
+test("a rotation of several photos starts from the turn in sight @desktop", async ({ library: { user, family }, bob, page, open }) => {
+  await family.run(bob, "turn", "a.jpg", "right");
+  await family.sync();
+  await open(user, "#/all");
+  await tile(page, "a").click({ modifiers: ["Control"] });
+  await tile(page, "b").click();
+
+  await press(page, "Apply a filter");
+  await page.getByRole("dialog").getByRole("button", { name: /^rotate/i }).click();
+  await press(page, "Add 2 versions");
+  await expect(page.getByText("Made 2 versions")).toBeVisible();
+
+  const { images } = await user.run("get-images", "--all-albums", "--name", "a.*");
+  expect(images.find((image) => image.recipe === "rotate:90").turn).toBe(90);
+});
+
+test("an upload names the files of which another album hides a part", async ({ library: { user, camera, family }, bob, page, open }) => {
+  await family.run(bob, "filter", "a.jpg", "hide:150,150,100,100", "--show");
+  await family.sync();
+  const file = join(newFolder(), "a.jpg");
+  await camera.run(user, "save", "a.jpg", file);
+  const club = await Album.make(user, { name: "Club", photos: 1 });
+
+  await open(user, `#/album/${club.id}`);
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), press(page, "Add")]);
+  await chooser.setFiles(file);
+  await expect(page.getByRole("list", { name: "These files show what another album hides" })).toContainText("It is hidden in Family.");
+  await shot(page, "audiences-upload-hidden");
 });
 
 test("a new photo that is made of another one asks about what another album hides @desktop", async ({ library: { user, family }, bob, page, open }) => {

@@ -10,7 +10,7 @@ pub(super) fn run(home: &Home<'_>, line: &str) -> Value {
     home.json(&Vec::from_iter(line.split(' ')))
 }
 
-fn refuses(home: &Home<'_>, line: &str, why: &str) {
+pub(super) fn refuses(home: &Home<'_>, line: &str, why: &str) {
     let run = home.run(&Vec::from_iter(line.split(' ')), "");
     assert!(run.code != 0 && run.err.contains(why), "{line}: {}", run.err);
 }

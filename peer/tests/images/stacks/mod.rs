@@ -2,6 +2,7 @@
 
 mod edits;
 mod finding;
+mod hidden_elsewhere;
 mod merged;
 mod parted;
 mod replaced;

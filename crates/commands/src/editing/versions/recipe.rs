@@ -12,6 +12,7 @@ use super::read_image_bytes;
 use crate::arguments::recipe_words::open_form;
 use crate::editing::apply::{explain_missing_background, explain_missing_style};
 use crate::outsiders::cuts::Edits;
+use crate::outsiders::hidden_parts::HiddenParts;
 use crate::prelude::*;
 
 /// Reads a recipe that a person wrote for an album. The result has numbers instead of images' names, and is what is
@@ -62,7 +63,7 @@ async fn look_up_pictures(node: &Handle, album_label: Option<&str>, text: &str) 
 }
 
 /// The name of the picture that comes behind the person. It becomes part of another photo, so it must not show what was cropped or
-/// hidden in its own.
+/// hidden in its own, nor what another album hides.
 async fn covered_background(node: &Handle, album_label: Option<&str>, name: &str) -> Result<String> {
     let (album_label, name) = (album_label.map(str::to_owned), name.to_owned());
     let find_picture = move |node: &Snapshot| {
@@ -70,7 +71,12 @@ async fn covered_background(node: &Handle, album_label: Option<&str>, name: &str
         let Ok(named) = image_named(album, &name) else { return Ok(name) };
 
         let stacks = node::stacks::current(node, album);
-        Ok::<_, Failure>(Edits::of(album).covered_picture(&stacks, named)?.name)
+        let picture = Edits::of(album).covered_picture(&stacks, named)?;
+
+        match HiddenParts::in_other_albums(node, album).shown_by_file(picture.image.hash) {
+            Some(uncovered) => Err(uncovered.refusal()),
+            None => Ok(picture.name),
+        }
     };
     node.read_snapshot(find_picture).await?
 }

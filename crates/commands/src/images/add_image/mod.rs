@@ -31,6 +31,8 @@ pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::outsiders::WAITING_TAG;
+use crate::outsiders::hidden_parts::uncovered_by_adding;
+use crate::outsiders::uncovering::UncoveredKeys;
 use crate::prelude::*;
 use crate::rights::will_contribute;
 
@@ -135,6 +137,10 @@ impl Command for AddImage {
         let is_each_meant = again::is_each_meant(&self.paths) && !has_name;
         let found_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
 
+        // The current album may change while this command runs. If there is none, the adding says so.
+        let label = self.album.clone();
+        let album = node.with(move |node| node.album_id(label.as_deref()).ok()).await?;
+
         let (report, command) = self.add_files(found_by, node, progress_sender).await?;
 
         // Without `--as`, a file that counts as added is new to the album.
@@ -143,7 +149,14 @@ impl Command for AddImage {
             Some(command) if may_be_known => again::name_if_added_again(node, &report, command).await?,
             _ => None,
         };
-        Ok(report.into_result()?.with_keys(&AddKeys { added_again }))
+
+        let new_files = report.added.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
+        let mut hidden = UncoveredKeys::default();
+        if let Some(id) = album {
+            hidden.uncovered = Box::pin(uncovered_by_adding(node, id, new_files)).await?;
+        }
+
+        hidden.add_to(report.into_result().map(|reply| reply.with_keys(&AddKeys { added_again })))
     }
 }
 

@@ -185,7 +185,7 @@ impl Command for GalleryAct {
             }
         };
         let reply = report.finish(node, id, result, command).await?;
-        Ok(reply.with_keys(&HideWarning { links_of_others }))
+        Ok(reply.with_keys(&HideWarning { links_of_others, ..HideWarning::default() }))
     }
 }
 

@@ -12,7 +12,7 @@ use crate::editing::filter::EditKind;
 use crate::editing::filter::making::NamedImages;
 use crate::editing::filter::report::FilterKeys;
 use crate::editing::filter::{FilteredImages, KnownVersion};
-use crate::entrances::announcements::Publication;
+use crate::entrances::announcements::{HideWarning, Publication};
 use crate::images::adding::{IfKnown, KnownEntry, entries_of, read_stacks, start_adding_and_removing};
 use crate::images::replaced_edits;
 use crate::notes::set_top::notes_to_show;
@@ -44,7 +44,7 @@ pub(super) async fn add(
             }
         }
 
-        let Addition { mut images, notes, mut keys, .. } = addition;
+        let Addition { mut images, notes, mut keys, shown, .. } = addition;
         if has_own_name {
             replaced_edits::mark_as_made_to_keep(&mut images, &notes);
         } else {
@@ -55,10 +55,8 @@ pub(super) async fn add(
 
         match jobs.kind {
             _ if images.is_empty() => {}
-            EditKind::Show => {
-                keys.hide.links_of_others =
-                    has_hide(&report.recipe).then(|| Publication::names_of_others(node, album))
-            }
+            EditKind::Show if has_hide(&report.recipe) => keys.hide = HideWarning::of(node, album, &shown),
+            EditKind::Show => {}
             EditKind::Separate => {
                 keys.public_links =
                     Publication::following(node, album).iter().map(Publication::short_text).collect()
@@ -93,6 +91,8 @@ struct Addition<'a> {
     images: NamedImages,
     files: BTreeSet<BlobHash>,
     notes: Vec<Fact>,
+    /// The photos that get an edit, each with that edit.
+    shown: Vec<(BlobHash, BlobHash)>,
     keys: FilterKeys,
 }
 
@@ -105,6 +105,7 @@ impl<'a> Addition<'a> {
             images: Vec::new(),
             files: BTreeSet::new(),
             notes: Vec::new(),
+            shown: Vec::new(),
             keys: FilterKeys::default(),
         }
     }
@@ -144,6 +145,7 @@ impl<'a> Addition<'a> {
         if self.choose(job, file)? {
             self.keys.edited.push(job.name.clone());
         }
+        self.shown.push((job.photo, file));
         self.copy_note(Field::Turn, &job.base, file);
         Ok(())
     }

@@ -19,7 +19,8 @@ use crate::editing::versions::sizing::{
     advise_better, offer_better, recipe_for, size_of_photo, text_for_report,
 };
 use crate::editing::versions::upright::{Wording, upright};
-use crate::outsiders::cuts::{Edits, GENERATIONS_MAX, has_cut, has_hide, is_of_look};
+use crate::outsiders::cuts::{Edits, GENERATIONS_MAX, Lineage, has_cut, has_hide, is_of_look};
+use crate::outsiders::hidden_parts::HiddenParts;
 use crate::outsiders::left_out::undecoded_kind;
 use crate::outsiders::{Grant, Outside, Withheld};
 use crate::prelude::*;
@@ -196,7 +197,10 @@ impl<'a> Planner<'a> {
         match (self.kind, undone) {
             (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
             (EditKind::Show, None) => {}
-            (EditKind::Separate, _) => self.check_separate(photo, undone)?,
+            (EditKind::Separate, _) => {
+                self.check_separate(photo, undone)?;
+                self.check_other_albums(source.hash, lineage.as_ref())?;
+            }
         }
 
         if !shows_original && !is_within_reach(self.node, &source.hash) {
@@ -240,6 +244,18 @@ impl<'a> Planner<'a> {
             refusal.hint = format!("start from the edit: {offer}");
         }
         Err(refusal)
+    }
+
+    /// The gallery's editor has asked the user about what other albums hide.
+    fn check_other_albums(&self, source: BlobHash, picture: Option<&Lineage>) -> Result<()> {
+        if self.attention == Attention::Previewed {
+            return Ok(());
+        }
+
+        match HiddenParts::in_other_albums(self.node, self.album).shown_by(source, picture) {
+            Some(uncovered) => Err(uncovered.refusal()),
+            None => Ok(()),
+        }
     }
 
     /// The earliest file from which one recipe makes the edit of `base` with the new steps. That is the original, unless the recipe
