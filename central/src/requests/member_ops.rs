@@ -1,8 +1,7 @@
 //! Answers the requests by which members pass on the signed ops about an album's members.
 
-use crdt::id::AlbumId;
+use crdt::id::{AlbumId, Digest};
 use crdt::member_ops::{MemberOp, UncheckedOp};
-use tokio::sync::oneshot;
 
 use super::{AnswerResult, RequestHandler, ok};
 use crate::hub::Write;
@@ -31,18 +30,17 @@ impl RequestHandler {
         self.hub.core.lock().registry.session_user(id)?;
 
         let ops: Vec<MemberOp> = ops.into_iter().filter_map(UncheckedOp::check).collect();
-        let are_all_signed = ops.len() == count;
+        let signed: Vec<Digest> = ops.iter().map(|op| op.id).collect();
 
-        // The plan runs on the writer thread, and reports by this channel whether it has refused an op.
-        let (refusal_sender, has_refused) = oneshot::channel();
         let plan = move |registry: &Registry| {
-            let (new_ops, has_refused) = registry.plan_member_ops(id, &album, ops)?;
-            let _ = refusal_sender.send(has_refused);
+            let new_ops = registry.plan_member_ops(id, &album, ops)?;
             Ok((!new_ops.is_empty()).then_some(Write::MemberOps(new_ops)))
         };
         let pushes = self.hub.write(id, Box::new(plan)).await?;
 
         self.extra_cost = (pushes + count) as u64 / COST_DIVISOR;
-        ok(&MemberOpsPutOk { stored: are_all_signed && has_refused.await == Ok(false) })
+
+        let is_stored = |op: &Digest| self.hub.core.lock().registry.has_member_op(&album, op);
+        ok(&MemberOpsPutOk { stored: signed.len() == count && signed.iter().all(is_stored) })
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crdt::id::{AlbumId, UserId};
+use crdt::id::{AlbumId, Digest, UserId};
 use crdt::member_ops::{MemberOp, MemberOps, digest_of_ids};
 
 use crate::limits::{MEMBER_OPS_BYTES_MAX, MEMBER_OPS_BYTES_PER_OWNER_MAX, PUSHES_PER_REQUEST_MAX};
@@ -38,6 +38,10 @@ impl Registry {
         self.member_ops.albums.get(album)?.summary
     }
 
+    pub(crate) fn has_member_op(&self, album: &AlbumId, op: &Digest) -> bool {
+        self.member_ops.albums.get(album).is_some_and(|kept| kept.set.contains(op))
+    }
+
     pub(crate) fn member_ops_page(
         &self,
         session: SessionId,
@@ -54,13 +58,13 @@ impl Registry {
         Ok(MemberOpsPage { ops, more: count < rest.len() })
     }
 
-    /// Returns those of the ops that are to be stored, and whether any other was refused. Any member may bring them.
+    /// Returns those of the ops that are to be stored. Any member may bring them.
     pub(crate) fn plan_member_ops(
         &self,
         session: SessionId,
         id: &AlbumId,
         ops: Vec<MemberOp>,
-    ) -> Result<(Vec<Arc<MemberOp>>, bool)> {
+    ) -> Result<Vec<Arc<MemberOp>>> {
         let album = self.album_of_member(session, id)?;
         let owner = album.entry.owner;
 
@@ -68,7 +72,7 @@ impl Registry {
         let mut set = self.member_ops.albums.get(id).map(|kept| kept.set.clone()).unwrap_or_default();
         let mut new_bytes = 0;
 
-        let (mut new_ops, mut has_refused) = (Vec::new(), false);
+        let mut new_ops = Vec::new();
         for op in ops {
             if set.contains(&op.id) {
                 continue;
@@ -87,11 +91,9 @@ impl Registry {
                 set.insert(op.clone());
                 new_ops.push(op);
                 new_bytes = bytes;
-            } else {
-                has_refused = true;
             }
         }
-        Ok((new_ops, has_refused))
+        Ok(new_ops)
     }
 
     /// Enters ops that were read from the database, or have just been written to it.
