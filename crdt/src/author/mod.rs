@@ -153,9 +153,7 @@ impl Album {
 
     /// Writes, signs and receives what `draft` says, all of it or nothing. What does not fit into one op becomes several.
     pub fn author(&mut self, author: &Author, draft: Draft) -> Result<Ops, AuthorError> {
-        let mut ops = Vec::new();
-        self.sign(author, draft, &mut |op| ops.push(op))?;
-        self.receive_own(ops)
+        self.author_overruling(author, &draft, &|_| Vec::new())
     }
 
     /// As [`Album::author`]. Each grant and limit lists, under its key `over`, the ops that `overruled` returns for its user.
