@@ -122,12 +122,8 @@ impl Node {
         });
         self.take_revocations(revocations.collect());
 
-        let op_of = |proof: &Proof| match proof {
-            Proof::Removal(removal) => removal.check(),
-            Proof::MemberOp(op) => op.clone().check(),
-            Proof::Revocation(_) | Proof::Unlisted { .. } => None,
-        };
-        let checked: Vec<Option<Arc<MemberOp>>> = proofs.iter().map(|it| op_of(it).map(Arc::new)).collect();
+        let checked: Vec<Option<Arc<MemberOp>>> =
+            proofs.iter().map(|it| it.signed_op().map(Arc::new)).collect();
         let ops: Vec<Arc<MemberOp>> = checked.iter().flatten().cloned().collect();
         let mut are_here = self.take_member_ops(&ops).into_iter();
 

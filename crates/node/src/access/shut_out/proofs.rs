@@ -60,9 +60,16 @@ impl Proof {
     pub fn is_signed(&self) -> bool {
         match self {
             Proof::Revocation(revocation) => revocation.is_valid(),
-            Proof::Removal(removal) => removal.check().is_some(),
-            Proof::MemberOp(op) => op.clone().check().is_some(),
-            Proof::Unlisted { .. } => false,
+            _ => self.signed_op().is_some(),
+        }
+    }
+
+    /// The op about members that it carries, if that passes its check.
+    pub(super) fn signed_op(&self) -> Option<MemberOp> {
+        match self {
+            Proof::Removal(removal) => removal.check(),
+            Proof::MemberOp(op) => op.clone().check(),
+            Proof::Revocation(_) | Proof::Unlisted { .. } => None,
         }
     }
 
