@@ -28,15 +28,6 @@ const SAMPLED_FILES: usize = 2;
 /// A node looks this often whether that check is due, and not at its start.
 const CHECK_PAUSE: Duration = Duration::from_secs(20 * 60);
 
-/// How much of a vault is read back.
-#[derive(Clone, Copy)]
-pub(super) enum Depth<'a> {
-    /// Only the packs that the listing does not show whole.
-    Listing,
-    /// All packs, for a person who gets the progress.
-    All(&'a ProgressSender),
-}
-
 impl Vault {
     /// Reads pieces back to prove them. `None` if that fails; a damaged pack is noted.
     async fn read_back<T: Send + 'static>(
@@ -113,7 +104,7 @@ impl Vault {
 
             // An error in one step must not keep the others from repairing what they can. The first one is reported.
             let log_check = self.check_log(person.is_some()).await;
-            let pack_check = self.check_packs(person.map_or(Depth::Listing, Depth::All)).await;
+            let pack_check = self.check_packs(person).await;
 
             self.handle.vaults.change_in_memory(key, |choices| choices.rescued.clear());
             let repair = self.repair(person.is_some()).await;
@@ -164,8 +155,8 @@ impl Vault {
         Ok(damaged)
     }
 
-    /// Returns the number of bad packs.
-    async fn check_packs(&self, depth: Depth<'_>) -> Result<u64> {
+    /// Reads the packs that the listing does not show whole, and for a person all of them. Returns the number of bad packs.
+    async fn check_packs(&self, person: Option<&ProgressSender>) -> Result<u64> {
         let survey = self.survey();
         let packs: Vec<_> = survey.packs().filter(|pack| survey.is_sound(&pack.name)).cloned().collect();
 
@@ -179,8 +170,8 @@ impl Vault {
 
         for pack in &packs {
             let looks_whole = listing.has(&pack.name.pack_path(), pack.file_bytes());
-            if !looks_whole || matches!(depth, Depth::All(_)) {
-                match self.check_pack(pack, &listing, depth).await {
+            if !looks_whole || person.is_some() {
+                match self.check_pack(pack, &listing, person).await {
                     Ok(is_bad) => damaged += u64::from(is_bad),
                     Err(failure) => {
                         super::files::require_reachable(&self.store()?).await?;
@@ -190,7 +181,7 @@ impl Vault {
             }
 
             done_bytes += pack.file_bytes();
-            if let Depth::All(person) = depth {
+            if let Some(person) = person {
                 let _ = person.try_send(Progress::new("reading the vault", done_bytes, total_bytes, "bytes"));
             }
         }
@@ -198,7 +189,12 @@ impl Vault {
     }
 
     /// Reads a pack. A renamed one is put back, and a damaged one is noted. Returns whether it was either.
-    pub(super) async fn check_pack(&self, pack: &Pack, listing: &Listing, depth: Depth<'_>) -> Result<bool> {
+    pub(super) async fn check_pack(
+        &self,
+        pack: &Pack,
+        listing: &Listing,
+        person: Option<&ProgressSender>,
+    ) -> Result<bool> {
         let path = pack.name.pack_path();
         let found = self.find_pack(pack).await?;
         if found.bad_paths.is_empty() {
@@ -216,7 +212,7 @@ impl Vault {
         if let Some(failure) = found.failure {
             // An error is damage only if a person asks. Even then a file that is only in the cloud or in an archive is whole.
             let is_refused = !self.place().is_folder() && failure.code != Code::Unreachable;
-            if !matches!(depth, Depth::All(_)) || is_refused || listing.is_placeholder(&path) {
+            if person.is_none() || is_refused || listing.is_placeholder(&path) {
                 return Err(failure);
             }
         }

@@ -11,7 +11,6 @@ use std::sync::Arc;
 use messages::Code;
 use vault::{DAY_MS, Name, Pack};
 
-use super::checking::Depth;
 use super::schedule::is_a_week_ago;
 use super::{Result, Vault, remember};
 use crate::run::clock_ms;
@@ -127,7 +126,7 @@ impl Vault {
 
             if may_arrive.contains(&pack.name) && !is_overdue(missed_since, now) {
                 awaited.insert(pack.name, missed_since);
-            } else if let Err(failure) = self.check_pack(&pack, &listing, Depth::Listing).await {
+            } else if let Err(failure) = self.check_pack(&pack, &listing, None).await {
                 // One file that gives an error must not hide the others.
                 super::files::require_reachable(&self.store()?).await?;
                 tracing::info!("a pack of a vault is checked later: {}", failure.message);
