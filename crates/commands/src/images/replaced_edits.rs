@@ -6,7 +6,7 @@
 //! Only a version that was made to be shown goes this way. It is known by its time: its entry carries the same millisecond as the note
 //! that shows it. A version that somebody made first and chose later has two different times.
 
-use std::cell::OnceCell;
+use std::cell::LazyCell;
 
 use crdt::fact::Image;
 use crdt::note::Field;
@@ -47,10 +47,7 @@ pub(crate) fn find_replaced(
     pictures: &[(String, Image)],
     notes: &[Fact],
 ) -> Vec<FactId> {
-    let needed_files = pictures.iter().flat_map(|(_, image)| ingredients_of(image)).collect();
-    let replaced_edits = ReplacedEdits::new(node, album, needed_files);
-
-    let mut replaced = Vec::new();
+    let mut edits = Vec::new();
     for choice in choices_in(notes) {
         let Some(edit) = stacks.shown(album, &choice.photo) else { continue };
         let file = edit.image.hash;
@@ -61,51 +58,45 @@ pub(crate) fn find_replaced(
             album.images_of_blob(&file).iter().any(|entry| Some(entry.image.at) == shown_at);
 
         if file != choice.picture && is_shown_as_made {
-            replaced.extend(replaced_edits.entries_of(&choice.photo, &file));
+            edits.push((choice.photo, file));
         }
     }
-    replaced
+    dispensable_entries(node, album, &edits, pictures)
 }
 
-/// Decides which of the edits that a command replaces go to the trash.
-pub(crate) struct ReplacedEdits<'a> {
-    node: &'a Snapshot,
-    album: &'a Album,
-    /// The files of which the command's own pictures are made.
-    needed_files: Vec<BlobHash>,
-    /// The files of which any version is made. That takes a pass over all versions, which the first edit of a photo does not need.
-    ingredients: OnceCell<BTreeSet<BlobHash>>,
-}
+/// The entries of those replaced edits that go to the trash. Each edit is given by its photo and its file. What `pictures` are made
+/// of stays.
+pub(crate) fn dispensable_entries(
+    node: &Snapshot,
+    album: &Album,
+    edits: &[(BlobHash, BlobHash)],
+    pictures: &[(String, Image)],
+) -> Vec<FactId> {
+    // This takes a pass over all versions, which the first edit of a photo does not need.
+    let ingredients = LazyCell::new(|| {
+        let of_album =
+            album.versions_from(BlobHash([0; 32])).flat_map(|(_, image, _)| ingredients_of(&image));
+        let of_new = pictures.iter().flat_map(|(_, image)| ingredients_of(image));
+        of_album.chain(of_new).collect::<BTreeSet<BlobHash>>()
+    });
 
-impl<'a> ReplacedEdits<'a> {
-    pub fn new(node: &'a Snapshot, album: &'a Album, needed_files: Vec<BlobHash>) -> Self {
-        ReplacedEdits { node, album, needed_files, ingredients: OnceCell::new() }
-    }
-
-    /// The entries of a replaced edit of this photo. There are none if the edit has to stay.
-    pub fn entries_of(&self, photo: &BlobHash, edit: &BlobHash) -> Vec<FactId> {
-        let album = self.album;
-        let entries = album.images_of_blob(edit);
-
+    let mut replaced = Vec::new();
+    for (photo, file) in edits {
+        let entries = album.images_of_blob(file);
         let is_dispensable = |entry: &ImageView| {
             album.was_made_to_show(photo, &entry.image)
                 && !is_cherished(album, entry)
                 && can_be_rebuilt(album, &entry.image)
         };
-        let may_go = entries.iter().all(is_dispensable)
-            && require_right_to_remove(self.node, album, &entries).is_ok()
-            && !self.ingredients().contains(edit);
 
-        if may_go { entries.iter().map(|entry| entry.id).collect() } else { Vec::new() }
+        if entries.iter().all(is_dispensable)
+            && require_right_to_remove(node, album, &entries).is_ok()
+            && !ingredients.contains(file)
+        {
+            replaced.extend(entries.iter().map(|entry| entry.id));
+        }
     }
-
-    fn ingredients(&self) -> &BTreeSet<BlobHash> {
-        self.ingredients.get_or_init(|| {
-            let versions = self.album.versions_from(BlobHash([0; 32]));
-            let of_album = versions.flat_map(|(_, image, _)| ingredients_of(&image));
-            of_album.chain(self.needed_files.iter().copied()).collect()
-        })
-    }
+    replaced
 }
 
 /// A note that says which picture a photo shows.

@@ -8,7 +8,7 @@ use node::stacks::Stacks;
 
 use super::DueMerge;
 use crate::images::adding::{note_stored, read_stacks, stored_files};
-use crate::images::replaced_edits::ReplacedEdits;
+use crate::images::replaced_edits::dispensable_entries;
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 
@@ -25,13 +25,12 @@ pub(super) async fn write(node: &Handle, id: AlbumId, pictures: Vec<(DueMerge, I
         let (accepted, refused): (Vec<_>, Vec<_>) =
             current.partition(|(due, picture)| can_be_shown(album, &stacks, due, picture));
 
-        let replaced_edits = ReplacedEdits::new(node, album, Vec::new());
-        let mut removes = Vec::new();
+        let mut replaced = Vec::new();
         for (due, _) in &accepted {
             let rivals: BTreeSet<BlobHash> = due.rival_pictures.iter().map(|rival| rival.hash).collect();
-            removes.extend(rivals.iter().flat_map(|rival| replaced_edits.entries_of(&due.photo, rival)));
+            replaced.extend(rivals.into_iter().map(|rival| (due.photo, rival)));
         }
-        drop(replaced_edits);
+        let removes = dispensable_entries(node, album, &replaced, &[]);
 
         let facts = facts_for(album, &accepted);
         for (due, _) in refused {
