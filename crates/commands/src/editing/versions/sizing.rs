@@ -82,22 +82,18 @@ pub(crate) fn offer_better(
 }
 
 /// As [`offer_better`], for several photos. The recipe that it offers fits itself to each of them.
-pub(crate) fn advise_better(recipe: &str, sizes: impl Iterator<Item = PhotoSize>) -> Option<String> {
-    advise_stronger(recipe, sizes).or_else(|| {
-        let Gentler { filter, recipe, .. } = vocabulary::gentler(recipe)?;
-        Some(format!(
-            "{filter} loses light or dark shades; to keep them, use the recipe {}",
-            quote_if_needed(&recipe)
-        ))
-    })
-}
+pub(crate) fn advise_better(recipe: &str, mut sizes: impl Iterator<Item = PhotoSize>) -> Option<String> {
+    if let Some(stronger) = sizes.find_map(|size| vocabulary::stronger(recipe, size)) {
+        return Some(format!(
+            "{} hardly shows on the large photos; for a visible effect, use the recipe {}",
+            stronger.filter,
+            quote_if_needed(&stronger.recipe)
+        ));
+    }
 
-fn advise_stronger(recipe: &str, mut sizes: impl Iterator<Item = PhotoSize>) -> Option<String> {
-    let stronger = sizes.find_map(|size| vocabulary::stronger(recipe, size))?;
-
+    let Gentler { filter, recipe, .. } = vocabulary::gentler(recipe)?;
     Some(format!(
-        "{} hardly shows on the large photos; for a visible effect, use the recipe {}",
-        stronger.filter,
-        quote_if_needed(&stronger.recipe)
+        "{filter} loses light or dark shades; to keep them, use the recipe {}",
+        quote_if_needed(&recipe)
     ))
 }
