@@ -81,14 +81,23 @@ impl CutWarning {
     }
 
     pub fn add_to(self, result: Result<Reply>) -> Result<Reply> {
-        match result {
-            Ok(reply) => Ok(reply.with_keys(&self)),
-            // Some files were written, and the reply inside a failure has no added keys.
-            Err(mut failure) if failure.code == Code::Partial => {
-                failure.hint.extend(self.warnings().iter().map(|warning| format!("; {warning}")));
-                Err(failure)
-            }
-            Err(failure) => Err(failure),
+        with_warnings(result, &self, self.warnings())
+    }
+}
+
+/// Adds keys to the result of a command that writes files. `warnings` say the same in words.
+pub(super) fn with_warnings(
+    result: Result<Reply>,
+    keys: &impl ReplyKeys,
+    warnings: impl IntoIterator<Item = String>,
+) -> Result<Reply> {
+    match result {
+        Ok(reply) => Ok(reply.with_keys(keys)),
+        // Some files were written, and the reply inside a failure has no added keys.
+        Err(mut failure) if failure.code == Code::Partial => {
+            failure.hint.extend(warnings.into_iter().map(|warning| format!("; {warning}")));
+            Err(failure)
         }
+        Err(failure) => Err(failure),
     }
 }

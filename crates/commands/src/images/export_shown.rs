@@ -4,7 +4,7 @@ use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
 use node::blobs::discard_if_damaged;
 
-use super::cut_warning::CutWarning;
+use super::cut_warning::{CutWarning, with_warnings};
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
 use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing};
@@ -209,7 +209,8 @@ async fn write(
     let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
 
     let places = PlaceWarning { with_location: files_with_place.try_iter().collect() };
-    places.add_to(warning.add_to(with_refused(result, &refused)))
+    let result = warning.add_to(with_refused(result, &refused));
+    with_warnings(result, &places, places.text())
 }
 
 /// Makes several files at the same time, and gives them in their order. It begins no further one once the user has stopped.

@@ -36,18 +36,6 @@ impl PlaceWarning {
         let names = human::list_names(&self.with_location, 5);
         Some(format!("{files} taken: {names}; --strip-gps exports without locations"))
     }
-
-    pub fn add_to(self, result: Result<Reply>) -> Result<Reply> {
-        match result {
-            Ok(reply) => Ok(reply.with_keys(&self)),
-            // Some files were written, and the reply inside a failure has no added keys.
-            Err(mut failure) if failure.code == Code::Partial => {
-                failure.hint.extend(self.text().map(|warning| format!("; {warning}")));
-                Err(failure)
-            }
-            Err(failure) => Err(failure),
-        }
-    }
 }
 
 /// Checks each file as it is written. Afterwards a file that was fetched only for the export may be gone again.
