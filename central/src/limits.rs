@@ -36,8 +36,12 @@ pub const ALBUMS_PER_OWNER_MAX: usize = 256;
 pub const LISTS_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Most bytes of all albums' ops about members together. They are kept in memory. `crdt::member_ops` has the limits for one album.
 pub(crate) const MEMBER_OPS_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// Most bytes of those that one owner has signed in all her albums. Her curators together have as much again.
-pub(crate) const MEMBER_OPS_BYTES_PER_OWNER_MAX: usize = 8 * 1024 * 1024;
+/// Most bytes of those that one device has signed in all albums of one owner.
+pub(crate) const MEMBER_OPS_BYTES_PER_DEVICE_MAX: usize = 2 * 1024 * 1024;
+/// The same for all devices of one user. It is more, so that a stolen computer cannot use up its owner's room.
+pub(crate) const MEMBER_OPS_BYTES_PER_USER_MAX: usize = 4 * MEMBER_OPS_BYTES_PER_DEVICE_MAX;
+/// The same for all curators of one owner. It is more again, so that no curator can use up the room of the others.
+pub(crate) const MEMBER_OPS_BYTES_OF_CURATORS_MAX: usize = 2 * MEMBER_OPS_BYTES_PER_USER_MAX;
 /// Most bytes of entries on one page of `albums` or `album-peers`. The rest of the frame is for the envelope.
 pub const PAGE_BYTES_MAX: usize = FRAME_BYTES_MAX - 256;
 

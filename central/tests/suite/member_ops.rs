@@ -108,3 +108,26 @@ async fn a_stolen_computer_fills_only_its_own_room() {
     assert_eq!(client.member_ops(album, 0).await.unwrap(), flood, "in pages");
     assert!(client.member_ops_put(album, vec![removal_by(&alice, 0)]).await.unwrap());
 }
+
+#[tokio::test]
+async fn a_stolen_computer_cannot_fill_its_owners_room_with_many_albums() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = start_central(folder.path()).await;
+    let (alice, bob) = (Home::new("alice"), Home::new("bob"));
+    let (laptop, client) = (alice.second(), registered_client(&server, &alice).await);
+
+    let mut filled_albums = 0;
+    for _ in 0..9 {
+        let (album, genesis) = alice.genesis();
+        let (list, sig) = alice.list(album, 1, &[(&alice, Role::Owner)]);
+        client.album_put(&list, &sig, &alice.cert, Some(&genesis)).await.unwrap();
+
+        let removal_by = |home, bytes| sign(home, album, limit(&bob, fact::Role::None), bytes);
+        let count = DEVICE_BYTES_MAX / MEMBER_OP_BYTES_MAX;
+        let flood = (0..count).map(|_| removal_by(&laptop, MEMBER_OP_BYTES_MAX)).collect();
+
+        filled_albums += usize::from(client.member_ops_put(album, flood).await.unwrap());
+        assert!(client.member_ops_put(album, vec![removal_by(&alice, 0)]).await.unwrap());
+    }
+    assert_eq!(filled_albums, 2);
+}

@@ -6,10 +6,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crdt::id::{AlbumId, Digest, UserId};
+use crdt::id::{AlbumId, Digest, PublicKey, UserId};
 use crdt::member_ops::{MemberOp, MemberOps, digest_of_ids};
 
-use crate::limits::{MEMBER_OPS_BYTES_MAX, MEMBER_OPS_BYTES_PER_OWNER_MAX, PUSHES_PER_REQUEST_MAX};
+use crate::limits::{
+    MEMBER_OPS_BYTES_MAX, MEMBER_OPS_BYTES_OF_CURATORS_MAX, MEMBER_OPS_BYTES_PER_DEVICE_MAX,
+    MEMBER_OPS_BYTES_PER_USER_MAX, PUSHES_PER_REQUEST_MAX,
+};
 use crate::proto::{MemberOpsPage, MemberOpsSummary, Role, count_fitting};
 use crate::registry::{Delivery, Registry, Result, SessionId};
 
@@ -21,8 +24,31 @@ const PUSHED_GRANTS_MEMBERS_MAX: usize = 32;
 pub(in crate::registry) struct KeptOps {
     albums: BTreeMap<AlbumId, OpsOfAlbum>,
     bytes: usize,
-    /// By the owner of their albums, and by whether she has signed them. So her curators cannot use up her room.
-    bytes_by_owner: BTreeMap<(UserId, bool), usize>,
+    /// By the owner of their albums, and by the user and the device that have signed them.
+    bytes_by_signer: BTreeMap<UserId, BTreeMap<(UserId, PublicKey), usize>>,
+}
+
+impl KeptOps {
+    /// Whether the op's signer has room for so many more bytes in the albums of this owner.
+    fn has_room(&self, owner: &UserId, op: &MemberOp, bytes: usize) -> bool {
+        let (mut of_device, mut of_user, mut of_curators) = (bytes, bytes, bytes);
+        for ((user, device), used) in self.bytes_by_signer.get(owner).into_iter().flatten() {
+            if *user == op.by && *device == op.text.by.device {
+                of_device += used;
+            }
+            if *user == op.by {
+                of_user += used;
+            }
+            if user != owner {
+                of_curators += used;
+            }
+        }
+
+        of_device <= MEMBER_OPS_BYTES_PER_DEVICE_MAX
+            && of_user <= MEMBER_OPS_BYTES_PER_USER_MAX
+            && (op.by == *owner || of_curators <= MEMBER_OPS_BYTES_OF_CURATORS_MAX)
+            && self.bytes + bytes <= MEMBER_OPS_BYTES_MAX
+    }
 }
 
 #[derive(Debug, Default)]
@@ -81,10 +107,7 @@ impl Registry {
             let is_entitled =
                 album.members.get(&op.by) >= Some(&Role::Curator) || set.appoints(&op.by, &owner);
             let bytes = new_bytes + op.text.op.len();
-            let owners_bytes = self.member_ops.bytes_by_owner.get(&(owner, op.by == owner)).unwrap_or(&0);
-            let has_room = set.has_room_for(&op, &owner)
-                && owners_bytes + bytes <= MEMBER_OPS_BYTES_PER_OWNER_MAX
-                && self.member_ops.bytes + bytes <= MEMBER_OPS_BYTES_MAX;
+            let has_room = set.has_room_for(&op, &owner) && self.member_ops.has_room(&owner, &op, bytes);
 
             if op.album == *id && is_entitled && has_room {
                 let op = Arc::new(op);
@@ -102,7 +125,8 @@ impl Registry {
         for op in ops {
             let Some(owner) = self.albums.get(&op.album).map(|album| album.entry.owner) else { continue };
             kept.bytes += op.text.op.len();
-            *kept.bytes_by_owner.entry((owner, op.by == owner)).or_default() += op.text.op.len();
+            let in_owners_albums = kept.bytes_by_signer.entry(owner).or_default();
+            *in_owners_albums.entry((op.by, op.text.by.device)).or_default() += op.text.op.len();
 
             let of_album = kept.albums.entry(op.album).or_default();
             of_album.set.insert(op.clone());
