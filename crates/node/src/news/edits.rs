@@ -74,15 +74,16 @@ pub(super) fn news_of_edits(
     // An edit may come together with the merge that replaces it, and is then no longer in the album.
     let mut added_versions = BTreeSet::new();
 
-    // A large command has its notes in later ops than its removals, so a new version counts as a new picture too.
     let mut photos_with_new_picture = BTreeSet::new();
+    let (mut photos_with_new_version, mut ops_with_versions) = (BTreeSet::new(), BTreeSet::new());
     for (change, cause) in changes.iter().zip(causes) {
         let (Change::Live { id }, Some(by)) = (change, cause) else { continue };
 
         match album.read_fact(id).filter(|_| !album.is_inherited(id)) {
             Some(Fact::Image(image)) => {
                 let Some(version) = image.version else { continue };
-                photos_with_new_picture.insert(version.source);
+                photos_with_new_version.insert(version.source);
+                ops_with_versions.insert(id.header);
                 added_versions.insert((Some(image.hash.hex()), image.at));
             }
             Some(Fact::Note(note)) if note.field == Field::Top => {
@@ -98,6 +99,14 @@ pub(super) fn news_of_edits(
             }
             _ => {}
         }
+    }
+
+    // A large edit has its notes in later ops than its removals, so its versions count as new pictures too. A plain `filter`
+    // removes nothing, and must not make the removal of a shown edit look like a replacement.
+    let has_removals = changes.iter().any(|change| matches!(change, Change::Dead { .. }));
+    let removes = |op| album.op(op).is_some_and(|op| !op.header.removes.is_empty());
+    if has_removals && ops_with_versions.iter().any(removes) {
+        photos_with_new_picture.append(&mut photos_with_new_version);
     }
 
     for (change, cause) in changes.iter().zip(causes).filter(|_| !photos_with_new_picture.is_empty()) {

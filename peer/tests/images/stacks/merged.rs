@@ -178,6 +178,20 @@ fn online_lists_the_merge_that_this_computer_makes() {
 }
 
 #[test]
+fn the_removal_of_the_shown_edit_is_told_although_a_plain_version_comes_with_it() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let [alice, bob] = edit_apart(&world, &[], &["filter a.bmp hide:8,8,20,20 --show"]);
+
+    run(&bob, "offline");
+    run(&alice, "remove-image a.hide-*");
+    run(&alice, "filter a.bmp invert");
+
+    let reply = bob.ok(&["online"]);
+    assert!(reply.contains("alice removed"), "{reply}");
+}
+
+#[test]
 fn an_edit_that_comes_together_with_its_merge_is_told_as_an_edit() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob", "carol"]);
