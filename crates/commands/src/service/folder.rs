@@ -62,9 +62,11 @@ impl Launch {
         Launch { program, flags, variables }
     }
 
-    /// Takes over each flag and variable of `removed` for which this one has no value of its own. Returns those flags.
+    /// Takes over each flag and variable of `removed` for which this one has no value of its own. Returns those flags, and
+    /// the names of those variables.
     pub(super) fn take_over(&mut self, removed: Launch) -> Vec<String> {
         let name_of = |flag: &str| flag.split('=').next().map(str::to_owned);
+        let variable_names = removed.variables_lacking_in(self);
         let mut taken = removed.flags;
         taken.retain(|flag| !self.flags.iter().any(|own| name_of(own) == name_of(flag)));
         self.flags.extend(taken.iter().cloned());
@@ -72,7 +74,7 @@ impl Launch {
         for (name, value) in removed.variables {
             self.variables.entry(name).or_insert(value);
         }
-        taken
+        [taken, variable_names].concat()
     }
 
     /// The flags of this one that `other` lacks.
@@ -207,6 +209,16 @@ impl ServiceFolder {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_flag_and_variable_that_is_taken_over_is_named() {
+        let launch = |flags: Vec<String>, variables| Launch { program: String::new(), flags, variables };
+        let variables = BTreeMap::from([("CALOTYPE_CENTRAL".to_owned(), Some("old:7440".to_owned()))]);
+        let removed = launch(vec!["--no-lan".to_owned()], variables);
+
+        let taken = launch(Vec::new(), BTreeMap::new()).take_over(removed);
+        assert_eq!(taken, ["--no-lan", "CALOTYPE_CENTRAL"]);
+    }
 
     #[test]
     fn a_full_log_is_set_aside() {
