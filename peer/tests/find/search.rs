@@ -196,7 +196,7 @@ fn a_model_that_fails_leaves_the_hits_by_words() {
     std::fs::write(&weights, vec![0; std::fs::read(&weights).unwrap().len()]).unwrap();
     let run = alice.run(&["search", "red"], "");
     assert!(run.code == 0 && run.out.starts_with("d.jpg") && run.out.lines().count() == 1, "{run:?}");
-    assert!(run.err.starts_with("not searched by what the pictures show: "), "{run:?}");
+    assert!(run.err.starts_with("the search by what the pictures show is incomplete: "), "{run:?}");
 }
 
 /// A command that forgot `selects_by!` would not look the place up, and fail as `internal`.

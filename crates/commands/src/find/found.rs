@@ -88,7 +88,9 @@ impl FoundImages {
     fn content_note(&self) -> Option<String> {
         let Indexed { model, images, of } = self.indexed?;
         match &self.content_failure {
-            Some(why) => Some(format!("not searched by what the pictures show: {}", shorten(why, 300))),
+            Some(why) => {
+                Some(format!("the search by what the pictures show is incomplete: {}", shorten(why, 300)))
+            }
             // `similar` needs no model if members have sent their vectors.
             None if !model && self.like.is_none() => {
                 Some("to find by what the pictures show too, run /index".to_owned())
