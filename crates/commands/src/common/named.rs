@@ -78,10 +78,16 @@ pub(crate) fn find_member(node: &Snapshot, album: &Album, name: &str) -> Result<
 
 /// As [`find_member`], in several albums. `None` if none of them has such a member.
 pub(crate) fn find_member_of_any(node: &Snapshot, albums: &[&Album], name: &str) -> Result<Option<UserId>> {
-    // A name must not stand for one user in this album and for another in the next.
-    let members = albums.iter().filter_map(|album| find_member(node, album, name).ok());
-    let users: BTreeSet<UserId> = members.map(|member| member.user).collect();
+    let mut users = BTreeSet::new();
+    for album in albums {
+        match find_member(node, album, name) {
+            Ok(member) => users.extend([member.user]),
+            Err(failure) if failure.code == Code::NotFound => {}
+            Err(failure) => return Err(failure),
+        }
+    }
 
+    // A name must not stand for one user in this album and for another in the next.
     if users.len() > 1 {
         let message = format!("{} members of your albums are called {name:?}", users.len());
         return Err(Failure::new(Code::Ambiguous, message, "give the first digits of the id; see /members"));

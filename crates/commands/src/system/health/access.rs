@@ -115,8 +115,12 @@ impl AccessReport {
 
         for PausedMember { album, user, pause, .. } in node.paused_members() {
             let Some(album) = node.engine.albums().find(|it| it.id() == album) else { continue };
-            let is_revoked =
-                album.signer_of(&pause.op).is_some_and(|(by, device)| node.is_device_revoked(&by, &device));
+
+            // The album's copy may lack the op.
+            let pending = node.engine.pending_changes(&album.id());
+            let detached = pending.iter().find(|change| change.op == pause.op);
+            let signer = album.signer_of(&pause.op).or(detached.map(|change| (change.by, change.device)));
+            let is_revoked = signer.is_some_and(|(by, device)| node.is_device_revoked(&by, &device));
 
             let entry = PausedEntry {
                 user: node.name_of(&user),

@@ -115,7 +115,7 @@ impl Node {
     }
 
     fn take_proofs(&mut self, sender: PublicKey, proofs: Vec<Proof>) -> Vec<Verdict> {
-        // Revocations come first, since a revoked device's word removes nobody.
+        // Revocations come first, since the verdict on an op depends on whether its device is revoked.
         let revocations = proofs.iter().filter_map(|proof| match proof {
             Proof::Revocation(revocation) => Some(revocation.clone()),
             _ => None,
