@@ -131,3 +131,42 @@ fn a_vault_without_the_file_recovers_its_albums_and_says_that_no_settings_came()
     let run = world.home("new").run(&[&RECOVER[..], &["--vault", "vault"]].concat(), "");
     assert!(run.code == 0 && run.err.contains("settings do not come with the account"), "{run:?}");
 }
+
+#[test]
+fn a_damaged_file_is_named_although_that_of_another_computer_can_be_read() {
+    let world = World::new();
+    laptop_with_vault(&world, &[]);
+    let files_of_laptop: Vec<_> = fs::read_dir(world.path("vault/accounts")).unwrap().collect();
+
+    let desk = world.home("desk");
+    assert_eq!(recover(&desk, "vault").0, 0);
+    desk.ok(&["rehearse"]);
+    assert!(fs::read_dir(world.path("vault/accounts")).unwrap().count() > files_of_laptop.len());
+
+    for file in files_of_laptop {
+        fs::write(file.unwrap().path(), "damaged").unwrap();
+    }
+    let run = world.home("new").run(&[&RECOVER[..], &["--vault", "vault"]].concat(), "");
+    assert!(run.code != 0 && run.err.contains("list of albums cannot be read"), "{run:?}");
+}
+
+#[test]
+fn what_the_library_lacks_stays_a_problem_after_the_rehearsal_of_one_album() {
+    let world = World::new();
+    let laptop = laptop_with_vault(&world, &[]);
+    let (trip, aside) = (folder_of(&laptop, "trip"), world.path("aside"));
+    fs::rename(&trip, &aside).unwrap();
+
+    let new = world.home("new");
+    let has_failed = || new.ok(&["status"]).contains("FAILED");
+    recover(&new, "vault");
+    assert_eq!(new.run(&["rehearse"], "").code, EXIT_PARTIAL);
+
+    new.ok(&["rehearse", folder_of(&new, "family").to_str().unwrap()]);
+    assert!(has_failed());
+
+    fs::rename(&aside, &trip).unwrap();
+    assert_eq!(recover(&new, "vault").0, 0);
+    new.ok(&["rehearse"]);
+    assert!(!has_failed());
+}

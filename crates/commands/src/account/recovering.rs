@@ -273,7 +273,7 @@ async fn find_account(places: &[&Place], root: &KeyPair, failures: &mut Vec<Fail
     }
 
     if account.is_damaged() {
-        let message = "the settings and the list of albums cannot be read in the vault";
+        let message = "a computer's settings and list of albums cannot be read in the vault";
         failures.push(Failure::new(Code::Damaged, message, "check /config show and /list"));
     }
     account

@@ -138,7 +138,7 @@ async fn rehearse_vaults(
 
         // A server that does not answer would make each further album in its library wait as long.
         let mut is_server_away = false;
-        let mut judged_vault = None;
+        let mut judged_vaults = Vec::new();
         let mut lacking = Vec::new();
         for (album, vault) in group {
             albums_left.remove(&vault.album());
@@ -157,17 +157,20 @@ async fn rehearse_vaults(
             }
 
             first_failure = first_failure.or(result.as_ref().err().cloned());
-            judged_vault = result.is_ok().then_some(vault).or(judged_vault);
+            judged_vaults.extend(result.is_ok().then_some(vault));
             copy.add(&album, result.ok());
         }
 
-        if let Some((library, judged_vault)) = library.zip(judged_vault) {
+        if let Some((library, (last_vault, other_vaults))) = library.zip(judged_vaults.split_last()) {
             match Box::pin(library.rehearse_rest(node, std::slice::from_ref(&library.place))).await {
                 Ok(rest) => lacking.extend(rest),
                 Err(failure) => first_failure = first_failure.or(Some(failure)),
             }
 
-            judged_vault.note_library_lacks(lacking.clone()).await;
+            last_vault.note_library_lacks(lacking.clone()).await;
+            for vault in other_vaults {
+                vault.note_library_lacks(Vec::new()).await;
+            }
             copy.add_lacking(lacking);
         }
         report.copies.push(copy);

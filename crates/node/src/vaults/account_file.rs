@@ -126,7 +126,8 @@ pub struct KeptAccount {
     /// The newest first, and those of revoked computers last.
     files: Vec<AccountFile>,
     albums: BTreeMap<AlbumId, String>,
-    has_damaged_files: bool,
+    /// By the tag of each computer that has a file, whether a copy of it could be read.
+    is_readable: BTreeMap<String, bool>,
 }
 
 impl KeptAccount {
@@ -140,7 +141,8 @@ impl KeptAccount {
             let bytes = patiently(|| get(&store, &path, BYTES_MAX)).await.ok().flatten().unwrap_or_default();
             let file = split::<32>(&bytes).and_then(|(_, sealed)| AccountFile::unseal(sealed, root));
 
-            self.has_damaged_files |= file.is_none();
+            let tag = path[prefix_of(&user).len()..].chars().take_while(char::is_ascii_hexdigit).collect();
+            *self.is_readable.entry(tag).or_default() |= file.is_some();
             files.extend(file);
         }
         self.add_library(files);
@@ -166,9 +168,9 @@ impl KeptAccount {
         &self.files
     }
 
-    /// Whether there are files, and none of them can be read.
+    /// Whether no copy of some computer's file can be read. That computer may have known of more than the others.
     pub fn is_damaged(&self) -> bool {
-        self.has_damaged_files && self.files.is_empty()
+        self.is_readable.values().any(|is_readable| !is_readable)
     }
 
     /// The central server of the account, unless that is a built-in one.

@@ -97,9 +97,12 @@ impl Vault {
         let _turn = self.turn.lock().await;
         self.note_findings(&found).await?;
 
+        // This rehearsal has not looked at the rest of the library, so the last word on that still holds.
+        let library_lacks = self.remembered_rehearsal().map(|last| last.result.library_lacks);
+
         let survey = self.survey();
         let last = LastRehearsal {
-            result: found.result.clone(),
+            result: Rehearsal { library_lacks: library_lacks.unwrap_or_default(), ..found.result.clone() },
             place,
             file_count,
             last_pack: found.last_pack,
@@ -118,7 +121,7 @@ impl Vault {
         Ok(found.result)
     }
 
-    /// Adds what its library lacks to its last rehearsal.
+    /// Notes in its last rehearsal what its library lacks. That holds until this is called again.
     #[doc(hidden)]
     pub async fn note_library_lacks(&self, lacking: Vec<String>) {
         remember(&self.handle, (self.album, self.id), |choices| {

@@ -175,6 +175,11 @@ impl<'a> Reader<'a> {
         let folders = Folders::find(&self.store).await;
         let pack_listing = Arc::new(patiently(|| list(&self.store, &folders.packs)).await?);
 
+        let start_of_share = match share {
+            Share::Next { last_pack } => last_pack,
+            Share::All => None,
+        };
+
         let (album, listing) = (self.album, pack_listing.clone());
         let make_plan = move || {
             let restored = Restored::of(album, log, &main_key);
@@ -202,7 +207,11 @@ impl<'a> Reader<'a> {
         // As in a check, an error of the disk makes a pack lost only if a person has asked.
         let is_proved = |pack: &Name| self.person.is_some() || !self.failed_files.contains(pack);
         let damaged = self.read_packs.iter().filter(|(_, not_given)| !not_given.is_disjoint(&lost_files));
-        let damaged_packs = damaged.map(|(name, _)| *name).filter(is_proved).collect();
+        let (damaged_packs, doubtful): (BTreeSet<Name>, _) =
+            damaged.map(|(name, _)| *name).partition(is_proved);
+
+        // Nothing repairs or remembers a doubtful pack, so the next rehearsal has to read it again.
+        let last_pack = if doubtful.is_empty() { last_pack } else { start_of_share };
 
         Ok(Findings { result, last_pack, has_lost_history, lost_files, damaged_packs, damaged_logs })
     }
