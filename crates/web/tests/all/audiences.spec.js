@@ -295,7 +295,8 @@ test("a rotation of several photos starts from the turn in sight @desktop", asyn
   await tile(page, "b").click();
 
   await press(page, "Apply a filter");
-  await page.getByRole("dialog").getByRole("button", { name: /^rotate/i }).click();
+  await page.getByRole("tab", { name: "More" }).click();
+  await page.getByRole("tabpanel").getByRole("button", { name: /^(rotate|turn)/i }).click();
   await press(page, "Add 2 versions");
   await expect(page.getByText("Made 2 versions")).toBeVisible();
 
