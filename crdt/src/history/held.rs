@@ -254,8 +254,15 @@ impl Album {
         }
         let held_ops = self.graph.numbers().filter(|op| self.awaits_accept(*op));
         let facts = held_ops.flat_map(|op| self.graph.facts_of(op));
-        let images = facts.filter_map(|fact| self.graph.packed(fact).image_keys());
-        images.filter(|image| !self.has_file(&image.hash)).count() as u64
+        let images = facts.filter_map(|fact| Some((fact.op, self.graph.packed(fact).image_keys()?.hash)));
+        let mut absent: Vec<_> = images.filter(|(_, file)| !self.has_file(file)).collect();
+
+        // A photo in the trash is missing because somebody has removed it, unless the held op restores it.
+        if !absent.is_empty() {
+            let trash: BTreeSet<_> = self.gone().into_iter().map(|view| view.image.hash).collect();
+            absent.retain(|(op, file)| !trash.contains(file) || self.is_undo_or_restore(*op));
+        }
+        absent.len() as u64
     }
 
     /// The ids of those of `commands` that are no longer held, or were written again.

@@ -6,7 +6,6 @@
 
 mod page;
 pub(crate) mod revoked_work;
-mod slots;
 
 use clap::Subcommand;
 use crdt::HeldCommand;
@@ -18,7 +17,7 @@ use self::revoked_work::{RevokedWork, gives_access, is_repeatable};
 use crate::changes::effects::Effect;
 use crate::changes::history_reader::HistoryReader;
 use crate::changes::overruled::OverruledWork;
-use crate::common::held_work::LostInvitation;
+use crate::common::held_work::{LostInvitation, open_commands};
 use crate::prelude::*;
 
 /// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.
@@ -221,7 +220,7 @@ impl HeldKeys {
             commands.take(undescribed.len()).map(|command| reader.entry(&command)).collect();
         reader.fill_rated_names(&mut log);
 
-        let mut still_held = album.held();
+        let mut still_held = open_commands(album);
         still_held.retain(|command| listed.contains(&command.id));
         let by_name = Acceptance::plan(node, album, &still_held, &BTreeSet::new());
         let edited = by_name.own_work.edited_meanwhile.iter().flat_map(|photo| album.images_of_blob(photo));
@@ -274,7 +273,7 @@ impl Held {
     fn list(&self, node: &Snapshot) -> Result<HeldList> {
         let album = node.album(self.album.as_deref())?;
         let dropped = read_dropped(node, &album.id());
-        let mut held = album.held();
+        let mut held = open_commands(album);
 
         let count_before = held.len();
         held.retain(|command| self.all || !dropped.contains(&command.id));
@@ -339,7 +338,7 @@ impl Held {
         node: &Snapshot,
         album: &Album,
     ) -> Result<(Vec<HeldCommand>, BTreeSet<HeaderHash>)> {
-        let held_commands = album.held();
+        let held_commands = open_commands(album);
         let mut ids = BTreeSet::new();
         let mut named = BTreeSet::new();
         for word in &self.which {

@@ -8,7 +8,7 @@
 //! 3. It removes what that computer has removed, so photos end in the trash, as they did there. The owner also names the held ops
 //!    in an accept, which tells all computers that they are settled.
 //!
-//! `slots` leaves out what is there already, so work that was cut short is finished by running it again.
+//! `common::held_slots` leaves out what is there already, so work that was cut short is finished by running it again.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crdt::id::HeaderHash;
 use crdt::{FactId, HeldChange, HeldCommand};
 use node::shut_out::Subject;
 
-use super::slots::{Rivals, Slot, edited_photo, is_about_its_command, slot_of};
+use crate::common::held_slots::{Rivals, Slot, edited_photo, is_about_its_command, slot_of};
 use crate::common::held_work::is_own_revoked;
 use crate::people::membership::RoleChange;
 use crate::prelude::*;
@@ -174,7 +174,7 @@ impl RevokedWork {
                 removes.iter().filter(|id| matches!(album.read_fact(id), Some(Fact::Image(_)))).count()
                     as u64;
 
-            // Another member's work is settled when the owner accepts it.
+            // Only the owner can do that. For other members, `open_commands` tells what they have repeated.
             let is_owner = node.my_role(album) == Role::Owner;
             let accepts = if is_owner { album.accepts(&work.settled, clock_ms()) } else { Vec::new() };
             Ok((trashed, id, Wish::draft(accepts, removes)))

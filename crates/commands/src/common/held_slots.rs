@@ -9,7 +9,7 @@ use crdt::{FactId, HeldChange};
 use crate::prelude::*;
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Slot {
+pub(crate) enum Slot {
     Entry(BlobHash),
     Preview(BlobHash),
     Stars(BlobHash),
@@ -23,7 +23,7 @@ pub(super) enum Slot {
 
 /// The slot of a fact, and the time that it states. `None` for what is never repeated, because a thief could destroy or leak an
 /// album with it: purges, the trash's expiry, deleting and quitting, vaults and links.
-pub(super) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
+pub(crate) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
     Some(match fact {
         Fact::Image(image) => (Slot::Entry(image.hash), image.at),
         Fact::Preview { image, at, .. } => (Slot::Preview(*image), *at),
@@ -45,7 +45,7 @@ pub(super) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
 }
 
 /// The photo whose shown picture a change chooses.
-pub(super) fn edited_photo(change: &HeldChange) -> Option<BlobHash> {
+pub(crate) fn edited_photo(change: &HeldChange) -> Option<BlobHash> {
     match &change.fact {
         Fact::Note(note) if note.field == Field::Top && !change.is_removal => note.image,
         _ => None,
@@ -53,7 +53,7 @@ pub(super) fn edited_photo(change: &HeldChange) -> Option<BlobHash> {
 }
 
 /// Whether a fact only says how its own command came about, and so would be wrong in another one.
-pub(super) fn is_about_its_command(fact: &Fact) -> bool {
+pub(crate) fn is_about_its_command(fact: &Fact) -> bool {
     match fact {
         Fact::Note(note) => note.field == Field::Source && note.value.as_deref() == Some(YES),
         Fact::Accept { .. } | Fact::Opaque { .. } => true,
@@ -62,7 +62,7 @@ pub(super) fn is_about_its_command(fact: &Fact) -> bool {
 }
 
 /// The facts that count in an album or once did, each with its time, for the slots of some held changes.
-pub(super) struct Rivals<'a> {
+pub(crate) struct Rivals<'a> {
     album: &'a Album,
     by_slot: BTreeMap<Slot, Vec<(FactId, u64)>>,
     purges: BTreeMap<BlobHash, Vec<FactId>>,
@@ -70,7 +70,7 @@ pub(super) struct Rivals<'a> {
 
 impl<'a> Rivals<'a> {
     /// `user` is the author of the changes. It reads the whole album.
-    pub(super) fn of(album: &'a Album, user: Option<UserId>, changes: &[HeldChange]) -> Self {
+    pub(crate) fn of(album: &'a Album, user: Option<UserId>, changes: &[HeldChange]) -> Self {
         let slots = changes.iter().filter_map(|change| slot_of(&change.fact));
         let mut by_slot: BTreeMap<Slot, Vec<_>> = slots.map(|(slot, _)| (slot, Vec::new())).collect();
 
@@ -94,7 +94,7 @@ impl<'a> Rivals<'a> {
     }
 
     /// Whether a held fact has been repeated already, or something else was decided without the revoked computer.
-    pub(super) fn is_outdated(&self, change: &HeldChange) -> bool {
+    pub(crate) fn is_outdated(&self, change: &HeldChange) -> bool {
         let album = self.album;
         let Some((slot, held_at)) = slot_of(&change.fact) else { return true };
         let is_unseen = |id: &FactId| !album.sees(&change.op, &id.header);
@@ -112,9 +112,21 @@ impl<'a> Rivals<'a> {
         }
     }
 
+    /// Whether this user has written a held fact again, knowing of it.
+    pub(crate) fn is_repeated_by(&self, user: UserId, change: &HeldChange) -> bool {
+        let album = self.album;
+        let rivals = slot_of(&change.fact).and_then(|(slot, _)| self.by_slot.get(&slot));
+
+        rivals.into_iter().flatten().any(|(id, _)| {
+            album.author_of(&id.header) == Some(user)
+                && album.sees(&id.header, &change.op)
+                && album.read_fact(id).as_ref() == Some(&change.fact)
+        })
+    }
+
     /// Whether a held edit of a photo would replace one that the revoked computer had not seen. A repeated choice of a picture has
     /// seen all others, so it would not merge with that edit, and could uncover what that has hidden.
-    pub(super) fn is_edited_meanwhile(&self, change: &HeldChange) -> bool {
+    pub(crate) fn is_edited_meanwhile(&self, change: &HeldChange) -> bool {
         let Some((slot, held_at)) = slot_of(&change.fact) else { return false };
         let rivals = self.by_slot.get(&slot).into_iter().flatten();
         let unseen: Vec<_> = rivals.filter(|(id, _)| !self.album.sees(&change.op, &id.header)).collect();
@@ -134,7 +146,7 @@ impl<'a> Rivals<'a> {
 
     /// The live fact that a held removal means: the one that it names, or the repetition of that. `None` if somebody has removed
     /// it already, so that what was restored since stays.
-    pub(super) fn target_of(&self, removal: &HeldChange) -> Option<FactId> {
+    pub(crate) fn target_of(&self, removal: &HeldChange) -> Option<FactId> {
         let album = self.album;
         if album.is_valid(&removal.id.header) == Some(true) {
             return Some(removal.id).filter(|id| album.is_fact_live(id));
