@@ -147,6 +147,21 @@ fn a_vault_that_was_deleted_from_its_disk_is_a_problem_until_it_is_filled_again(
 
 #[cfg(target_os = "linux")]
 #[test]
+fn status_does_not_count_a_vault_whose_packs_were_deleted() {
+    let world = World::new();
+    let alice = alice_with_vault(&world);
+    let counts_vault = || alice.ok(&["status"]).contains("a vault on the same disk has 3");
+    assert!(counts_vault());
+
+    let folder = alice.json(&["vaults"])["vaults"][0]["place"].take();
+    let packs = Path::new(folder.as_str().unwrap()).join("packs");
+    fs::remove_dir_all(&packs).unwrap();
+
+    // The node of that command may have sent them again by the time of its answer.
+    assert!(!counts_vault() || packs.exists());
+}
+
+#[test]
 fn a_vault_that_is_away_keeps_its_last_result() {
     // Without the link, the path is on the home's disk, as after an unmount.
     let (world, disk) = (World::new(), tempfile::tempdir_in("/dev/shm").unwrap());

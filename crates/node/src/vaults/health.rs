@@ -19,7 +19,7 @@ const ARRIVAL_MS: u64 = 10 * 60_000;
 /// How long it may take to find out on which disks the vaults of an album are.
 const DISK_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 /// A share that does not answer within this time is away.
-const GONE_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
+pub(super) const GONE_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 /// How many of the lost originals are named.
 const LOST_NAMED: usize = 20;
 /// How many of the awaited originals a message names.
@@ -273,7 +273,7 @@ impl Vault {
         has_seen(self, other) || has_seen(other, self)
     }
 
-    fn folder(&self) -> Option<std::path::PathBuf> {
+    pub(super) fn folder(&self) -> Option<std::path::PathBuf> {
         match self.place().address {
             remote::Address::Folder(folder) => Some(folder),
             _ => None,

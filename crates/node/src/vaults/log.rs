@@ -91,7 +91,13 @@ impl Vault {
 
             self.state().stored = catalog.files().keys().copied().collect();
             self.state().catalog = catalog;
-            self.take_stock().await
+            self.take_stock().await?;
+
+            // Nor must it count the photos of a vault that has lost its packs.
+            if self.lacks_sampled_pack().await {
+                Box::pin(self.account_for_missing_photos()).await?;
+            }
+            Ok::<_, messages::Failure>(())
         };
         self.loaded.get_or_try_init(load).await.copied()
     }

@@ -9,14 +9,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use messages::Code;
-use vault::{DAY_MS, Name, Pack};
+use vault::{DAY_MS, Marker, Name, Pack};
 
+use super::health::GONE_WAIT;
 use super::schedule::is_a_week_ago;
 use super::{Result, Vault, remember};
+use crate::common::blocking;
 use crate::run::clock_ms;
 
 /// How long a pack may be on its way.
 const ARRIVAL_MS: u64 = 60 * 60_000;
+/// How many packs of a folder are looked for at each start.
+const SAMPLED_PACKS: usize = 8;
 
 /// The difference has no sign, so that a clock that was set back does not make the wait endless.
 fn is_overdue(missed_since: u64, now: u64) -> bool {
@@ -77,6 +81,24 @@ impl Vault {
 
         self.store_unlogged().await;
         self.take_stock().await
+    }
+
+    /// Whether it is a folder that is there, but lacks one of a few packs. That costs less than a listing, and shows a large loss.
+    pub(super) async fn lacks_sampled_pack(&self) -> bool {
+        let Some(folder) = self.folder() else { return false };
+        let awaited = self.handle.vaults.choices((self.album, self.id)).awaited_packs;
+
+        // The names are hashes, so the first few are a fair sample.
+        let survey = self.survey();
+        let names = survey.packs().map(|pack| pack.name);
+        let counted = names.filter(|name| survey.is_sound(name) && !awaited.contains_key(name));
+        let paths: Vec<_> = counted.take(SAMPLED_PACKS).map(|name| folder.join(name.pack_path())).collect();
+
+        let look = move || {
+            folder.join(Marker::PATH).exists()
+                && paths.iter().any(|path| matches!(path.try_exists(), Ok(false)))
+        };
+        tokio::time::timeout(GONE_WAIT, blocking(look)).await.unwrap_or(false)
     }
 
     /// Counts the awaited packs again that have come.
