@@ -41,8 +41,9 @@ pub async fn switch_on(settings: &Settings) -> Result<ServiceAnswer> {
 pub async fn install_and_name_flags(settings: &Settings, album: Option<&str>) -> Result<ServiceAnswer> {
     let Some(service) = HomeService::of(settings).service else {
         let home = terminal::as_argument(&settings.home.value.to_string_lossy()).to_string();
-        let hint =
-            format!("have the system start `calotype --home {home} up`, as by `@reboot` in `crontab -e`");
+        let flags = as_typed(&Launch::new(String::new(), settings, album).flags);
+        let line = format!("calotype --home {home} up {flags}");
+        let hint = format!("have the system start `{}`, as by `@reboot` in `crontab -e`", line.trim_end());
         return Err(Failure::new(
             Code::NotFound,
             "systemd does not run here, so there is no service to install",

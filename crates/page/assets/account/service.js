@@ -14,13 +14,18 @@ export async function serviceSection() {
   const load = async () => show(await home.get("api/computer/service"));
 
   /** @type {(on: boolean, report: Report) => Promise<void>} */
-  async function turn(on, { state, flags }) {
+  async function turn(on, report) {
+    const { state, flags } = report;
     const [mayEndPage, text] = [!on && state === "running", t("This page may stop working until you start calotype again.")];
     const warning = flags ? `${text} ${t("Until you turn it on again, calotype starts without {flags}.", { flags: flags.join(" ") })}` : text;
     if (mayEndPage && !(await confirm({ title: t("Run in the background"), text: warning, yes: t("Turn off"), danger: true }))) return;
     const working = progress(t("Working…"));
     await home.post("api/computer/service", { on }).then(show, (failure) => {
-      if (mayEndPage && failure.code === "offline") return toast(text);
+      if (mayEndPage && failure.code === "offline") {
+        // The service has ended before it could answer.
+        show({ ...report, installed: false });
+        return toast(text);
+      }
       showError(failure);
       return load().catch(showError);
     });
