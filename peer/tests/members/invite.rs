@@ -338,7 +338,7 @@ fn a_newcomer_who_mistypes_the_words_does_not_stay_at_the_named_central() {
     let first_code = code(&alice, "viewer");
     let number = first_code.split('-').next().unwrap();
     let failed = join(&world, "bob", &format!("{number}-carpet-monkey-lamp@{}", central.address), &[]);
-    assert!(failed.code != 0 && failed.err.contains("does not stay at that server"), "{failed:?}");
+    assert!(failed.code != 0 && failed.err.contains("until a join works"), "{failed:?}");
     assert_eq!(node::account_central(&world.path("bob")).unwrap(), "embedded");
 
     let bob = world.home("bob");

@@ -156,7 +156,7 @@ async fn set_first_password(
     password: &Secret,
 ) -> Result<bool> {
     let (certificate, device) = (&account.certificate, account.device());
-    let is_set = client.resume(certificate, &device).await.is_ok()
+    let is_set = client.resume_or_reclaim(&account.name, certificate, &device).await.is_ok()
         && client.register(&account.name, &password.0, certificate, &device).await.is_ok();
     if !is_set && !node.with(|node| node.signed_in).await? {
         // The session was opened only to ask this.

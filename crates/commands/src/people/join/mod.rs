@@ -42,6 +42,10 @@ use crate::vaults::typed_address;
 /// Time between two checks whether the device that has answered is linked.
 const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
+/// Ends the hint of a failed join. The reply about the new account has named the other server.
+const ACCOUNT_WENT_HOME: &str = "; until a join works, your account uses this computer's own central server, and the other one only \
+                                 keeps its name and first password";
+
 /// Join an album with an invitation code or link
 ///
 /// If you have no account yet, the command creates one first. The code also guarantees that you join the album of the
@@ -264,7 +268,7 @@ impl Command for Join {
             }
             Err(mut failure) => {
                 if trial.take_account_back().await? {
-                    failure.hint += "; your new account does not stay at that server";
+                    failure.hint += ACCOUNT_WENT_HOME;
                 }
                 Err(failure)
             }
