@@ -239,6 +239,12 @@ impl StageState {
     fn heading(&self, image: &str, paint: Paint) -> String {
         let short = |text: &str| shorten(text, RECIPE_COLUMNS);
         let mut out = paint.bold(&short(image));
+
+        // An open vote is about the picture, and not about the winner of the last one.
+        if self.seconds_to_vote().is_some() {
+            return out + "\n";
+        }
+
         if let Some(style) = &self.style {
             out.push_str(&format!(", {}", short(style)));
         }
