@@ -92,7 +92,7 @@ computer desk 192.168.9.4
 on ben approve-device "${password[@]}" >"$WORLD/approval" &
 approving=$!
 until_true "the code for the computer" grep -q '"code"' "$WORLD/approval"
-works desk link "$(text code <"$WORLD/approval")" >/dev/null
+says '"albums":["' desk link "$(text code <"$WORLD/approval")"
 wait "$approving" || fail "$(cat "$WORLD/approval")"
 stays desk
 until_true "the album is on the desk" on desk enter-album trip >/dev/null

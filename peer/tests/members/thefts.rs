@@ -377,6 +377,40 @@ fn a_second_merge_undoes_nothing_for_a_member_who_is_not_the_owner() {
     assert_eq!(contents(&laptop), decided);
 }
 
+#[test]
+fn the_owners_accept_doubles_nothing_that_a_member_has_repeated() {
+    let world = World::new();
+    let peers = world.trip(&["bob", "alice"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    let laptop = laptop_with_trip(&world);
+    end_all(peers);
+
+    for (name, seed) in [("lake.bmp", 1), ("thumb.bmp", 2), ("hill.bmp", 3)] {
+        add_photo(&world, &alice, name, seed);
+    }
+    for line in
+        ["caption lake.bmp Pond", "caption lake.bmp Lake", "comment lake.bmp cold", "remove-image thumb.bmp"]
+    {
+        alice.ok(&line.split(' ').collect::<Vec<_>>());
+    }
+    alice.ok(&["backup", "stick"]);
+
+    laptop.ok(&REVOKE);
+    laptop.ok(&["restore-backup", "stick"]);
+    laptop.ok(&["remove-image", "hill.bmp"]);
+    let decided = contents(&laptop);
+
+    let _peers = [&bob, &laptop].map(|home| home.up(&[]));
+    wait_for("the held work", || printed(&bob, &["held"]).contains("thumb.bmp").then_some(()));
+    world.sync(&["bob", "laptop"]);
+
+    bob.ok(&["held", "accept", "alice"]);
+    world.sync(&["bob", "laptop"]);
+    assert_eq!(contents(&laptop), decided);
+    assert_eq!(printed(&bob, &["held"]), "nothing is on hold in trip");
+    assert!(!printed(&bob, &["get-images"]).contains("on hold"));
+}
+
 /// While Bob is off, Alice removes Eve, lets Dave in and adds a photo, which these users get. She then loses her computer, and
 /// revokes it on a new one, where Bob's old copy arrives first. Returns the peers of the new computer and of Bob.
 fn lose_the_only_computer(world: &World, witnesses: &[&str]) -> [Up; 2] {
@@ -517,4 +551,26 @@ fn the_lines_that_a_laptop_names_revoke_a_person_of_the_household() {
     add_photo(&world, &laptop, "lake.bmp", 1);
     assert_stays_out(&world, "alice/household/anna", "lake.bmp", 1);
     assert_eq!(laptops_peer.end(), 0);
+}
+
+#[test]
+fn a_household_that_comes_back_after_the_revocation_is_revoked_too() {
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+    words(&world, &alice);
+
+    fs::create_dir(world.path("shelf")).unwrap();
+    alice.ok(&["household", "add", "anna", "--album", "trip"]);
+    alice.ok(&["add-vault", "shelf", "--all-albums", "--password-file", "pw"]);
+    world.sync(&["alice", "alice/household/anna", "bob"]);
+    end_all(peers);
+
+    let desk = revoke_against_old_copy(&world);
+    let recovered = desk.json(&recover_from("shelf"));
+    assert_eq!(recovered["also_revoked"][0]["name"], "anna", "{recovered}");
+
+    let _desk = desk.up(&[]);
+    add_photo(&world, &desk, "lake.bmp", 1);
+    assert_stays_out(&world, "alice/household/anna", "lake.bmp", 1);
 }

@@ -101,7 +101,12 @@ impl Command for Link {
 
         let (body, _) = next_answer(&mut mail, exchange).await?;
         let account = account_from_answer(&offer, &body, &device)?;
-        log_in(node, &client, account).await
+
+        let mut reply = log_in(node, &client, account).await?;
+        if let Reply::Recovered(account) = &mut reply {
+            Box::pin(super::returning::add_unlisted_albums(node, account)).await?;
+        }
+        Ok(reply)
     }
 }
 

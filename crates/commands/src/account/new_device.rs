@@ -5,6 +5,8 @@
 use node::account::Account;
 use node::sign_in;
 
+use super::returning::MemberSearch;
+use super::revoking_household::OtherAccounts;
 use crate::account::CENTRAL_WAIT;
 use crate::account::recovering_settings::{VaultCentral, VaultSettings};
 use crate::account::returning::AlbumSearch;
@@ -146,6 +148,12 @@ pub(crate) struct RecoveryKeys {
     /// The albums in which work of the user's revoked computers is on hold.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub on_hold: Vec<HeldWork>,
+    /// What has become of the household's accounts on computers that were revoked before the vault was read.
+    #[serde(flatten)]
+    pub other_accounts: OtherAccounts,
+    /// Present if no central server tells the members of the albums from a vault where this computer is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub member_search: Option<MemberSearch>,
 }
 
 impl ReplyKeys for RecoveryKeys {}
@@ -189,6 +197,9 @@ impl RecoveredAccount {
         let next = "/list shows your albums";
         let mut page = Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) };
 
+        if self.albums.is_empty() && self.search.is_none() && self.vault.is_none() {
+            page.notes += "if your other computer has albums, run calotype on both; /list then shows them, and /enterAlbum NAME fetches one\n";
+        }
         if !keys.recovered_people.is_empty() {
             page.out += &format!("also back: {}\n", human::list_names(&keys.recovered_people, 10));
             page.notes += "each of their phones needs a new code: calotype household code NAME\n";
@@ -197,6 +208,8 @@ impl RecoveredAccount {
             let command = terminal::clean::clean_uncut(command);
             page.notes += &format!("only their own words bring {} back: {command}\n", clean(name));
         }
+        keys.other_accounts.add_to(&mut page);
+        page.notes.extend(keys.member_search.as_ref().map(|search| search.notes(&self.user)));
         page.notes.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| line + "\n"));
         page.notes.extend(keys.on_hold.iter().map(HeldWork::line));
         page.notes += &keys.vault_settings.as_ref().map_or(SETTINGS_NOTE.to_owned(), VaultSettings::notes);

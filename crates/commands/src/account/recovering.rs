@@ -8,6 +8,8 @@ use messages::Progress;
 use node::account::revoke_ops::record_revocations;
 use node::vaults::{KeptAccount, Library, Place, Search, Site, SpareKey, patiently};
 
+use super::recovering_settings::VaultSettings;
+use super::returning::search_members;
 use crate::account::new_device::RecoveredAccount;
 use crate::account::recovering_settings::{VaultCentral, bring_settings, may_choose_central};
 use crate::common::held_work::HeldWork;
@@ -219,9 +221,15 @@ impl FoundVaults {
         }
         report.missing.sort_by(|one, other| one.album.cmp(&other.album));
 
-        let bring_people =
-            super::recovering_people::bring_all(node, people, &place, &mut report.problems, progress_sender);
+        let bring_people = super::recovering_people::bring_all(
+            node, &root, people, &place, &mut report.problems, progress_sender,
+        );
         let mut keys = Box::pin(bring_people).await?;
+        if !is_person {
+            let may_use_lan = settings.as_ref().is_none_or(VaultSettings::allow_lan);
+            keys.member_search = Box::pin(search_members(node, may_use_lan)).await?;
+        }
+
         keys.links_left_behind.extend(node.read_snapshot(published_links).await?);
         keys.vault_settings = settings;
         keys.albums_not_found = albums_not_found;

@@ -14,6 +14,7 @@ use platform::disk;
 
 use super::new_device::RecoveryKeys;
 use super::recover::Recover;
+use super::revoking_household::OtherAccounts;
 use crate::common::covering;
 use crate::control::Control;
 use crate::entrances::{GalleryFolder, new_secret};
@@ -26,6 +27,7 @@ fn disk_failure(error: &io::Error) -> Failure {
 /// Brings these people back from `place`, and adds to `problems` what goes wrong. Returns what the reply says of them.
 pub(super) async fn bring_all(
     node: &Handle,
+    owners_root: &KeyPair,
     people: Vec<SpareKey>,
     place: &Place,
     problems: &mut Vec<String>,
@@ -47,6 +49,7 @@ pub(super) async fn bring_all(
         people.iter().try_for_each(|key| household.note_added(&key.name, key.user)).map(|()| people)
     };
 
+    let mut started_homes = Vec::new();
     for key in blocking(record).await.map_err(|error| disk_failure(&error))? {
         let person = PersonsHome { name: key.name.clone(), path: folder.join(&key.name) };
         let has_account = node::has_account(&person.path);
@@ -57,7 +60,8 @@ pub(super) async fn bring_all(
         match key.root() {
             Some(root) => {
                 // A person is back even if some of their photos are not. The failure then carries a reply.
-                let reply = match bring(node, &person, root, place, progress_sender).await {
+                let brought = bring(node, &person, root, place, &mut started_homes, progress_sender);
+                let reply = match brought.await {
                     Ok(reply) => Some(reply),
                     Err(failure) => {
                         problems.push(format!("{}: {}", person.name, failure.message));
@@ -81,52 +85,51 @@ pub(super) async fn bring_all(
         }
     }
 
+    // The homes have to run for this.
+    let revoked = OtherAccounts::revoke_after_recovery(node, owners_root, progress_sender).await;
+    for (started, _lock) in started_homes {
+        started.stop().await;
+    }
+    keys.other_accounts = revoked?;
+
     // This notes in the new homes that the vault has their keys.
     crate::vaults::for_household::wait_for_keys(node, Duration::from_secs(10)).await;
     Ok(keys)
 }
 
+/// A node that is started for the person goes into `started_homes`, with its lock.
+///
 /// Boxed, as the future of all requests contains this one, which starts a node for all requests.
 fn bring<'a>(
     node: &'a Handle,
     person: &'a PersonsHome,
     root: KeyPair,
     place: &'a Place,
+    started_homes: &'a mut Vec<(node::RunningNode, File)>,
     progress_sender: &'a ProgressSender,
 ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>> {
     Box::pin(async move {
         let own_person = person.clone();
-        let _lock = blocking(move || lock_home(&own_person)).await.map_err(|error| disk_failure(&error))?;
+        let lock = blocking(move || lock_home(&own_person)).await.map_err(|error| disk_failure(&error))?;
 
-        let mut started = None;
         if Control::attach(&person.path).await.is_none() {
             let (config, lan_address) =
                 node.with(|node| (node::Config::clone(&node.config), node.lan_address)).await?;
             let config = node::Config { home: person.path.clone(), listen: None, ..config };
             let choices = node::StartChoices { is_central_chosen: true, lan_address };
-            started = Some(node::start_with::<Request>(config, choices).await?);
+            started_homes.push((node::start_with::<Request>(config, choices).await?, lock));
         }
 
-        let recover = async {
-            let home = person.path.clone();
-            let request = Recover {
-                user: person.name.clone(),
-                words: Secret(node::recovery::words_of(&root.seed()).to_string()),
-                password: blocking(move || first_password(&home))
-                    .await
-                    .map_err(|error| disk_failure(&error))?,
-                anew: true,
-                vault: Some(Box::new(place.clone())),
-                host: None,
-            };
-            covering::ask_through(person, Control::reading_keys, request.into(), progress_sender).await
+        let home = person.path.clone();
+        let request = Recover {
+            user: person.name.clone(),
+            words: Secret(node::recovery::words_of(&root.seed()).to_string()),
+            password: blocking(move || first_password(&home)).await.map_err(|error| disk_failure(&error))?,
+            anew: true,
+            vault: Some(Box::new(place.clone())),
+            host: None,
         };
-        let result = recover.await;
-
-        if let Some(started) = started {
-            started.stop().await;
-        }
-        result
+        covering::ask_through(person, Control::reading_keys, request.into(), progress_sender).await
     })
 }
 

@@ -56,6 +56,11 @@ pub(super) async fn bring_settings(node: &Handle, kept: &KeptAccount) -> Result<
 }
 
 impl VaultSettings {
+    /// Whether they leave the local network on. The running node does not know them yet.
+    pub(super) fn allow_lan(&self) -> bool {
+        ["lan", "mdns"].iter().all(|way| self.outcome.protections_off.iter().any(|key| key == way))
+    }
+
     pub(super) fn notes(&self) -> String {
         let RecoveredSettings { added, left_out_reasons, notify_url, protections_off, .. } = &self.outcome;
         let list = |items: &[String]| terminal::clean::clean_uncut(&items.join(", ")).to_string();

@@ -7,10 +7,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::account::new_device::RecoveredAccount;
 use crate::albums::entering::knows_own_role;
+use crate::common::transfers::has_other_members;
 use crate::prelude::*;
 
 /// How long to wait for a first member's device. In the local network it takes about 3 s.
 const MEMBER_WAIT: Duration = Duration::from_secs(6);
+/// How long to wait for a link with the computer that has approved this one. It may have ended its calotype by now.
+const OWN_DEVICE_WAIT: Duration = Duration::from_secs(2);
 /// How long to wait in all, while histories are arriving.
 const HISTORY_WAIT: Duration = Duration::from_secs(20);
 /// Time between two checks.
@@ -64,6 +67,67 @@ pub async fn search_albums(
         let doing = if is_fetching { "fetching your albums" } else { "looking for members of your albums" };
         let _ = progress_sender.try_send(Progress::new(doing, 0, 0, "nothing"));
         sleep(CHECK_INTERVAL).await;
+    }
+}
+
+/// Adds the albums to a newly linked `account` that only the approving computer knows of, such as one that was joined on a visit.
+pub(super) async fn add_unlisted_albums(node: &Handle, account: &mut RecoveredAccount) -> Result<()> {
+    let deadline = Instant::now() + OWN_DEVICE_WAIT;
+    let fetch = async {
+        while returning::fetch_from_own_device(node).await.is_none() && Instant::now() < deadline {
+            sleep(CHECK_INTERVAL).await;
+        }
+    };
+
+    // An album that is entered by then goes on arriving afterwards.
+    let _ = tokio::time::timeout(HISTORY_WAIT, fetch).await;
+
+    let read_names = |node: &mut Node| {
+        let albums = node.engine.albums().filter(|album| knows_own_role(node, album));
+        albums.map(|album| album.name().to_owned()).collect::<Vec<_>>()
+    };
+    let mut unlisted = node.with(read_names).await?;
+    unlisted.retain(|name| !account.albums.contains(name));
+    account.albums.extend(unlisted);
+    Ok(())
+}
+
+/// How the members of albums that came from a vault find this computer.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct MemberSearch {
+    /// Whether those in the local network do that by themselves.
+    local_network: bool,
+}
+
+/// Lets the members find this computer if the account's central is the built-in one, which was lost and so cannot tell them.
+/// Without that they would not hear of a revocation. `None` if no search is needed.
+pub(super) async fn search_members(node: &Handle, may_use_lan: bool) -> Result<Option<MemberSearch>> {
+    let is_needed = |node: &mut Node| {
+        matches!(node.config.central, node::CentralChoice::Embedded { .. })
+            && node.engine.albums().any(|album| has_other_members(node, album))
+    };
+    if !node.with(is_needed).await? {
+        return Ok(None);
+    }
+
+    returning::begin(node).await?;
+    let is_open = may_use_lan && reach::open_without_central(node).await?.closed.is_none();
+    Ok(Some(MemberSearch { local_network: is_open && node.with(|node| node.config.mdns).await? }))
+}
+
+impl MemberSearch {
+    pub(super) fn notes(&self, user: &str) -> String {
+        let mut notes = String::new();
+        if self.local_network {
+            notes += "members in this network can connect to this computer now, and find it while it runs: calotype up\n";
+        }
+
+        let who = if self.local_network { "a member elsewhere" } else { "a member" };
+        let user = quote_if_needed(user);
+        notes
+            + &format!(
+                "to be found by {who}, have them type: calotype invite --back {user}\nand type their code: calotype join CODE\n"
+            )
     }
 }
 

@@ -209,6 +209,23 @@ impl OtherAccounts {
         Ok(accounts)
     }
 
+    /// Finishes each revocation that was typed on this computer before the household's homes were back.
+    pub(super) async fn revoke_after_recovery(
+        node: &Handle,
+        root: &KeyPair,
+        progress_sender: &ProgressSender,
+    ) -> Result<Self> {
+        let stored = node.read_snapshot(|node| node.db().scan(LEFT_SPACE, b"").unwrap_or_default()).await?;
+
+        let mut accounts = OtherAccounts::default();
+        for device in stored.into_iter().filter_map(|(key, _)| key.try_into().ok().map(PublicKey)) {
+            let of_device = Box::pin(Self::revoke(node, device, root, progress_sender)).await?;
+            accounts.also_revoked.extend(of_device.also_revoked);
+            accounts.not_revoked.extend(of_device.not_revoked);
+        }
+        Ok(accounts)
+    }
+
     async fn remember_those_left(&self, node: &Handle, device: PublicKey) -> Result<()> {
         let people = self.not_revoked.clone();
         let add_counts = move |node: &mut Node| {

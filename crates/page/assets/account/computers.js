@@ -111,5 +111,5 @@ export async function computersSection(signal) {
   await load();
   keepCurrent(load, ({ kind }) => kind.startsWith("peer-"), signal);
   const add = button({ label: t("Add a computer"), icon: "plus", onClick: () => reloadAfter(addComputer()) });
-  return section(t("Your computers"), t("Each of them has your albums."), list, h("div", { class: "row" }, add));
+  return section(t("Your computers"), t("Each of them can open your albums."), list, h("div", { class: "row" }, add));
 }

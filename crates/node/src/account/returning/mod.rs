@@ -59,6 +59,17 @@ pub async fn begin(handle: &Handle) -> Result<u64, Failure> {
     Ok(end_ms)
 }
 
+/// Enters the albums that another device of this user has, without starting a search. A central server lists no album whose
+/// curators use another one. Returns at once if no such device is linked, and otherwise when the histories are here.
+#[doc(hidden)]
+pub async fn fetch_from_own_device(handle: &Handle) -> Option<()> {
+    let find_device = |node: &mut Node| {
+        let mut own = node.engine.linked().filter(|(_, user)| Some(*user) == node.user());
+        own.find(|(peer, _)| node.album_sources.0.contains_key(peer)).map(|(peer, _)| peer)
+    };
+    fetch_albums(handle, handle.with(find_device).await.ok()??).await
+}
+
 pub(crate) fn is_searching(node: &Node) -> bool {
     let stored = node.db().get("node", SEARCH_END_KEY).ok().flatten();
     stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok()).is_some_and(|end| clock_ms() < end)
