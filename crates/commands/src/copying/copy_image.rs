@@ -2,7 +2,6 @@
 
 use super::ImagesAndAlbum;
 use super::transfer::{CommentsFlag, Transfer};
-use super::uncovering::Seen;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -43,7 +42,7 @@ pub struct CopyImage {
 impl Command for CopyImage {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node, Seen::Pictures));
+        Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node));
     takes_flags!();
     selects_by!(which.select);
     completes_names_in!(which.names);

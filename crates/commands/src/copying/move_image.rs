@@ -2,7 +2,6 @@
 
 use super::ImagesAndAlbum;
 use super::transfer::{CommentsFlag, Transfer};
-use super::uncovering::Seen;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -39,7 +38,7 @@ pub struct MoveImage {
 impl Command for MoveImage {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|request, node| Transfer::of_move(request.clone()).uncovered(node, Seen::Pictures));
+        Reveals::CutParts(|request, node| Transfer::of_move(request.clone()).uncovered(node));
     takes_flags!();
     deletes_by_names_in!(which.names);
     const GIVES_KEYS_TO_GALLERY: bool = true;

@@ -5,7 +5,6 @@ use clap::ValueEnum;
 
 use super::copy_image::CopyImage;
 use super::move_image::MoveImage;
-use super::uncovering::Seen;
 use crate::command::run_boxed;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -64,8 +63,7 @@ impl Transfer {
 
 impl Command for Transfer {
     const ACCESS: Access = Access::Visitor;
-    const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|request, node| request.uncovered(node, Seen::OriginalsToo));
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| request.uncovered(node));
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

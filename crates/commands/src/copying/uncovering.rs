@@ -10,17 +10,8 @@ use crate::outsiders::cuts::Edits;
 use crate::outsiders::hidden_parts::HiddenParts;
 use crate::prelude::*;
 
-/// Which of the copied files count as seen in the other album.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Seen {
-    /// The pictures that it shows.
-    Pictures,
-    /// If it has other members, also the originals beneath these. The gallery shows nobody that they go along.
-    OriginalsToo,
-}
-
 impl Transfer {
-    pub(super) fn uncovered(&self, node: &Snapshot, seen: Seen) -> Result<Vec<UncoveredPhoto>> {
+    pub(super) fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
         let from = node.album(self.album.as_deref())?;
         let to = node.album(Some(&self.to))?;
         let views = self.which.find_stacked(node, from, Reach::Beneath)?;
@@ -44,7 +35,9 @@ impl Transfer {
             let edit = stacks.top_above(file).and_then(|photo| stacks.shown(from, &photo));
             edit.is_some_and(|edit| edit.image.hash == *file)
         };
-        let are_all_seen = seen == Seen::OriginalsToo && has_other_members(node, to);
+
+        // Members can open the originals beneath the pictures too.
+        let are_all_seen = has_other_members(node, to);
         let is_seen = |file: &BlobHash| are_all_seen || is_shown_itself(file) || is_shown_edit(file);
 
         let hidden = HiddenParts::in_any_album(node, from);

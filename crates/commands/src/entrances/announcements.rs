@@ -14,7 +14,8 @@ use crdt::note::{Field, Note, NoteView};
 
 use super::time_text;
 use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
-use crate::outsiders::hidden_parts::albums_showing_otherwise;
+use crate::outsiders::cuts::Lineage;
+use crate::outsiders::hidden_parts::albums_without_boxes;
 use crate::outsiders::is_edited;
 use crate::prelude::*;
 
@@ -328,7 +329,7 @@ pub(crate) struct HideWarning {
     /// Set if a picture with a `hide` is shown now: the links of other members, whose programs may not know that filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub links_of_others: Option<Vec<MembersLink>>,
-    /// The user's other albums that have such a photo, and show another picture of it.
+    /// The user's other albums that have such a photo, and show it without that box.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_hidden_in: Vec<String>,
 }
@@ -336,11 +337,11 @@ pub(crate) struct HideWarning {
 impl ReplyKeys for HideWarning {}
 
 impl HideWarning {
-    /// `covered` are the photos that get a picture with a `hide`, each with that picture.
-    pub(crate) fn of(node: &Snapshot, album: &Album, covered: &[(BlobHash, BlobHash)]) -> Self {
+    /// `covered` are the pictures with a `hide` that the album shows from now on.
+    pub(crate) fn of(node: &Snapshot, album: &Album, covered: &[Lineage]) -> Self {
         HideWarning {
             links_of_others: (!covered.is_empty()).then(|| Publication::names_of_others(node, album)),
-            not_hidden_in: albums_showing_otherwise(node, album, covered),
+            not_hidden_in: albums_without_boxes(node, album, covered),
         }
     }
 

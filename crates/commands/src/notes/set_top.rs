@@ -135,8 +135,8 @@ impl Command for SetTop {
             let unchanged = skipped.iter().filter(|top| !chosen.contains_key(*top));
             let kept_edits =
                 unchanged.filter_map(|top| Some(album.images_of_blob(top).pop()?.name)).collect();
-            let pictures = chosen.iter().map(|(top, (file, _))| (*top, *file));
-            let covered: Vec<_> = pictures.filter(|(top, file)| file != top && edits.hides(*file)).collect();
+            let with_box = chosen.iter().filter(|(top, (file, _))| file != *top && edits.hides(*file));
+            let covered: Vec<_> = with_box.filter_map(|(_, (file, _))| edits.lineage(*file)).collect();
 
             let _ = keys_sender.send(SetTopKeys { kept_edits, hide: HideWarning::of(node, album, &covered) });
             Ok(())

@@ -6,7 +6,7 @@
 use node::find::photo::Photo;
 use node::stacks;
 
-use super::cuts::{Edits, Lineage};
+use super::cuts::{Edits, Lineage, has_hide};
 use super::uncovering::UncoveredKeys;
 use super::{Grant, OutgoingPhoto, Outside};
 use crate::prelude::*;
@@ -36,7 +36,15 @@ impl<'a> HiddenParts<'a> {
 
     /// Names the first album that hides a part which this file shows.
     pub fn shown_by_file(&self, file: BlobHash) -> Option<UncoveredPhoto> {
-        self.shown_by(file, self.origin.lineage(file).as_ref())
+        let has_steps = |lineage: &Lineage| !lineage.steps.is_empty();
+        let own = self.origin.lineage(file);
+
+        // A version that was saved and added again is an original here. Only the album that it came from knows better.
+        let in_others = || {
+            let holders = Photo::among(&self.albums, file).holders();
+            holders.filter_map(|album| Edits::of(album).lineage(file)).find(has_steps)
+        };
+        self.shown_by(file, own.clone().filter(has_steps).or_else(in_others).or(own).as_ref())
     }
 
     /// The same for a picture that is made of this file. One of unknown lineage may show anything.
@@ -126,16 +134,17 @@ pub(crate) async fn uncovered_by_adding(
     node.read_snapshot(move |node| Ok(uncovered_by_files(node, album_here(node, id)?, shared))).await?
 }
 
-/// The names of the user's other albums that have one of these photos, and do not show the same picture of it.
-pub(crate) fn albums_showing_otherwise(
-    node: &Snapshot,
-    album: &Album,
-    pictures: &[(BlobHash, BlobHash)],
-) -> Vec<String> {
+/// The names of the user's other albums that have the photo of one of these pictures, and show it without one of its boxes.
+pub(crate) fn albums_without_boxes(node: &Snapshot, album: &Album, pictures: &[Lineage]) -> Vec<String> {
+    let lacks_box = |other: &Album, picture: &Lineage| {
+        let edits = Edits::of(other);
+        let shown = edits.choices(&picture.original).first().and_then(|file| edits.lineage(*file));
+        let steps = shown.map(|lineage| lineage.steps).unwrap_or_default();
+
+        picture.steps.iter().any(|step| has_hide(step) && !steps.contains(step))
+    };
     let shows_otherwise = |other: &&Album| {
-        pictures.iter().any(|(photo, picture)| {
-            other.has_file(photo) && Edits::of(other).choices(photo).first() != Some(picture)
-        })
+        pictures.iter().any(|picture| other.has_file(&picture.original) && lacks_box(other, picture))
     };
 
     let others = library_with(node, album).into_iter().filter(|other| other.id() != album.id());
@@ -146,6 +155,6 @@ impl UncoveredPhoto {
     /// Refuses to make a new photo of this one. No album would know later that it shows the hidden part.
     pub(crate) fn refusal(self) -> Failure {
         let message = UncoveredKeys { uncovered: vec![self] }.lines("would show");
-        Failure::new(Code::Usage, message.trim_end(), "hide that part in this album too, and name that edit")
+        Failure::new(Code::Usage, message.trim_end(), "hide that part in this album too, and try again")
     }
 }

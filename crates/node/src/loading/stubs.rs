@@ -37,7 +37,7 @@ pub(super) struct Stub {
     /// Former members too.
     members: Vec<(UserId, String, Role)>,
     revoked: Vec<(UserId, PublicKey)>,
-    /// The photos that have a version with a `hide`, and the files that lie beneath them except versions.
+    /// The photos that have a version with a `hide`, their RAWs and films, and the versions of what any album covers.
     covered_photos: BTreeSet<BlobHash>,
 }
 
@@ -55,13 +55,13 @@ impl Stub {
 }
 
 /// Each version of an album, with how it was made.
-fn versions_in(album: &Album) -> impl Iterator<Item = Box<Version>> {
-    album.versions_from(BlobHash([0; 32])).filter_map(|(_, image, _)| image.version)
+fn versions_in(album: &Album) -> impl Iterator<Item = (BlobHash, Box<Version>)> {
+    album.versions_from(BlobHash([0; 32])).filter_map(|(_, image, _)| Some((image.hash, image.version?)))
 }
 
 fn covered_photos(node: &Snapshot, album: &Album) -> BTreeSet<BlobHash> {
-    let with_box = versions_in(album).filter(|version| has_hide(&version.recipe));
-    let mut files: BTreeSet<BlobHash> = with_box.map(|version| version.source).collect();
+    let with_box = versions_in(album).filter(|(_, version)| has_hide(&version.recipe));
+    let mut files: BTreeSet<BlobHash> = with_box.map(|(_, version)| version.source).collect();
 
     // Finding the stacks takes a pass over the album, and most albums hide nothing.
     if !files.is_empty() {
@@ -142,7 +142,7 @@ impl Snapshot {
 
         // An album may have a version without its original.
         covered.iter().any(|file| album.has_file(file))
-            || versions_in(album).any(|version| covered.contains(&version.source))
+            || versions_in(album).any(|(_, version)| covered.contains(&version.source))
     }
 
     /// Who may link and read, by all albums of the home.
@@ -191,6 +191,21 @@ impl Snapshot {
 }
 
 impl Node {
+    /// A version may be saved, and added to a further album as a file. Only its own album then tells which photo it shows.
+    fn add_covered_versions(&self, stubs: &mut [(AlbumId, Stub)]) {
+        let covered: BTreeSet<BlobHash> =
+            stubs.iter().flat_map(|(_, stub)| &stub.covered_photos).copied().collect();
+        if covered.is_empty() {
+            return;
+        }
+
+        for (id, stub) in stubs {
+            let versions = self.engine.album(id).into_iter().flat_map(versions_in);
+            let of_covered = versions.filter(|(_, version)| covered.contains(&version.source));
+            stub.covered_photos.extend(of_covered.map(|(file, _)| file));
+        }
+    }
+
     /// Called at a clean end.
     pub(crate) fn write_stubs(&self) {
         let mut albums: Vec<(AlbumId, Stub)> =
@@ -205,6 +220,8 @@ impl Node {
         if albums.iter().map(|(_, stub)| stub.history_size).sum::<usize>() < left_out_history_min() {
             return;
         }
+
+        self.add_covered_versions(&mut albums);
 
         let whole_at_ms = if self.handle.is_partly_loaded() { self.left_out.whole_at_ms } else { clock_ms() };
         let json = serde_json::to_vec(&StubFile { whole_at_ms, albums }).expect("plain data has a JSON text");

@@ -45,6 +45,8 @@ fn a_command_that_loads_one_album_still_warns() {
     let world = World::new();
     let home = album(&world);
     hide_in_family(&home);
+    run(&home, "filter a.bmp invert --as inverted.png --album trip");
+    run(&home, "save inverted.png inverted.png --album trip");
     run(&home, "create-album club");
 
     let warnings_of = |line: &str| {
@@ -58,8 +60,24 @@ fn a_command_that_loads_one_album_still_warns() {
     warnings_of("status");
     assert!(!warnings_of("add-image b.bmp").contains("family"));
 
-    for line in ["add-image a.bmp", "save a.bmp saved.bmp", "export out --album trip"] {
+    for line in
+        ["add-image inverted.png", "add-image a.bmp", "save a.bmp saved.bmp", "export out --album trip"]
+    {
         let warnings = warnings_of(line);
         assert!(warnings.contains("album family"), "{line}: {warnings}");
     }
+    assert!(warnings_of("export tree --all-albums").contains("with all that family hides"));
+}
+
+#[test]
+fn a_copy_with_its_edit_says_that_members_get_the_original() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let home = world.home("alice");
+    world.image("a.bmp", 1);
+
+    for line in ["create-album family", "add-image a.bmp", "filter a.bmp hide:0,0,2,2 --show"] {
+        run(&home, line);
+    }
+    assert_eq!(run(&home, "copy-image a.bmp --to trip")["uncovered"][0]["album"], "family");
 }

@@ -16,7 +16,7 @@ use crate::entrances::announcements::{HideWarning, Publication};
 use crate::images::adding::{IfKnown, KnownEntry, entries_of, read_stacks, start_adding_and_removing};
 use crate::images::replaced_edits;
 use crate::notes::set_top::notes_to_show;
-use crate::outsiders::cuts::{Edits, has_hide};
+use crate::outsiders::cuts::{Edits, Lineage, has_hide};
 use crate::prelude::*;
 
 /// `has_own_name` says that the user has named the picture, and so means to keep it after the next edit.
@@ -91,8 +91,8 @@ struct Addition<'a> {
     images: NamedImages,
     files: BTreeSet<BlobHash>,
     notes: Vec<Fact>,
-    /// The photos that get an edit, each with that edit.
-    shown: Vec<(BlobHash, BlobHash)>,
+    /// The edits that photos show afterwards.
+    shown: Vec<Lineage>,
     keys: FilterKeys,
 }
 
@@ -145,7 +145,7 @@ impl<'a> Addition<'a> {
         if self.choose(job, file)? {
             self.keys.edited.push(job.name.clone());
         }
-        self.shown.push((job.photo, file));
+        self.shown.extend(job.lineage.clone());
         self.copy_note(Field::Turn, &job.base, file);
         Ok(())
     }
