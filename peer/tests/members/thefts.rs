@@ -409,6 +409,7 @@ fn the_owners_accept_doubles_nothing_that_a_member_has_repeated() {
     assert_eq!(contents(&laptop), decided);
     assert_eq!(printed(&bob, &["held"]), "nothing is on hold in trip");
     assert!(!printed(&bob, &["get-images"]).contains("on hold"));
+    assert!(printed(&bob, &["log"]).contains("it was written again"));
 }
 
 /// While Bob is off, Alice removes Eve, lets Dave in and adds a photo, which these users get. She then loses her computer, and
@@ -573,4 +574,27 @@ fn a_household_that_comes_back_after_the_revocation_is_revoked_too() {
     let _desk = desk.up(&[]);
     add_photo(&world, &desk, "lake.bmp", 1);
     assert_stays_out(&world, "alice/household/anna", "lake.bmp", 1);
+}
+
+#[test]
+fn a_person_of_whom_only_the_spare_key_tells_is_revoked_with_the_computer() {
+    let world = World::new();
+    let peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    words(&world, &alice);
+
+    fs::create_dir(world.path("shelf")).unwrap();
+    alice.ok(&["household", "add", "anna", "--album", "trip"]);
+    alice.ok(&["add-vault", "shelf", "--all-albums", "--password-file", "pw"]);
+    alice.ok(&["sync"]);
+    end_all(peers);
+
+    // The central server, which knows Anna's device, is stolen too.
+    let elsewhere = World::new();
+    for name in ["shelf", "words"] {
+        fs::rename(world.path(name), elsewhere.path(name)).unwrap();
+    }
+    let desk = elsewhere.home("desk");
+    desk.ok(&recover_from("shelf"));
+    assert_eq!(desk.json(&REVOKE)["also_revoked"][0]["name"], "anna");
 }

@@ -60,14 +60,19 @@ pub(super) async fn bring_all(
         match key.root() {
             Some(root) => {
                 // A person is back even if some of their photos are not. The failure then carries a reply.
-                let brought = bring(node, &person, root, place, &mut started_homes, progress_sender);
-                let reply = match brought.await {
+                let mut started = None;
+                let reply = match bring(node, &person, root, place, &mut started, progress_sender).await {
                     Ok(reply) => Some(reply),
                     Err(failure) => {
                         problems.push(format!("{}: {}", person.name, failure.message));
                         Reply::from_failure(&failure)
                     }
                 };
+
+                if let Some((home, lock)) = started {
+                    teach_former_device(node, home.handle(), key).await?;
+                    started_homes.push((home, lock));
+                }
 
                 if let Some(reply) = reply {
                     keys.recovered_people.push(person.name);
@@ -97,7 +102,17 @@ pub(super) async fn bring_all(
     Ok(keys)
 }
 
-/// A node that is started for the person goes into `started_homes`, with its lock.
+/// The homes of a household all give their computer the same name, by which `revoke-device` finds a person's device there.
+async fn teach_former_device(node: &Handle, persons_node: &Handle, key: SpareKey) -> Result<()> {
+    let owners_device = key.owners_device();
+    let Some(label) = node.with(move |node| node.label_of(&owners_device)).await? else {
+        return Ok(());
+    };
+
+    persons_node.with(move |node| key.teach_device(node, &label)).await
+}
+
+/// A node that is started for the person goes into `started`, with its lock.
 ///
 /// Boxed, as the future of all requests contains this one, which starts a node for all requests.
 fn bring<'a>(
@@ -105,7 +120,7 @@ fn bring<'a>(
     person: &'a PersonsHome,
     root: KeyPair,
     place: &'a Place,
-    started_homes: &'a mut Vec<(node::RunningNode, File)>,
+    started: &'a mut Option<(node::RunningNode, File)>,
     progress_sender: &'a ProgressSender,
 ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>> {
     Box::pin(async move {
@@ -117,7 +132,7 @@ fn bring<'a>(
                 node.with(|node| (node::Config::clone(&node.config), node.lan_address)).await?;
             let config = node::Config { home: person.path.clone(), listen: None, ..config };
             let choices = node::StartChoices { is_central_chosen: true, lan_address };
-            started_homes.push((node::start_with::<Request>(config, choices).await?, lock));
+            *started = Some((node::start_with::<Request>(config, choices).await?, lock));
         }
 
         let home = person.path.clone();

@@ -99,15 +99,14 @@ impl LostComputer {
         !device.here && self.is_there.get(&device.device).copied().unwrap_or(has_same_name)
     }
 
-    /// Whether links have shown of each of this user's devices whether it is there. Then a vault has nothing to add about them.
+    /// Whether links have shown that this user has a device there, or that none of their devices is. Then a vault has nothing
+    /// to add about them.
     fn has_placed(&self, node: &Snapshot, user: UserId) -> bool {
         let theirs = node.known_devices.iter().filter(|(_, known)| known.certificate.user() == user);
-        let in_use: Vec<&PublicKey> = theirs
-            .map(|(device, _)| device)
-            .filter(|device| !node.is_device_revoked(&user, device))
-            .collect();
+        let places: Vec<Option<bool>> =
+            theirs.map(|(device, _)| self.is_there.get(&device.hex()).copied()).collect();
 
-        !in_use.is_empty() && in_use.iter().all(|device| self.is_there.contains_key(&device.hex()))
+        places.contains(&Some(true)) || (!places.is_empty() && !places.contains(&None))
     }
 }
 
@@ -147,6 +146,16 @@ impl UnrevokedPerson {
         }
     }
 
+    /// Somebody whose device on that computer is known to no vault, album or central server. Only their account can be shut out.
+    fn without_device(person: &PersonsHome) -> Self {
+        let command = format!(
+            "`calotype remove-user {} --all-albums` in your home, and go on under a new name",
+            quote_if_needed(&person.name)
+        );
+        let why = "their device there is not known here".to_owned();
+        UnrevokedPerson { name: person.name.clone(), is_certain: true, why, command }
+    }
+
     /// `which` names the device in their command.
     fn in_home(person: &PersonsHome, device: Option<&Device>, which: &str, why: String) -> Self {
         let program = format!("calotype --home {}", quote_if_needed(&person.path.to_string_lossy()));
@@ -173,17 +182,19 @@ impl OtherAccounts {
         let computer = node.with(move |node| LostComputer::of(node, &device)).await?;
         let people = covering::people_of(node).await?;
 
-        let mut accounts = OtherAccounts::default();
+        let (in_vaults, is_complete) = household_in_vaults(node, root).await;
+
+        let mut accounts = OtherAccounts { household_unread: !is_complete, ..OtherAccounts::default() };
         for person in &people {
+            let lived_there =
+                in_vaults.iter().any(|key| key.name == person.name && key.owners_device() == device);
+
             if let Err(unrevoked) =
-                Box::pin(accounts.revoke_in_home(person, &computer, progress_sender)).await
+                Box::pin(accounts.revoke_in_home(person, lived_there, &computer, progress_sender)).await
             {
                 accounts.not_revoked.push(unrevoked);
             }
         }
-
-        let (in_vaults, is_complete) = household_in_vaults(node, root).await;
-        accounts.household_unread = !is_complete;
 
         let read_others = move |node: &mut Node| {
             let left = accounts_left_with(node, &device).into_iter();
@@ -240,9 +251,11 @@ impl OtherAccounts {
         node.keep_json(LEFT_SPACE, &device.0, &accounts).await
     }
 
+    /// `lived_there` says that a vault knows the person to have had a home on that computer.
     async fn revoke_in_home(
         &mut self,
         person: &PersonsHome,
+        lived_there: bool,
         computer: &LostComputer,
         progress_sender: &ProgressSender,
     ) -> Result<(), UnrevokedPerson> {
@@ -260,6 +273,9 @@ impl OtherAccounts {
         // A device that is revoked already is revoked again, which records that in the albums that have come since.
         let device = match (&in_use[..], revoked.first()) {
             ([device], _) | ([], Some(device)) => *device,
+            ([], None) if listing.complete && lived_there => {
+                return Err(UnrevokedPerson::without_device(person));
+            }
             ([], None) if listing.complete => return Ok(()),
             ([], None) => {
                 return Err(failed(

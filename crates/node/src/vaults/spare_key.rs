@@ -2,12 +2,13 @@
 //!
 //! It is a `sealed` file of the owner in a library. Its header tells whether it has the person's key.
 
-use crdt::id::{Digest, UserId};
+use crdt::id::{Digest, PublicKey, UserId};
 use crdt::keys::{Certificate, KeyPair};
 use serde::{Deserialize, Serialize};
 
 use super::sealed::{Sealed, split};
 use crate::account::Account;
+use crate::run::Node;
 
 /// The folder of these files in a library.
 pub(super) const FOLDER: &str = "household/";
@@ -22,6 +23,9 @@ pub struct SpareKey {
     /// Of the person's root key. `None` once they have confirmed their own words.
     seed: Option<Digest>,
     by: Certificate,
+    /// The person's device on the writer's computer. Nothing else may know it, if they have never changed an album.
+    #[serde(default)]
+    device: Option<Certificate>,
 }
 
 /// What the names of all of an owner's files begin with.
@@ -54,6 +58,23 @@ impl SpareKey {
         self.seed.map(|seed| KeyPair::from_seed(&seed.0))
     }
 
+    /// The owner's device on the computer where the person had their home.
+    pub fn owners_device(&self) -> PublicKey {
+        self.by.device
+    }
+
+    /// Tells the person's new home of their device on that computer, which is called `label`, so that it can be revoked.
+    pub fn teach_device(&self, node: &mut Node, label: &str) {
+        let is_theirs =
+            |certificate: &&Certificate| certificate.user() == self.user && certificate.is_valid();
+        let Some(certificate) = self.device.as_ref().filter(is_theirs) else { return };
+
+        if Some(certificate.device) != node.device() && node.label_of(&certificate.device).is_none() {
+            node.learn_expected_device(certificate.device, certificate.clone(), None, Vec::new());
+            node.learn_label(certificate.device, label);
+        }
+    }
+
     /// Makes the file. `None` if nothing can be sealed to the owner's key.
     pub(super) fn seal(owner: &Account, person: &Account, root: Option<&KeyPair>) -> Option<Vec<u8>> {
         let key = SpareKey {
@@ -61,6 +82,7 @@ impl SpareKey {
             user: person.certificate.user(),
             seed: root.map(|root| Digest(*root.seed())),
             by: owner.certificate.clone(),
+            device: Some(person.certificate.clone()),
         };
         key.to_file(&[u8::from(root.is_some())], owner)
     }
