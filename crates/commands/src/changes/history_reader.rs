@@ -14,6 +14,7 @@ use node::view::ambiguous_name_failure;
 use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
 use crate::changes::notes::Notes;
 use crate::changes::summaries::{self, Summary};
+use crate::common::held_work::open_commands;
 use crate::prelude::*;
 use crate::selection::image_choice::{files_ever_named, removed_image_named};
 
@@ -28,6 +29,8 @@ pub struct HistoryReader<'a> {
     image_names: HistoryNames<'a>,
     /// Names that were looked up already.
     names: BTreeMap<UserId, String>,
+    /// The held commands that were not written again. Finding them may read the whole album, so it waits until one is described.
+    still_held: Option<BTreeSet<CommandId>>,
     /// Whether the ratings of many images are summed up.
     pub(crate) is_brief: bool,
     /// The summaries of the large commands that were read in brief and had none.
@@ -42,6 +45,7 @@ impl<'a> HistoryReader<'a> {
             removals: Removals::of(album),
             image_names: HistoryNames::of(album),
             names: BTreeMap::new(),
+            still_held: None,
             is_brief: false,
             new_summaries: Vec::new(),
         }
@@ -65,11 +69,18 @@ impl<'a> HistoryReader<'a> {
             did: self.effects_of(command),
             held: command.held.map(|Held { ops, reason }| {
                 let part = if ops < command.op_count() { "in part: " } else { "" };
-                format!("{part}{}", self.reason(&command.user, reason))
+                let is_repeated = reason == HeldReason::Revoked && !self.is_still_held(&command.id);
+                let remark = if is_repeated { "; it was written again" } else { "" };
+                format!("{part}{}{remark}", self.reason(&command.user, reason))
             }),
             undoes: command.undoes.map(|id| id.hex()),
             undone_by: command.undone_by.map(|id| id.hex()),
         }
+    }
+
+    fn is_still_held(&mut self, command: &CommandId) -> bool {
+        let find = || open_commands(self.album).iter().map(|command| command.id).collect();
+        self.still_held.get_or_insert_with(find).contains(command)
     }
 
     /// The time at which an op was written, RFC 3339, given the time in its first fact. `None` if the op does not say.
