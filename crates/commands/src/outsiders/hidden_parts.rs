@@ -36,19 +36,13 @@ impl<'a> HiddenParts<'a> {
 
     /// Names the first album that hides a part which this file shows.
     pub fn shown_by_file(&self, file: BlobHash) -> Option<UncoveredPhoto> {
-        let has_steps = |lineage: &Lineage| !lineage.steps.is_empty();
-        let own = self.origin.lineage(file);
-
-        // A version that was saved and added again is an original here. Only the album that it came from knows better.
-        let in_others = || {
-            let holders = Photo::among(&self.albums, file).holders();
-            holders.filter_map(|album| Edits::of(album).lineage(file)).find(has_steps)
-        };
-        self.shown_by(file, own.clone().filter(has_steps).or_else(in_others).or(own).as_ref())
+        self.shown_by(file, self.origin.lineage(file).as_ref())
     }
 
     /// The same for a picture that is made of this file. One of unknown lineage may show anything.
     pub fn shown_by(&self, file: BlobHash, picture: Option<&Lineage>) -> Option<UncoveredPhoto> {
+        let traced = picture.map(|picture| self.traced_back(picture));
+        let picture = traced.as_ref();
         let original = picture.map_or(file, |picture| picture.original);
 
         // An album may have a version without its original.
@@ -65,6 +59,19 @@ impl<'a> HiddenParts<'a> {
             let hides = uncovered.hides || edits.lost_cut(&photo).is_some_and(|edit| edits.hides(edit));
             hides.then(|| UncoveredPhoto { hides, album: Some(album.name().to_owned()), ..uncovered })
         })
+    }
+
+    /// A version that was saved and added again counts as an original in its new album. Only the album that it came from knows better.
+    fn traced_back(&self, picture: &Lineage) -> Lineage {
+        let holders = Photo::among(&self.albums, picture.original).holders();
+        let mut earlier = holders.filter_map(|album| Edits::of(album).lineage(picture.original));
+
+        match earlier.find(|earlier| !earlier.steps.is_empty()) {
+            Some(Lineage { original, steps }) => {
+                Lineage { original, steps: [steps, picture.steps.clone()].concat() }
+            }
+            None => picture.clone(),
+        }
     }
 
     /// A guest who may download originals gets more than the picture.
@@ -114,9 +121,10 @@ pub(crate) async fn uncovered_by_adding(
     id: AlbumId,
     files: Vec<BlobHash>,
 ) -> Result<Vec<UncoveredPhoto>> {
-    let needs_others =
-        move |node: &mut Node| album_here(node, id).map(|it| node.may_be_hidden_in_left_out(it));
-    if node.with(needs_others).await?? {
+    let find_need =
+        move |node: &mut Node| (files.iter().any(|file| node.is_covered_in_left_out(file)), files);
+    let (needs_others, files) = node.with(find_need).await?;
+    if needs_others {
         node.load_whole_home().await?;
     }
 

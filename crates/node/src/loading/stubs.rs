@@ -131,9 +131,14 @@ impl Stubs {
 }
 
 impl Snapshot {
-    /// Whether an album that is not loaded may hide a part of a picture of this one.
+    /// Whether an album that is not loaded may hide a part of this file.
     #[doc(hidden)]
-    pub fn may_be_hidden_in_left_out(&self, album: &Album) -> bool {
+    pub fn is_covered_in_left_out(&self, file: &BlobHash) -> bool {
+        self.left_out.iter().any(|(_, stub)| stub.covered_photos.contains(file))
+    }
+
+    /// Whether that holds for any picture of this album.
+    pub(super) fn may_be_hidden_in_left_out(&self, album: &Album) -> bool {
         let covered: BTreeSet<&BlobHash> =
             self.left_out.iter().flat_map(|(_, stub)| &stub.covered_photos).collect();
         if covered.is_empty() {

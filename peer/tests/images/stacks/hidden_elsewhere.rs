@@ -60,9 +60,10 @@ fn a_command_that_loads_one_album_still_warns() {
     warnings_of("status");
     assert!(!warnings_of("add-image b.bmp").contains("family"));
 
-    for line in
-        ["add-image inverted.png", "add-image a.bmp", "save a.bmp saved.bmp", "export out --album trip"]
-    {
+    for line in [
+        "add-image inverted.png", "export shown --shown", "add-image a.bmp", "save a.bmp saved.bmp",
+        "export out --album trip",
+    ] {
         let warnings = warnings_of(line);
         assert!(warnings.contains("album family"), "{line}: {warnings}");
     }
