@@ -61,6 +61,16 @@ say "Bob, whose central is gone for good, types a code of her new one"
 works laptop create-album autumn >/dev/null
 on bob join "$(works laptop invite autumn | text code)" >"$WORLD/joined.json" || fail "$(cat "$WORLD/joined.json")"
 held "he is in"
-for name in bob carol dave laptop; do
+
+say "that computer is lost too, and the next one gets the albums from a vault"
+works laptop add-vault "$WORLD/shelf" --all-albums --password-file "$WORLD/password" >/dev/null
+works laptop sync --album trip --timeout "${DEADLINE_SECONDS}s" >/dev/null
+ends laptop
+machine desk 192.168.7.70
+works desk recover alice --vault "$WORLD/shelf" --words-file "$WORLD/words" --password-file "$WORLD/password" >/dev/null
+stays desk
+until_true "Bob finds it" meets desk bob
+held "her members are linked with it, so they would hear of a revocation"
+for name in bob carol dave desk; do
   ends "$name"
 done
