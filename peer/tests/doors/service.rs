@@ -134,7 +134,7 @@ fn a_service_that_is_removed_and_installed_again_has_its_flags_and_variables() {
     assert!(removed.err.contains("other commands do not get its flags"), "{removed:?}");
 
     let again = alice.run(&["service", "install", "--replication", "op"], "");
-    assert!(again.err.contains("it has --no-internet again"), "{again:?}");
+    assert!(again.err.contains("it has --no-internet NO_PROXY again"), "{again:?}");
 
     let node = node_of(&world, "alice").unwrap();
     let read = |part: &str| std::fs::read_to_string(format!("/proc/{node}/{part}")).unwrap();
