@@ -13,8 +13,8 @@ use node::view::ambiguous_name_failure;
 
 use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
 use crate::changes::notes::Notes;
+use crate::changes::open_held::open_commands;
 use crate::changes::summaries::{self, Summary};
-use crate::common::held_work::open_commands;
 use crate::prelude::*;
 use crate::selection::image_choice::{files_ever_named, removed_image_named};
 

@@ -1,12 +1,11 @@
-//! Which work of revoked computers does not count yet, and what replies say about the user's own.
+//! What replies say about the work of the user's revoked computers that does not count yet.
 
+use crdt::HeldCommand;
 use crdt::history::HeldReason;
-use crdt::id::HeaderHash;
 use crdt::member_ops::{RoleChange, member_op_id};
-use crdt::{HeldChange, HeldCommand};
 
-use super::held_slots::{Rivals, is_about_its_command};
 use crate::arguments::offered_line::{flag_with_value, offered_line};
+use crate::changes::open_held::open_commands;
 use crate::prelude::*;
 
 /// Such work in one album.
@@ -21,51 +20,6 @@ pub(crate) struct HeldWork {
 /// Whether a command is this user's, and is on hold because its computer was revoked.
 pub(crate) fn is_own_revoked(node: &Snapshot, command: &HeldCommand) -> bool {
     Some(command.user) == node.user() && command.reason == HeldReason::Revoked
-}
-
-/// The commands on hold that still have something to give, the newest first.
-///
-/// A member who has merged a backup cannot mark their held ops as settled, as the owner does. Accepting those would double their
-/// comments, and bring back the photos that they have removed since.
-pub(crate) fn open_commands(album: &Album) -> Vec<HeldCommand> {
-    let mut commands = album.held();
-
-    let revoked = commands.iter().filter(|command| command.reason == HeldReason::Revoked);
-    let members: BTreeSet<UserId> = revoked.map(|command| command.user).collect();
-
-    for user in members.into_iter().filter(|user| Some(*user) != album.owner()) {
-        let repeated = repeated_commands(album, user, &commands);
-        commands.retain(|command| !repeated.contains(&command.id));
-    }
-    commands
-}
-
-/// Those of a member's held commands that they have written again, or whose work a repeated one has replaced.
-fn repeated_commands(album: &Album, user: UserId, held: &[HeldCommand]) -> BTreeSet<HeaderHash> {
-    let commands: Vec<&HeldCommand> = held.iter().filter(|command| command.user == user).collect();
-    let changes: Vec<Vec<HeldChange>> = commands.iter().map(|command| album.held_changes(command)).collect();
-    let rivals = Rivals::of(album, Some(user), &changes.concat());
-
-    let mut repeated = BTreeSet::new();
-    let mut replaced_facts = BTreeSet::new();
-    for (command, changes) in commands.iter().zip(&changes) {
-        let work = changes.iter().filter(|change| !is_about_its_command(&change.fact));
-        let (removals, additions): (Vec<&HeldChange>, Vec<_>) = work.partition(|change| change.is_removal);
-
-        let is_repeated = |change: &&HeldChange| rivals.is_repeated_by(user, change);
-        let lacks_photo = |change: &&HeldChange| {
-            matches!(&change.fact, Fact::Image(image) if !album.has_file(&image.hash)) && !is_repeated(change)
-        };
-        let is_written_again = additions.iter().any(is_repeated) && !additions.iter().any(lacks_photo);
-        let is_replaced =
-            !additions.is_empty() && additions.iter().all(|change| replaced_facts.contains(&change.id));
-
-        if is_written_again || is_replaced {
-            repeated.insert(command.id);
-            replaced_facts.extend(removals.iter().map(|removal| removal.id));
-        }
-    }
-    repeated
 }
 
 impl HeldWork {

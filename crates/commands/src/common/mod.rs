@@ -6,7 +6,6 @@ pub(crate) mod codes;
 pub(crate) mod covering;
 pub(crate) mod export_ledger;
 pub(crate) mod further_copies;
-pub(crate) mod held_slots;
 pub(crate) mod held_work;
 pub(crate) mod holders;
 pub(crate) mod named;

@@ -16,8 +16,9 @@ use store::Write;
 use self::revoked_work::{RevokedWork, gives_access, is_repeatable};
 use crate::changes::effects::Effect;
 use crate::changes::history_reader::HistoryReader;
+use crate::changes::open_held::open_commands;
 use crate::changes::overruled::OverruledWork;
-use crate::common::held_work::{LostInvitation, open_commands};
+use crate::common::held_work::LostInvitation;
 use crate::prelude::*;
 
 /// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.

@@ -8,7 +8,7 @@
 //! 3. It removes what that computer has removed, so photos end in the trash, as they did there. The owner also names the held ops
 //!    in an accept, which tells all computers that they are settled.
 //!
-//! `common::held_slots` leaves out what is there already, so work that was cut short is finished by running it again.
+//! `changes::held_slots` leaves out what is there already, so work that was cut short is finished by running it again.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crdt::id::HeaderHash;
 use crdt::{FactId, HeldChange, HeldCommand};
 use node::shut_out::Subject;
 
-use crate::common::held_slots::{Rivals, Slot, edited_photo, is_about_its_command, slot_of};
+use crate::changes::held_slots::{Rivals, Slot, edited_photo, is_about_its_command, slot_of};
 use crate::common::held_work::is_own_revoked;
 use crate::people::membership::RoleChange;
 use crate::prelude::*;
