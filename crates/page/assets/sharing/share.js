@@ -43,6 +43,9 @@ const FOR_CHOSEN_PHOTOS = [otherAlbumSection, hereSection, farSection];
 /** @type {(title: string, text: string, ...rest: import("../core/dom.js").Child[]) => HTMLElement} */
 const section = (title, text, ...rest) => h("section", { class: "share-way" }, h("h3", null, title), h("p", { class: "muted" }, text), ...rest);
 
+/** A link is made with one click, and captions may have been written for the members alone. @returns {HTMLElement} */
+const captionsNote = () => h("p", { class: "muted" }, t("A link also shows the name, date and caption of each photo."));
+
 /** @param {Shared} shared */
 function memberSection(shared) {
   const invite = isAtLeast(shared.me, "curator")
@@ -116,7 +119,7 @@ export async function openShare(album) {
   const [sections] = await Promise.all([choices, links.load(), useStyle(import.meta.url, "sharing.css")]);
 
   const timer = setInterval(() => document.hidden || links.load().catch(() => null), REFRESH_MS);
-  await closed(dialog({ title: t("Who is {album} for?", { album: album.me.album }), body: [sections, links.element] }));
+  await closed(dialog({ title: t("Who is {album} for?", { album: album.me.album }), body: [sections, captionsNote(), links.element] }));
   clearInterval(timer);
 }
 
@@ -137,5 +140,5 @@ export async function shareChosen(chosen) {
     ? t("A link shows only these photos, under the name {album}. You find it again under that album’s Share.", { album: shared.me.album })
     : t("A link shows photos of one album that you may add to. Add these to such an album first.");
   const title = tn(images.length, "Who is this photo for?", "Who are these {n} photos for?");
-  await closed(dialog({ title, body: [h("p", null, note), sections] }));
+  await closed(dialog({ title, body: [h("p", null, note), sections, mayLink && captionsNote()] }));
 }
