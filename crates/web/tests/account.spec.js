@@ -192,6 +192,8 @@ test("the service is turned on, serves the page, and is turned off from it @desk
     await press(page, "Turn off");
     await press(page.getByRole("dialog"), "Turn off");
     await expect.poll(() => owner.run("service")).toMatchObject({ installed: false, state: "stopped" });
+    await expect(page.getByRole("button", { name: "Turn on", exact: true })).toBeVisible();
+    await expect(page.getByText("On. It starts")).toBeHidden();
   } finally {
     await owner.run("service", "remove");
   }

@@ -555,6 +555,31 @@ fn the_lines_that_a_laptop_names_revoke_a_person_of_the_household() {
 }
 
 #[test]
+fn a_revocation_warns_if_the_vault_that_lists_the_household_is_away() {
+    let world = World::new();
+    let peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    words(&world, &alice);
+
+    fs::create_dir(world.path("shelf")).unwrap();
+    alice.ok(&["add-vault", "shelf", "--all-albums", "--password-file", "pw"]);
+    alice.ok(&["sync"]);
+    end_all(peers);
+
+    let desk = world.home("desk");
+    desk.ok(&recover_from("shelf"));
+
+    fs::rename(world.path("shelf"), world.path("unplugged")).unwrap();
+    let warned = printed(&desk, &REVOKE);
+    assert!(warned.contains("your vault could not tell who else has an account"), "{warned}");
+
+    // The warning asks for the same command, once the vault is back.
+    fs::rename(world.path("unplugged"), world.path("shelf")).unwrap();
+    let again = desk.json(&REVOKE);
+    assert_eq!(again["household_unread"], Value::Null, "{again}");
+}
+
+#[test]
 fn a_household_that_comes_back_after_the_revocation_is_revoked_too() {
     let world = World::new();
     let peers = world.trip(&["alice", "bob"]);
