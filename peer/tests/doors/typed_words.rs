@@ -351,3 +351,15 @@ fn the_prompt_reads_names_alike_and_says_who_removed_a_photo() {
         "{refused}"
     );
 }
+
+#[test]
+fn a_flag_is_not_offered_as_the_missing_value_of_another() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+
+    for line in ["export --web --album trip out", "export out --zip --album trip"] {
+        let refused = run(&world.home("alice"), line);
+        assert!(refused.err.contains("a value is required"), "{refused:?}");
+        assert!(!refused.err.contains("=--album"), "{refused:?}");
+    }
+}

@@ -37,7 +37,7 @@ pub(super) struct Flag {
 }
 
 impl Line {
-    /// `None` if the command or one of the flags is unknown, or if the line has no arguments.
+    /// `None` if the command or one of the flags is unknown, if a flag lacks its value, or if the line has no arguments.
     pub(super) fn read(words: &[String], spelling: Spelling) -> Option<Self> {
         // A word that is not UTF-8 has lost bytes on its way here.
         if words.iter().any(|word| word.contains(char::REPLACEMENT_CHARACTER)) {
@@ -111,7 +111,13 @@ impl Line {
 
         let (value, word_count) = match attached_value {
             None if definition.get_action().takes_values() => {
-                (Some(self.words.get(position + 1)?.clone()), 2)
+                let next_word = self.words.get(position + 1)?;
+
+                // In `--web --album trip` the value is missing, and the parser's own message says so.
+                if is_flag(next_word) && !definition.is_allow_hyphen_values_set() {
+                    return None;
+                }
+                (Some(next_word.clone()), 2)
             }
             value => (value, 1),
         };
