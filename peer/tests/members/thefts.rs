@@ -623,3 +623,63 @@ fn a_person_of_whom_only_the_spare_key_tells_is_revoked_with_the_computer() {
     desk.ok(&recover_from("shelf"));
     assert_eq!(desk.json(&REVOKE)["also_revoked"][0]["name"], "anna");
 }
+
+#[test]
+fn the_lines_that_are_named_for_people_with_their_own_words_settle_the_revocation() {
+    let world = World::new();
+    let peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    words(&world, &alice);
+
+    // Cy is in no album, so nothing will tell of her device.
+    alice.ok(&["household", "add", "ben", "--album", "trip"]);
+    alice.ok(&["household", "add", "cy"]);
+    let mut words_files = Vec::new();
+    for name in ["ben", "cy"] {
+        let home = world.home(&format!("alice/household/{name}"));
+        let password = format!("alice/household/{name}/first-password");
+        let shown = home.json(&["recovery-words", "--password-file", &password]);
+
+        let file = world.path(&format!("words-of-{name}")).display().to_string();
+        fs::write(&file, shown["recovery_words"].as_str().unwrap()).unwrap();
+        home.ok(&["confirm-words", "--words-file", &file]);
+        words_files.push(file);
+    }
+
+    fs::create_dir(world.path("shelf")).unwrap();
+    alice.ok(&["add-vault", "shelf", "--all-albums", "--password-file", "pw"]);
+    alice.ok(&["sync"]);
+    end_all(peers);
+
+    // The central server is stolen too.
+    let elsewhere = World::new();
+    for name in ["shelf", "words"] {
+        fs::rename(world.path(name), elsewhere.path(name)).unwrap();
+    }
+    let desk = elsewhere.home("desk");
+    desk.ok(&recover_from("shelf"));
+    assert_eq!(desk.run(&REVOKE, "").code, 7);
+
+    let left = access_of(&desk)["not_revoked"].take();
+    for (number, name) in ["ben", "cy"].into_iter().enumerate() {
+        let advice = left[number]["command"].as_str().unwrap();
+        let home = elsewhere.home(&format!("desk/household/{name}"));
+
+        // The first two words of each line name that home.
+        let secrets = ["--words-file", &words_files[number], "--password-file", "pw"];
+        home.ok(&[&offered_line(advice, " recover ")[2..], &secrets].concat());
+        let revoked = home.run(&[&offered_line(advice, " revoke-device ")[2..], &REVOKE[2..]].concat(), "");
+        assert_eq!(revoked.code == 0, name == "ben", "{revoked:?}");
+    }
+
+    let again = printed(&desk, &REVOKE);
+    assert!(again.contains("remove-user cy") && !again.contains("not revoked for ben"), "{again}");
+    assert_eq!(access_of(&desk)["not_revoked"], json!([]));
+
+    // The stolen computer would get the photos of any album that she joins.
+    desk.ok(&["add-user", "cy", "--album", "trip", "--yes"]);
+    assert_eq!(access_of(&desk)["not_revoked"][0]["name"], "cy");
+
+    desk.ok(&["remove-user", "cy", "--all-albums", "--yes"]);
+    assert_eq!(access_of(&desk)["not_revoked"], json!([]));
+}

@@ -47,6 +47,9 @@ pub(crate) struct UnrevokedPerson {
     pub(crate) why: String,
     /// What they have to type, and where.
     pub(crate) command: String,
+    /// Set if nobody can revoke their device, so that the only way is to keep their account out of the albums.
+    #[serde(skip)]
+    has_to_leave: bool,
 }
 
 /// An account that `status` names until its user has revoked a further device.
@@ -55,10 +58,18 @@ struct LeftAccount {
     person: UnrevokedPerson,
     /// How many of their devices were revoked at the time.
     revoked_count: usize,
+    /// As in [`UnrevokedPerson`], whose JSON leaves it out. Such an account is named only while it is a member of an album.
+    #[serde(default)]
+    has_to_leave: bool,
 }
 
 fn revoked_count_of(node: &Snapshot, name: &str) -> usize {
     node.engine.exclusions().devices.iter().filter(|(user, _)| node.name_of(user) == name).count()
+}
+
+fn is_in_some_album(node: &Snapshot, name: &str) -> bool {
+    let mut members = node.engine.albums().flat_map(|album| album.members());
+    members.any(|member| member.role > Role::None && node.name_of(&member.user) == name)
 }
 
 /// The people whom the revocation of this device has left out, and who have not revoked anything since. Blocks.
@@ -67,6 +78,7 @@ pub(crate) fn people_still_to_revoke(node: &Snapshot, device: &PublicKey) -> Vec
     let mut accounts: Vec<LeftAccount> = serde_json::from_slice(&stored).unwrap_or_default();
 
     accounts.retain(|account| revoked_count_of(node, &account.person.name) <= account.revoked_count);
+    accounts.retain(|account| !account.has_to_leave || is_in_some_album(node, &account.person.name));
     accounts.into_iter().map(|account| account.person).collect()
 }
 
@@ -143,31 +155,49 @@ impl UnrevokedPerson {
             is_certain: device.is_some(),
             why: "their key is not here".to_owned(),
             command,
+            has_to_leave: false,
         }
     }
 
     /// Somebody whose device on that computer is known to no vault, album or central server. Only their account can be shut out.
     fn without_device(person: &PersonsHome) -> Self {
         let command = format!(
-            "`calotype remove-user {} --all-albums` in your home, and go on under a new name",
+            "`calotype remove-user {} --all-albums` in your home if they are in an album of yours, and go on under a new name",
             quote_if_needed(&person.name)
         );
         let why = "their device there is not known here".to_owned();
-        UnrevokedPerson { name: person.name.clone(), is_certain: true, why, command }
+        UnrevokedPerson { name: person.name.clone(), is_certain: true, why, command, has_to_leave: true }
     }
 
-    /// `which` names the device in their command.
-    fn in_home(person: &PersonsHome, device: Option<&Device>, which: &str, why: String) -> Self {
+    /// `which` names the device in their command. `vault` is the address of a vault for all albums, if this home has one.
+    fn in_home(
+        person: &PersonsHome,
+        device: Option<&Device>,
+        which: &str,
+        vault: Option<&str>,
+        why: String,
+    ) -> Self {
         let program = format!("calotype --home {}", quote_if_needed(&person.path.to_string_lossy()));
         let mut command = format!("`{program} revoke-device {}` on this computer", quote_if_needed(which));
 
-        // After a recovery, the home of somebody who has recovery words of their own is missing.
+        // After a recovery, the home of somebody who has recovery words of their own is missing. The central server may be
+        // lost too, and then only the vault knows their albums and their old device.
         if person.require_present().is_err() {
             let name = quote_if_needed(&person.name);
-            command = format!("`{program} recover {name}` with their recovery words, and then {command}");
+            let flag =
+                vault.map(|address| format!(" --vault {}", quote_if_needed(address))).unwrap_or_default();
+            command =
+                format!("`{program} recover {name}{flag}` with their recovery words, and then {command}");
+            command += "; if their home does not know the lost computer, revoke it once more in yours";
         }
 
-        UnrevokedPerson { name: person.name.clone(), is_certain: device.is_some(), why, command }
+        UnrevokedPerson {
+            name: person.name.clone(),
+            is_certain: device.is_some(),
+            why,
+            command,
+            has_to_leave: false,
+        }
     }
 }
 
@@ -183,15 +213,16 @@ impl OtherAccounts {
         let people = covering::people_of(node).await?;
 
         let (in_vaults, is_complete) = household_in_vaults(node, root).await;
+        let vault = node.vaults.libraries().first().map(|library| library.place.address.to_string());
 
         let mut accounts = OtherAccounts { household_unread: !is_complete, ..OtherAccounts::default() };
         for person in &people {
             let lived_there =
                 in_vaults.iter().any(|key| key.name == person.name && key.owners_device() == device);
 
-            if let Err(unrevoked) =
-                Box::pin(accounts.revoke_in_home(person, lived_there, &computer, progress_sender)).await
-            {
+            let revoking =
+                accounts.revoke_in_home(person, lived_there, &computer, vault.as_deref(), progress_sender);
+            if let Err(unrevoked) = Box::pin(revoking).await {
                 accounts.not_revoked.push(unrevoked);
             }
         }
@@ -242,6 +273,7 @@ impl OtherAccounts {
         let add_counts = move |node: &mut Node| {
             let with_count = |person: UnrevokedPerson| LeftAccount {
                 revoked_count: revoked_count_of(node, &person.name),
+                has_to_leave: person.has_to_leave,
                 person,
             };
             people.into_iter().map(with_count).collect::<Vec<_>>()
@@ -257,11 +289,18 @@ impl OtherAccounts {
         person: &PersonsHome,
         lived_there: bool,
         computer: &LostComputer,
+        vault: Option<&str>,
         progress_sender: &ProgressSender,
     ) -> Result<(), UnrevokedPerson> {
         let failed = |device: Option<&Device>, why: &str| {
             let which = device.map(|device| human::short_id(&device.device)).or(computer.label.clone());
-            UnrevokedPerson::in_home(person, device, which.as_deref().unwrap_or("NAME"), why.to_owned())
+            UnrevokedPerson::in_home(
+                person,
+                device,
+                which.as_deref().unwrap_or("NAME"),
+                vault,
+                why.to_owned(),
+            )
         };
 
         let listing =
