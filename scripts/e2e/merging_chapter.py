@@ -50,14 +50,17 @@ def main() -> int:
 
     for example, graph in zip(blocks[::2], blocks[1::2], strict=True):
         played = play(example)
-        shown = changes_in(graph)
 
         # Of somebody whom only a change on hold lets in, a peer shows the id until the central server has told it the name.
-        with_ids = graph
+        # The change that lets them in has the name in any case. Ids are not compared, so both sides get an id for the name.
+        on_page = graph
+        printed = played.stdout
         for name in LET_IN_ON_HOLD.findall(graph):
-            with_ids = with_ids.replace(name, "00000000")
+            on_page = on_page.replace(name, "00000000")
+            printed = printed.replace(name, "00000000")
 
-        if played.returncode != 0 or not shown or changes_in(played.stdout) not in (shown, changes_in(with_ids)):
+        shown = changes_in(on_page)
+        if played.returncode != 0 or not shown or changes_in(printed) != shown:
             print(f"The page shows this graph:\n{graph}\nBut its example has printed:\n{played.stdout}{played.stderr}")
             return 1
 
