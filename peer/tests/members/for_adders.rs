@@ -83,6 +83,30 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
 }
 
 #[test]
+fn status_right_after_a_sync_names_the_freed_photos_that_others_have_purged() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let _peers = world.trip(&users);
+    let [alice, bob] = users.map(|user| world.home(user));
+
+    // From the second round on, the purge arrives in the pause between two turns of the purger.
+    for round in 0..3 {
+        let name = format!("{round}.bmp");
+        write_photo(&world, &name, bitmap(64, 48 + round));
+        bob.ok(&["add-image", &name]);
+        wait_for("alice's proof", || (bob.run(&["free-space", &name], "").code == 0).then_some(()));
+
+        bob.ok(&["offline"]);
+        alice.ok(&["purge", &name, "--yes"]);
+        bob.ok(&["online"]);
+        bob.ok(&["sync", "--timeout", "30s"]);
+
+        let named = bob.json(&["status"])["purged_by_others"].take();
+        assert!(named.to_string().contains(&name), "{name} is not among {named}");
+    }
+}
+
+#[test]
 fn a_copy_that_went_bad_unnoticed_is_not_relied_on() {
     let world = World::new();
     let users = ["alice", "bob", "carol"];

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use crdt::id::{AlbumId, BlobHash, HeaderHash, UserId};
 use crdt::purge::PurgedUnasked;
@@ -19,6 +20,9 @@ use crate::run::{Handle, Node, Snapshot, clock_ms};
 const ABSENT_SINCE: &str = "purged-absent-since";
 /// For how long such photos are named. The user may not want them back.
 const NAMED_MS: u64 = 90 * DAY_MS;
+/// Longest wait for the purger to read new purges, and how often to look whether it has.
+const READING_WAIT: Duration = Duration::from_secs(1);
+const READING_POLL: Duration = Duration::from_millis(20);
 
 /// Photos of one album that this user first added, that others have purged, and that this computer lacks.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -69,6 +73,21 @@ fn keepers_of(node: &Snapshot, purges: &BTreeSet<HeaderHash>) -> BTreeSet<UserId
         }
     }
     users
+}
+
+/// Waits briefly until the purger has read the purges that have just arrived, because [`purged_by_others`] knows of no others.
+pub async fn wait_for_new_purges(handle: &Handle) -> Result<(), Failure> {
+    // The purger gets no turns while a part of the home is left out.
+    let is_about_to_read = |node: &mut Node| {
+        let is_behind = node.engine.all_albums().any(|album| node.purging.purger.is_behind(album));
+        is_behind && node.whole_home().is_some()
+    };
+
+    let began = Instant::now();
+    while began.elapsed() < READING_WAIT && handle.with(is_about_to_read).await? {
+        tokio::time::sleep(READING_POLL).await;
+    }
+    Ok(())
 }
 
 /// What the user has to ask others for, by album. Blocks.

@@ -8,7 +8,7 @@ use node::diagnose::Finding;
 use node::disk_room::{NoRoomFor, no_room_for};
 use node::jobs::{JobKind, JobState};
 use node::overruled::NotShown;
-use node::purge::keepers::{PurgedByOthers, purged_by_others};
+use node::purge::keepers::{PurgedByOthers, purged_by_others, wait_for_new_purges};
 use node::refused::{self, RefusedFrom};
 use node::strategy_name;
 use node::vaults::{VaultState, VaultStatus};
@@ -429,6 +429,8 @@ impl Status {
             rehearsals: node.read_snapshot(last_rehearsals).await?,
         };
         Box::pin(health.add_household(node)).await;
+
+        wait_for_new_purges(node).await?;
 
         let read_problems =
             |node: &mut Node| if node.signed_in { node.central.problems() } else { Vec::new() };
