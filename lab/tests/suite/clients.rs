@@ -77,7 +77,7 @@ fn a_refused_login_names_the_file_and_the_line_that_lead_out() {
     let Some(album) = Album::new(service.path()) else { return };
     let login_file = service.path().join("config/calotype-lab/login");
     let commands = || {
-        let filter = album.command(&["filter", "0.png", "sepia", "--lab", &service.address]);
+        let filter = album.command(&["filter", "0.png", "look:sepia", "--lab", &service.address]);
         [filter, equalize(service.path(), &service.address)]
     };
     let assert_refused = |why: &str| {

@@ -37,7 +37,7 @@ async fn a_film_and_a_clip_are_what_apply_makes_for_any_number_of_workers() {
     ffmpeg(folder, &format!("{PICTURES} in.gif"));
     let read = |name: &str| std::fs::read(folder.join(name)).unwrap();
     for ending in ["mp4", "gif"] {
-        let words = ["apply", &format!("in.{ending}"), &format!("applied.{ending}"), "sepia+style:starry"];
+        let words = ["apply", &format!("in.{ending}"), &format!("applied.{ending}"), "invert+style:starry"];
         output_of(Command::new(&calotype).args(words).current_dir(folder).env("HOME", folder));
     }
     let mut workers = Vec::new();
@@ -45,11 +45,11 @@ async fn a_film_and_a_clip_are_what_apply_makes_for_any_number_of_workers() {
         workers.resize_with(count, || service.worker("painter", &["--jobs", "1"]));
         workers_are(&ann, count).await;
         for ending in ["mp4", "gif"] {
-            let id = order(&ann, json!({ "filter": "sepia+style:starry" })).await;
+            let id = order(&ann, json!({ "filter": "invert+style:starry" })).await;
             let file = worked_on(&ann, &id, &read(&format!("in.{ending}"))).await;
             assert_eq!(
                 (file.result_name, file.error),
-                (Some(format!("frame-sepia-style-starry.{ending}")), None)
+                (Some(format!("frame-invert-style-starry.{ending}")), None)
             );
             let result = bytes(&ann, &format!("/files/{}/content", file.file_id)).await;
             assert!(result == read(&format!("applied.{ending}")), "{ending} by {count}");
