@@ -138,10 +138,10 @@ fn whatever_happens_the_prompt_stays() {
     assert!((0..alice.screen.row).any(|row| alice.screen.text(row) == "Password of alice:"));
     assert!(!alice.screen.has("a password of tests"));
 
-    // Sixty pictures take a while: there is a meter, and Ctrl-C keeps what was looked at.
+    // So many pictures take a while even on a fast computer: there is a meter, and Ctrl-C keeps what was looked at.
     std::fs::create_dir(world.path("many")).unwrap();
     let mut picture = world::bitmap(500, 500);
-    for i in 0..60u8 {
+    for i in 0..250u8 {
         *picture.last_mut().unwrap() = i;
         std::fs::write(world.path("many").join(format!("{i}.bmp")), &picture).unwrap();
     }
@@ -155,7 +155,7 @@ fn whatever_happens_the_prompt_stays() {
     alice.above("stopped; what was done by then stays");
     alice.line("");
     let names = of_alice.names().len();
-    assert!(names > 1 && names < 61, "{names}");
+    assert!(names > 1 && names < 251, "{names}");
 
     // The node dies: the prompt is its node now.
     alice.types("/rateImage 'harb");
