@@ -638,17 +638,22 @@ fn the_lines_that_are_named_for_people_with_their_own_words_settle_the_revocatio
     for name in ["ben", "cy"] {
         let home = world.home(&format!("alice/household/{name}"));
         let password = format!("alice/household/{name}/first-password");
-        let shown = home.json(&["recovery-words", "--password-file", &password]);
+
+        // A test's home is otherwise a computer of its own name.
+        let shown = home.json(&["recovery-words", "--password-file", &password, "--device-name", "alice"]);
 
         let file = world.path(&format!("words-of-{name}")).display().to_string();
         fs::write(&file, shown["recovery_words"].as_str().unwrap()).unwrap();
-        home.ok(&["confirm-words", "--words-file", &file]);
+        home.ok(&["confirm-words", "--words-file", &file, "--device-name", "alice"]);
         words_files.push(file);
     }
 
     fs::create_dir(world.path("shelf")).unwrap();
     alice.ok(&["add-vault", "shelf", "--all-albums", "--password-file", "pw"]);
     alice.ok(&["sync"]);
+
+    // This writes Ben's account file, which names his device. A running home would do that half a minute later.
+    world.home("alice/household/ben").ok(&["sync", "--device-name", "alice"]);
     end_all(peers);
 
     // The central server is stolen too.
