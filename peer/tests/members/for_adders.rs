@@ -103,6 +103,7 @@ fn status_right_after_a_sync_names_the_freed_photos_that_others_have_purged() {
 
         let named = bob.json(&["status"])["purged_by_others"].take();
         assert!(named.to_string().contains(&name), "{name} is not among {named}");
+        assert_eq!(named[0]["kept_by"], json!(["alice"]));
     }
 }
 

@@ -10,7 +10,7 @@ use engine::purge::Progress;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 
-use super::report_of;
+use super::{ask_members, report_of};
 use crate::common::blocking;
 use crate::jobs::DAY_MS;
 use crate::keep::aside;
@@ -20,8 +20,9 @@ use crate::run::{Handle, Node, Snapshot, clock_ms};
 const ABSENT_SINCE: &str = "purged-absent-since";
 /// For how long such photos are named. The user may not want them back.
 const NAMED_MS: u64 = 90 * DAY_MS;
-/// Longest wait for the purger to read new purges, and how often to look whether it has.
-const READING_WAIT: Duration = Duration::from_secs(1);
+/// Longest time that [`catch_up_with_purges`] waits.
+const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
+/// How often it looks whether the purger has read the new purges.
 const READING_POLL: Duration = Duration::from_millis(20);
 
 /// Photos of one album that this user first added, that others have purged, and that this computer lacks.
@@ -64,7 +65,9 @@ fn sorted_names(node: &Snapshot, users: BTreeSet<UserId>) -> Vec<String> {
     names
 }
 
-fn keepers_of(node: &Snapshot, purges: &BTreeSet<HeaderHash>) -> BTreeSet<UserId> {
+fn keepers_of(node: &Snapshot, photos: &[&PurgedUnasked]) -> BTreeSet<UserId> {
+    let purges: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purge).collect();
+
     let mut users = BTreeSet::new();
     for (device, known) in &node.known_devices {
         let mut states = purges.iter().filter_map(|purge| report_of(node, *purge, *device)?.progress);
@@ -75,8 +78,9 @@ fn keepers_of(node: &Snapshot, purges: &BTreeSet<HeaderHash>) -> BTreeSet<UserId
     users
 }
 
-/// Waits briefly until the purger has read the purges that have just arrived, because [`purged_by_others`] knows of no others.
-pub async fn wait_for_new_purges(handle: &Handle) -> Result<(), Failure> {
+/// Waits briefly for what [`purged_by_others`] needs after a purge has just arrived: the purger has to read it, and the linked
+/// members have to say whether they keep its files.
+pub async fn catch_up_with_purges(handle: &Handle) -> Result<(), Failure> {
     // The purger gets no turns while a part of the home is left out.
     let is_about_to_read = |node: &mut Node| {
         let is_behind = node.engine.all_albums().any(|album| node.purging.purger.is_behind(album));
@@ -84,14 +88,25 @@ pub async fn wait_for_new_purges(handle: &Handle) -> Result<(), Failure> {
     };
 
     let began = Instant::now();
-    while began.elapsed() < READING_WAIT && handle.with(is_about_to_read).await? {
+    while began.elapsed() < CATCH_UP_WAIT && handle.with(is_about_to_read).await? {
         tokio::time::sleep(READING_POLL).await;
+    }
+
+    for album in handle.read_snapshot(albums_without_keepers).await? {
+        ask_members(handle, album, CATCH_UP_WAIT.saturating_sub(began.elapsed())).await;
     }
     Ok(())
 }
 
-/// What the user has to ask others for, by album. Blocks.
-pub fn purged_by_others(node: &Snapshot) -> Vec<PurgedByOthers> {
+/// The albums with absent photos of which no computer has said that it keeps them. Blocks.
+fn albums_without_keepers(node: &Snapshot) -> Vec<AlbumId> {
+    let mut by_album = absent_photos(node);
+    by_album.retain(|_, photos| keepers_of(node, photos).is_empty());
+    by_album.into_keys().collect()
+}
+
+/// The user's photos that others have purged lately, and that this computer lacks. Blocks.
+fn absent_photos(node: &Snapshot) -> BTreeMap<AlbumId, Vec<&PurgedUnasked>> {
     let engine = &node.engine;
     let mut by_album: BTreeMap<AlbumId, Vec<&PurgedUnasked>> = BTreeMap::new();
 
@@ -103,11 +118,14 @@ pub fn purged_by_others(node: &Snapshot) -> Vec<PurgedByOthers> {
             by_album.entry(album).or_default().push(photo);
         }
     }
+    by_album
+}
 
+/// What the user has to ask others for, by album. Blocks.
+pub fn purged_by_others(node: &Snapshot) -> Vec<PurgedByOthers> {
     let mut list = Vec::new();
-    for (id, photos) in by_album {
-        let Some(album) = engine.album(&id) else { continue };
-        let purges: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purge).collect();
+    for (id, photos) in absent_photos(node) {
+        let Some(album) = node.engine.album(&id) else { continue };
 
         let mut images: Vec<String> = photos.iter().map(|photo| photo.image.name.clone()).collect();
         images.sort();
@@ -118,7 +136,7 @@ pub fn purged_by_others(node: &Snapshot) -> Vec<PurgedByOthers> {
             album: if is_archive { node.name_with_owner(album) } else { album.name().to_owned() },
             images,
             purged_by: sorted_names(node, photos.iter().map(|photo| photo.purged_by).collect()),
-            kept_by: sorted_names(node, keepers_of(node, &purges)),
+            kept_by: sorted_names(node, keepers_of(node, &photos)),
         });
     }
     list

@@ -8,7 +8,7 @@ use node::diagnose::Finding;
 use node::disk_room::{NoRoomFor, no_room_for};
 use node::jobs::{JobKind, JobState};
 use node::overruled::NotShown;
-use node::purge::keepers::{PurgedByOthers, purged_by_others, wait_for_new_purges};
+use node::purge::keepers::{PurgedByOthers, catch_up_with_purges, purged_by_others};
 use node::refused::{self, RefusedFrom};
 use node::strategy_name;
 use node::vaults::{VaultState, VaultStatus};
@@ -430,7 +430,7 @@ impl Status {
         };
         Box::pin(health.add_household(node)).await;
 
-        wait_for_new_purges(node).await?;
+        catch_up_with_purges(node).await?;
 
         let read_problems =
             |node: &mut Node| if node.signed_in { node.central.problems() } else { Vec::new() };
