@@ -17,7 +17,6 @@ use crate::relay::RelayRate;
 use crate::server::{Listen, ServeError, Server, start_admitting};
 
 /// What a central logs unless it is told otherwise: warnings, and the lines about accounts.
-#[doc(hidden)]
 pub const DEFAULT_LOG_FILTER: &str = "warn,central::accounts=info";
 
 /// Run a central server: it introduces peers to each other and keeps no album.
@@ -91,7 +90,6 @@ pub async fn run(args: Args) -> Result<(), RunError> {
 }
 
 /// Like [`run`], with the flags that say who may have an account.
-#[doc(hidden)]
 pub async fn run_admitting(args: Args, admission: Admission) -> Result<(), RunError> {
     // Signals are caught before anything else, so that none ends the process halfway through the start.
     let mut stop_signal = Signals::listen(Signals::STOP)?;

@@ -16,7 +16,6 @@
 //! * `allow`: the list of who may have an account; `account_log`: the log of new accounts and refusals
 
 mod account_log;
-#[doc(hidden)]
 pub mod admin;
 mod allow;
 pub mod bucket;
@@ -26,7 +25,6 @@ mod connection;
 pub mod embedded;
 pub mod folder;
 pub mod frame;
-#[doc(hidden)]
 pub mod fuzzing;
 mod gate;
 mod hub;

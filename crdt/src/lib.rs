@@ -76,7 +76,6 @@
 mod admit;
 mod album;
 mod author;
-#[doc(hidden)]
 pub mod carry;
 mod change;
 mod check;
@@ -90,18 +89,15 @@ mod inspect;
 pub mod keys;
 pub mod limits;
 mod live;
-#[doc(hidden)]
 pub mod member_ops;
 pub mod name;
 pub mod note;
 pub mod op;
-#[doc(hidden)]
 pub mod overruled;
 mod packed;
 pub mod purge;
 mod rights;
 pub mod story;
-#[doc(hidden)]
 pub mod succession;
 mod sync;
 pub mod text;
@@ -122,12 +118,10 @@ pub use album::{Album, FactId, Receipt, Trust};
 pub use author::{Author, AuthorError, Draft, Revision};
 pub use change::Change;
 pub use checkpoint::CheckpointError;
-#[doc(hidden)]
 pub use held::HeldChange;
 pub use held::{HeldCommand, HeldSums};
 pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;
-#[doc(hidden)]
 pub use view::role_changes::RolesWithout;
 pub use view::{
     ChatLine, DatedFile, Element, EntryRef, FileNumbers, Found, Glance, ImageView, MemberView, Outline,

@@ -36,7 +36,6 @@ pub struct UncheckedOp {
 
 /// An op that is only about members, and whose signature is checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MemberOp {
     /// Tells it from other ops. Two users can certify one device key, so it covers the signer as well as the op's hash.
     pub id: Digest,
@@ -60,7 +59,6 @@ pub struct MemberOp {
 
 /// One grant or limit, with the op that has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RoleChange {
     /// The op.
     pub op: HeaderHash,

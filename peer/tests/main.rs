@@ -53,8 +53,6 @@ mod programs;
 #[cfg(unix)]
 #[path = "released/homes.rs"]
 mod released_homes;
-#[path = "released/libraries/mod.rs"]
-mod released_libraries;
 #[cfg(unix)]
 mod stories;
 mod tidy;

@@ -40,7 +40,6 @@ impl Client {
 
     /// Fails as [`Client::register`] would for this name, and creates nothing. It is the first half of a registration, so older
     /// servers answer it too.
-    #[doc(hidden)]
     pub async fn check_new_name(&self, name: &str) -> Result<(), ClientError> {
         let name = normal_user_name(name)?;
         let (_, request) = Registering::start(&name, "no password").map_err(password_failure)?;

@@ -19,7 +19,6 @@ use crate::proto::{
 
 /// The whole answer to the request `albums`. Nothing of it is checked.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Listing {
     /// The lists that name the session's user.
     pub albums: Vec<AlbumEntry>,
@@ -80,7 +79,6 @@ impl Client {
     }
 
     /// As [`Client::albums`], with all else that the answer has.
-    #[doc(hidden)]
     pub async fn listing(&self) -> Result<Listing, ClientError> {
         let mut listing = Listing::default();
         let mut after = None;

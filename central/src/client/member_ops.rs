@@ -8,7 +8,6 @@ use super::{Client, ClientError};
 use crate::limits::CLIENT_PAGES_MAX;
 use crate::proto::{MemberOpsAsk, MemberOpsPage, MemberOpsPutOk, count_fitting};
 
-#[doc(hidden)]
 impl Client {
     /// The ops about an album's members, without the first `from` of them. Nothing of it is checked.
     pub async fn member_ops(&self, album: AlbumId, from: usize) -> Result<Vec<UncheckedOp>, ClientError> {

@@ -41,7 +41,6 @@ use crate::limits::{CLIENT_CONNECT_DEADLINE, INTEGER_MAX};
 use crate::proto::{Ask, Code, Failure, HelloOk, Push, VERSION};
 use crate::requests::wall_clock_ms;
 
-#[doc(hidden)]
 pub use self::directory::Listing;
 pub use crate::tls::{Fingerprint, Pin};
 

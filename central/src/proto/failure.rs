@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 pub const NO_HINT: &str = "";
 
 /// Begins the hint that names an account with a similar name. Clients recognise that hint by it, so it must not change.
-#[doc(hidden)]
 pub const SIMILAR_NAME_HINT: &str = "did you mean";
 
 /// Why a request was refused, as a code.

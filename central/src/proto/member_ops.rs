@@ -40,7 +40,6 @@ pub(crate) struct MemberOpsPutOk {
 
 /// Which ops the central has of one album. The answer to `albums` has it, so that a client who has the same asks for nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MemberOpsSummary {
     /// How many there are.
     pub count: usize,

@@ -34,7 +34,6 @@ pub use mailboxes::{
     End, KnockOk, MailboxEntry, MailboxKind, MailboxLookOk, MailboxOpenOk, MailboxState, MailboxesOk, Places,
     SealedBox,
 };
-#[doc(hidden)]
 pub use member_ops::MemberOpsSummary;
 pub(crate) use member_ops::{MemberOpsAsk, MemberOpsPage, MemberOpsPutOk, MemberOpsRequest, count_fitting};
 pub use push::Push;

@@ -37,7 +37,6 @@ pub struct Ledger {
 
 /// A file that did not get into the album. Its texts are as the visitor has sent them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Refusal {
     /// The name that its sender has typed.
     pub sender: String,

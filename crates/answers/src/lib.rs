@@ -84,7 +84,6 @@ pub trait Recipient: Sync {
     fn add_files(&self, sender: Sender, paths: Vec<PathBuf>) -> BoxFuture<'_, Result<Vec<Result<Outcome>>>>;
 
     /// Is told before [`Recipient::add_files`] when a file was last changed, in seconds since 1970, if its sender has said so.
-    #[doc(hidden)]
     fn note_modified_time(&self, _path: PathBuf, _seconds: u64) {}
 
     /// Keeps a complete file that the album does not take, durably. It may move the file. Its sender has read "Stored", so without

@@ -24,7 +24,6 @@ mod view;
 
 pub use actions::{Action, Outcome, Target};
 pub use browser::{Browser, Control, Detail};
-#[doc(hidden)]
 pub use close_up::{CloseUpPicture, CloseUpRequest};
 pub use list::{Page, PageRequest, Scope};
 pub use photo::{Kind, Photo, Stars};

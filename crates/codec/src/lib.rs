@@ -56,7 +56,6 @@ use jpeg::{baseline_decoder, baseline_encoder, jpeg_markers, jpeg_metadata, jpeg
 use png_file::{png_late_metadata, png_rows, quick_png};
 
 pub use clip::{Clip, ClipError, ClipFrame, ClipLimits, ClipWriter};
-#[doc(hidden)]
 pub use colour_space::{has_colour_space_mark, profile_of_undecoded};
 pub use compare::{CompareError, Comparison, SSIM_WINDOW, compare, shown};
 pub use decode::{
@@ -65,7 +64,6 @@ pub use decode::{
     open_rows, pixel_engine, pixel_engines, probe, probe_for_preview, without_hdr_mark,
 };
 pub use decode::{for_earlier_decoder, for_earlier_releases, has_hdr_mark};
-#[doc(hidden)]
 pub use decode::{forget_found_colour_space, png_without_colour_codes};
 pub use encode::{
     ENCODER_JPEG, ENCODER_PNG, ENCODER_WEBP, ENCODERS, EncodeError, Encoded, encode_as, encode_file,
@@ -79,7 +77,6 @@ pub use location::{Stripped, strip_location, without_location};
 pub use media::{HEAD_BYTES, Media, file_name_endings, refused_media_name};
 pub use moment::Moment;
 pub use preview::{PREVIEW_SIDE_MAX, preview, preview_with_profile, preview_within};
-#[doc(hidden)]
 pub use profile::shortened as shortened_profile;
 pub use raw::{BareRaw, JpegXlPreview, is_raw_shown_otherwise, probe_bare_raw};
 pub use row_encoder::RowEncoder;

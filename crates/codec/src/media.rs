@@ -113,7 +113,6 @@ impl Media {
     }
 
     /// Whether it is camera RAW: the data of the sensor, and a JPEG of the photo.
-    #[doc(hidden)]
     pub const fn is_raw(self) -> bool {
         !matches!(
             self,

@@ -120,12 +120,10 @@ pub trait Command: Into<Request> + Send + Sized {
 
     /// Whether the gallery's page gets the added keys of the reply. By default it does not, because they may tell more than a
     /// paired phone should know.
-    #[doc(hidden)]
     const GIVES_KEYS_TO_GALLERY: bool = false;
 
     /// Whether the command creates the home if that is missing, unless it only looks. That is right for commands that bring an
     /// account, or that store a setting before there is one. `missing_home.rs` explains why the others must not.
-    #[doc(hidden)]
     const MAY_MAKE_HOME: bool = false;
 
     /// The album that is enough for this request, so that a node which is started for it need not load the others
@@ -133,20 +131,17 @@ pub trait Command: Into<Request> + Send + Sized {
     ///
     /// One album is enough if the command reads no other album, and nothing of the trash's files, purges or vaults. Such a command
     /// also needs a line in `peer/tests/doors/one_album.rs`, which compares its answers from both kinds of node.
-    #[doc(hidden)]
     fn one_album(&self) -> Option<OneAlbum> {
         None
     }
 
     /// The names of images in this request. `completes_names_in!` writes this method, or `deletes_by_names_in!` for a command that
     /// deletes images or files.
-    #[doc(hidden)]
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         None
     }
 
     /// The entry or file that the request makes under a name which the user has chosen.
-    #[doc(hidden)]
     fn typed_file(&self) -> Option<TypedFile> {
         None
     }
@@ -191,7 +186,6 @@ pub trait Command: Into<Request> + Send + Sized {
     }
 
     /// The request itself, if it has added flags (`extension/flags.rs`). `takes_flags!` writes this method.
-    #[doc(hidden)]
     fn flag_receiver(&mut self) -> Option<&mut dyn FlagReceiver> {
         None
     }
@@ -290,13 +284,11 @@ pub trait Show {
     }
 
     /// As `page`, for a reply that came with added keys (`extension/mod.rs`). It reads those that it knows.
-    #[doc(hidden)]
     fn page_with_keys(&self, _keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
         Ok(self.page(paint, columns))
     }
 
     /// A shorter page, which is printed instead on a terminal unless `-v` is given.
-    #[doc(hidden)]
     fn brief_page(&self, _keys: &AddedKeys, _paint: Paint) -> Option<Page> {
         None
     }

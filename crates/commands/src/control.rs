@@ -62,19 +62,16 @@ impl Control {
     }
 
     /// The same connection, for a command that was typed as this line.
-    #[doc(hidden)]
     pub fn with_flags(&self, parsed_line: &ParsedLine) -> Self {
         Control { parsed_line: parsed_line.clone(), ..self.clone() }
     }
 
     /// The line that was given to [`Control::with_flags`].
-    #[doc(hidden)]
     pub fn parsed_line(&self) -> &ParsedLine {
         &self.parsed_line
     }
 
     /// The same connection, for a caller that only prints the reply, or knows `Reply::Extended`.
-    #[doc(hidden)]
     pub fn reading_keys(&self) -> Self {
         Control { reads_keys: true, ..self.clone() }
     }

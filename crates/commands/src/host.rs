@@ -120,7 +120,6 @@ impl Host {
     }
 
     /// As [`Host::open_for`], if no other task follows. A node of our own may then load only the task's album.
-    #[doc(hidden)]
     pub async fn open_only_for(task: &DoorTask, settings: &Settings) -> Result<Self> {
         match task.only_album() {
             Some(need) if !missing_home::is_missing(&settings.home.value) => {
@@ -142,7 +141,6 @@ impl Host {
     }
 
     /// Has a node of this process keep the folder of the setting `export_folder` current. For doors that stay open.
-    #[doc(hidden)]
     pub fn keep_export_folder(&self, settings: &Settings) {
         if let Some(running) = &self.own_node {
             crate::keep_export_folder(running.handle(), settings);
@@ -164,7 +162,6 @@ impl Host {
 
     /// Before a single command. A node of this process has only just started, so it first takes in the changes of the members that
     /// it can reach. The user is told if the album may be out of date. `album` is what `--album` names.
-    #[doc(hidden)]
     pub async fn take_in_changes(&self, task: &DoorTask, line: &ParsedLine, album: Option<String>, ui: &Ui) {
         let Some(running) = self.own_node.as_ref().filter(|_| task.needs_first_sync()) else { return };
 
@@ -175,7 +172,6 @@ impl Host {
     }
 
     /// As [`Host::take_in_changes`], before a line of a script. Later lines may read and edit any album.
-    #[doc(hidden)]
     pub async fn take_in_all_changes(&self, line: &ParsedLine, album: Option<String>, ui: &Ui) {
         if let Some(running) = &self.own_node {
             let sync =
@@ -252,7 +248,6 @@ impl Host {
 }
 
 /// Prints the warning about the user's photos that nobody else is known to have, if there are any.
-#[doc(hidden)]
 pub async fn print_unsent(control: &Control, request: Unsent, ui: &Ui) {
     if let Ok(reply) = control.reading_keys().ask_at_once(request.into()).await {
         ui.print_message(&render_reply(&reply, ui.err, None).notes);

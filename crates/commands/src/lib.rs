@@ -56,7 +56,6 @@ mod dates;
 mod editing;
 pub mod edits;
 mod entrances;
-#[doc(hidden)]
 pub mod extension;
 mod find;
 mod guests;
@@ -77,7 +76,6 @@ mod published;
 mod purge;
 mod quitting;
 mod registry;
-#[doc(hidden)]
 pub mod resolver;
 mod reveals;
 pub mod rights;
@@ -99,16 +97,13 @@ pub use account::RECOVERY_WORDS_HEADING;
 pub use arguments::paths;
 pub use cli::{aliases, bare, command_line, completions, man, names, usage};
 pub use editing::apply;
-#[doc(hidden)]
 pub use editing::filter::merging::{DueMerge, due_merges};
-#[doc(hidden)]
 pub use images::export_tree::keeping::keep_export_folder;
 pub use images::turning::turned;
 pub use system::notices::start_notifier;
 pub use system::{central, demo, fsck, up};
 pub use viewing::show::load_recipe;
 pub use web::gallery;
-#[doc(hidden)]
 pub use {
     changes::overruled::OverruledKeys, common::persons_report::PersonsReport, common::safety::CautionKeys,
     editing::nobody::NobodyFound, system::offline::OfflineKey, system::other_version::OtherVersion,
@@ -117,10 +112,8 @@ pub use {
 pub use arguments::check::did_you_mean;
 pub use arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};
 pub use arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
-#[doc(hidden)]
 pub use cli::parse::{parse_interactive_line, parse_line_with_flags, parse_shell_with_flags};
 pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
-#[doc(hidden)]
 pub use cli::properties::{commands_asking_for_password, commands_taking_images};
 pub use cli::{Cli, PromptCommand, PromptLine, ShellCommand};
 pub use registry::door_task::Newcomer;

@@ -19,10 +19,8 @@
 //! # Ok(()) }
 //! ```
 
-#[doc(hidden)]
 pub mod bencode;
 mod candidates;
-#[doc(hidden)]
 pub mod packet;
 mod search;
 mod socket;

@@ -54,7 +54,6 @@ impl Engine {
     }
 
     /// Begins an album that continues another one. It is hidden until the user follows it.
-    #[doc(hidden)]
     pub fn create_successor(&mut self, from: AlbumId, at_ms: u64) -> Result<(AlbumId, Token), EditError> {
         let seed = AlbumSeed(self.rng.r#gen());
         let me = self.me.as_ref().ok_or(EditError::NoUser)?;
@@ -66,7 +65,6 @@ impl Engine {
     }
 
     /// As [`Engine::write`], for a command about succession.
-    #[doc(hidden)]
     pub fn write_statement(
         &mut self,
         now: u64,

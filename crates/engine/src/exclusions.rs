@@ -14,7 +14,6 @@ use crate::{Engine, PauseCause, Shelf};
 
 /// The devices and members that get nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Exclusions {
     /// Revoked devices, each with its user. They are shut out of all albums.
     pub devices: BTreeSet<(UserId, PublicKey)>,
@@ -31,7 +30,6 @@ impl Exclusions {
 
 impl Engine {
     /// Replaces the revoked devices. Rounds and transfers with them end.
-    #[doc(hidden)]
     pub fn set_revoked_devices(&mut self, now: u64, devices: BTreeSet<(UserId, PublicKey)>) {
         if self.exclusions.devices == devices {
             return;
@@ -48,13 +46,11 @@ impl Engine {
     }
 
     /// Who is shut out now. Every sender asks this.
-    #[doc(hidden)]
     pub fn exclusions(&self) -> &Arc<Exclusions> {
         &self.exclusions
     }
 
     /// Whether this device itself is shut out of an album.
-    #[doc(hidden)]
     pub fn is_excluded_from(&self, album: AlbumId) -> bool {
         // This is asked for each message, and the user's id is a hash that has to be computed.
         if self.exclusions.devices.is_empty() && self.exclusions.members.is_empty() {
@@ -69,7 +65,6 @@ impl Engine {
     ///
     /// A device that is told of its own removal must not take photos from members who have merely not heard. But the removal may be
     /// void or undone, and only an album's history can show that. So it goes on fetching from whoever still serves it after being told.
-    #[doc(hidden)]
     pub fn note_told_of_own_removals(&mut self, now: u64, peer: PublicKey) {
         if self.exclusions.members.is_empty() || self.is_revoked_itself() {
             return;

@@ -72,18 +72,15 @@ use rand::{Rng as _, SeedableRng as _};
 pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
-#[doc(hidden)]
 pub use exclusions::Exclusions;
 pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, Room, Spare};
 pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven, quit_lines};
 use links::Links;
-#[doc(hidden)]
 pub use member_news::{MemberOpIds, NewsRecord, NewsToStore, Pause, PauseCause};
 use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};
 use outbox::Outbox;
 use replica::Replica;
-#[doc(hidden)]
 pub use shelves::Shelf;
 pub use status::MissingBlob;
 pub use sync::{Lag, Reception, Standing};
@@ -280,7 +277,6 @@ impl Engine {
     }
 
     /// See [`Album::set_false_claims`]. It holds until the album is read from the disk again.
-    #[doc(hidden)]
     pub fn set_false_claims(&mut self, album: &AlbumId, facts: &[crdt::FactId]) {
         if let Some(replica) = self.albums.get_mut(album) {
             replica.album.set_false_claims(facts);

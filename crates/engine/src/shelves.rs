@@ -23,7 +23,6 @@ use crate::{Action, Engine};
 /// Why an album is hidden.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Shelf {
     /// The user has not followed it so far.
     Offered {
@@ -49,7 +48,6 @@ impl Shelf {
 
 impl Engine {
     /// Hides an album, or with `None` shows it. It need not be here. The shell says so again at each start, before the albums.
-    #[doc(hidden)]
     pub fn shelve(&mut self, now: u64, album: AlbumId, shelf: Option<Shelf>) {
         let shelves = &mut self.transfer.selection.shelves;
         let before = match shelf {
@@ -74,31 +72,26 @@ impl Engine {
     }
 
     /// Why an album is hidden, if it is.
-    #[doc(hidden)]
     pub fn shelf(&self, album: &AlbumId) -> Option<Shelf> {
         self.transfer.selection.shelves.get(album).copied()
     }
 
     /// All hidden albums, here or not.
-    #[doc(hidden)]
     pub fn shelves(&self) -> impl Iterator<Item = (AlbumId, Shelf)> {
         self.transfer.selection.shelves.iter().map(|(album, shelf)| (*album, *shelf))
     }
 
     /// As [`Engine::albums`], with the hidden ones.
-    #[doc(hidden)]
     pub fn all_albums(&self) -> impl Iterator<Item = &Album> {
         self.albums.values().map(|replica| &*replica.album)
     }
 
     /// As [`Engine::albums`], with the archives.
-    #[doc(hidden)]
     pub fn albums_and_archives(&self) -> impl Iterator<Item = &Album> {
         self.all_albums().filter(|album| !matches!(self.shelf(&album.id()), Some(Shelf::Offered { .. })))
     }
 
     /// The album that this one continues, the one before that, and so on, as far as they are known here.
-    #[doc(hidden)]
     pub fn forerunners(&self, album: AlbumId) -> impl Iterator<Item = AlbumId> {
         std::iter::successors(Some(album), |id| self.album(id)?.continues()).skip(1)
     }

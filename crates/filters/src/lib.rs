@@ -61,7 +61,6 @@ mod recipe;
 mod sample;
 mod step;
 mod step_macro;
-#[doc(hidden)]
 pub mod vocabulary;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.

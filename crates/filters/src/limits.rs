@@ -5,7 +5,6 @@ pub const RECIPE_BYTES_MAX: usize = 256;
 /// Most steps in one recipe. Steps `hide` do not count.
 pub const STEPS_MAX: usize = 16;
 /// Most steps `hide` in one recipe. With them its text has at most 2,624 bytes, so a version fits the 4 KiB of an album's fact.
-#[doc(hidden)]
 pub const HIDDEN_BOXES_MAX: usize = 64;
 /// Most pixels that a step may take or give: 100 megapixels.
 pub const PIXELS_MAX: u64 = 100_000_000;

@@ -90,7 +90,6 @@ for_several_instruction_sets! {
 
 impl Step {
     /// Whether it moves pixels or changes the size of the picture.
-    #[doc(hidden)]
     pub fn is_geometry(&self) -> bool {
         matches!(
             self,

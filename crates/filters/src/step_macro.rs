@@ -59,7 +59,6 @@ macro_rules! filters {
         /// A filter with its parameters, all within their ranges.
         #[allow(missing_docs, reason = "each one's file says what it does")]
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[non_exhaustive]
         pub enum Step { $($Name($Filter),)* }
 
         pub(crate) const CATALOG: &[FilterInfo] = &[$(<$Filter>::INFO,)*];

@@ -37,6 +37,5 @@ pub use inline::{InlineRoom, draw_inline, write_drawing};
 pub use method::{Coarseness, Display, Method};
 pub use pixels::Pixels;
 pub use sprite::{Cells, Fit, Sprite, move_to};
-#[doc(hidden)]
 pub use srgb::to_srgb;
 pub use tmux::{SETTLE_TIME, write_around_tmux};

@@ -35,7 +35,6 @@ pub enum Method {
 
 /// Why pictures are drawn with characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Coarseness {
     /// The terminal knows no better way.
     Terminal,
@@ -99,7 +98,6 @@ impl Display {
     }
 
     /// `None` if the terminal shows real pixels, or the user has chosen half blocks.
-    #[doc(hidden)]
     pub fn coarseness(&self) -> Option<Coarseness> {
         if self.method.has_real_pixels() || chosen_method(&|name| std::env::var_os(name)).is_some() {
             return None;

@@ -47,7 +47,6 @@ impl Pixels {
     }
 
     /// The picture converted from the colour profile `icc`, if it has one.
-    #[doc(hidden)]
     pub fn into_srgb(self, icc: Option<&[u8]>) -> Pixels {
         Pixels(crate::srgb::to_srgb(self.0, icc))
     }
@@ -70,7 +69,6 @@ impl Pixels {
     }
 
     /// A part of the picture. What reaches beyond its right or lower edge is left out.
-    #[doc(hidden)]
     pub fn crop(&self, left: usize, top: usize, width: usize, height: usize) -> Pixels {
         let width = width.min(self.width() - left);
         let height = height.min(self.height() - top);

@@ -71,7 +71,6 @@ impl Display {
     }
 
     /// Scales a picture for a frame.
-    #[doc(hidden)]
     pub fn scale(&self, picture: &Pixels, frame: Cells, fit: Fit) -> Pixels {
         let (cell_width, cell_height) = self.cell_pixels();
         let width = frame.columns.max(1) * cell_width;
@@ -83,7 +82,6 @@ impl Display {
     }
 
     /// Encodes a picture in the size that it has.
-    #[doc(hidden)]
     pub fn encode(&self, scaled: &Pixels) -> Result<Sprite, EncodeError> {
         let (cell_width, cell_height) = self.cell_pixels();
         let id = kitty::new_id();

@@ -35,7 +35,6 @@ impl FirstPassword {
     }
 
     /// The password of an earlier try, or a new one. It is durable before an account is made with it.
-    #[doc(hidden)]
     pub fn read_or_make(&self) -> Result<Secret> {
         if let Some(password) = self.read() {
             return Ok(password);

@@ -20,7 +20,6 @@ impl Gathering {
     }
 
     /// The same for a task whose flags decide whether it covers the household. `line` is what the user has typed for it.
-    #[doc(hidden)]
     pub async fn for_line(task: &DoorTask, line: &ParsedLine, settings: &Settings) -> Self {
         let is_export = matches!(task, DoorTask::Ask(request) if request.exports_all_albums(line));
         if is_export { Self::of_all(settings).await } else { Self::for_task(task, settings).await }

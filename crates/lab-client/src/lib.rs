@@ -27,15 +27,11 @@ use tokio::time::timeout;
 pub use algorithm::AlgorithmCall;
 pub use answer::{Answer, Event};
 pub use api::{File, FileStatus, Image, Login, Version, Workload, WorkloadStatus};
-#[doc(hidden)]
 pub use api::{FileNews, WaitReason};
-#[doc(hidden)]
 pub use cleanup::Cleanup;
 pub use login::sign_in;
 pub use remote::http::{Http, client as http, first_cause};
-#[doc(hidden)]
 pub use session::{OnWait, Session, Wait};
-#[doc(hidden)]
 pub use text_file::read_text_file;
 
 pub type Result<T> = std::result::Result<T, Failure>;

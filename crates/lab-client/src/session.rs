@@ -26,7 +26,6 @@ const FILE_TYPE: &str = "application/octet-stream";
 
 /// What a command is waiting for. Its text is for the user, and may contain any text of the service.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Wait {
     /// Nothing holds the work up.
     Work { percent: i64 },

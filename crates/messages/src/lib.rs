@@ -10,7 +10,6 @@
 mod failure;
 mod news;
 mod reason;
-#[doc(hidden)]
 pub mod wording;
 
 use serde::{Deserialize, Serialize};

@@ -13,7 +13,6 @@ const KEY: &str = "reason";
 /// Unlike a message, its name and its values never change. docs/reference/errors.md lists them, and the gallery has a text for each.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Reason {
     AlbumExists { name: String },
     ImageExists { name: String },

@@ -23,7 +23,6 @@ pub mod limits;
 mod mask;
 mod orientation;
 mod position;
-#[doc(hidden)]
 pub mod rewrite;
 #[cfg(test)]
 mod tests;
@@ -34,7 +33,6 @@ mod xmp;
 pub use apple::{AppleRow, is_apple_list, read_apple};
 pub use embedded::{Embedded, read_embedded};
 pub use google::{is_dated_by_upload, read_google, read_google_album};
-#[doc(hidden)]
 pub use immich_go::read_immich_go;
 pub use mask::NameMask;
 pub use orientation::Orientation;
@@ -42,7 +40,6 @@ pub use position::read_position;
 use text::decode_text;
 pub use text::is_encoding_guessed;
 pub use words::{Comment, Exported, Named, Version, Words, is_same_shape};
-#[doc(hidden)]
 pub use xmp::write_xmp_with_author;
 pub use xmp::{read_xmp, write_xmp};
 

@@ -52,7 +52,6 @@ impl NameMask {
     }
 
     /// For the file of an edit, which also loses its second pictures. The names stay if it goes out `with_names`.
-    #[doc(hidden)]
     pub fn of_edit(
         size: u64,
         with_names: bool,

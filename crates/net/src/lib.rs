@@ -46,7 +46,6 @@ mod api;
 mod bus;
 mod dial;
 mod frame;
-#[doc(hidden)]
 pub mod fuzzing;
 mod gossip;
 mod guard;

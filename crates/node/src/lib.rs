@@ -68,7 +68,6 @@ pub mod code;
 mod common;
 mod config;
 pub mod control;
-#[doc(hidden)]
 pub mod custody;
 mod discovery;
 mod file_check;
@@ -78,10 +77,8 @@ pub mod household;
 mod images;
 mod integrity;
 pub mod keep;
-#[doc(hidden)]
 pub mod loading;
 pub mod news;
-#[doc(hidden)]
 pub mod overruled;
 pub mod purge;
 pub mod run;
@@ -89,7 +86,6 @@ pub mod stacks;
 pub mod stage;
 mod startup;
 mod storage;
-#[doc(hidden)]
 pub mod succession;
 pub mod swarm;
 pub mod timeline;
@@ -98,10 +94,8 @@ pub mod vaults;
 mod verify;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
-#[doc(hidden)]
 pub use access::shut_out;
 pub use access::{gate, reach, refused};
-#[doc(hidden)]
 pub use account::program_versions;
 use account::signing_in;
 pub use account::{called, devices, display_names, name_keys, recovery, returning, safety_words};
@@ -112,17 +106,13 @@ pub use health::{computers, diagnose, jobs, traffic_counters};
 pub use images::{import, library, pattern, poster, view};
 pub use integrity::fsck;
 use integrity::incarnation;
-#[doc(hidden)]
 pub use integrity::{missing, rescue};
 use news::copied_home;
 pub use run::{activity, watchdog};
-#[doc(hidden)]
 pub use storage::declined;
 use storage::small_blobs;
-#[doc(hidden)]
 pub use storage::unlisted;
 pub use storage::{blobs, checkpoint, delivery, disk_room};
-#[doc(hidden)]
 pub use verify::self_test;
 pub use verify::{verify_clip, verify_version, version_audit};
 
@@ -135,7 +125,6 @@ pub use account::{EMBEDDED, account_central, account_device_name, has_account};
 pub use albums::entering::{keep_album, note_seen};
 pub use code::invite_words::normalize_code;
 pub use common::ProgressSender;
-#[doc(hidden)]
 pub use common::{RESTART_ADVICE, other_version_hint};
 pub use config::{CentralChoice, Config, StartChoices, strategy_name};
 pub use control::{Requests, Sockets};
@@ -146,7 +135,6 @@ pub use socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };
 pub use startup::{RunningNode, start, start_with};
-#[doc(hidden)]
 pub use startup::{prepare_home, start_for};
 
 /// The port by which a program lets the system choose a free one.

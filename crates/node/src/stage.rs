@@ -168,7 +168,6 @@ impl Node {
     }
 
     /// An event of an album's stage as news. A picture is named as it is here, with the digits that tell equal names apart.
-    #[doc(hidden)]
     pub fn stage_news_in(&self, id: AlbumId, event: &StageEvent) -> News {
         let mut news = self.stage_news(event);
 

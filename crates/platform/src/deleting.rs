@@ -10,7 +10,6 @@ use std::path::Path;
 
 /// Why users' bytes may be deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reason {
     /// Another place is known to have them, durably: another computer, a vault, or the store that has just taken them in.
     Proved,

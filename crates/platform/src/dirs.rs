@@ -48,7 +48,6 @@ impl UserFolders<'_> {
 
 /// Reads a variable of this process's environment. Services often start without `HOME`, so that one then comes from the system's
 /// list of users.
-#[doc(hidden)]
 pub fn own_variable(name: &str) -> Option<OsString> {
     let value = std::env::var_os(name);
     if cfg!(windows) || name != HOME || value.as_ref().is_some_and(|home| !home.is_empty()) {

@@ -5,7 +5,6 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-#[doc(hidden)]
 pub mod deleting;
 pub mod desktop;
 pub mod dirs;
@@ -17,15 +16,12 @@ pub mod names;
 pub mod private;
 pub mod process;
 pub mod sandbox;
-#[doc(hidden)]
 pub mod scratch;
 pub mod service;
 pub mod signals;
-#[doc(hidden)]
 pub mod tasks;
 pub mod tcp;
 pub mod tty;
-#[doc(hidden)]
 pub mod wakeups;
 #[cfg(windows)]
 mod windows;

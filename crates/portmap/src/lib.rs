@@ -18,7 +18,6 @@ use std::num::NonZeroU16;
 use std::time::{Duration, SystemTime};
 
 use unanswered::Asked;
-#[doc(hidden)]
 pub use unanswered::Unanswered;
 
 /// How long a mapping is asked for, in seconds. After a crash it stays that long at most, unless the router knows no leases.
@@ -33,9 +32,7 @@ const RENEWAL_MAX: Duration = Duration::from_secs(5 * 60);
 const REPEAT_MAX: Duration = Duration::from_secs(30);
 
 /// How long a router is waited for.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Pace {
     /// Somebody is waiting for a code: a silent router takes about three seconds.
     Quick,
@@ -119,7 +116,6 @@ impl Request {
     }
 
     /// Asks for the mapping. The caller gives back what is `unanswered` together with the mapping, or instead of it.
-    #[doc(hidden)]
     pub async fn send_at(self, pace: Pace, unanswered: &Unanswered) -> Result<Mapping, Error> {
         // A patient request begins with the protocol whose silence is known soonest.
         let protocols = match pace {
@@ -205,7 +201,6 @@ impl Mapping {
     }
 
     /// Like [`Mapping::renew`], but a missing answer is no error while the lease lasts. [`Mapping::renew_after`] is shorter then.
-    #[doc(hidden)]
     pub async fn keep(&mut self, unanswered: &Unanswered) -> Result<(), Error> {
         let Err(error) = self.send_renewal(unanswered).await else { return Ok(()) };
 

@@ -85,7 +85,6 @@ impl Address {
 
     /// As [`Address::parse`], for what a person has copied from a provider: also the URL or the ARN of a bucket, and an endpoint
     /// with the bucket in it. A provider's host gives the region. Stored addresses are never read with this.
-    #[doc(hidden)]
     pub fn parse_typed(
         place: &str,
         endpoint: Option<&str>,
@@ -119,7 +118,6 @@ impl Address {
     }
 
     /// Whether it is a bucket whose region nobody has chosen: the usual one, or that of its provider's host.
-    #[doc(hidden)]
     pub fn has_guessed_region(&self) -> bool {
         let Address::Bucket { endpoint, region, .. } = self else { return false };
         let of_host = endpoint.as_deref().and_then(ShownBucket::read).and_then(|shown| shown.region);
@@ -158,7 +156,6 @@ impl Address {
     }
 
     /// Takes [`Address::join`] back: the folder above, and the name of this one as it is written in the address.
-    #[doc(hidden)]
     pub fn split_last(&self) -> Option<(Address, String)> {
         let mut parent = self.clone();
 
@@ -196,7 +193,6 @@ impl Address {
     }
 
     /// Whether both name one folder. A bucket may have been typed once with its region, and once without.
-    #[doc(hidden)]
     pub fn is_same_folder(&self, other: &Address) -> bool {
         self == other || (self.contains(other) && other.contains(self))
     }

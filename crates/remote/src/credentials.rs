@@ -70,20 +70,17 @@ impl Credentials {
     }
 
     /// The session token alone.
-    #[doc(hidden)]
     pub fn session_token(&self) -> Option<&str> {
         let token = self.token.as_deref()?.split(CERTIFICATE_MARK).next()?;
         (!token.is_empty()).then_some(token)
     }
 
     /// The certificate that a person has confirmed for the server.
-    #[doc(hidden)]
     pub fn certificate(&self) -> Option<Fingerprint> {
         Fingerprint::parse(self.token.as_deref()?.split_once(CERTIFICATE_MARK)?.1)
     }
 
     /// The same login with this confirmed certificate, or with none.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_certificate(&self, certificate: Option<Fingerprint>) -> Credentials {
         let mut token = self.session_token().map(str::to_owned);
@@ -94,20 +91,17 @@ impl Credentials {
     }
 
     /// Whether both are equal apart from their certificates.
-    #[doc(hidden)]
     pub fn is_same_login(&self, other: &Credentials) -> bool {
         self.with_certificate(None) == other.with_certificate(None)
     }
 
     /// Whether it has more than a certificate.
-    #[doc(hidden)]
     pub fn has_login(&self) -> bool {
         !self.is_same_login(&Credentials::default())
     }
 
     /// This login, or that of `known` if there is none. The same goes for the certificate, but only together with the login: the
     /// `known` certificate may be somebody else's word, and must not decide who gets this secret.
-    #[doc(hidden)]
     #[must_use]
     pub fn or_known(&self, known: &Credentials) -> Credentials {
         if self.has_login() {

@@ -37,7 +37,6 @@ pub fn client(trusted: trust::Certificates) -> Http {
 }
 
 /// Makes a client that accepts the servers that this computer trusts, and uses this process's proxy.
-#[doc(hidden)]
 pub fn system_client() -> Http {
     Connector::new(&Proxy::own()).system_client()
 }
@@ -102,7 +101,6 @@ impl Connector {
     }
 
     /// Makes a client that accepts the servers that this computer trusts.
-    #[doc(hidden)]
     pub fn system_client<B: Body<Data = Bytes> + Send>(self) -> Http<B> {
         self.client_for(Trusted::System(None))
     }

@@ -3,7 +3,6 @@
 
 mod address;
 mod bucket;
-#[doc(hidden)]
 pub mod causes;
 mod credentials;
 mod folder;
@@ -28,7 +27,6 @@ use messages::{Code, Failure};
 
 pub use address::Address;
 pub use credentials::Credentials;
-#[doc(hidden)]
 pub use trust::Fingerprint;
 
 /// A failure that may pass by itself has `retry_after_ms`. That is above 0 only if the server has asked for a pause.
@@ -228,7 +226,6 @@ impl Store {
     /// its content, since a file that is there with this length is left alone.
     ///
     /// Returns false if the storage cannot or may not do that, or if `source` has no such file. The caller then sends it.
-    #[doc(hidden)]
     pub async fn copy_from(&self, source: &Store, name: &str, bytes: u64) -> Result<bool> {
         check_name(name)?;
         if self.has_length(name, bytes).await? {
@@ -345,14 +342,12 @@ impl Store {
     }
 
     /// As [`Store::delete`], for a file with users' bytes.
-    #[doc(hidden)]
     #[allow(clippy::disallowed_methods, reason = "the caller has a permit")]
     pub async fn delete_with(&self, _permit: platform::deleting::Permit, name: &str) -> Result<()> {
         self.delete(name).await
     }
 
     /// As [`Store::delete`], for one of the program's own files, such as a probe or a marker.
-    #[doc(hidden)]
     #[allow(clippy::disallowed_methods, reason = "this is the helper that the lint points to")]
     pub async fn delete_scratch(&self, name: &str) -> Result<()> {
         self.delete(name).await

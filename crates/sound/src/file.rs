@@ -28,7 +28,6 @@ use crate::{Error, Frame, Joiner, Result, STEMS, Separator, Song, Stems, Tags, b
 pub const MIX: &str = "mix";
 
 /// What [`separate_file_into`] writes.
-#[doc(hidden)]
 pub struct Outputs<'a> {
     /// An existing folder.
     pub folder: &'a Path,

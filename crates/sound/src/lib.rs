@@ -46,7 +46,6 @@ mod tags;
 mod untagged_file;
 
 pub use error::{Error, Result};
-#[doc(hidden)]
 pub use file::{MIX, Outputs, separate_file_into};
 pub use file::{Separated, separate_file};
 pub use flac::Flac;

@@ -35,7 +35,6 @@ impl Stems {
 
     /// Makes the stems of a block that another program has taken apart. `frames` is the length of the song, and `input` the frames
     /// of it that [`input_range`] names. `first_three` are the vocals, the drums and the bass, each as long as `input`.
-    #[doc(hidden)]
     pub fn from_separated(
         block: u64,
         frames: u64,

@@ -23,9 +23,7 @@ pub(crate) const FOLDER: &str = "checkpoints";
 const RESCUED_PREFIX: &str = "checkpoint-";
 
 /// The file of a checkpoint.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct CheckpointFile {
     /// The album that its name gives.
     pub album: Hash,
@@ -70,13 +68,11 @@ impl Home {
     }
 
     /// The checkpoints that a start would read.
-    #[doc(hidden)]
     pub fn checkpoint_files(&self) -> Vec<CheckpointFile> {
         checkpoints_in(&self.path().join(FOLDER), |name| Some(name))
     }
 
     /// Moves an album's checkpoint to `bad/`, where no later one replaces it.
-    #[doc(hidden)]
     pub fn rescue_checkpoint(&self, album: &Hash) -> io::Result<()> {
         let bad = self.path().join("bad");
         let path = free_path(|number| bad.join(format!("{RESCUED_PREFIX}{}-{number}", hex(album))));
@@ -86,7 +82,6 @@ impl Home {
     }
 
     /// The checkpoints that [`Home::rescue_checkpoint`] has moved.
-    #[doc(hidden)]
     pub fn rescued_checkpoints(&self) -> Vec<CheckpointFile> {
         checkpoints_in(&self.path().join("bad"), |name| name.strip_prefix(RESCUED_PREFIX)?.split('-').next())
     }

@@ -49,7 +49,6 @@ pub use db::{
     Loaded, OP_BYTES_MAX, OpenError, ReadError, Rebuilt, Recovered, Trouble, VALUE_BYTES_MAX, VerifyReport,
     Write, open_database,
 };
-#[doc(hidden)]
 pub use empty_folders::{is_empty_except, is_empty_folder, is_left_by_system};
 pub use files::{hex, is_full, rename_without_replacing, sync_user_dir, unhex};
 pub use home::{Home, HomeError, PRIVATE_BYTES_MAX, PrivateError};

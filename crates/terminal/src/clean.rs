@@ -113,7 +113,6 @@ pub fn quote_if_needed(name: &str) -> String {
 }
 
 /// A name for the middle of a sentence in a hint. It is quoted only if a part of it could be taken for a command.
-#[doc(hidden)]
 pub fn quote_if_like_command(name: &str) -> String {
     let mut words = name.split(|c: char| c.is_whitespace() || "`(\"'".contains(c));
     if words.any(is_like_command) { quote_if_needed(name) } else { name.to_owned() }

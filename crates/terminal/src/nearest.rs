@@ -56,7 +56,6 @@ pub fn did_you_mean(typed: &str, known: &[String], otherwise: &str) -> String {
 }
 
 /// Whether [`did_you_mean`] has found a name for this hint.
-#[doc(hidden)]
 pub fn is_suggestion(hint: &str) -> bool {
     hint.starts_with(SUGGESTION)
 }

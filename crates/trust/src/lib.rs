@@ -34,9 +34,7 @@ use x509_cert::der::oid::db::rfc5280::{ID_CE_NAME_CONSTRAINTS, ID_CE_SUBJECT_ALT
 use x509_cert::der::{Decode as _, Encode as _};
 use x509_cert::{Certificate, TbsCertificate};
 
-#[doc(hidden)]
 pub use fingerprint::Fingerprint;
-#[doc(hidden)]
 pub use system::{refused_fingerprint, system_client};
 
 /// Certificates of authorities, or of servers themselves.

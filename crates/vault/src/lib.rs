@@ -9,7 +9,6 @@
 
 mod catalog;
 mod cipher;
-#[doc(hidden)]
 pub mod continuing;
 mod deleting;
 mod files;

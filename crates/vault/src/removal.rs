@@ -20,7 +20,6 @@ fn mark_of(user: &UserId) -> PublicKey {
 
 impl Survey {
     /// The next notice that is due to a former member who has used this vault. Write it after the op of their removal.
-    #[doc(hidden)]
     pub fn next_removal_notice(&self, album: &Album, writer: &Certificate) -> Option<Draft> {
         if !is_member(album, writer) {
             return None;
@@ -50,7 +49,6 @@ impl Survey {
     }
 
     /// Whether a member says that this user was removed.
-    #[doc(hidden)]
     pub fn tells_of_removal(&self, catalog: &Catalog, user: &UserId) -> bool {
         // The notice stays when its user is let in again. They can then open all files, so it counts only while they cannot.
         self.has_ended(&mark_of(user)) && catalog.unreadable().any(|(_, why)| why == Unreadable::Closed)

@@ -79,7 +79,6 @@ impl Survey {
     }
 
     /// As [`Survey::next_log`]. The file is not sealed for a device that `is_shut_out`, even if the album takes it for a member's.
-    #[doc(hidden)]
     pub fn next_log_without(
         &self,
         album: &Album,

@@ -26,7 +26,6 @@ pub fn has_cut(recipe: &str) -> bool {
 }
 
 /// Whether a stored recipe, or one step of it, covers a part of the picture.
-#[doc(hidden)]
 pub fn has_hide(recipe: &str) -> bool {
     recipe.split('+').any(|step| step.split(':').next() == Some("hide"))
 }

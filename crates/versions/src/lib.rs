@@ -13,9 +13,7 @@
 
 pub mod boxes;
 pub mod clip;
-#[doc(hidden)]
 pub mod finishing;
-#[doc(hidden)]
 pub mod person_search;
 
 use std::borrow::Cow;

@@ -17,7 +17,6 @@ pub fn steps_before_search(recipe: &Recipe) -> Option<usize> {
 }
 
 /// Whether the recipe looks for a person in this picture, and finds none.
-#[doc(hidden)]
 pub fn finds_nobody(recipe: &Recipe, picture: &Raster) -> bool {
     let Some(cut_out) = cut_out_person(recipe, picture) else { return false };
 

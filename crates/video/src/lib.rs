@@ -30,7 +30,6 @@ use platform::process::MemoryWatch;
 
 pub use abilities::{can_encode, h264_encoder, missing_decoder};
 pub use avif_grid::AvifGrid;
-#[doc(hidden)]
 pub use origin::FilmOrigin;
 pub use playing_copy::make_playing_copy;
 pub use raw_preview::RawPreview;

@@ -59,7 +59,6 @@ impl VideoWriter {
     }
 
     /// The same for a film that states when and where it was taken.
-    #[doc(hidden)]
     pub fn with_origin(path: &Path, sound: Option<SoundSource>, origin: &FilmOrigin) -> Result<VideoWriter> {
         let mut command = installed_program("ffmpeg");
         command.args(["-y", "-v", "error", "-f", "matroska", "-i", "pipe:0"]);

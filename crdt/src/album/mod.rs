@@ -214,7 +214,6 @@ impl Album {
     }
 
     /// Whether a received op names this user a member, or the user is the owner.
-    #[doc(hidden)]
     pub fn was_named(&self, user: &UserId) -> bool {
         self.grants_received.contains_key(user) || self.owner() == Some(*user)
     }

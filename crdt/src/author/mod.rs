@@ -157,7 +157,6 @@ impl Album {
     }
 
     /// As [`Album::author`]. Each grant and limit lists, under its key `over`, the ops that `overruled` returns for its user.
-    #[doc(hidden)]
     pub fn author_overruling(
         &mut self,
         author: &Author,

@@ -12,7 +12,6 @@ use crate::succession::Statement;
 
 impl Album {
     /// As [`Album::create`], for an album that continues `old` under its name.
-    #[doc(hidden)]
     pub fn create_successor(
         author: &Author,
         random: AlbumSeed,
@@ -34,7 +33,6 @@ impl Album {
     }
 
     /// As [`Album::author`], for a statement.
-    #[doc(hidden)]
     pub fn author_statement(&mut self, author: &Author, statement: &Statement) -> Result<Ops, AuthorError> {
         // Records need the lowest role, which the check asks of any draft.
         let draft = Draft { facts: statement.facts.clone(), removes: statement.removes.clone() };

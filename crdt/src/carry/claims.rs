@@ -15,13 +15,11 @@ use crate::packed::Class;
 
 impl Album {
     /// Whether an op after the first `count` that were received says that it brings others' facts from the album `source`.
-    #[doc(hidden)]
     pub fn has_claims_after(&self, count: u64, source: AlbumId) -> bool {
         self.claiming_ops(count, source).next().is_some()
     }
 
     /// The facts that are said to be somebody's in `source`, and that it has not received. This takes a pass over both albums.
-    #[doc(hidden)]
     pub fn false_claims(&self, source: &Album) -> Vec<FactId> {
         let facts = || self.claiming_ops(0, source.id()).flat_map(|op| self.graph.facts_of(op));
         let claim_of = |fact: FactPosition| {
@@ -45,14 +43,12 @@ impl Album {
     }
 
     /// Sets all facts whose labels this device does not believe. A checkpoint does not save them.
-    #[doc(hidden)]
     pub fn set_false_claims(&mut self, ids: &[FactId]) {
         let facts: BTreeSet<FactPosition> = ids.iter().filter_map(|id| self.find_fact(id)).collect();
         self.carried.false_claims = Arc::new(facts);
     }
 
     /// How many these are.
-    #[doc(hidden)]
     pub fn false_claim_count(&self) -> usize {
         self.carried.false_claims.len()
     }

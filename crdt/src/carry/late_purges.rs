@@ -8,7 +8,6 @@ use crate::id::{BlobHash, PublicKey, UserId};
 
 /// The files that an album still has, shown or in its trash, although the user has purged them in an archive.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct LatePurges {
     /// All of them, with their versions.
     pub held: BTreeSet<BlobHash>,
@@ -19,7 +18,6 @@ pub struct LatePurges {
 impl Album {
     /// `between` are the albums that came after the archive and before this one. Takes a pass over each album, if the user has
     /// purged anything in the archive.
-    #[doc(hidden)]
     pub fn late_purges(&self, archive: &Album, between: &[&Album], user: UserId) -> LatePurges {
         let mut purges = archive.purges();
         purges.retain(|purge| purge.user == user && !purge.is_expiry);

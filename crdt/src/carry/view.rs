@@ -86,7 +86,6 @@ pub(super) fn quotable_words(fact: &mut Fact) -> Option<&mut String> {
 
 impl Album {
     /// Who wrote a fact in the name of another user.
-    #[doc(hidden)]
     pub fn carried_by(&self, id: &FactId) -> Option<UserId> {
         let fact = self.find_if_any_is_carried(id)?;
         let writer = self.graph.author(fact.op);
@@ -94,38 +93,32 @@ impl Album {
     }
 
     /// Whether a fact came from an album that this one continues.
-    #[doc(hidden)]
     pub fn is_inherited(&self, id: &FactId) -> bool {
         self.find_if_any_is_carried(id).is_some_and(|fact| self.graph.is_inherited(fact))
     }
 
     /// Whether a fact was carried here in this user's name. They may take it out like one that they wrote.
-    #[doc(hidden)]
     pub fn is_carried_for(&self, id: &FactId, user: &UserId) -> bool {
         let label = self.find_if_any_is_carried(id).and_then(|fact| self.graph.label_of(fact));
         label.is_some_and(|label| label.user == *user)
     }
 
     /// Whether any fact came from another album. This takes no time.
-    #[doc(hidden)]
     pub fn has_carried_facts(&self) -> bool {
         !self.graph.labels.is_empty()
     }
 
     /// Whether all has arrived that the owner carried here when they continued the old album.
-    #[doc(hidden)]
     pub fn is_filled(&self) -> bool {
         self.carried.closings.iter().any(|op| self.graph.node(*op).valid)
     }
 
     /// The first authors of carried facts. Some may be no members.
-    #[doc(hidden)]
     pub fn carried_authors(&self) -> impl Iterator<Item = UserId> + '_ {
         self.carried.first_labels.keys().copied()
     }
 
     /// The name of one of them, cleaned for display.
-    #[doc(hidden)]
     pub fn carried_name(&self, user: &UserId) -> Option<String> {
         let label = self.graph.labels.get(self.carried.first_labels.get(user)?)?;
         Some(clean_for_display(&label.name)).filter(|name| !name.is_empty())

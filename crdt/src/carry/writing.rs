@@ -132,7 +132,6 @@ impl<'a> Copies<'a> {
 
 impl Album {
     /// The removals by which this user's device lets older programs know of withdrawals. They change nothing that people see here.
-    #[doc(hidden)]
     pub fn confirmations(&self, user: &UserId) -> Draft {
         let may_remove = |fact: &FactPosition| {
             let is_writer = self.graph.author(fact.op) == *user;

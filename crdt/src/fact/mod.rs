@@ -293,7 +293,6 @@ impl Fact {
     }
 
     /// Stands in a draft for a fact that has no variant here. Its JSON is written as it is.
-    #[doc(hidden)]
     pub fn verbatim(text: String) -> Fact {
         Fact::Opaque { kind: text }
     }

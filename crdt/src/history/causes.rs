@@ -13,7 +13,6 @@ use crate::id::ActorId;
 
 /// Where a command stands in the causal history.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Causes {
     /// The newest of the listed commands that its author had seen, as positions in the list. None of them has seen another one.
     pub parents: Vec<usize>,

@@ -55,7 +55,6 @@ impl HeldCommand {
 
 /// One fact that a held op adds or removes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct HeldChange {
     /// The held op.
     pub op: HeaderHash,
@@ -217,7 +216,6 @@ impl Album {
     }
 
     /// All that a held command adds and removes, in the order of its ops.
-    #[doc(hidden)]
     pub fn held_changes(&self, command: &HeldCommand) -> Vec<HeldChange> {
         let mut changes = Vec::new();
         for op in &command.ops {

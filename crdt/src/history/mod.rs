@@ -204,7 +204,6 @@ impl Album {
     }
 
     /// The id of the command to which a received op belongs.
-    #[doc(hidden)]
     pub fn command_of(&self, op: &HeaderHash) -> Option<HeaderHash> {
         let first_op = first_op_of(&self.graph, self.graph.find(op)?, &mut FirstOps::new());
         Some(self.graph.node(first_op).hash)

@@ -37,7 +37,6 @@ impl Album {
 
     /// The lines of chat and the comments among [`Album::live_after`], each with what [`Album::received`] was just before it came.
     /// The chat comes first, in its own order. No image is looked at, so this is quick however many were added.
-    #[doc(hidden)]
     pub fn live_talk_after(&self, count: u64) -> impl Iterator<Item = (u64, UserId, Fact)> + '_ {
         let comments = self.live.notes.of_fields(&[Field::Comment]).map(|(_, comment)| comment);
         let talk = self.live.chat.iter().copied().chain(comments);

@@ -17,7 +17,6 @@ use crate::purge::source_of;
 
 /// One choice, as the album had it at some time.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Choice {
     /// Its note.
     pub id: FactId,
@@ -41,7 +40,6 @@ pub struct ChoiceHistory<'a> {
 
 impl Album {
     /// The photos whose rivals choose different pictures, and of whose rivals this device has written one. That reads only the live choices.
-    #[doc(hidden)]
     pub fn photos_with_rival_of(&self, device: &PublicKey) -> BTreeSet<BlobHash> {
         let mut note_counts: BTreeMap<BlobHash, usize> = BTreeMap::new();
         for (_, note) in self.live.notes.of_fields(&[Field::Top]) {
@@ -58,7 +56,6 @@ impl Album {
     }
 
     /// The notes of a photo's rivals. The first one counts.
-    #[doc(hidden)]
     pub fn rival_ids(&self, photo: &BlobHash) -> Vec<FactId> {
         let rivals = self.unreplaced(self.live_choices(*photo));
         rivals.into_iter().map(|note| self.fact_id(note)).collect()
@@ -66,7 +63,6 @@ impl Album {
 
     /// Whether a version was made in order to be shown for this photo. Its entry then has the same millisecond as a choice of it,
     /// which a version that somebody made first and chose later has not.
-    #[doc(hidden)]
     pub fn was_made_to_show(&self, photo: &BlobHash, version: &Image) -> bool {
         let mut choices = self.live_choices(*photo).take(RIVALS_MAX);
         choices.any(|note| {
@@ -75,7 +71,6 @@ impl Album {
     }
 
     /// Whether a version is an edit that another choice has replaced, while its photo is still in the album.
-    #[doc(hidden)]
     pub fn is_earlier_edit(&self, image: &Image) -> bool {
         let Some(version) = &image.version else { return false };
         let photo = version.source;
@@ -87,7 +82,6 @@ impl Album {
     }
 
     /// The histories of these photos. That takes a pass over all facts.
-    #[doc(hidden)]
     pub fn choice_histories(&self, photos: &BTreeSet<BlobHash>) -> BTreeMap<BlobHash, ChoiceHistory<'_>> {
         let graph = &self.graph;
         let empty_history = || ChoiceHistory {

@@ -25,7 +25,6 @@ use crate::fact::{Fact, is_camera_time};
 use crate::id::BlobHash;
 use crate::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crate::name::{self, NameError};
-#[doc(hidden)]
 pub use choices::{Choice, ChoiceHistory};
 pub use outside::Guest;
 pub use place::place;

@@ -76,7 +76,6 @@ impl Album {
     }
 
     /// When the note that [`Album::noted`] reads was written, by its author's clock.
-    #[doc(hidden)]
     pub fn noted_at(&self, file: &BlobHash, field: Field) -> Option<u64> {
         let (note, _) = self.live.notes.starting_at(&self.graph, *file, field, "").next()?;
         Some(self.note(&self.fact_id(note))?.at)

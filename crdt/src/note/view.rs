@@ -49,7 +49,6 @@ impl Album {
 
     /// The values of such a field that no writer has replaced knowingly. The first counts; the others were written apart from it.
     /// Unlike the standing of a note, this looks at all notes, however many were written since.
-    #[doc(hidden)]
     pub fn unreplaced_values(&self, file: &BlobHash, field: Field) -> Vec<Option<&str>> {
         if self.live.notes.totals[field as usize].count == 0 {
             return Vec::new();

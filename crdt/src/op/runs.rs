@@ -50,7 +50,6 @@ impl RunVerifier {
 
     /// Whether `signature` over an op's header is `key`'s. It is always false before the run of that key is long enough for a table.
     /// Public for the fuzz target `signature`, which compares it with `verify_strict`.
-    #[doc(hidden)]
     pub fn verifies(&mut self, key: PublicKey, header: &[u8], signature: &Signature) -> bool {
         if self.key != Some(key) {
             *self = RunVerifier { key: Some(key), ..RunVerifier::default() };

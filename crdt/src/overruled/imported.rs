@@ -42,7 +42,6 @@ pub fn mark_as_merge(facts: &mut Vec<Fact>, picture: BlobHash, at: u64) {
 
 impl Album {
     /// Whether a received op belongs to a command that merges edits.
-    #[doc(hidden)]
     pub fn is_merge(&self, op: &HeaderHash) -> bool {
         self.graph.find(op).is_some_and(|op| Imports::new(self).source_key(op) == Some(MERGED_KEY))
     }

@@ -11,7 +11,6 @@ use crate::note::{Field, NoteStanding};
 
 /// The result of an undo.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UndoOutcome {
     /// Whether it took back notes only, and the album shows the same values as before.
     pub shows_the_same: bool,
@@ -21,7 +20,6 @@ pub struct UndoOutcome {
 
 /// A fact that the undone command had not seen.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LaterWork {
     /// The fact.
     pub id: FactId,
@@ -36,7 +34,6 @@ pub struct LaterWork {
 /// What an undo means for later work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum LaterFate {
     /// It shows as before.
     Stays,

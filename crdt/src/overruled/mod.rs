@@ -30,7 +30,6 @@ use replaced::Replacement;
 
 /// One piece of overruled work.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Overruled {
     /// The fact. For a held op that only removes, it names the op and no fact.
     pub id: FactId,
@@ -64,7 +63,6 @@ impl Overruled {
 /// Why work does not show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Cause {
     /// Another value, which was written apart, counts instead.
     Lost,

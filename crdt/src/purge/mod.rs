@@ -26,7 +26,6 @@ pub(crate) use cover::source_of;
 use cover::{Claim, Entries};
 pub use mark::PurgeMark;
 pub(crate) use tables::Purges;
-#[doc(hidden)]
 pub use unasked::PurgedUnasked;
 
 /// A purge that is in force: it is live, and its author had the say over an entry of the file.

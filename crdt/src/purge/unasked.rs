@@ -14,7 +14,6 @@ const SOURCES_MAX: usize = 64;
 
 /// A purged photo whose first adder has not given it up.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PurgedUnasked {
     /// What its first adder's entry says.
     pub image: Image,
@@ -28,13 +27,11 @@ pub struct PurgedUnasked {
 
 impl Album {
     /// The purged photos that a user first added, and has neither removed nor purged.
-    #[doc(hidden)]
     pub fn purged_unasked(&self, user: &UserId) -> Vec<PurgedUnasked> {
         self.purged_unasked_among(|adder| adder == user)
     }
 
     /// The same for several users, in the order of the files.
-    #[doc(hidden)]
     pub fn purged_unasked_among(&self, is_wanted: impl Fn(&UserId) -> bool) -> Vec<PurgedUnasked> {
         let Some(entries) = &self.purges.entries else { return Vec::new() };
         let graph = &self.graph;
@@ -83,7 +80,6 @@ impl Album {
     }
 
     /// The users who would set some of these files aside if somebody else purged them now, each with those files.
-    #[doc(hidden)]
     pub fn keepers_after_purge(&self, files: &BTreeSet<BlobHash>) -> BTreeMap<UserId, BTreeSet<BlobHash>> {
         let entries =
             self.purges.entries.as_ref().map_or_else(|| Cow::Owned(Entries::of(&self.graph)), Cow::Borrowed);

@@ -17,7 +17,6 @@ const LIST_MAX: usize = 40;
 
 /// What a device does without being asked.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Step {
     /// Get the ops of an album that the user may be about to follow.
     Fetch {
@@ -229,7 +228,6 @@ impl Album {
     }
 
     /// The album that each present member has last said that they follow. It is for people to read, and decides nothing.
-    #[doc(hidden)]
     pub fn followers(&self) -> BTreeMap<UserId, AlbumId> {
         let mut by_user: BTreeMap<UserId, Vec<&Choice>> = BTreeMap::new();
         for (op, choice) in self.choices().filter(|(op, _)| self.graph.node(*op).valid) {

@@ -12,7 +12,6 @@ use crate::limits::FACT_BYTES_MAX;
 
 impl Album {
     /// Whether the heir has finished this successor. The heir's choice builds on all the content, so that is here too.
-    #[doc(hidden)]
     pub fn is_ready(&self) -> bool {
         let is_heirs = |op| self.owner() == Some(self.graph.author(op));
         self.choices().any(|(op, choice)| choice.follows == self.id() && is_heirs(op))
@@ -20,7 +19,6 @@ impl Album {
 
     /// Gives the members of `old` their roles in this successor, and passes its revocations on. Once the successor is ready its
     /// members are the heir's business, or the old album's curators could let people into it.
-    #[doc(hidden)]
     pub fn inherit_members(&self, old: &Album, without: &BTreeSet<UserId>, at: u64) -> Statement {
         let mut statement = Statement::default();
 
@@ -83,7 +81,6 @@ impl Album {
 
     /// The members of this successor who were removed from `old`. That is not repeated by itself, or a former owner could empty
     /// the successor. Those who have only quit the old album are left out: their removal also removes their quit line.
-    #[doc(hidden)]
     pub fn members_removed_from(&self, old: &Album) -> Vec<UserId> {
         let was_removed = |user: &UserId| {
             let limit = old.graph.user(user).and_then(|number| old.rights.last_limit(&old.graph, number));

@@ -23,7 +23,6 @@ mod records;
 
 pub use following::{Following, Step};
 pub use offers::{Offer, Unfit};
-#[doc(hidden)]
 pub use proofs::{HAND_OVERS_MAX, HandOver, HandOverProof};
 pub(crate) use records::Records;
 pub use records::Statement;

@@ -9,7 +9,6 @@ use crate::id::{PublicKey, UserId};
 
 impl Statement {
     /// Says whether the device that writes it uses the album.
-    #[doc(hidden)]
     pub fn about_use(in_use: bool, at: u64) -> Self {
         Statement::of(&Record::Newcomer { in_use, at })
     }
@@ -17,7 +16,6 @@ impl Statement {
 
 impl Album {
     /// The devices whose last word is that they use this album. Each speaks only of itself, so its rights do not matter.
-    #[doc(hidden)]
     pub fn devices_of_newcomers(&self) -> BTreeSet<(UserId, PublicKey)> {
         let mut records: Vec<_> = self.succession.all.iter().collect();
         records.sort_by_key(|(fact, _)| self.graph.order(*fact));

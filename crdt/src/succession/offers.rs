@@ -14,7 +14,6 @@ const WITHOUT_MAX: usize = 64;
 
 /// A successor that a present member has announced.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Offer {
     /// The successor.
     pub next: AlbumId,
@@ -26,7 +25,6 @@ pub struct Offer {
 
 /// Why a user cannot follow an album.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Unfit {
     /// It has not all arrived, or the heir has not finished it.
     Incomplete,
@@ -41,7 +39,6 @@ pub enum Unfit {
 impl Album {
     /// Names an heir instead of any earlier one. It takes the root key, since with a device's key a stolen laptop could move
     /// the members for good.
-    #[doc(hidden)]
     pub fn hand_over(&self, root: &KeyPair, heir: UserId, at: u64) -> Statement {
         let sig = root.sign_message(&hand_over_bytes(self.id(), &heir, at));
         let name = self.name_of(&heir).unwrap_or_default();
@@ -55,7 +52,6 @@ impl Album {
     }
 
     /// Removes the hand-overs with their readable lines. Whoever has followed already stays where they are.
-    #[doc(hidden)]
     pub fn take_back_hand_over(&self) -> Statement {
         let hand_overs = self.succession.all.iter().filter(|(_, it)| matches!(it, Record::HandOver { .. }));
         let facts = hand_overs.flat_map(|(fact, _)| self.graph.facts_of(fact.op));
@@ -69,7 +65,6 @@ impl Album {
     }
 
     /// The member whom the owner has named. If two of her devices have named different ones, it is nobody.
-    #[doc(hidden)]
     pub fn heir(&self) -> Option<UserId> {
         let mut named = BTreeSet::new();
         let mut taken_back = BTreeSet::new();
@@ -88,7 +83,6 @@ impl Album {
     }
 
     /// Each present member's last offer. A valid op is not enough: a removal or a revocation that saw it leaves it valid.
-    #[doc(hidden)]
     pub fn offers(&self) -> Vec<Offer> {
         let shut_out = self.shut_out_devices();
         let mut records: Vec<_> =
@@ -109,7 +103,6 @@ impl Album {
     }
 
     /// Announces a successor, with a line that people with older programs can read.
-    #[doc(hidden)]
     pub fn offer(&self, successor: &Album, at: u64) -> Statement {
         let next = successor.id();
         let mut without = self.members_missing_in(successor);
@@ -136,7 +129,6 @@ impl Album {
     }
 
     /// Whether a user may go from this album to another one. It needs no offer, as a curator could remove that.
-    #[doc(hidden)]
     pub fn check_successor(&self, successor: &Album, user: &UserId) -> Result<(), Unfit> {
         let heir = successor.owner().ok_or(Unfit::Incomplete)?;
         if successor.continues() != Some(self.id()) {
@@ -160,7 +152,6 @@ impl Album {
     }
 
     /// The present members who are none of the other album.
-    #[doc(hidden)]
     pub fn members_missing_in(&self, other: &Album) -> Vec<UserId> {
         self.roles().into_keys().filter(|user| !other.may(user, Role::Viewer)).collect()
     }

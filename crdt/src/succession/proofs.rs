@@ -30,7 +30,6 @@ pub struct HandOverProof {
 
 /// A hand-over whose proof was checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HandOver {
     /// The album that was handed over.
     pub album: AlbumId,
@@ -54,7 +53,6 @@ struct ProofsKey {
 
 impl MemberOp {
     /// The proofs that the op's last fact carries, the oldest first.
-    #[doc(hidden)]
     pub fn hand_over_proofs(&self) -> Vec<HandOverProof> {
         let read = || {
             let op = Op::decode(&self.text.op).ok()?;
@@ -76,7 +74,6 @@ fn with_proofs(grant: &Fact, proofs: &[HandOverProof]) -> Option<String> {
 impl Album {
     /// The part of [`Album::inherit_members`] that a device needs in order to judge this successor's removals: the curators, and
     /// the proofs. It is an op of its own, so that it is short enough to travel alone. It is empty without proofs.
-    #[doc(hidden)]
     pub fn inherit_curators(
         &self,
         old: &Album,
@@ -98,7 +95,6 @@ impl Album {
     }
 
     /// `None` unless the owner's word stands that the owner of `successor` shall continue this album.
-    #[doc(hidden)]
     pub fn prove_hand_over(&self, successor: &Album) -> Option<HandOverProof> {
         let heir = self.heir().filter(|heir| successor.owner() == Some(*heir))?;
         let genesis = successor.genesis_op()?.bytes().to_owned();
@@ -113,7 +109,6 @@ impl Album {
     }
 
     /// Checks proofs that lead from this album to `successor`, the oldest first.
-    #[doc(hidden)]
     pub fn check_hand_overs(&self, proofs: &[HandOverProof], successor: AlbumId) -> Option<Vec<HandOver>> {
         if !self.has_genesis() || !(1..=HAND_OVERS_MAX).contains(&proofs.len()) {
             return None;
@@ -141,7 +136,6 @@ impl Album {
     }
 
     /// Whether this copy knows that a hand-over no longer stands, because the owner has taken it back or the heir was removed.
-    #[doc(hidden)]
     pub fn has_ended(&self, hand_over: &HandOver) -> bool {
         let is_that = |record: &Record| match *record {
             Record::HandOver { heir, at, .. } => heir == hand_over.heir && at == hand_over.at,

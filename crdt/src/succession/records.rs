@@ -165,19 +165,16 @@ pub(super) fn intro_of(graph: &Graph, op: OpNumber) -> &Intro {
 
 impl Album {
     /// The album that this one claims to continue. Anybody can claim that; see [`Album::check_successor`].
-    #[doc(hidden)]
     pub fn continues(&self) -> Option<AlbumId> {
         self.succession.continues
     }
 
     /// Whether the album is a successor or has a fact about succession. This takes no time.
-    #[doc(hidden)]
     pub fn knows_succession(&self) -> bool {
         self.continues().is_some() || !self.succession.all.is_empty()
     }
 
     /// Whether a received fact is about succession, or is the readable line beside such a fact.
-    #[doc(hidden)]
     pub fn is_about_succession(&self, id: &FactId) -> bool {
         self.find_fact(id).is_some_and(|fact| self.is_succession_op(fact.op))
     }
@@ -187,7 +184,6 @@ impl Album {
     }
 
     /// The devices that their users had revoked in an earlier album. Peers refuse them, but no verdict depends on that.
-    #[doc(hidden)]
     pub fn inherited_revocations(&self) -> impl Iterator<Item = (UserId, PublicKey)> + '_ {
         self.succession.all.iter().filter_map(|(_, record)| match record {
             Record::Revoked { root, device, .. } => Some((keys::user_id(root), *device)),

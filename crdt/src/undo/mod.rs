@@ -13,7 +13,6 @@ use crate::author::Revision;
 use crate::fact::Fact;
 use crate::history::{Command, Entry, Mark};
 use crate::id::{HeaderHash, PublicKey, UserId};
-#[doc(hidden)]
 pub use twins::Removals;
 
 /// How a command is taken back.

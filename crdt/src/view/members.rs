@@ -68,7 +68,6 @@ impl Album {
     }
 
     /// The op that removed a former member, and the certificate of the device that signed it.
-    #[doc(hidden)]
     pub fn removal_of(&self, user: &UserId) -> Option<(Arc<Op>, Certificate)> {
         if self.role_of(user) > Role::None {
             return None;
@@ -81,7 +80,6 @@ impl Album {
     }
 
     /// The devices that are known to have an op, because they have written another one that builds on it.
-    #[doc(hidden)]
     pub fn devices_that_saw(&self, op: &HeaderHash) -> BTreeSet<PublicKey> {
         let Some(op) = self.graph.find(op) else { return BTreeSet::new() };
 

@@ -36,7 +36,6 @@ impl RolesWithout<'_> {
     }
 }
 
-#[doc(hidden)]
 impl Album {
     /// Judges the members again, without these ops.
     pub fn roles_without(&self, ops: &BTreeSet<HeaderHash>) -> RolesWithout<'_> {

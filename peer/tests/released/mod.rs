@@ -1,7 +1,6 @@
-//! What was released keeps working: commands, flags, exit codes, JSON keys, settings, stored homes and centrals, and the public
-//! functions of the libraries.
+//! What was released keeps working: commands, flags, exit codes, JSON keys, settings, stored homes and centrals.
 //!
-//! Everything here looks from the outside: at the program as a process, at the libraries by their public names. Each folder beside
+//! Everything here looks at the program from the outside, as a process. Each folder beside
 //! this file is a release, named after its commit. `scripts/record_release.sh` writes it with that release's own program:
 //!
 //! | file | what it is |
@@ -21,7 +20,7 @@
 //! `looks.json` too: the `warnings` of a silent phone, what members are told of a guest link that will have ended, and the `copies`
 //! of an image, which leave out a computer that has been silent for 180 days.
 //!
-//! This module has what the tests share. They are in `homes.rs` and `libraries/`, which are quick, and in `calls.rs` and
+//! This module has what the tests share. They are in `homes.rs`, which is quick, and in `calls.rs` and
 //! `going_on.rs`, which are slow.
 
 #![allow(dead_code, reason = "each test program uses a part of it")]

@@ -67,7 +67,6 @@ impl Setup {
     }
 
     /// The same for any kind of storage. Where that has folders, they stay behind empty; each call uses the same ones.
-    #[doc(hidden)]
     pub fn probe_storage(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move { Storage::open(self.clone(), &"0".repeat(32))?.probe().await })
     }
@@ -336,7 +335,6 @@ impl<'a> Mailbox<'a> {
     }
 
     /// Deletes the offer and all pieces, without taking them in.
-    #[doc(hidden)]
     pub fn discard_with(&mut self, permit: Permit) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move {
             self.withdraw_offer().await?;

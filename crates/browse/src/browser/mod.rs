@@ -185,13 +185,11 @@ impl Browser {
     }
 
     /// Says whether the command has chosen only some photos. An empty list then does not mean an empty album.
-    #[doc(hidden)]
     pub fn set_narrowed(&mut self, is_narrowed: bool) {
         self.is_narrowed = is_narrowed;
     }
 
     /// Has the screen say how to see the photos sharp.
-    #[doc(hidden)]
     pub fn explain_coarseness(&mut self, coarseness: Coarseness) {
         self.shown_coarseness = Some(coarseness);
         self.coarseness_to_repeat = Some(coarseness);

@@ -7,7 +7,6 @@ use crate::actions::Target;
 
 impl Browser {
     /// The member `by` has removed the file with this hash.
-    #[doc(hidden)]
     pub fn photo_removed(&mut self, hash: &str, by: &str) {
         if self.list.knows(hash) || has_file(&self.selection, hash) {
             self.removers.insert(hash.to_owned(), by.to_owned());
@@ -16,7 +15,6 @@ impl Browser {
     }
 
     /// The file with this hash was added, or has come back.
-    #[doc(hidden)]
     pub fn photo_added(&mut self, hash: &str) {
         self.removers.remove(hash);
     }

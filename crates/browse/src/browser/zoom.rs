@@ -8,13 +8,11 @@ use crate::photo::Kind;
 
 impl Browser {
     /// Whether photos are shown at 100 %. For so long it pays to keep the decoded original.
-    #[doc(hidden)]
     pub fn shows_close_up(&self) -> bool {
         self.view == View::CloseUp
     }
 
     /// The close-up to make, if one is needed. An earlier one that is still being made can be dropped.
-    #[doc(hidden)]
     pub fn take_close_up_request(&mut self) -> Option<CloseUpRequest> {
         if !self.shows_close_up() {
             self.close_up = CloseUp::default();
@@ -24,7 +22,6 @@ impl Browser {
     }
 
     /// Takes a close-up, or the reason why there is none.
-    #[doc(hidden)]
     pub fn close_up_arrived(&mut self, request: CloseUpRequest, picture: Result<CloseUpPicture, String>) {
         self.close_up.take(request, picture);
     }

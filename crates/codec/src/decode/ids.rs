@@ -113,7 +113,6 @@ pub(super) fn without_colour_suffix(decoder: &str) -> Option<&'static str> {
 
 impl Probe {
     /// Whether the file's colour space is another one than earlier releases took it for.
-    #[doc(hidden)]
     pub fn has_found_colour_space(&self) -> bool {
         without_colour_suffix(self.decoder).is_some()
     }

@@ -17,7 +17,6 @@ use crate::prelude::*;
 #[command(after_help = "Example:
   calotype confirm-words --words-file words
   /confirmWords")]
-#[non_exhaustive]
 pub struct Arguments {
     /// Read the recovery words from FILE
     #[arg(long, value_name = "FILE")]
@@ -42,7 +41,6 @@ impl Arguments {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfirmWords {
     pub words: Secret,
     /// Where the door reads the words before it sends the request.

@@ -23,7 +23,6 @@ pub(crate) struct RegisterFlags {
 impl Control {
     /// Asks whether an account of this name could be made in this home.
     /// Errors: `exists` if the name is taken; `unreachable`; `usage` from an older node, which cannot tell.
-    #[doc(hidden)]
     pub async fn check_new_name(&self, user: &str) -> Result<()> {
         let register = Request::from(Register { user: user.to_owned(), password: Secret::default() });
         let flags = AddedFlags::of(&RegisterFlags { only_check_name: true });

@@ -6,7 +6,6 @@ use super::entering::EnteredAlbum;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct CreateWithMembers {
     pub(crate) create: CreateAlbum,
     /// The earlier album, by name or id.

@@ -5,7 +5,6 @@ use crate::selection::page_image::PageImage;
 
 /// Something that the user can or should do about a succession.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SuccessionNote {
     pub kind: SuccessionKind,
     /// The album that the user uses.
@@ -23,7 +22,6 @@ pub struct SuccessionNote {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum SuccessionKind {
     /// The owner has named this user as heir.
     HandedOver,
@@ -71,7 +69,6 @@ impl SuccessionNote {
 
 /// What it means to use one album instead of another.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FollowedAlbum {
     pub album: String,
     pub album_id: String,

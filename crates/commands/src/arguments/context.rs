@@ -91,7 +91,6 @@ impl Context<'_> {
 
     /// The file in which the home keeps a password that was generated for its account, unless a flag names another source. Nobody
     /// knows such a password, so nobody is asked for it.
-    #[doc(hidden)]
     pub fn generated_password(&self) -> Option<PasswordSource> {
         if self.flags.password_file.is_some() || self.flags.password_stdin {
             return None;

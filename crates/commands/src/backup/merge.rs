@@ -20,7 +20,6 @@ use crate::settings::restoring;
 const SEARCH_WAIT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MergeBackup {
     pub dir: PathBuf,
     /// The file with this computer's settings; it need not exist.

@@ -40,7 +40,6 @@ impl TakesFlags for Backup {
 
 impl Backup {
     /// This request, for the home of a person who moves out.
-    #[doc(hidden)]
     pub fn for_moving_out(self) -> Request {
         Request::from(self).with_flags(AddedFlags::of(&BackupFlags { moving_out: true }))
     }

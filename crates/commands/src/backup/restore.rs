@@ -38,7 +38,6 @@ impl RestoreBackup {
     arguments_are!([One(Path)]);
 
     /// The task that merges the backup into the home. `None` if the home has no account, and is to be filled. Blocks.
-    #[doc(hidden)]
     pub fn merge_task(dir: &Path, settings: &Settings) -> Option<DoorTask> {
         let request = MergeBackup { dir: dir.to_owned(), settings: settings.file.clone() };
 
@@ -72,7 +71,6 @@ impl RestoreBackup {
     }
 
     /// The reply to a restore. It also names who will get the new photos of that home. Blocks.
-    #[doc(hidden)]
     pub fn reply_for(report: RestoreReport, settings: &Settings) -> Reply {
         let home = Path::new(&report.home);
         let recipients =

@@ -79,7 +79,6 @@ where
 }
 
 /// As [`parse_line_with_flags`], for a person at the prompt. A length that a recipe leaves out then grows with the photo.
-#[doc(hidden)]
 pub fn parse_interactive_line(words: &[String]) -> Result<(PromptLine, ParsedLine), clap::Error> {
     let (parsed, line) = parse_words(words.iter().map(std::ffi::OsString::from).collect(), Lengths::Growing)?;
     Ok((parsed, line.typed_interactively()))

@@ -58,7 +58,6 @@ pub(crate) fn signature(name: &str) -> Option<Signature> {
 }
 
 /// The commands whose arguments name images, in kebab-case and with their subcommands. Tests check that they cover all of them.
-#[doc(hidden)]
 pub fn commands_taking_images() -> Vec<String> {
     let name_if_taking = |command: &TypedProperties| {
         let signature = command.arguments?;

@@ -15,7 +15,6 @@ const SHOWN_MAX: usize = 5;
 /// An album of the user's that this computer lacks, or a vault that may have such albums.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct AbsentAlbum {
     /// Its name, or the first digits of its id; `null` if only the vault is known.
     pub album: Option<String>,

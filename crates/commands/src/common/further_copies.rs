@@ -10,7 +10,6 @@ pub(crate) const MISSING_NAMED: usize = 5;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct FurtherReport {
     /// Those that are connected come first, and among those the newest.
     pub places: Vec<FurtherPlace>,
@@ -24,7 +23,6 @@ pub struct FurtherReport {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FurtherPlace {
     pub kind: CopyKind,
     /// The folder, or the computer that has the vaults.
@@ -49,7 +47,6 @@ pub struct FurtherPlace {
 
 /// Images of one album whose originals no member has.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MissingImages {
     pub album: String,
     pub count: u64,

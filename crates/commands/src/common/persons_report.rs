@@ -10,7 +10,6 @@ use crate::prelude::*;
 /// What the first home of a household tells of another person's home. Each command fills in its own part.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PersonsReport {
     pub name: String,
     pub home: String,

@@ -9,7 +9,6 @@ use crate::prelude::*;
 /// What was read of one vault or backup. A photo that is in two albums counts twice.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RehearsedCopy {
     /// `vault` or `backup`.
     pub kind: String,

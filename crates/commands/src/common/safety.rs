@@ -46,7 +46,6 @@ pub enum RiskKind {
 
 /// Something that the counts of [`Safety`] do not tell.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SafetyCaution {
     pub kind: SafetyCautionKind,
     /// The computer, vault or album that it is about.
@@ -59,7 +58,6 @@ pub struct SafetyCaution {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum SafetyCautionKind {
     /// A computer has joined the account without a code from this one.
     NewDevice,
@@ -116,7 +114,6 @@ impl SafetyCaution {
 /// The added key of `health`, `status` and `add-vault`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct CautionKeys {
     /// What the counts of copies do not tell.
     #[serde(skip_serializing_if = "Vec::is_empty")]

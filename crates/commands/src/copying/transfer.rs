@@ -42,7 +42,6 @@ impl CommentsFlag {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Transfer {
     pub(crate) album: Option<String>,
     pub(crate) which: ImageChoice,

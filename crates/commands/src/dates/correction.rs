@@ -7,7 +7,6 @@ use crate::notes::turn::Turn;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Correction {
     pub(crate) album: Option<String>,
     pub(crate) change: CorrectionOf,

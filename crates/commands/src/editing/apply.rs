@@ -10,7 +10,6 @@ use crate::editing::generated_background::BackgroundWish;
 use crate::editing::nobody::NobodyFound;
 use crate::editing::versions::sizing::offer_better;
 use crate::prelude::*;
-#[doc(hidden)]
 pub use versions::person_search::finds_nobody;
 
 /// Largest number of threads that `--threads` takes.
@@ -134,7 +133,6 @@ impl Show for ApplyReport {
 /// The added keys of `apply`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct ApplyKeys {
     /// Offers a better recipe, if this one hardly shows or clips.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -158,25 +156,21 @@ impl ApplyKeys {
 }
 
 /// Checks the form of a recipe for an album, which the node reads in full.
-#[doc(hidden)]
 pub fn check_recipe_form(recipe: &str) -> Result<()> {
     open_form(recipe).map(drop)
 }
 
 /// A typed recipe in the open form of `filters::vocabulary`.
-#[doc(hidden)]
 pub fn spell_recipe(recipe: &str) -> Result<String> {
     open_form(recipe)
 }
 
 /// The steps that a text stands for in the gallery's editor, where lengths grow with the photo.
-#[doc(hidden)]
 pub fn recipe_for_editor(recipe: &str, photo: PhotoSize) -> Result<String> {
     vocabulary::read_for_editor(recipe, photo).map_err(|misread| failure_of(&misread))
 }
 
 /// Whether a node has refused a recipe because it is of a release that does not know `blur:auto` or `look:sepia`.
-#[doc(hidden)]
 pub fn is_refusal_of_auto(failure: &Failure) -> bool {
     let names_auto = failure.message.contains(&format!("{:?} is not", vocabulary::AUTO));
     let names_gentle_filter = vocabulary::GENTLE_FILTERS.iter().any(|name| {
@@ -187,7 +181,6 @@ pub fn is_refusal_of_auto(failure: &Failure) -> bool {
 }
 
 /// Refuses `like:NAME`, which means nothing without an album.
-#[doc(hidden)]
 pub fn refuse_looks(recipe: &str) -> Result<()> {
     if recipe.split('+').any(|step| liked_name(step).is_some()) {
         let why = "like:NAME takes the look of a photo in an album, and apply works without one";

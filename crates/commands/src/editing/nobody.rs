@@ -9,7 +9,6 @@ use crate::prelude::*;
 /// The added key of `filter`, `preview`, `apply` and `stage keep`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct NobodyFound {
     /// The photos in which `background` or `backdrop` has found no person.
     #[serde(skip_serializing_if = "Vec::is_empty")]

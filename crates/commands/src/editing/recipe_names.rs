@@ -7,14 +7,12 @@ use filters::{Draft, Recipe};
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct NameRecipes {
     pub album: Option<String>,
     pub recipes: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct NamedRecipes {
     /// The readable form by the stored one, for those recipes that have one.
     pub named: BTreeMap<String, String>,
@@ -61,7 +59,6 @@ fn readable_form(album: &Album, recipe: &str) -> Option<String> {
 }
 
 /// A stored recipe with this name in place of the hashes of its background.
-#[doc(hidden)]
 pub fn with_background_name(recipe: &str, name: &str) -> String {
     let readable_step = |step: &str| match step.parse::<Recipe>() {
         Ok(parsed) if parsed.background_file().is_some() => format!("background:{name}"),

@@ -41,7 +41,6 @@ impl GalleryFolder {
     }
 
     /// The origin at which another home serves the TV with this secret now. `record` is this home's.
-    #[doc(hidden)]
     pub fn origin_of_moved_tv(&self, record: &Record, secret: &str) -> Option<String> {
         record.televisions.forwards_at(clock_ms())?;
 

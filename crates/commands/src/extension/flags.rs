@@ -147,7 +147,6 @@ impl AddedFlags {
 /// A request with its added flags. Whoever sends it can also read an [`super::ExtendedReply`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "UncheckedRequest")]
-#[non_exhaustive]
 pub struct ExtendedRequest {
     pub(crate) flags: AddedFlags,
     pub(crate) request: Box<Request>,

@@ -42,7 +42,6 @@ impl AddedKeys {
 
 /// A reply with its added keys.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ExtendedReply {
     pub(crate) keys: AddedKeys,
     pub(crate) reply: Box<Reply>,
@@ -50,7 +49,6 @@ pub struct ExtendedReply {
 
 impl Reply {
     /// This reply with further added keys. It gets no envelope while it has none.
-    #[doc(hidden)]
     pub fn with_keys(self, added: &impl ReplyKeys) -> Reply {
         let (mut keys, reply) = match self {
             Reply::Extended(extended) => (extended.keys, *extended.reply),
@@ -65,7 +63,6 @@ impl Reply {
     }
 
     /// Those of this reply's added keys that the struct knows.
-    #[doc(hidden)]
     pub fn keys<K: ReplyKeys>(&self) -> Result<K> {
         match self {
             Reply::Extended(extended) => extended.keys.read(),
@@ -82,7 +79,6 @@ impl Reply {
     }
 
     /// The reply as it was released.
-    #[doc(hidden)]
     pub fn without_keys(self) -> Reply {
         match self {
             Reply::Extended(extended) => extended.reply.without_keys(),

@@ -39,7 +39,6 @@ impl ParsedLine {
         ParsedLine { is_interactive: true, ..self }
     }
 
-    #[doc(hidden)]
     pub fn is_interactive(&self) -> bool {
         self.is_interactive
     }

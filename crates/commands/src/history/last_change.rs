@@ -46,13 +46,11 @@ fn is_passed_over(album: &Album, command: &history::Command) -> bool {
     has_own_ending || is_expiry || is_known_job
 }
 
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LastChange {
     pub album: Option<String>,
 }
 
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct UndoTarget {
     pub album_id: String,

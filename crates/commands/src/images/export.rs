@@ -245,7 +245,6 @@ impl Command for Export {
 
 impl Request {
     /// Whether this request is an `export --all-albums` on this typed line.
-    #[doc(hidden)]
     pub fn exports_all_albums(&self, line: &ParsedLine) -> bool {
         matches!(self, Request::Export(_))
             && <Export as TakesFlags>::typed_flags(line).is_some_and(|flags| flags.all_albums.is_set())

@@ -24,7 +24,6 @@ use crate::selection::select::SelectFlags;
 const PICTURES_AT_ONCE: usize = 4;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct ExportShown {
     album: Option<String>,
     path: PathBuf,

@@ -21,7 +21,6 @@ use crate::prelude::*;
 
 /// What has to be done with a stored file. It gives the same bytes each time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Finishing {
     turn: u16,
     /// For an edit, the hash of the file that it goes back to.
@@ -67,7 +66,6 @@ pub(crate) struct FileWishes {
 
 /// The wish that all pictures go out as JPEGs.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct JpegWish {
     /// The most pixels that the long side may have. A smaller picture is not enlarged.
     pub long_side: Option<u32>,
@@ -82,14 +80,12 @@ impl JpegWish {
 
 /// Who gets a finished file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum FileRecipient {
     Member,
     /// A guest or a visitor. They are not told the album's places, so no place is added to their file.
     Outsider,
 }
 
-#[doc(hidden)]
 pub struct FinishedFile {
     pub bytes: Vec<u8>,
     /// Whether it is a clip that the album shows turned.

@@ -16,7 +16,6 @@ pub(crate) struct AsAlbumsFlag {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct FolderAlbums {
     /// What `add-image` says of each folder. The folders after a Ctrl-C are missing.
     pub(crate) albums: Vec<AddedImages>,

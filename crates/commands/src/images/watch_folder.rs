@@ -182,7 +182,6 @@ async fn with_present_names(node: &Handle, album: AlbumId, added: &[ImageEntry])
 
 /// Whether a file has failed because of its own bytes or name, so that another try would fail too. Only then does a watched folder,
 /// a connection or a published link give the file up. Any other cause may pass, such as a read error or a full disk.
-#[doc(hidden)]
 pub fn is_fault_of_file(failed: &FailedFile) -> bool {
     match failed.code {
         Code::NotAnImage | Code::Damaged | Code::Usage => true,

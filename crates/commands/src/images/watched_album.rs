@@ -15,7 +15,6 @@ use crate::settings::{FolderBinding, Settings};
 const SETTING: &str = "watch_folder";
 
 /// Asks which album a typed `watch-folder` is to feed. The reply has the keys of [`WatchedAlbum`].
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FindWatchedAlbum {
     pub dir: PathBuf,
@@ -24,7 +23,6 @@ pub struct FindWatchedAlbum {
 }
 
 /// The album that a watched folder feeds.
-#[doc(hidden)]
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WatchedAlbum {
@@ -50,7 +48,6 @@ impl Command for FindWatchedAlbum {
 }
 
 /// To whom the setting `watch_folder` belongs.
-#[doc(hidden)]
 pub enum FolderOwner {
     ThisHome(WatchedAlbum),
     OtherHome(PathBuf),
@@ -59,7 +56,6 @@ pub enum FolderOwner {
 /// Finds the home and the album of the setting `watch_folder`, which names `dir`. The first call notes them for all later starts.
 /// `album_flag` is the `--album` with which calotype was started.
 /// Errors: `ambiguous` if it is unclear which album or which home is meant; others if the album is not here.
-#[doc(hidden)]
 pub async fn bind_watch_folder(
     node: &Handle,
     settings: &Settings,

@@ -17,7 +17,6 @@ const OUTCOME_SPACE: &str = "taken-outcomes";
 const NO_PICTURE_SPACE: &str = "no-pictures-1";
 
 /// Asks what a watcher has to do with these files. The reply has the keys of [`FileVerdicts`].
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JudgeWatchedFiles {
     pub album: Option<String>,
@@ -26,7 +25,6 @@ pub struct JudgeWatchedFiles {
 }
 
 /// One verdict for each file, in the same order.
-#[doc(hidden)]
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FileVerdicts {
@@ -37,7 +35,6 @@ pub struct FileVerdicts {
 impl ReplyKeys for FileVerdicts {}
 
 /// What a watcher has to do with a file.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FileVerdict {

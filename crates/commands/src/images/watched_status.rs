@@ -7,7 +7,6 @@ use crate::prelude::*;
 use crate::settings::{FolderBinding, Settings};
 
 /// A watcher's report of the pictures that it has not added. It replaces the last one.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ReportNotAdded {
     pub job: Job,

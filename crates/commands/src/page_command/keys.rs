@@ -8,7 +8,6 @@ use crate::published::still_shown::StillShownKeys;
 
 impl PageCommand {
     /// Removes the added keys from the answer to the page's command of this name, unless that command gives them to the gallery.
-    #[doc(hidden)]
     pub fn withhold_keys(command: &str, answer: Result<Reply>) -> Result<Reply> {
         if request_for(command).is_some_and(|rule| rule.gives_keys()) {
             return answer;

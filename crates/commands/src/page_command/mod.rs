@@ -659,7 +659,6 @@ impl Command for VisitorCommand {
 impl PageCommand {
     /// Whether a browser may give the command of this name through the proxy. The gallery's server asks this, because the node
     /// does not know where a browser is.
-    #[doc(hidden)]
     pub fn works_away(command: &str) -> bool {
         request_for(command).is_some_and(|rule| rule.works_away())
     }

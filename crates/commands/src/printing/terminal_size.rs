@@ -9,7 +9,6 @@ const IMITATED_SIZE: (usize, usize) = (1000, 1000);
 static IMITATES_TERMINAL: AtomicBool = AtomicBool::new(false);
 
 /// From now on, lists look as they do on a terminal, wherever stdout leads. A story compares them with lists that were pasted.
-#[doc(hidden)]
 pub fn imitate_terminal() {
     IMITATES_TERMINAL.store(true, Ordering::Relaxed);
 }

@@ -185,7 +185,6 @@ pub enum LocalAnswer {
 
 impl DoorTask {
     /// Whether a node that was started for this task first takes in the members' changes.
-    #[doc(hidden)]
     pub fn needs_first_sync(&self) -> bool {
         match self {
             // These are meant to stop the exchange with somebody.

@@ -18,7 +18,6 @@ const LISTED_MAX: usize = 8;
 
 /// Asks whether one of these names is shared. It fails with `ambiguous` if so.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct SharedNames {
     album: Option<String>,
     names: Vec<String>,

@@ -176,7 +176,6 @@ impl HomeService {
     }
 
     /// Starts the service again, with the flags and variables that it has. `settings` are those of this command.
-    #[doc(hidden)]
     pub async fn restart(&self, settings: &Settings) -> Result<ServiceAnswer> {
         let (service, mut launch) = self.service_and_launch()?;
 
@@ -200,7 +199,6 @@ impl HomeService {
     }
 
     /// Ends the service's node. The system starts it again when it next starts its services.
-    #[doc(hidden)]
     pub async fn stop(&self) -> Result<ServiceAnswer> {
         // The unit of a package has no keeper to end.
         if self.installed()?.is_some() {
@@ -216,13 +214,11 @@ impl HomeService {
     }
 
     /// As [`HomeService::report`], with the flags.
-    #[doc(hidden)]
     pub async fn status(&self) -> Result<ServiceAnswer> {
         Ok(self.answer_with(self.report().await?))
     }
 
     /// As [`HomeService::remove`], with the flags that are gone.
-    #[doc(hidden)]
     pub async fn remove_and_name_flags(&self) -> Result<ServiceAnswer> {
         let dropped = self.flags();
         let report = self.remove().await?;

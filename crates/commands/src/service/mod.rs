@@ -7,11 +7,9 @@ mod home_service;
 
 use clap::Subcommand;
 
-#[doc(hidden)]
 pub use self::answer::ServiceAnswer;
 pub use self::folder::{Launch, ServiceFolder};
 pub use self::home_service::{HomeService, install};
-#[doc(hidden)]
 pub use self::home_service::{install_and_name_flags, switch_on};
 use crate::arguments::flags::NodeFlags;
 use crate::prelude::*;
@@ -51,7 +49,6 @@ pub enum ServiceAction {
 
 /// The actions that [`ServiceAction`] lacks, because it is released and cannot get more variants. For these, [`Service::action`] is
 /// `None`.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 pub enum AddedAction {
     Restart,

@@ -102,7 +102,6 @@ impl SettingChange {
     }
 
     /// The album that was named for the watched folder. Only a node can tell whether there is one of that name.
-    #[doc(hidden)]
     pub fn typed_album(&self) -> Option<String> {
         self.typed_album.clone()
     }

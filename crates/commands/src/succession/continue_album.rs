@@ -30,7 +30,6 @@ const FOLLOW_WAIT: Duration = Duration::from_secs(3);
 #[command(after_help = "Example:
   calotype continue-album --all-albums
   /continueAlbum --without dave")]
-#[non_exhaustive]
 pub struct ContinueAlbum {
     #[arg(skip)]
     pub album: Option<String>,
@@ -44,7 +43,6 @@ pub struct ContinueAlbum {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ContinuedAlbums {
     pub albums: Vec<ContinuedAlbum>,
     /// For each album that was not continued: why.
@@ -52,7 +50,6 @@ pub struct ContinuedAlbums {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ContinuedAlbum {
     pub album: String,
     pub album_id: String,

@@ -18,7 +18,6 @@ use crate::selection::all_albums::AllAlbumsFlag;
 use crate::selection::page_image::PageImage;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FollowAlbums {
     /// Labels or ids. With `all_albums` one of them says whose offers are meant.
     pub albums: Vec<String>,
@@ -28,7 +27,6 @@ pub struct FollowAlbums {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum FollowConsent {
     #[default]
     Ask,
@@ -37,7 +35,6 @@ pub enum FollowConsent {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FollowQuestion {
     pub albums: Vec<FollowedAlbum>,
     /// For each album that cannot be followed: why.
@@ -45,7 +42,6 @@ pub struct FollowQuestion {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FollowedAlbums {
     pub albums: Vec<FollowedAlbum>,
     pub failed: Vec<String>,

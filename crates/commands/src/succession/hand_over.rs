@@ -10,7 +10,6 @@ use crate::prelude::*;
 use crate::selection::all_albums::AllAlbumsFlag;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HandOver {
     pub album: Option<String>,
     /// The heir. The owner's own name takes a hand-over back.
@@ -23,7 +22,6 @@ pub struct HandOver {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HandedOver {
     pub heir: String,
     pub albums: Vec<String>,

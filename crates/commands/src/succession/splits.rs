@@ -6,7 +6,6 @@ use crate::prelude::*;
 
 /// An album that the user uses, and that has a predecessor or a successor.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AlbumSplit {
     pub album: String,
     pub album_id: String,

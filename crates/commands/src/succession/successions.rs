@@ -5,11 +5,9 @@ pub use super::splits::AlbumSplit;
 use crate::albums::succession_texts::SuccessionNote;
 use crate::prelude::*;
 
-#[non_exhaustive]
 pub struct Successions {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SuccessionNotes {
     pub notes: Vec<SuccessionNote>,
     /// For the id of each archive, that of the album which is followed instead.

@@ -34,7 +34,6 @@ impl Command for Block {
 }
 
 /// Blocks or unblocks a user whom this node need not know yet. `calotype demo` splits its peers into groups with it.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct BlockAccount {
     /// The user's id in hex.

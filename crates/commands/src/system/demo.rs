@@ -55,9 +55,7 @@ pub struct Demo {
 }
 
 /// The added arguments of `demo`.
-#[doc(hidden)]
 #[derive(Debug, Default, Args)]
-#[non_exhaustive]
 pub struct StoryFlags {
     /// A story's file, or a built-in story: add-wins, two-cameras, filter, edits-merge, ratings, partition, crash,
     /// lost-central, removed-member, strategies

@@ -25,7 +25,6 @@ const SETTINGS_WARNING: &str = "settings may be lost: add your vaults again if `
 pub struct Fsck {}
 
 /// The homes that `fsck` checks besides this one. Blocks.
-#[doc(hidden)]
 pub fn homes_checked_with(home: &std::path::Path) -> Result<Vec<node::household::PersonsHome>> {
     crate::common::covering::covered_homes(home)
 }
@@ -55,7 +54,6 @@ impl Command for CheckHome {
 /// The added keys of `fsck`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct CheckKeys {
     /// In the first home of a household: the other homes.
     #[serde(skip_serializing_if = "Vec::is_empty")]

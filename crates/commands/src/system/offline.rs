@@ -15,7 +15,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 #[command(after_help = "Example:
   calotype offline
   /offline")]
-#[non_exhaustive]
 pub struct Offline {}
 
 /// How far an album was when this peer went offline.
@@ -76,7 +75,6 @@ pub(super) async fn stored_marks(node: &Handle) -> Result<Marks> {
 /// The added key of `status`, `peers` and the prompt.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct OfflineKey {
     /// Whether `offline` has cut all syncing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]

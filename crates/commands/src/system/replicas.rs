@@ -6,12 +6,10 @@ use crate::common::transfers::is_pending;
 use crate::editing::filter::merging::albums_with_due_merges;
 use crate::prelude::*;
 
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ReadReplicas {}
 
 /// Users are given by their ids in hex, since a member can change the name that others see.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Replicas {
     /// Empty if nobody is logged in.
@@ -26,7 +24,6 @@ pub struct Replicas {
 }
 
 /// This node's copy of one album.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Replica {
     pub name: String,

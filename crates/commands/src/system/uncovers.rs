@@ -25,7 +25,6 @@ use crate::web::gallery_acts::{GalleryAct, GalleryChange, entries_with_hashes};
 
 /// Asks what a request would uncover. The request is not carried out.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Uncovers {
     pub(crate) request: Box<Request>,
 }

@@ -21,7 +21,6 @@ mod lanes;
 mod local;
 mod news_summary;
 pub mod notice;
-#[doc(hidden)]
 pub mod offers;
 pub mod picture;
 mod progress;
@@ -30,7 +29,6 @@ mod tips;
 mod verbatim;
 
 pub use crate::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
-#[doc(hidden)]
 pub use crate::printing::terminal_size::imitate_terminal;
 pub use json::WrittenReply;
 pub use progress::{Meter, progress_eraser};
@@ -107,7 +105,6 @@ impl Ui {
     }
 
     /// Prints the answer to an action of `service`.
-    #[doc(hidden)]
     pub fn print_service_answer(&self, answer: &crate::service::ServiceAnswer) -> io::Result<()> {
         if self.json {
             return write_out(&json::to_line(answer));
@@ -173,13 +170,11 @@ impl Ui {
     }
 
     /// Writes the commands in a message as they have to be typed here.
-    #[doc(hidden)]
     pub fn spell_offers(&self, text: &str) -> String {
         verbatim::unmask(&names::respell(&self.scope().apply(text), self.spelling))
     }
 
     /// As [`Self::spell_offers`], for the text that `write` makes of a reply. The reply's names and other values stay as they are.
-    #[doc(hidden)]
     pub fn spell_offers_about<T: Serialize + DeserializeOwned>(
         &self,
         reply: &T,

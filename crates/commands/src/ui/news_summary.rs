@@ -46,7 +46,6 @@ impl Kind {
 }
 
 /// Whether this is something that members did in an album, which its log or its chat shows too.
-#[doc(hidden)]
 pub fn is_in_history(notice: &Notice) -> bool {
     Kind::of(&notice.news).is_some_and(|kind| kind != Kind::Arrival)
 }
@@ -58,7 +57,6 @@ pub fn summary(notices: &[Notice]) -> Vec<String> {
 }
 
 /// As [`summary`], for a prompt in the album of this name. News of another album names that one, and so do its commands.
-#[doc(hidden)]
 pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<String> {
     let notices = &with_edits_as_one(notices);
 
@@ -132,7 +130,6 @@ fn with_edits_as_one(notices: &[Notice]) -> Vec<Notice> {
 }
 
 /// Whether this says that a computer has merged edits. Nobody has asked for that, so it is news also to that computer's user.
-#[doc(hidden)]
 pub fn is_merge(notice: &Notice) -> bool {
     matches!(EditNews::of(&notice.news), Some(EditNews::Merged(_)))
 }

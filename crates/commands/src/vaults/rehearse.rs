@@ -44,13 +44,11 @@ impl Arguments {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Rehearse {
     pub dir: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RehearsalReport {
     pub copies: Vec<RehearsedCopy>,
     /// The albums that are in none of these vaults.

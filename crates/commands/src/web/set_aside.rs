@@ -14,7 +14,6 @@ use crate::published::answering::strips_gps;
 const NAMES_MAX: usize = 5;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ListSetAside {
     /// Whether the folders of people who have left the household are included. No phone may learn of another person's photos.
     pub with_other_people: bool,
@@ -22,7 +21,6 @@ pub struct ListSetAside {
 
 /// Adds the files of one folder to an album. They stay set aside too, as after `add-image`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RestoreSetAside {
     /// The whole id of the album that the user has chosen. There is no default, because its members get the files.
     pub album: Option<String>,
@@ -32,13 +30,11 @@ pub struct RestoreSetAside {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SetAsideList {
     pub folders: Vec<SetAsideSummary>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SetAsideSummary {
     pub name: String,
     /// The names of its first files.

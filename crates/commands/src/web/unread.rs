@@ -16,7 +16,6 @@ const RECENT_MS: u64 = 14 * 24 * 60 * 60 * 1000;
 
 /// Asks what is unread in each album.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ListUnread {
     /// The browser's marks, by the ids of the albums.
     pub seen: BTreeMap<String, u64>,
@@ -24,14 +23,12 @@ pub struct ListUnread {
 
 /// What is unread in each album of this computer.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UnreadList {
     pub albums: Vec<AlbumUnread>,
 }
 
 /// What is unread in one album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AlbumUnread {
     pub id: String,
     /// The mark from which this was counted. If the browser had none that fits, it keeps this one.
@@ -50,7 +47,6 @@ pub struct AlbumUnread {
 
 /// A comment that the user has not read.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UnreadComment {
     /// The album's mark just before the comment came.
     pub arrival: u64,

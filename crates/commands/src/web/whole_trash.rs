@@ -17,7 +17,6 @@ const EDIT_CHAIN_MAX: usize = 16;
 const COMMANDS_AFTER_DELETION_MAX: usize = 64;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct WholeTrash {
     /// The id of the only album whose photos are wanted. `None` means all albums here.
     pub only: Option<String>,
@@ -28,7 +27,6 @@ pub struct WholeTrash {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TrashContents {
     /// The wanted part of the list, the last removed first.
     pub photos: Vec<TrashedPhoto>,
@@ -37,7 +35,6 @@ pub struct TrashContents {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TrashOfAlbum {
     pub id: String,
     pub name: String,
@@ -55,7 +52,6 @@ pub struct TrashOfAlbum {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TrashedPhoto {
     pub album_id: String,
     pub hash: String,

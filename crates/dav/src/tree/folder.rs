@@ -74,7 +74,6 @@ impl TreeFolder {
     }
 
     /// Whether the tree was copied or moved to another disk, so that it will count as lost when it is opened.
-    #[doc(hidden)]
     pub fn is_copy(&self) -> bool {
         super::ledger::is_copy(&self.0).unwrap_or(false)
     }

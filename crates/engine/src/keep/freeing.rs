@@ -93,7 +93,6 @@ impl Engine {
     }
 
     /// Says which devices are other homes of this household. They have the very same file on the same disk, so they prove nothing.
-    #[doc(hidden)]
     pub fn set_housemates(&mut self, devices: BTreeSet<PublicKey>) {
         self.housemates = devices;
     }

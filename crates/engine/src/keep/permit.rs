@@ -24,7 +24,6 @@ impl Permit<'_> {
     }
 
     /// Whether they go by a person's word. If not, they go by proofs.
-    #[doc(hidden)]
     pub fn is_chosen(&self) -> bool {
         self.is_chosen
     }

@@ -96,7 +96,6 @@ impl Quitting {
     }
 
     /// Treats a purged photo like one in the trash, so that it is not deleted without a proof.
-    #[doc(hidden)]
     pub fn spare_purged(&mut self, image: &Image) {
         self.add(image, true);
     }
@@ -205,7 +204,6 @@ impl Engine {
     }
 
     /// An album that stays on this device, and has a live entry of a file.
-    #[doc(hidden)]
     pub fn album_showing(&self, blob: &BlobHash) -> Option<&Album> {
         self.albums().find(|album| !album.images_of_blob(blob).is_empty() && !self.is_quitting(&album.id()))
     }

@@ -225,7 +225,6 @@ impl<'a> Copies<'a> {
     }
 
     /// The other devices that may have blobs of the album, each with its bit in [`Copies::bits_of`].
-    #[doc(hidden)]
     pub fn holders(&self) -> impl Iterator<Item = (u128, &'a KnownHolder)> + use<'a> {
         let members = self.members;
         let holders = self.engine.transfer.receipts.holders.iter().enumerate();
@@ -233,7 +232,6 @@ impl<'a> Copies<'a> {
     }
 
     /// One bit for each other device that has a blob.
-    #[doc(hidden)]
     pub fn bits_of(&self, blob: &BlobHash) -> u128 {
         self.engine.transfer.receipts.bits_of(blob) & self.members
     }
@@ -258,7 +256,6 @@ impl Engine {
     }
 
     /// Drops all receipts of a device whose home has been deleted. If it comes back from a backup, it gives new ones.
-    #[doc(hidden)]
     pub fn drop_receipts_of(&mut self, device: &PublicKey) {
         let receipts = &mut self.transfer.receipts;
         if let Some(place) = receipts.place_of(device) {
@@ -267,19 +264,16 @@ impl Engine {
     }
 
     /// Says which albums of the home are not loaded, until [`Engine::note_all_albums_loaded`].
-    #[doc(hidden)]
     pub fn note_albums_left_out(&mut self, albums: Vec<AlbumId>) {
         self.transfer.receipts.albums_left_out = albums;
     }
 
     /// Whether receipts wait for [`Engine::note_all_albums_loaded`]. The albums that were left out must not change before that.
-    #[doc(hidden)]
     pub fn has_suspended_receipts(&self) -> bool {
         self.transfer.receipts.holders.iter().any(|holder| !holder.suspended.is_empty())
     }
 
     /// Lets the suspended receipts count again whose blobs the device has in another album, and drops the others.
-    #[doc(hidden)]
     pub fn note_all_albums_loaded(&mut self) {
         let receipts = &mut self.transfer.receipts;
         receipts.albums_left_out.clear();
@@ -321,14 +315,12 @@ impl Engine {
     }
 
     /// The keys of the stored values that say who has these blobs. Until a device is linked, no other values are changed.
-    #[doc(hidden)]
     pub fn receipt_keys(blobs: &[BlobHash]) -> BTreeSet<Vec<u8>> {
         let pages: BTreeSet<u16> = blobs.iter().map(|blob| page_of(short(blob))).collect();
         pages.into_iter().map(|page| page.to_be_bytes().to_vec()).chain([HOLDERS_KEY.to_vec()]).collect()
     }
 
     /// Whether any other device has said that it has a blob, however long ago.
-    #[doc(hidden)]
     pub fn has_any_receipt(&self, blob: &BlobHash) -> bool {
         self.transfer.receipts.bits_of(blob) != 0
     }

@@ -29,7 +29,6 @@ impl MemberNews {
     }
 }
 
-#[doc(hidden)]
 impl Engine {
     /// The proofs of the hand-overs that have led to an album, the oldest first, as far as the albums before it are here.
     pub fn hand_over_proofs(&self, id: AlbumId) -> Vec<HandOverProof> {

@@ -55,7 +55,6 @@ pub enum NewsRecord {
 
 /// A record to write or to delete.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NewsToStore {
     /// The album.
     pub album: AlbumId,
@@ -99,7 +98,6 @@ fn appointments_of(album: &Album, user: UserId) -> impl Iterator<Item = RoleChan
     album.grants_to(user).filter(|grant| grant.role == Role::Curator && Some(grant.by) == album.owner())
 }
 
-#[doc(hidden)]
 impl Engine {
     /// Takes in ops about members that a peer or the central has passed on. Returns for each whether it is here now. One that is
     /// not may be welcome later, when its album or its signer's appointment has arrived.

@@ -25,7 +25,6 @@ use crdt::{Album, RolesWithout};
 
 /// Why a member gets nothing although the copy has them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Pause {
     /// What kind of op causes it.
     pub cause: PauseCause,

@@ -13,7 +13,6 @@ use crate::Engine;
 /// Ops about members by their ids, each with its hash. [`Engine::member_ops`] gives their texts, which take longer to make.
 pub type MemberOpIds = BTreeMap<Digest, HeaderHash>;
 
-#[doc(hidden)]
 impl Engine {
     /// What the central is to have: all ops about an album's members, in the copy or detached. It reads the whole history.
     pub fn member_ops_for_central(&self, id: &AlbumId) -> MemberOpIds {

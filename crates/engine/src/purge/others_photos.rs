@@ -8,13 +8,11 @@ use super::Purger;
 
 impl Purger {
     /// Those of an album, as of the last step, in the order of their files.
-    #[doc(hidden)]
     pub fn others_photos_in(&self, album: &AlbumId) -> &[PurgedUnasked] {
         self.albums.get(album).map_or(&[], |album| &album.others_photos)
     }
 
     /// Those with this file, in any album.
-    #[doc(hidden)]
     pub fn others_photos_with(&self, file: BlobHash) -> impl Iterator<Item = (AlbumId, &PurgedUnasked)> {
         self.albums.iter().flat_map(move |(id, album)| {
             let first = album.others_photos.partition_point(|photo| photo.image.hash < file);

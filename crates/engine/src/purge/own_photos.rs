@@ -11,13 +11,11 @@ use crate::Engine;
 
 impl Purger {
     /// Says whose device this is. A step learns that from the engine, but only while the user is logged in.
-    #[doc(hidden)]
     pub fn set_user(&mut self, user: UserId) {
         self.user = Some(user);
     }
 
     /// The user's photos that others have purged, that no album here shows, and that have not been set aside. They may not be here.
-    #[doc(hidden)]
     pub fn to_set_aside<'a>(
         &'a self,
         engine: &'a Engine,
@@ -27,7 +25,6 @@ impl Purger {
     }
 
     /// The same, with those that another album shows.
-    #[doc(hidden)]
     pub fn own_photos_without_copy(&self) -> impl Iterator<Item = (AlbumId, &PurgedUnasked)> {
         let photos = self
             .albums
@@ -37,25 +34,21 @@ impl Purger {
     }
 
     /// Notes that a copy of a file was set aside for a purge, durably. The shell says so again at each start.
-    #[doc(hidden)]
     pub fn note_set_aside(&mut self, file: BlobHash, purge: HeaderHash) {
         self.set_aside.entry(file).or_default().insert(purge);
     }
 
     /// Forgets that, because the copy is about to go back into the store. Returns the purges for which it was noted.
-    #[doc(hidden)]
     pub fn forget_set_aside(&mut self, file: &BlobHash) -> BTreeSet<HeaderHash> {
         self.set_aside.remove(file).unwrap_or_default()
     }
 
     /// Whether a file was set aside for purges that are no longer in force.
-    #[doc(hidden)]
     pub fn is_called_back(&self, file: &BlobHash) -> bool {
         self.set_aside.contains_key(file) && self.anybodys_photo(file).next().is_none()
     }
 
     /// Whether a copy was set aside for this purge.
-    #[doc(hidden)]
     pub fn has_set_aside(&self, photo: &PurgedUnasked) -> bool {
         self.set_aside.get(&photo.image.hash).is_some_and(|purges| purges.contains(&photo.purge))
     }
@@ -73,7 +66,6 @@ impl Purger {
     }
 
     /// What each album says in which somebody else has purged this file of the user's.
-    #[doc(hidden)]
     pub fn own_photo<'a>(&'a self, file: &'a BlobHash) -> impl Iterator<Item = &'a PurgedUnasked> {
         self.albums.values().filter_map(move |album| album.own_photos.get(file))
     }

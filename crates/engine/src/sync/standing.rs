@@ -21,7 +21,6 @@ pub enum Standing {
 /// Whether this device has received a linked peer's changes to an album. Unlike [`Standing`], it says nothing about the other
 /// direction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Reception {
     /// The comparison has not begun, or is still bringing changes.
     UnderWay,
@@ -33,7 +32,6 @@ pub enum Reception {
 
 impl Engine {
     /// How far the changes of each linked member of an album have been received.
-    #[doc(hidden)]
     pub fn receptions(&self, id: &AlbumId) -> Vec<Reception> {
         let reception_from = |peer: &PublicKey| {
             let Some(round) = self.links.round_state(peer, id) else { return Reception::UnderWay };

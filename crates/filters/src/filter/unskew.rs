@@ -105,7 +105,6 @@ impl Unskew {
     }
 
     /// The same shape in a copy of the picture that has another size. `None` if it collapses there.
-    #[doc(hidden)]
     pub fn scaled(self, picture: Shape, copy: Shape) -> Option<Unskew> {
         let scale = |value: u32, side: u32, new_side: u32| {
             ((u64::from(value) * u64::from(new_side) + u64::from(side / 2)) / u64::from(side)) as u32

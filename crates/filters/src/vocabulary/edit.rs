@@ -29,7 +29,6 @@ const SLIDERS_FROM_ZERO: [&str; 11] = [
 
 /// What a filter is in an edit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Role<'a> {
     /// Steps of the same kind replace each other.
     pub kind: &'a str,

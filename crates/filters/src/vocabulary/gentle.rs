@@ -17,7 +17,6 @@ pub const GENTLE_FILTERS: [&str; 3] = ["look", "curve", "lightness"];
 
 /// A recipe that keeps light and dark shades, in place of one that clips them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Gentler {
     /// The name of the first filter that clips.
     pub filter: String,

@@ -93,7 +93,6 @@ pub const CHOICE_LABELS: &[(&str, &str)] = &[
 
 /// A choice of the filter `look`.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Look {
     /// What people call it.
     pub label: &'static str,

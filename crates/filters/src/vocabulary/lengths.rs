@@ -16,7 +16,6 @@ const BACKDROP_SIGMA: u32 = 8000;
 
 /// The parameter of a filter that counts pixels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Length {
     /// The filter's name.
     pub filter: &'static str,

@@ -87,7 +87,6 @@ impl Wording {
 
 /// Why typed words are no recipe.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Misread {
     /// It names the step that is wrong.
     pub error: RecipeError,

@@ -159,7 +159,6 @@ pub(super) fn shrink_before(steps: &mut Vec<String>, position: usize) -> bool {
 
 /// A recipe whose effect can be seen, in place of one whose effect can hardly be seen.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Stronger {
     /// The name of the first filter that hardly shows.
     pub filter: String,

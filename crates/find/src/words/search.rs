@@ -48,7 +48,6 @@ pub struct Found {
 
 /// All that a search gives.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Answer {
     /// The hits.
     pub found: Found,

@@ -28,11 +28,9 @@ pub(crate) use lane::can_run;
 pub use leased::{
     FailureOutcome, LeaseError, fail_job, finish_job, give_back_job, release_worker, renew_lease,
 };
-#[doc(hidden)]
 pub use rounds::{ListWorkers, Retry, error_before_retry, fail_job_among, release_lost_worker};
 pub use tables::prepare;
 pub(crate) use tables::{OPEN_JOB_COLUMNS, OpenJob, lease_key};
-#[doc(hidden)]
 pub use take::take_jobs_among;
 pub use take::{DeadTask, TakeRules, TakenJobs, take_jobs, take_jobs_by};
 pub use tasks::{

@@ -28,7 +28,6 @@ pub type ListWorkers<'a> = &'a dyn Fn(&mut dyn Sql) -> Result<Vec<Worker>, DbErr
 
 /// Whether another attempt at a failed job makes sense.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Retry {
     /// The job is to blame.
     Never,

@@ -15,7 +15,6 @@ pub fn write_xmp(words: &Words) -> String {
 /// As [`write_xmp`], and says who added the photo to its album, and when (RFC 3339).
 ///
 /// That member is a `dc:contributor`. A `dc:creator` would hide the photographer whom the file itself names.
-#[doc(hidden)]
 pub fn write_xmp_with_author(words: &Words, added_by: &str, added_at: &str) -> String {
     let properties = vec![
         list("dc:contributor", "Bag", vec![element("rdf:li", added_by)]),

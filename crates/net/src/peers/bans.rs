@@ -25,7 +25,6 @@ impl Net {
     }
 
     /// Blocks every peer, or ends that. It does not change whom [`Net::block`] has blocked.
-    #[doc(hidden)]
     pub fn block_all(&self, blocks_all: bool) {
         let peers = &self.shared.peers;
         peers.change_table(|table| {

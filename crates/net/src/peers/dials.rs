@@ -212,7 +212,6 @@ impl Net {
     }
 
     /// Whether the first attempt at a wanted peer's present addresses has not ended yet.
-    #[doc(hidden)]
     pub fn has_untried_addresses(&self, peer: &PublicKey) -> bool {
         let is_untried =
             |dial: &DialState| !dial.addresses.is_empty() && dial.tried_revision != dial.revision;
@@ -220,7 +219,6 @@ impl Net {
     }
 
     /// Whether a computer at a wanted peer's address has accepted the connection, so that a link is likely to follow.
-    #[doc(hidden)]
     pub fn is_answering(&self, peer: &PublicKey) -> bool {
         self.shared.peers.read_table(|table| table.dials.get(peer).is_some_and(|dial| dial.is_answering))
     }

@@ -5,5 +5,4 @@ pub mod gate;
 pub(crate) mod offline;
 pub mod reach;
 pub mod refused;
-#[doc(hidden)]
 pub mod shut_out;

@@ -27,13 +27,11 @@ impl OfflineSwitch {
 
 impl Handle {
     /// Whether a person has cut all syncing.
-    #[doc(hidden)]
     pub fn is_offline(&self) -> bool {
         self.offline.0.load(Ordering::SeqCst)
     }
 
     /// Errors: `unreachable` if a person has cut all syncing.
-    #[doc(hidden)]
     pub fn require_online(&self) -> Result<(), Failure> {
         if self.is_offline() {
             let hint = format!("{} syncs again", messages::wording::GO_ONLINE);
@@ -43,7 +41,6 @@ impl Handle {
     }
 
     /// Cuts or restores all syncing, durably. Links take a moment to end.
-    #[doc(hidden)]
     pub async fn set_offline(&self, is_offline: bool) -> Result<(), Failure> {
         self.keep_json(SPACE, KEY, &is_offline).await?;
 

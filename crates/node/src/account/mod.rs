@@ -12,11 +12,9 @@ pub mod devices;
 pub mod display_names;
 pub mod name_keys;
 pub(crate) mod new_devices;
-#[doc(hidden)]
 pub mod program_versions;
 pub mod recovery;
 pub mod returning;
-#[doc(hidden)]
 pub mod revoke_ops;
 pub mod safety_words;
 pub(crate) mod signing_in;

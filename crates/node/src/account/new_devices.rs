@@ -44,7 +44,6 @@ impl NewDevices {
 
 impl Snapshot {
     /// The devices that are announced now, each with the time at which this home learnt of it.
-    #[doc(hidden)]
     pub fn announced_devices(&self) -> Vec<(PublicKey, u64)> {
         let mut devices = self.new_devices.announced.clone();
         devices.retain(|(device, since_ms)| {

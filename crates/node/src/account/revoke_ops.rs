@@ -23,7 +23,6 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Snapshot {
     /// The user's revoked devices, each with the albums here that lack its `revoke` op. Those that no album lacks are left out.
-    #[doc(hidden)]
     pub fn unrecorded_revocations(&self) -> Vec<(PublicKey, Vec<AlbumId>)> {
         let lacks_op = |album: &&Album, device: &PublicKey| {
             self.user().is_some_and(|me| {
@@ -68,7 +67,6 @@ impl Snapshot {
 
 impl Node {
     /// Writes the op that revokes one of the user's devices in an album. All that the album has of that device stays valid.
-    #[doc(hidden)]
     pub fn write_revoke_op(
         &mut self,
         root: &KeyPair,
@@ -85,7 +83,6 @@ impl Node {
 
     /// As [`Node::write_revoke_op`], for a revocation that this computer has known for some time. What the device has done since
     /// then is put on hold.
-    #[doc(hidden)]
     pub fn write_late_revoke_op(
         &mut self,
         root: &KeyPair,

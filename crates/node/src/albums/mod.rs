@@ -32,7 +32,6 @@ pub use crate::common::{has_quit, quitters};
 pub use clearing::clear_store;
 pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
-#[doc(hidden)]
 pub use inventory::{Gap, Inventory};
 pub use quit_lines::confirms_quit;
 pub use quitting::{Quit, files_only_of, is_hidden, quit, quit_with_progress, unheard_quits};

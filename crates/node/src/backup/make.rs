@@ -84,7 +84,6 @@ struct Named {
 }
 
 /// Whom a backup is for.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
     /// Whoever administers this computer.
@@ -94,9 +93,7 @@ pub enum Purpose {
 }
 
 /// What a backup has done because the home had lost something.
-#[doc(hidden)]
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Recovered {
     /// The names of the images whose originals the home has got back.
     pub images: Vec<String>,
@@ -137,7 +134,6 @@ pub async fn make(
 }
 
 /// As [`make`]. Also returns the names of the images whose originals the home had lost, and has got back from the backup.
-#[doc(hidden)]
 pub async fn make_for(
     purpose: Purpose,
     handle: &Handle,
@@ -150,7 +146,6 @@ pub async fn make_for(
 }
 
 /// As [`make`]. Also returns what the home had lost, and has got back from the backup.
-#[doc(hidden)]
 pub async fn make_and_recover(
     purpose: Purpose,
     handle: &Handle,

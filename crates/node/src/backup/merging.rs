@@ -26,7 +26,6 @@ use crate::run::{Handle, Node, Snapshot, rfc3339};
 use crate::shut_out::OWN_REVOCATIONS_SPACE;
 
 /// A backup of this home's account, opened for a merge.
-#[non_exhaustive]
 pub struct Merge {
     backup: Arc<Backup>,
     dir: PathBuf,

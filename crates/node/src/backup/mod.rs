@@ -23,16 +23,11 @@ use messages::{Code, Failure};
 use store::backup::BackupError;
 
 pub use make::{BackupReport, LackingImage, Purpose, make, make_for};
-#[doc(hidden)]
 pub use make::{Recovered, make_and_recover};
-#[doc(hidden)]
 pub use merging::Merge;
 pub use other_files::RESTORED_RECORD;
-#[doc(hidden)]
 pub use recipients::recipients_of;
-#[doc(hidden)]
 pub use rehearsal::{RehearsedBackup, rehearse};
-#[doc(hidden)]
 pub use restore::is_merge_due;
 pub(crate) use restore::refuse_unfinished_restore;
 pub use restore::{RestoreReport, SETTINGS_IN_HOME, restore};

@@ -23,7 +23,6 @@ const LIST: &str = "files.json";
 const ENTRY_BYTES_MAX: usize = 8192;
 /// The gallery's record says who is let in, which may have changed since the backup. So a restore gives it this name, and the
 /// next start takes over what still holds. The file is empty if there was no record.
-#[doc(hidden)]
 pub const RESTORED_RECORD: &str = "record-from-backup.json";
 
 #[derive(Serialize, Deserialize)]

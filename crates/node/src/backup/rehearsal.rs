@@ -20,7 +20,6 @@ const LOST_NAMED: usize = 5;
 
 /// What a rehearsal has found in a backup, with the parts of its household.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct RehearsedBackup {
     /// When the backup was made, in ms since 1970.
     pub made: u64,

@@ -49,7 +49,6 @@ impl Loading {
 
 impl Snapshot {
     /// `None` while albums are left out.
-    #[doc(hidden)]
     pub fn whole_home(&self) -> Option<WholeHome> {
         self.left_out.is_empty().then_some(WholeHome(()))
     }
@@ -57,14 +56,12 @@ impl Snapshot {
 
 impl Handle {
     /// Has the node load all albums and start its chores, unless it has done so. Fails: `unreachable` if the node is ending.
-    #[doc(hidden)]
     pub async fn load_whole_home(&self) -> Result<WholeHome, Failure> {
         self.loading.rest_is_needed.notify_one();
         self.wait_for_whole_home().await
     }
 
     /// As [`Handle::load_whole_home`], for background work, which is no reason to load anything.
-    #[doc(hidden)]
     pub async fn wait_for_whole_home(&self) -> Result<WholeHome, Failure> {
         let mut stages = self.loading.stage.subscribe();
         let stage = stages.wait_for(|stage| *stage != Stage::Partial).await.map(|stage| *stage);
@@ -82,7 +79,6 @@ impl Handle {
     }
 
     /// Whether the node has not yet loaded all albums and started its chores.
-    #[doc(hidden)]
     pub fn is_partly_loaded(&self) -> bool {
         *self.loading.stage.borrow() != Stage::Whole
     }

@@ -46,7 +46,6 @@ pub trait Requests: DeserializeOwned + Send + 'static {
     fn is_work(&self) -> bool;
 
     /// What the node has to load first, if it was started with one album.
-    #[doc(hidden)]
     fn need(&self) -> Need {
         Need::WholeHome
     }
@@ -255,7 +254,6 @@ fn line_of(answer: &Answer<impl Serialize>) -> Vec<u8> {
 
 /// Does what `serde_json::to_vec` does. Whoever writes a reply uses this function, because the code that writes all replies
 /// is compiled once for each type of writer.
-#[doc(hidden)]
 pub fn json_bytes(value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
     let mut line = Line(Vec::new());
     serde_json::to_writer(&mut line, value)?;

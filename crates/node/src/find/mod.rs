@@ -9,7 +9,6 @@ pub mod faces;
 pub mod index;
 mod kept;
 mod kinds;
-#[doc(hidden)]
 pub mod photo;
 pub mod places;
 pub mod scope;

@@ -82,7 +82,6 @@ pub(crate) fn tag_of_device(known: &KnownDevice) -> Option<&str> {
 }
 
 /// Whether a device is another home on this computer.
-#[doc(hidden)]
 pub fn is_on_this_computer(known: &KnownDevice) -> bool {
     tag_of_device(known) == Some(tag_of_this_computer())
 }

@@ -11,7 +11,6 @@ mod tending;
 use serde::{Deserialize, Serialize};
 
 pub use layout::{FIRST_PASSWORD, Household, PersonsHome};
-#[doc(hidden)]
 pub use measuring::{StoredFile, files_in};
 pub(crate) use moving_out::moved_out_devices;
 pub use moving_out::{note_moving_out, open_to_family};

@@ -14,7 +14,6 @@ use crate::run::Handle;
 const MARKER: &str = ".moved-out";
 
 /// Has all homes of this household open themselves. `device` is the key of the one that leaves, in hex. Blocks.
-#[doc(hidden)]
 pub fn note_moving_out(household: &Household, device: &str) -> io::Result<()> {
     let mut file =
         platform::private::file().create(true).append(true).open(household.folder().join(MARKER))?;
@@ -35,7 +34,6 @@ pub(super) fn has_somebody_moved_out(household: &Household) -> bool {
 }
 
 /// Has this home accept other computers from its next start on, wherever that is and as far as the settings there allow it.
-#[doc(hidden)]
 pub async fn open_to_family(handle: &Handle) -> Result<(), Failure> {
     handle.keep_json("node", crate::reach::HAS_INVITED_KEY, &true).await
 }

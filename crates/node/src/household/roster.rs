@@ -30,7 +30,6 @@ impl Household {
     }
 
     /// Records a person, durably.
-    #[doc(hidden)]
     pub fn note_added(&self, name: &str, user: UserId) -> io::Result<()> {
         let mut file = disk::temp_file(&self.folder())?;
         file.write_all(user.hex().as_bytes())?;
@@ -41,7 +40,6 @@ impl Household {
     }
 
     /// Records everybody who has a home here now.
-    #[doc(hidden)]
     pub fn note_present(&self) -> io::Result<()> {
         for person in self.people()? {
             if !self.entry_of(&person.name, ADDED).exists()
@@ -54,7 +52,6 @@ impl Household {
     }
 
     /// Records that a person's home was removed on purpose.
-    #[doc(hidden)]
     pub fn note_left(&self, name: &str) -> io::Result<()> {
         match disk::rename(self.entry_of(name, ADDED), self.entry_of(name, LEFT)) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -63,7 +60,6 @@ impl Household {
     }
 
     /// The accounts of those who were removed. Some may have moved in again.
-    #[doc(hidden)]
     pub fn former_users(&self) -> Vec<UserId> {
         let files = self.file_names().into_iter().filter(|file| file.ends_with(LEFT));
         files
@@ -72,7 +68,6 @@ impl Household {
     }
 
     /// Those who were added and not removed, and whose home is gone or is only a symbolic link.
-    #[doc(hidden)]
     pub fn missing_people(&self) -> Vec<PersonsHome> {
         let folder = self.folder();
 
@@ -90,7 +85,6 @@ impl Household {
 
 impl PersonsHome {
     /// Errors: `not_found` if the home is gone, or is only a symbolic link.
-    #[doc(hidden)]
     pub fn require_present(&self) -> Result<(), Failure> {
         let message = match self.path.symlink_metadata() {
             Ok(about) if about.is_dir() => return Ok(()),

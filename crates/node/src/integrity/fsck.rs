@@ -68,7 +68,6 @@ pub fn check(
 }
 
 /// As [`check`]. Also returns what was done about lost edits.
-#[doc(hidden)]
 pub fn check_and_rescue(
     path: &Path,
     lock_wait: Duration,

@@ -20,7 +20,6 @@ use crate::{albums, explain_home_error, explain_read_error, file_check, keep, va
 
 /// An original of an album or of its trash, that was not freed, and that is not on this disk.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MissingOriginal {
     pub album: String,
     pub name: String,

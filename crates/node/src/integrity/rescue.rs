@@ -24,7 +24,6 @@ const PREVIEWS_FOLDER: &str = "previews without a name";
 /// What `fsck` has done about lost edits, and what it could not do.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Rescue {
     /// How many edits were put back from checkpoints.
     pub repaired_edits: u64,
@@ -46,7 +45,6 @@ pub struct Rescue {
 
 /// An album with good edits that have no effect, because they build on lost ones.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct IncompleteAlbum {
     /// Its name, or its id if the name is lost too.
     pub album: String,

@@ -19,7 +19,6 @@ use crate::run::{Handle, Node, Snapshot};
 /// The folder of a home that has them.
 pub const FOLDER: &str = "set-aside";
 /// The names of its folders with purged photos, and with the trash of an album that was quit, end so.
-#[doc(hidden)]
 pub const ENDINGS_OF_REMOVED: [&str; 2] = ["-purged", "-trash"];
 /// A folder in it has a file of this name if it comes from the home of a person who has left the household.
 pub const MARK_OF_PERSON: &str = ".person";

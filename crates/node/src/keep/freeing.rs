@@ -34,7 +34,6 @@ pub async fn free_now(
 }
 
 /// As [`free_now`]. It also returns why vaults have given no proof, in sentences for the user.
-#[doc(hidden)]
 pub async fn free_with_reasons(
     handle: &Handle,
     blobs: BTreeSet<BlobHash>,

@@ -8,15 +8,12 @@
 //! The trash is never freed, only purged. An original stays if the only other copies are at older programs, which give no proof. If
 //! the members have several values of `/storage copies`, the lowest decides in the end.
 
-#[doc(hidden)]
 pub mod aside;
 pub(crate) mod awaited;
 mod deleting;
 pub(crate) mod fetched;
 mod freeing;
-#[doc(hidden)]
 pub mod housemates;
-#[doc(hidden)]
 pub mod later_albums;
 pub(crate) mod proofs;
 mod tending;

@@ -132,7 +132,6 @@ impl Stubs {
 
 impl Snapshot {
     /// Whether an album that is not loaded may hide a part of this file.
-    #[doc(hidden)]
     pub fn is_covered_in_left_out(&self, file: &BlobHash) -> bool {
         self.left_out.iter().any(|(_, stub)| stub.covered_photos.contains(file))
     }

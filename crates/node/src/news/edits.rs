@@ -16,7 +16,6 @@ const MERGED_KEY: &str = "merged";
 const REPLACED_FIELD: &str = "replaced";
 
 /// What a [`News::Noted`] says about an edit. Each has the hash of the edit's file.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EditNews<'a> {
     /// The photo shows this new edit.
@@ -44,7 +43,6 @@ impl<'a> EditNews<'a> {
 }
 
 /// Whether a note chooses a version that was made for it.
-#[doc(hidden)]
 pub fn is_note_of_edit(album: &Album, note: &Note) -> bool {
     let chosen = note.value.as_deref().filter(|_| note.field == Field::Top).and_then(BlobHash::from_hex);
     chosen.is_some_and(|file| album.images_of_blob(&file).iter().any(|view| view.image.at == note.at))

@@ -21,7 +21,6 @@ use crate::run::{Node, clock_ms, rfc3339};
 
 pub(crate) use album_changes::Flood;
 pub use album_changes::report_changes;
-#[doc(hidden)]
 pub use edits::{EditNews, is_note_of_edit};
 pub use held::why_held;
 pub use roles::ToldMembership;

@@ -14,7 +14,6 @@ const WITH_DIGITS: &str = "because another image has the same name";
 const WITHOUT_DIGITS: &str = "because an earlier image of that name was removed";
 
 /// The sentence for the user, if these facts have changed the name of a photo of theirs by coming or going.
-#[doc(hidden)]
 pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<FactId>) -> Option<String> {
     let mut renamed: Vec<ImageView> =
         changed.iter().filter_map(|id| displaced_by(album, id, changed)).collect();
@@ -38,7 +37,6 @@ pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<Fac
 }
 
 /// Whether a warning is one of [`changed_names_text`].
-#[doc(hidden)]
 pub fn is_about_changed_names(text: &str) -> bool {
     text.starts_with("your ") && [WITH_DIGITS, WITHOUT_DIGITS].iter().any(|reason| text.contains(reason))
 }

@@ -20,7 +20,6 @@ use engine::Standing;
 use messages::{Failure, News};
 use tokio::sync::Notify;
 
-#[doc(hidden)]
 pub use self::merging::{Merger, Merging};
 pub use self::record::{Channel, NotShown};
 use self::record::{Findings, Record};

@@ -17,7 +17,6 @@ const NAME_CHARS_MAX: usize = 60;
 
 /// A way to tell the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Channel {
     /// Open prompts and galleries. The other ways follow this one.
     News,
@@ -29,7 +28,6 @@ pub enum Channel {
 
 /// How many of the user's changes in an album are overruled.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NotShown {
     pub album: String,
     /// What `--album` takes for it.

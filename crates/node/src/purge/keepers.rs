@@ -27,7 +27,6 @@ const READING_POLL: Duration = Duration::from_millis(20);
 
 /// Photos of one album that this user first added, that others have purged, and that this computer lacks.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PurgedByOthers {
     pub album: String,
     pub images: Vec<String>,
@@ -38,7 +37,6 @@ pub struct PurgedByOthers {
 
 /// The files of one folder that are set aside for the member who first added them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct KeptFor {
     pub folder: String,
     pub user: String,

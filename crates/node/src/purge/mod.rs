@@ -6,10 +6,8 @@
 //! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
 mod confirmations;
-#[doc(hidden)]
 pub mod for_adders;
 mod index_rows;
-#[doc(hidden)]
 pub mod keepers;
 pub(crate) mod own_photos;
 mod removed_files;

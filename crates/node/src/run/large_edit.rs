@@ -138,7 +138,6 @@ impl LargeEdit {
     }
 
     /// Stores the command's origin together with its ops.
-    #[doc(hidden)]
     pub fn with_origin(mut self, origin: Origin) -> Self {
         self.writes.extend(origin.mark(self.album, self.command));
         self

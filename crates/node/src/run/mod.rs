@@ -23,7 +23,6 @@ mod large_edit;
 mod links;
 mod origin;
 mod peer_requests;
-#[doc(hidden)]
 pub mod rest;
 mod small_values;
 mod snapshot;

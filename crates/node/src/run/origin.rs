@@ -16,7 +16,6 @@ pub(crate) const BACKGROUND_SPACE: &str = "background-commands";
 
 /// What has caused a command. It has no default, so that each new writer has to choose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Origin {
     /// The user has typed it, pressed a button for it, or has it in a script.
     Person,
@@ -30,7 +29,6 @@ fn key_of(album: AlbumId, command: HeaderHash) -> Vec<u8> {
 
 impl Node {
     /// Adds facts and removes others, as one command of this user.
-    #[doc(hidden)]
     pub fn write_draft(
         &mut self,
         origin: Origin,
@@ -49,7 +47,6 @@ impl Node {
     }
 
     /// Takes a command back, or brings images back from the trash, as one command of this user.
-    #[doc(hidden)]
     pub fn write_revision(
         &mut self,
         origin: Origin,
@@ -100,7 +97,6 @@ impl Origin {
 
 impl Snapshot {
     /// A function that tells the origin of this device's commands in an album. Blocks, so call it off the loop.
-    #[doc(hidden)]
     pub fn origins(&self, album: AlbumId) -> impl Fn(HeaderHash) -> Origin + '_ {
         // The album has a command at once, while its mark may still be queued. An empty batch waits for the queue. If that
         // fails, the command is not stored either.

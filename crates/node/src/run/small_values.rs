@@ -38,7 +38,6 @@ impl Node {
     }
 
     /// Completes when the database has stored or refused what is queued now.
-    #[doc(hidden)]
     pub fn queued_writes(&self) -> tokio::sync::oneshot::Receiver<()> {
         let (sender, finished) = tokio::sync::oneshot::channel();
         let tell_of_end = move |_outcome: Result<(), CommitError>| {

@@ -6,5 +6,4 @@ pub mod declined;
 pub mod delivery;
 pub mod disk_room;
 pub(crate) mod small_blobs;
-#[doc(hidden)]
 pub mod unlisted;

@@ -53,7 +53,6 @@ impl Successions {
 }
 
 impl crate::run::Handle {
-    #[doc(hidden)]
     pub fn successions(&self) -> &Successions {
         &self.successions
     }
@@ -115,7 +114,6 @@ pub(crate) fn on_changes(node: &Node, album: AlbumId) {
 
 impl Snapshot {
     /// The album that this home uses instead of this one, or else this one.
-    #[doc(hidden)]
     pub fn followed(&self, album: AlbumId) -> AlbumId {
         match self.engine.shelf(&album) {
             Some(Shelf::Archive { followed }) => followed,
@@ -124,7 +122,6 @@ impl Snapshot {
     }
 
     /// The archives on this computer that the user has left for this album.
-    #[doc(hidden)]
     pub fn archives_of(&self, album: AlbumId) -> Vec<AlbumId> {
         let archives =
             self.engine.shelves().filter(|(_, shelf)| *shelf == Shelf::Archive { followed: album });
@@ -135,7 +132,6 @@ impl Snapshot {
     }
 
     /// Those of them that it continues, the last one first.
-    #[doc(hidden)]
     pub fn predecessors_of(&self, album: AlbumId) -> Vec<AlbumId> {
         let archives = self.archives_of(album);
         let earlier = |id: &AlbumId| self.engine.album(id)?.continues().filter(|it| archives.contains(it));
@@ -144,7 +140,6 @@ impl Snapshot {
     }
 
     /// `trip@alice`
-    #[doc(hidden)]
     pub fn name_with_owner(&self, album: &Album) -> String {
         format!("{}@{}", album.name(), album.owner().map(|owner| self.name_of(&owner)).unwrap_or_default())
     }

@@ -172,7 +172,6 @@ fn introduce_without_common_central(node: &mut Node) {
 
 /// Writes an empty op into an album that has none of this device. Without a common central, members learn a device's key only from
 /// its ops, and they need it to find the device.
-#[doc(hidden)]
 pub fn write_first_op(node: &mut Node, id: AlbumId) {
     let (Some(album), Some(me)) = (node.engine.album(&id), node.engine.me()) else { return };
     let (last_seq, _) = album.last_seq(&me.author.actor());

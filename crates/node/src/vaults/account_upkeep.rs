@@ -42,12 +42,10 @@ struct LastTry {
 
 impl Vaults {
     /// Until this is called, no account file is written.
-    #[doc(hidden)]
     pub fn use_settings(&self, settings: HomeSettings) {
         lock(&self.0).home_settings = Some(settings);
     }
 
-    #[doc(hidden)]
     pub fn home_settings(&self) -> Option<HomeSettings> {
         lock(&self.0).home_settings.clone()
     }
@@ -153,7 +151,6 @@ impl Library {
     }
 
     /// Deletes the files of all of this user's computers. Call it after [`Library::forget`].
-    #[doc(hidden)]
     pub async fn delete_account_files(&self, handle: &Handle) -> Result<()> {
         let turn = lock(&handle.vaults.0).account_turn.clone();
         let _turn = turn.lock().await;

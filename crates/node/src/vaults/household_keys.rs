@@ -66,7 +66,6 @@ impl People {
 }
 
 /// Brings the libraries up to date if the household has changed, or the last look was long ago.
-#[doc(hidden)]
 pub async fn update_spare_keys_if_due(handle: &Handle) {
     let libraries = handle.vaults.libraries();
     if libraries.is_empty() || handle.is_offline() {
@@ -115,7 +114,6 @@ fn report(handle: &Handle, library: &Library, result: Result<()>) {
 
 impl Library {
     /// Why the keys of the household may not be up to date in it. `home` is this node's.
-    #[doc(hidden)]
     pub fn spare_key_failure(&self, handle: &Handle, home: &Path) -> Option<Failure> {
         let failure = lock(&handle.vaults.0).key_failures.get(&self.id).cloned();
         if failure.is_some() || Household::person_of(home).is_some() {
@@ -160,7 +158,6 @@ impl Library {
     }
 
     /// Writes the files of the person who has this home, unless they are right. `handle` is the first home's.
-    #[doc(hidden)]
     pub async fn keep_spare_key(&self, handle: &Handle, home: &Path) -> Result<()> {
         let owner = own_account(handle).await?;
         let receipt = self.receipt_in(home);

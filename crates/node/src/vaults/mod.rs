@@ -56,9 +56,7 @@ use engine::{Engine, VaultStock};
 use messages::Failure;
 use tokio_util::task::AbortOnDropHandle;
 
-#[doc(hidden)]
 pub use account_file::{AccountFile, KeptAccount, SettingValues};
-#[doc(hidden)]
 pub use account_upkeep::{HomeSettings, update_account_files};
 pub use files::patiently;
 pub use guests::{InviteLink, LinkState, keep_until_admitted, links_of};
@@ -68,9 +66,7 @@ pub use library::Library;
 pub(crate) use log::stored_contents;
 pub use opening::Site;
 pub(crate) use own_albums::keep_searching;
-#[doc(hidden)]
 pub use own_albums::{Effort, search_for_own_albums};
-#[doc(hidden)]
 pub use rehearsal::{Rehearsal, RehearsedFolder, rehearse_in_folder};
 pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};

@@ -125,7 +125,6 @@ impl Vaults {
     }
 
     /// How many albums of this user in a library the key of this computer does not open.
-    #[doc(hidden)]
     pub fn closed_album_count(&self, library: &Library) -> u64 {
         lock(&self.0).searches.records.get(&library.id).map_or(0, Record::closed_album_count) as u64
     }

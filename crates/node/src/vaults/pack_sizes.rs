@@ -41,7 +41,6 @@ impl Vault {
     }
 
     /// Has the next exchange list the packs, since a person is about to be told that the vault is complete.
-    #[doc(hidden)]
     pub fn ask_for_listing(&self) {
         self.handle.vaults.change_in_memory((self.album, self.id), |choices| choices.listed = None);
     }
@@ -72,7 +71,6 @@ impl Vault {
     }
 
     /// Finds out which packs to blame for photos that did not come, and remembers that. It needs no visit that can write.
-    #[doc(hidden)]
     pub async fn account_for_missing_photos(&self) -> Result<()> {
         self.ask_for_listing();
         if let Err(failure) = Box::pin(self.list_packs_if_due()).await {

@@ -15,7 +15,6 @@ pub(super) const FOLDER: &str = "household/";
 pub(super) const BYTES_MAX: u64 = 16 << 10;
 
 /// What a library knows of a person of the household.
-#[doc(hidden)]
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SpareKey {
     pub name: String,

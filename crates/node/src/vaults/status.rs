@@ -231,7 +231,6 @@ impl Vault {
     }
 
     /// Whether this node has read all of its log, and the last try has worked.
-    #[doc(hidden)]
     pub fn is_read_in_full(&self) -> bool {
         let state = self.state();
         let has_unreadable_files = state.catalog.unreadable().count() > 0;
@@ -262,7 +261,6 @@ impl Vault {
     }
 
     /// The originals of the album and of its trash that it does not have.
-    #[doc(hidden)]
     pub fn lacking_originals(&self) -> Vec<BlobHash> {
         let lacking = self.state().lacking.clone();
         lacking.iter().filter(|file| !file.is_preview).map(|file| file.blob).collect()

@@ -28,7 +28,6 @@ pub(super) fn is_trusted_with_library(
 }
 
 impl Vault {
-    #[doc(hidden)]
     pub async fn set_trusted(&self, is_trusted: bool) -> Result<()> {
         let address = self.place().address;
         let change = |choices: &mut Choices| {
@@ -41,7 +40,6 @@ impl Vault {
 
 impl Library {
     /// Replaces what was said of its single vaults.
-    #[doc(hidden)]
     pub async fn set_trusted(&self, handle: &Handle, is_trusted: bool) -> Result<()> {
         let address = is_trusted.then(|| self.place.address.clone());
         choose(handle, (ALL_ALBUMS, self.id), |choices| choices.trusted = address).await?;
@@ -65,7 +63,6 @@ impl Library {
     }
 
     /// As [`Vault::is_on_own_disk`]. Errors: `unreachable` if it is not there now.
-    #[doc(hidden)]
     pub async fn is_on_own_disk(&self, handle: &Handle) -> Result<bool> {
         handle.require_online()?;
         if Library::marker_at(&self.place).await?.is_none() {

@@ -10,7 +10,6 @@ use tempfile::NamedTempFile;
 /// Makes an empty temporary file a clone of `source`. It keeps its own permissions, and is not synced.
 ///
 /// Returns false if that is not possible, for whatever reason. The file is then still empty, and the caller copies the bytes.
-#[doc(hidden)]
 pub fn clone_into(source: &Path, temp: &mut NamedTempFile) -> io::Result<bool> {
     // Opening a pipe would wait for its writer.
     if source.is_file() && try_to_clone(source, temp).is_ok() {

@@ -5,13 +5,11 @@ use std::io;
 use std::path::Path;
 
 /// Gives a folder a label.
-#[doc(hidden)]
 pub fn set_label(folder: &Path, label: &str) -> io::Result<()> {
     system::set(folder, label)
 }
 
 /// Whether a folder has this label.
-#[doc(hidden)]
 pub fn has_label(folder: &Path, label: &str) -> bool {
     system::has(folder, label)
 }

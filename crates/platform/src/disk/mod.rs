@@ -12,19 +12,13 @@ mod status_time;
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
 
-#[doc(hidden)]
 pub use cloning::clone_into;
-#[doc(hidden)]
 pub use identity::{disk_number, may_share_disk};
-#[doc(hidden)]
 pub use labels::{has_label, set_label};
-#[doc(hidden)]
 pub use mounts::{is_unmounted, mount_point};
-#[doc(hidden)]
 pub use moving::move_without_replacing;
 pub use network::network_file_system;
 pub use shared_sync::SharedSync;
-#[doc(hidden)]
 pub use status_time::status_time;
 pub use system::*;
 

@@ -4,7 +4,6 @@ use std::io;
 use std::path::Path;
 
 /// Renames a file. Fails with `AlreadyExists` if something has the new name.
-#[doc(hidden)]
 pub fn move_without_replacing(from: &Path, to: &Path) -> io::Result<()> {
     // Some disks refuse the flag, each with an error of its own. Any other cause will fail the second way too.
     #[cfg(any(target_os = "linux", target_os = "macos"))]

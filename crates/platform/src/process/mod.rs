@@ -23,7 +23,6 @@ pub use programs::{installed_program, is_installed};
 pub use system::*;
 #[cfg(unix)]
 pub(crate) use tied::between_starts;
-#[doc(hidden)]
 pub use tied::{Tied, start_tied, start_tied_async};
 
 /// A path that starts the running program once more. On Linux it does so even if an update has replaced the program's file.

@@ -97,7 +97,6 @@ struct Part {
 
 impl Ledger {
     /// Whether these bytes are the last root that it knows of.
-    #[doc(hidden)]
     pub fn knows_root(&self, root: &[u8]) -> bool {
         self.root == digest(root)
     }

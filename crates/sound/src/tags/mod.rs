@@ -47,7 +47,6 @@ impl Tags {
     }
 
     /// Whether there is neither a text nor a cover.
-    #[doc(hidden)]
     pub fn is_empty(&self) -> bool {
         self.comments.is_empty() && self.cover.is_none()
     }

@@ -13,7 +13,6 @@ use crate::Hash;
 use crate::db::snapshot;
 
 /// The space and the key of a database's lineage.
-#[doc(hidden)]
 pub const LINEAGE: (&str, &[u8]) = ("backup", b"lineage");
 
 /// What an earlier state has that the new one has not.

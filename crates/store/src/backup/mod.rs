@@ -28,10 +28,8 @@ use std::path::{Path, PathBuf};
 
 use crate::{Hash, files};
 
-#[doc(hidden)]
 pub use comparing::LINEAGE;
 pub use copy::{Copied, Flaw, OnProgress};
-#[doc(hidden)]
 pub use read::HistoryState;
 pub use read::{Backup, FileState};
 pub use write::NewBackup;
@@ -39,7 +37,6 @@ pub use write::NewBackup;
 /// Name of the home's database in a state.
 pub const DATABASE: &str = "calotype.db";
 /// Name of its second copy, which has the same bytes. The backups of earlier releases have none.
-#[doc(hidden)]
 pub const SPARE_DATABASE: &str = "calotype-copy.db";
 /// The name of the file that marks a backup begins with this, and goes on with the device.
 const MARK_PREFIX: &str = "calotype-backup-";
@@ -58,7 +55,6 @@ pub fn is_backup(path: &Path) -> bool {
 }
 
 /// Whether a backup has a finished state with a database. Without one, a restore brings no album. It reads no file, and takes no lock.
-#[doc(hidden)]
 pub fn has_state(path: &Path) -> bool {
     let names = names_in(path).unwrap_or_default();
     let mut states = names.iter().filter(|name| StateName::parse(name).is_some());
@@ -68,13 +64,11 @@ pub fn has_state(path: &Path) -> bool {
 }
 
 /// Whether a file of this name marks its folder as a backup.
-#[doc(hidden)]
 pub fn is_mark(name: &std::ffi::OsStr) -> bool {
     name.as_encoded_bytes().starts_with(MARK_PREFIX.as_bytes())
 }
 
 /// Whether a mark is that of the device with this key. The mark has the key's first hex digits.
-#[doc(hidden)]
 pub fn is_mark_of(name: &std::ffi::OsStr, device: &str) -> bool {
     let digits = name.to_str().and_then(|name| name.strip_prefix(MARK_PREFIX)?.strip_suffix(".txt"));
     digits.is_some_and(|digits| device.starts_with(digits))

@@ -30,7 +30,6 @@ pub enum FileState {
 
 /// How the two copies of the database were found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct HistoryState {
     /// Whether one of them was sound.
     pub is_whole: bool,
@@ -84,7 +83,6 @@ impl Backup {
     }
 
     /// Compares a file of the state with its checksum.
-    #[doc(hidden)]
     pub fn check_file(&self, name: &str) -> FileState {
         let path = self.state_folder().join(name);
         let expected = self.checksums.as_ref().and_then(|checksums| checksums.files.get(name));
@@ -100,7 +98,6 @@ impl Backup {
 
     /// Calls `on_op(album, hash, bytes)` for each good op of the database. If its first copy is damaged, the second is read too, so an
     /// op may come more than once. Signatures are not checked.
-    #[doc(hidden)]
     pub fn read_ops(&self, on_op: &mut dyn FnMut(Hash, Hash, &[u8])) -> HistoryState {
         let mut history = HistoryState::default();
 
@@ -119,7 +116,6 @@ impl Backup {
     }
 
     /// The small values of one space in both copies of the database, unchecked.
-    #[doc(hidden)]
     pub fn values_in(&self, space: &str) -> BTreeSet<Vec<u8>> {
         let read = |name| snapshot::values_in(&self.state_folder().join(name), space).unwrap_or_default();
 
@@ -127,7 +123,6 @@ impl Backup {
     }
 
     /// Where the backup has a blob, if it has it. What is read there is not checked.
-    #[doc(hidden)]
     pub fn path_of_blob(&self, hash: &Hash) -> PathBuf {
         self.top.join(blob_path(hash))
     }
@@ -158,7 +153,6 @@ impl Backup {
     }
 
     /// Copies a file that was added by its content durably to `dest` in a home, unless it is damaged.
-    #[doc(hidden)]
     pub fn restore_by_content(
         &self,
         hash: &Hash,

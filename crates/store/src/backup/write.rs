@@ -124,7 +124,6 @@ impl NewBackup {
     }
 
     /// The same without some small values, which never reach the backup's disk. `is_left_out` gets the space and the key of each.
-    #[doc(hidden)]
     pub fn add_home_database_without(
         &mut self,
         is_left_out: &dyn Fn(&str, &[u8]) -> bool,
@@ -178,7 +177,6 @@ impl NewBackup {
     }
 
     /// The albums of which the earlier state has ops that the database that was just added has not.
-    #[doc(hidden)]
     pub fn albums_with_ops_left_out(&mut self) -> Result<BTreeSet<Hash>, BackupError> {
         let Some(earlier) = self.earlier_database()? else { return Ok(BTreeSet::new()) };
 
@@ -187,7 +185,6 @@ impl NewBackup {
     }
 
     /// The hashes and bytes of an album's good ops in the earlier state, in the order in which they were stored.
-    #[doc(hidden)]
     pub fn earlier_ops(&self, album: &Hash) -> Result<Vec<(Hash, Vec<u8>)>, BackupError> {
         let Some(earlier) = self.earlier_database()? else { return Ok(Vec::new()) };
 
@@ -201,7 +198,6 @@ impl NewBackup {
     }
 
     /// Says that the user has quit an album, so that its ops are no reason to keep the earlier state.
-    #[doc(hidden)]
     pub fn give_up_album(&mut self, album: Hash) {
         self.given_up.insert(album);
     }
@@ -292,7 +288,6 @@ impl NewBackup {
     }
 
     /// Copies those of these blobs that another home has and the backup lacks.
-    #[doc(hidden)]
     pub fn add_blobs_of_sibling(
         &mut self,
         home: &Path,
@@ -309,14 +304,12 @@ impl NewBackup {
     }
 
     /// Where the backup has a blob, if it has it. What is read there is not checked.
-    #[doc(hidden)]
     pub fn path_of_blob(&self, hash: &Hash) -> PathBuf {
         self.path.join(blob_path(hash))
     }
 
     /// Copies any file among the blobs, without making it a blob of the restored home. Returns its hash, or why it cannot be
     /// taken; `None` if it was stopped.
-    #[doc(hidden)]
     pub fn add_by_content(
         &self,
         from: &Path,
@@ -353,7 +346,6 @@ impl NewBackup {
     }
 
     /// A file of the earlier state, unchecked.
-    #[doc(hidden)]
     pub fn read_earlier(&self, name: &str) -> Option<Vec<u8>> {
         let state = StateName::newest(&names_in(&self.states).ok()?)?;
         fs::read(self.states.join(state.text()).join(name)).ok()
@@ -394,7 +386,6 @@ impl NewBackup {
     }
 
     /// As [`NewBackup::finish`]. Returns the folder of an earlier state that is kept, because it may have more than the new one.
-    #[doc(hidden)]
     pub fn finish_and_tell(mut self, seconds: u64) -> Result<Option<PathBuf>, BackupError> {
         let names = names_in(&self.states)?;
         let number = StateName::newest(&names).map_or(1, |newest| newest.number.saturating_add(1));

@@ -43,7 +43,6 @@ pub struct AsideFolder {
 }
 
 /// One file that is set aside, in this home or in another of its household.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct AsideFile {
     /// Where it is.
@@ -113,7 +112,6 @@ impl Aside {
 
     /// Sets a file aside durably: the one at `source`, which is moved, or else a copy of the blob. If the folder has the same bytes
     /// under this name already, as after a crash, it does not get them twice.
-    #[doc(hidden)]
     pub fn keep(
         &self,
         hash: &Hash,
@@ -149,7 +147,6 @@ impl Aside {
     }
 
     /// Adds a line to a text file, durably.
-    #[doc(hidden)]
     pub fn keep_line(&self, folder: &str, name: &str, line: &str) -> io::Result<()> {
         let directory = self.make_folder(folder)?;
         let mut file =
@@ -161,7 +158,6 @@ impl Aside {
     }
 
     /// Reads a file, and returns its hash.
-    #[doc(hidden)]
     pub fn hash_of(path: &Path) -> io::Result<Hash> {
         // Opening a pipe would wait for ever.
         if !path.metadata()?.is_file() {
@@ -171,7 +167,6 @@ impl Aside {
     }
 
     /// Makes sure that the store has a sound copy of a file, durably. Returns false if the file no longer has its hash.
-    #[doc(hidden)]
     pub fn copy_to_store(&self, file: &AsideFile) -> io::Result<bool> {
         let hash = Aside::hash_of(&file.path)?;
         if hash != file.hash {
@@ -243,7 +238,6 @@ impl Aside {
     }
 
     /// Deletes one of the [`Aside::folders`].
-    #[doc(hidden)]
     pub fn delete_with(&self, permit: Permit, folder: &Path) -> io::Result<()> {
         match self.paths().iter().any(|path| path == folder) {
             true => permit.remove_folder(folder),
@@ -259,7 +253,6 @@ impl Aside {
     }
 
     /// To be called at each start, and now and then.
-    #[doc(hidden)]
     pub fn tend(&self) {
         // A crash or a full disk may have kept `sync` from doing this.
         self.unshare();

@@ -100,7 +100,6 @@ impl Blobs {
     }
 
     /// As [`Blobs::remove_copies`], with the permit for the blobs themselves.
-    #[doc(hidden)]
     pub fn remove_copies_with(&self, permit: Permit, hashes: &BTreeSet<Hash>) -> io::Result<()> {
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
         for copy in self.unchanged_copies().filter(|copy| hashes.iter().any(|hash| is_copy_of(copy, hash))) {
@@ -127,7 +126,6 @@ impl Blobs {
     }
 
     /// Removes the copies that were not handed out for a day, also those of long films, which take long to read.
-    #[doc(hidden)]
     pub fn remove_old_copies(&self) {
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
         remove_unused_copies(self, COPY_LIFETIME, u64::MAX);

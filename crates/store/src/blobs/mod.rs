@@ -135,7 +135,6 @@ impl Blobs {
 
     /// [`Blobs::import_many`] for blobs that may come with the file from which they were read. Where the file system can, and
     /// that file has the same bytes, the blob is a clone of it and takes no room.
-    #[doc(hidden)]
     pub fn import_or_clone(&self, blobs: Vec<(Vec<u8>, Option<PathBuf>)>) -> Vec<Result<Blob, BlobError>> {
         let mut group = import::ImportGroup::new(self, blobs.len());
         for (bytes, source) in blobs {
@@ -209,7 +208,6 @@ impl Blobs {
     }
 
     /// Removes a blob. Returns false if it was not here.
-    #[doc(hidden)]
     pub fn remove_with(&self, permit: Permit, hash: &Hash) -> Result<bool, BlobError> {
         self.lists.forget(hash);
         let list = self.paths.list(hash);

@@ -40,7 +40,6 @@ impl Siblings {
     }
 
     /// The siblings' files of a blob.
-    #[doc(hidden)]
     pub fn files_of(&self, hash: &Hash) -> Vec<PathBuf> {
         let files = (self.list)().into_iter().map(|home| home.join(backup::blob_path(hash)));
         files.filter(|file| file.is_file()).collect()
@@ -147,7 +146,6 @@ impl Blobs {
 
     /// Replaces a blob by a link to a sibling's equal file, as is needed after the homes were copied to another disk. If that
     /// fails, the home keeps its own copy.
-    #[doc(hidden)]
     pub fn share_with_siblings(&self, hash: &Hash) {
         let Some(siblings) = &self.paths.siblings else { return };
 

@@ -110,7 +110,6 @@ impl Blobs {
 
     /// [`Blobs::stage`] for a whole file, as a clone that takes no room. `None` if the file system cannot clone it, or if it does
     /// not have this size.
-    #[doc(hidden)]
     pub fn stage_clone(&self, path: &Path, size: u64) -> Result<Option<StagedBlob>, BlobError> {
         if size > FILM_BYTES_MAX {
             return Err(BlobError::TooLarge { path: path.into(), bytes: size });

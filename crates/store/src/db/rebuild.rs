@@ -35,7 +35,6 @@ impl Db {
 
     /// As [`Db::rebuild`], with good ops from another source. They are stored first and in their order, because an album is read in
     /// the order of its rows. Also returns how many of them the old database could not give.
-    #[doc(hidden)]
     pub fn rebuild_with(home: &Home, spare_ops: &[Write]) -> Result<(Rebuilt, u64), OpenError> {
         let path = home.database();
         let open_error = |source: io::Error| match files::is_full(&source) {

@@ -57,7 +57,6 @@ impl Home {
 
     /// As [`Home::open`], but it also opens a home whose database is empty while its log is not. The log cannot be read without the
     /// database, and SQLite would delete it. So it is moved to `bad/`.
-    #[doc(hidden)]
     pub fn open_for_repair(path: &Path, wait: Duration) -> Result<Home, HomeError> {
         let home = Self::open_checked(path, wait, |_| Ok(()))?;
 
@@ -117,7 +116,6 @@ impl Home {
 
     /// Whether the folder is no longer at its path, because it was moved or deleted, or its disk was taken away. The answer may be
     /// some seconds late. This never waits for a network disk.
-    #[doc(hidden)]
     pub fn is_gone(&self) -> bool {
         match &self.inner.lease {
             Some(lease) => lease.is_home_gone(),

@@ -51,7 +51,6 @@ pub struct Carrying<'a> {
 
 /// The next edit of the successor. After it is written, plan again: the carried trash, for one, is then removed for older programs.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Plan {
     /// It needs no higher role than the writer has. Its facts must stay in their order.
     pub draft: Draft,

@@ -123,7 +123,6 @@ impl<'a> Naming<'a> {
 
 impl Person {
     /// The notes that say once more what a field says of them now: in a file, or else in the whole album.
-    #[doc(hidden)]
     pub fn repeat(&self, album: &Album, field: Field, file: Option<BlobHash>, at: u64) -> Vec<Note> {
         let repeated = self.keys.iter().filter_map(|key| {
             let value = album.live.notes.value(&album.graph, file.unwrap_or(super::THE_ALBUM), field, key);

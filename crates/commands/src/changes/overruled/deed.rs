@@ -11,7 +11,6 @@ pub(super) const VERSION: &str = "version";
 
 /// Its texts are as their author wrote them, and must be cleaned before they are shown.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct WorkDeed {
     /// The field of a note; or `stars`, `image`, `version`, `album`, `chat` or `other`.
     pub field: String,

@@ -9,7 +9,6 @@ use crate::prelude::*;
 const LISTED_MAX: usize = 3;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TouchedWork {
     pub user: String,
     pub fate: LaterFate,

@@ -16,7 +16,6 @@ const AT_PHOTO_MAX: usize = 20;
 
 /// One overruled change. In a list of commands or photos, it stands for all of that command or photo.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OverruledWork {
     /// Id of its command, hex.
     pub command: String,
@@ -173,7 +172,6 @@ fn author_of_winner(album: &Album, work: &Overruled) -> Option<UserId> {
 /// The added key of the replies that list such changes, and have no other.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct OverruledKeys {
     /// Changes that do not show because they lost a conflict.
     #[serde(skip_serializing_if = "Vec::is_empty")]

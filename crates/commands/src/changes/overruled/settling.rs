@@ -8,7 +8,6 @@ use super::deed::name_of;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Settlement {
     /// The value that has lost.
     pub use_this: RivalValue,
@@ -17,7 +16,6 @@ pub struct Settlement {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RivalValue {
     pub value: Option<String>,
     /// The name of the image that the command takes: the photo, or the version to show.

@@ -8,7 +8,6 @@ use crate::cli::{aliases, command_line};
 use crate::selection::image_choice::looks_like_pattern;
 
 /// The words that were meant by those of a refused line, without the slash. `None` if there is no guess, or more than one.
-#[doc(hidden)]
 pub fn sole_guess(words: &[String]) -> Option<Vec<String>> {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let (first, arguments) = words.split_first()?;

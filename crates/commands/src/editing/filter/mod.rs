@@ -43,7 +43,6 @@ use crate::prelude::*;
 use crate::selection::image_choice::looks_like_pattern;
 use crate::selection::select::{FilterChoice, SelectFlags};
 
-#[doc(hidden)]
 pub use self::edit::EditPhotos;
 pub(crate) use self::edit::{Attention, merging};
 pub(crate) use self::flags::EditKind;

@@ -150,7 +150,6 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
 /// The added keys of `stage`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct StageKeys {
     /// The photo whose edit is on the stage, if the album shows that edit.
     #[serde(skip_serializing_if = "Option::is_none")]

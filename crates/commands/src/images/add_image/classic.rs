@@ -170,7 +170,6 @@ impl Command for AddClassic {
 
 impl AddedImages {
     /// The reply to one `NAME HASH SIZE`. An entry that the album had under that name has got a new dot.
-    #[doc(hidden)]
     pub fn into_reply_for_entry(self) -> Reply {
         let known = self.already.first().filter(|known| known.path == known.name);
         let added_again = known.map(|known| known.name.clone());

@@ -133,7 +133,6 @@ impl AddedImages {
     }
 
     /// Why the file with this path has failed or was left out on purpose, if that is so.
-    #[doc(hidden)]
     pub fn reason_against(&self, path: &str) -> Option<&str> {
         if let Some(failed) = self.failed.iter().find(|failed| failed.path == path) {
             return Some(&failed.message);

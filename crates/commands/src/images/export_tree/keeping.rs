@@ -28,7 +28,6 @@ const RETRY_MAX: Duration = Duration::from_secs(30 * 60);
 const DISK_RETRY_MAX: Duration = Duration::from_secs(30);
 
 /// Keeps the folder of the setting current until the node ends. Does nothing if there is none.
-#[doc(hidden)]
 pub fn keep_export_folder(node: &Handle, settings: &Settings) {
     let Some(dir) = settings.export_folder() else { return };
     let job = Job { name: dir.display().to_string(), ..Job::new(JobKind::Export, EXPORT_FOLDER_JOB) };

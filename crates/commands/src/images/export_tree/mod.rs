@@ -42,7 +42,6 @@ use crate::common::covering;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct ExportTree {
     dir: PathBuf,
     /// Set if the first home of the household asks.

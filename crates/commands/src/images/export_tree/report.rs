@@ -12,7 +12,6 @@ use crate::prelude::*;
 const NAMED_MAX: usize = 5;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct TreeReport {
     pub(super) dir: String,
     pub(super) albums: Vec<AlbumReport>,

@@ -43,7 +43,6 @@ impl HouseholdPerson {
     }
 
     /// The same, with the cautions that came with the health.
-    #[doc(hidden)]
     pub fn note_state_with(
         &mut self,
         list: ConnectionList,
@@ -54,7 +53,6 @@ impl HouseholdPerson {
     }
 
     /// The same from the reply to `Health`, with all of its added keys.
-    #[doc(hidden)]
     pub fn note_reply(&mut self, list: ConnectionList, reply: Reply) -> Result<LibraryHealth> {
         let keys: HealthKeys = reply.keys()?;
         let health = LibraryHealth::try_from(reply)?;

@@ -2,13 +2,11 @@
 
 use crate::prelude::*;
 
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TakeOverHome {
     pub home: PathBuf,
 }
 
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TakenOver {
     /// The files that were set aside there, and that this home's store has now.

@@ -31,7 +31,6 @@ const COMPARE_INTERVAL: Duration = Duration::from_millis(500);
 #[command(after_help = "Example:
   calotype online
   /online")]
-#[non_exhaustive]
 pub struct Online {}
 
 impl Online {

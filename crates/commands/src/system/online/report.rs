@@ -20,7 +20,6 @@ const SHOWN_MAX: usize = 2;
 const EFFECTS_MAX: usize = 2;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OnlineReport {
     pub was_offline: bool,
     /// The albums in which something was done on either side.
@@ -28,7 +27,6 @@ pub struct OnlineReport {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AlbumExchange {
     pub album: String,
     /// The members and vaults that are known to have all of the album's changes. Files may still be on their way.
@@ -40,7 +38,6 @@ pub struct AlbumExchange {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangeList {
     pub count: u64,
     /// The last few, the oldest first.

@@ -31,7 +31,6 @@ const EVERYDAY_COMMANDS: [(&str, &str); 17] = [
 const MERGING_COMMANDS: [&str; 6] = ["add-user", "offline", "online", "why", "log", "get-or-set"];
 
 /// The names of all commands on the first page, in kebab-case.
-#[doc(hidden)]
 pub fn everyday_commands() -> impl Iterator<Item = &'static str> {
     EVERYDAY_COMMANDS.into_iter().map(|(name, _)| name).chain(MERGING_COMMANDS)
 }

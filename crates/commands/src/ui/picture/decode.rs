@@ -48,7 +48,6 @@ pub async fn decode_in_series(picture: &PictureFile, decoder: &Decoder, series: 
 }
 
 /// As [`decode_in_series`], with the colour profile and the other metadata.
-#[doc(hidden)]
 pub async fn decode_with_metadata(
     picture: &PictureFile,
     decoder: &Decoder,

@@ -8,7 +8,6 @@ use crate::prelude::*;
 use crate::selection::page_image::PageImage;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct GalleryEdit {
     pub(crate) album: Option<String>,
     pub(crate) images: Vec<PageImage>,

@@ -3,7 +3,6 @@
 use super::{OriginalFile, OriginalFiles, Originals};
 use crate::common::transfers;
 use crate::images::finished::FileWishes;
-#[doc(hidden)]
 pub use crate::images::finished::{FileRecipient, FinishedFile, Finishing, JpegWish};
 use crate::images::writing::shown::finished_images;
 use crate::prelude::*;
@@ -11,7 +10,6 @@ use crate::selection::all_albums::library_with;
 
 /// Asks for the same files as [`Originals`] does, with their names as finished files.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct ListFinished {
     #[serde(flatten)]
     pub originals: Originals,
@@ -26,7 +24,6 @@ pub struct ListFinished {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct FinishedList {
     /// Hashes and sizes are those of the stored files.
     pub stored: OriginalFiles,

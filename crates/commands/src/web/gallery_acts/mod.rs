@@ -17,9 +17,7 @@ use crdt::ImageView;
 use crdt::note::Field;
 use platform::names::Style;
 
-#[doc(hidden)]
 pub use self::edit::GalleryEdit;
-#[doc(hidden)]
 pub use self::finished::{FileRecipient, FinishedFile, FinishedList, Finishing, JpegWish, ListFinished};
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};

@@ -88,7 +88,6 @@ pub async fn open_to_guests(handle: &Handle, code_lifetime: Duration) -> Result<
 
 /// As [`open_to_guests`], for a code that leads into an album. If this home uses the built-in central of another computer, guests
 /// are sent straight to this node. With that central's address behind the code, their accounts would move there.
-#[doc(hidden)]
 pub async fn open_to_album_guests(handle: &Handle, code_lifetime: Duration) -> Result<GuestAccess, Failure> {
     let may_go_direct = |node: &mut Node| node.uses_others_built_in_central() && node.may_use_mdns();
 

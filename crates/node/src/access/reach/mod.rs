@@ -27,7 +27,6 @@ use crate::run::{Handle, Node};
 use crate::{ANY_PORT, CentralChoice};
 
 pub use crate::common::{is_loopback, own_addresses, reachable_addresses, way_name};
-#[doc(hidden)]
 pub use guests::open_to_album_guests;
 pub use guests::{GuestAccess, Network, open_to_guests, open_without_central};
 pub use open_ports::list_open_ports;

@@ -109,7 +109,6 @@ impl Snapshot {
 
 impl Node {
     /// Whether a linked device has yet to answer what it was told. The answer may let the user back into an album.
-    #[doc(hidden)]
     pub fn awaits_verdicts(&self) -> bool {
         self.shut_out_partners.0.values().any(|partner| Arc::strong_count(&partner.requests) > 1)
     }

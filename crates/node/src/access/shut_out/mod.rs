@@ -42,7 +42,6 @@ use crate::run::{Node, Snapshot};
 /// Who is shut out of what.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Subject {
     Device(UserId, PublicKey),
     Member(AlbumId, UserId),
@@ -79,7 +78,6 @@ impl ShutOut {
 
 impl Snapshot {
     /// Whether this computer knows that a user has revoked a device, from wherever.
-    #[doc(hidden)]
     pub fn is_device_revoked(&self, user: &UserId, device: &PublicKey) -> bool {
         // The exclusions follow an album's op only once that is on the disk.
         self.engine.exclusions().devices.contains(&(*user, *device))
@@ -87,13 +85,11 @@ impl Snapshot {
     }
 
     /// Whether a member is said to be removed from an album whose copy here still has them.
-    #[doc(hidden)]
     pub fn is_paused(&self, album: AlbumId, user: UserId) -> bool {
         self.engine.exclusions().members.contains(&(album, user))
     }
 
     /// Whether a device gets nothing of an album, whatever role its user has in the copy here.
-    #[doc(hidden)]
     pub fn is_shut_out(&self, album: AlbumId, certificate: &Certificate) -> bool {
         let user = certificate.user();
         self.is_paused(album, user) || self.is_device_revoked(&user, &certificate.device)

@@ -19,7 +19,6 @@ const OLDER_SPACE: &str = "told-removals";
 
 /// A member who gets nothing although the album here has them.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct PausedMember {
     pub album: AlbumId,
     pub user: UserId,
@@ -28,7 +27,6 @@ pub struct PausedMember {
 
 impl Snapshot {
     /// The paused members of the albums here, without this computer's own user.
-    #[doc(hidden)]
     pub fn paused_members(&self) -> Vec<PausedMember> {
         let mut paused = Vec::new();
         for album in self.engine.all_albums().map(crdt::Album::id) {
@@ -46,7 +44,6 @@ impl Snapshot {
     }
 
     /// Whether this computer has a signed proof that its own user was removed from an album, and none of a later grant.
-    #[doc(hidden)]
     pub fn was_told_of_removal(&self, album: AlbumId) -> bool {
         self.user().is_some_and(|me| self.removal_to_tell(album, me).is_some())
     }

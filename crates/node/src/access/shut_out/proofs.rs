@@ -16,12 +16,10 @@ const OP_BYTES_MAX: usize = 4 * 1024;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Proof {
     Revocation(Revocation),
     Removal(Removal),
     /// Any op about members. It is sent only to devices whose hello says that they know it.
-    #[doc(hidden)]
     #[serde(rename = "member-op")]
     MemberOp(UncheckedOp),
     /// The word of version 0.1.2 that the central's member list has dropped the receiver. It has no signature, and is ignored.

@@ -30,7 +30,6 @@ pub(super) struct Receipt {
 
 /// How far the news of a removal or a revocation has come among the members' computers that this one knows.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Progress {
     pub subject: Subject,
     /// This computer included.
@@ -115,7 +114,6 @@ impl Snapshot {
     }
 
     /// One entry for each removal and revocation that was typed here lately, and still holds.
-    #[doc(hidden)]
     pub fn shut_out_progress(&self) -> Vec<Progress> {
         let current =
             self.shut_out.receipts.iter().filter(|(subject, receipt)| !self.is_over(**subject, receipt));
@@ -146,7 +144,6 @@ impl Snapshot {
 
 impl Node {
     /// Begins a receipt, and tells the linked peers. A revocation that is typed again keeps those who have heard.
-    #[doc(hidden)]
     pub fn begin_receipt(&mut self, subject: Subject) {
         let earlier = self.shut_out.receipts.get(&subject).filter(|_| matches!(subject, Subject::Device(..)));
         let heard = earlier.map(|receipt| receipt.heard.clone()).unwrap_or_default();

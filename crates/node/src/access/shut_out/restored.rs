@@ -29,7 +29,6 @@ pub(super) struct Restored {
 
 /// Who gets the new photos of some albums.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Recipients {
     /// The names of the other members, each with the names of their albums.
     pub members: BTreeMap<String, BTreeSet<String>>,
@@ -90,7 +89,6 @@ impl Snapshot {
     }
 
     /// Who gets new photos only because a restored backup names them.
-    #[doc(hidden)]
     pub fn recipients_by_backup(&self) -> Recipients {
         let mut recipients = Recipients::default();
         let Some(me) = self.user() else { return recipients };

@@ -12,7 +12,6 @@
 
 pub(crate) mod album_list;
 pub(crate) mod calls;
-#[doc(hidden)]
 pub mod offered;
 
 use std::collections::BTreeMap;
@@ -61,7 +60,6 @@ pub async fn begin(handle: &Handle) -> Result<u64, Failure> {
 
 /// Enters the albums that another device of this user has, without starting a search. A central server lists no album whose
 /// curators use another one. Returns at once if no such device is linked, and otherwise when the histories are here.
-#[doc(hidden)]
 pub async fn fetch_from_own_device(handle: &Handle) -> Option<()> {
     let find_device = |node: &mut Node| {
         let mut own = node.engine.linked().filter(|(_, user)| Some(*user) == node.user());

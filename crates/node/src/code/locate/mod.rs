@@ -23,7 +23,6 @@ use crate::{CentralChoice, central, diagnose};
 use changing::{FormerCentral, may_change_central, register_account, use_central};
 use local_centrals::{CentralWithCode, ask_local_centrals};
 
-#[doc(hidden)]
 pub use changing::CentralOnTrial;
 
 /// Finds the central where a code of the kind `wanted` is open under this number, and uses that central until the node ends. If

@@ -55,14 +55,12 @@ fn is_revoked(node: &Snapshot, device: &PublicKey) -> bool {
 
 impl CopyRecord {
     /// Whoever has a revoked computer can empty its vaults. So they count as no copy, but a missing photo may still be found there.
-    #[doc(hidden)]
     pub fn is_of_revoked_computer(&self, node: &Snapshot) -> bool {
         self.kind == CopyKind::Vault
             && PublicKey::from_hex(&self.place).is_some_and(|device| is_revoked(node, &device))
     }
 
     /// Whether it is a backup that this home can read, but not write to.
-    #[doc(hidden)]
     pub fn is_backup_of_other_computer(&self, node: &Snapshot) -> bool {
         let mark = self.sample_paths.first().and_then(|mark| mark.file_name());
         let Some((mark, device)) = mark.zip(node.device()) else { return false };

@@ -11,7 +11,6 @@ use crate::jobs::DAY_MS;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum CopyKind {
     Backup,
     /// The folder of `export --all-albums`, or of the setting `export_folder`.
@@ -23,7 +22,6 @@ pub enum CopyKind {
 /// What the last look at a folder has found. The best comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Presence {
     Connected,
     /// Its disk is not connected. Another computer's vaults are always away.
@@ -43,7 +41,6 @@ impl Presence {
 
 /// Times are in milliseconds since 1970.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CopyRecord {
     pub kind: CopyKind,
     /// The folder. For vaults it is the key of the other device, in hex.

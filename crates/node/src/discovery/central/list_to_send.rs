@@ -46,7 +46,6 @@ pub(crate) struct ListToSend {
 /// Members who still get photos from here although the central's list lacks them. Whoever signed it may have removed them, by an op
 /// that an older program has not passed on.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Unlisted {
     pub signer: UserId,
     pub users: Vec<UserId>,
@@ -58,7 +57,6 @@ fn names(list: &AlbumList, user: &UserId) -> bool {
 
 impl Snapshot {
     /// Whether the central runs a version that keeps no ops about members.
-    #[doc(hidden)]
     pub fn is_central_without_member_ops(&self) -> bool {
         self.central.lists.keeps_ops == Some(false)
     }
@@ -83,7 +81,6 @@ impl Snapshot {
             && program_versions::passes_on_member_ops(self, &signer.device)
     }
 
-    #[doc(hidden)]
     pub fn unlisted_members(&self, album: &Album) -> Option<Unlisted> {
         let id = album.id();
         let (signer, list) = self.credible_list(album)?;

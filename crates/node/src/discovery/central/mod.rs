@@ -55,7 +55,6 @@ pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};
 pub use for_commands::{client_failure, wait_for_client};
 pub use joining::{JoinUnderWay, Joins};
-#[doc(hidden)]
 pub use machine::way_home_hint;
 pub use machine::{central_machine, machine_off_message};
 pub(crate) use member_devices::has_arrived;
@@ -64,7 +63,6 @@ pub use own_devices::compare_devices;
 pub use reconnecting::run;
 pub(crate) use reconnecting::{RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN};
 pub(crate) use session::{UPDATE_INTERVAL, announce_address, handle_push};
-#[doc(hidden)]
 pub use trouble::{ask_name_owner, check_of_error};
 
 /// What the node knows of its central, shared between the loop and the task that connects.
@@ -127,13 +125,11 @@ impl CentralState {
     }
 
     /// Whether the central is connected, and has yet to say where the members are.
-    #[doc(hidden)]
     pub fn is_about_to_name_members(&self) -> bool {
         self.client.is_some() && self.session_error.is_none() && !self.has_asked_for_members
     }
 
     /// Whether a central has called this device online since the node started.
-    #[doc(hidden)]
     pub fn has_called_online(&self, device: &PublicKey) -> bool {
         self.devices_called_online.contains(device)
     }

@@ -10,7 +10,6 @@ use crate::diagnose::{CentralCheck, Finding, NameOwner, central_problems};
 
 impl CentralState {
     /// Whether the node has yet to learn if the central can be reached and lets it in.
-    #[doc(hidden)]
     pub fn is_connecting(&self) -> bool {
         match self.client {
             Some(_) => self.is_logging_in,
@@ -19,7 +18,6 @@ impl CentralState {
     }
 
     /// What is wrong with the central and will not end by itself, in the words of `doctor`. This does not ask the central.
-    #[doc(hidden)]
     pub fn problems(&self) -> Vec<Finding> {
         let check = match &self.client {
             Some(client) => CentralCheck::Connected {

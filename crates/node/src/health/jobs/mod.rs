@@ -29,7 +29,6 @@ use serde::{Deserialize, Serialize};
 use crate::run::{Handle, clock_ms};
 use rule::Alarm;
 pub use rule::{DAY_MS, JobHealth, JobState};
-#[doc(hidden)]
 pub use watched_folders::NotAdded;
 pub(crate) use watched_folders::WatchedFolders;
 
@@ -40,7 +39,6 @@ const SUCCESS_STORED_EVERY_MS: u64 = 60 * 60 * 1000;
 /// A job that runs in another process leaves the list if it has not reported for this long.
 pub const SILENCE_MAX: Duration = Duration::from_secs(20);
 /// The id of the job that keeps the folder of the setting `export_folder`. Unlike other exports, it runs in the node.
-#[doc(hidden)]
 pub const EXPORT_FOLDER_JOB: &str = "export_folder";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

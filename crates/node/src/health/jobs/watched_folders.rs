@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use super::{Job, Jobs, Key};
 
 /// The pictures in a watched folder that it has not added to its album.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NotAdded {
@@ -25,7 +24,6 @@ pub(crate) struct WatchedFolders {
     unwatched: Option<String>,
 }
 
-#[doc(hidden)]
 impl Jobs<'_> {
     pub fn note_not_added(self, job: &Job, not_added: NotAdded) {
         self.with_watched_folders(|folders| folders.not_added.insert(job.key(), not_added));

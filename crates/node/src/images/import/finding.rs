@@ -87,7 +87,6 @@ pub fn find_files(paths: &[PathBuf], on_found: &mut dyn FnMut(FoundPath)) {
 }
 
 /// Calls `on_file` for every file that [`find_files`] would open in this folder, but opens none.
-#[doc(hidden)]
 pub fn list_unopened_files(folder: &Path, on_file: &mut dyn FnMut(PathBuf)) {
     let depth = 0;
     search_folder(folder, depth, &mut BTreeSet::new(), FoundPath::File, &mut |found| {
@@ -129,7 +128,6 @@ fn search_folder(
 }
 
 /// What a search makes of one name in a folder.
-#[doc(hidden)]
 pub enum FolderEntry {
     /// A folder that is searched too.
     Folder(PathBuf),
@@ -141,7 +139,6 @@ pub enum FolderEntry {
 
 /// Judges one name in a folder, without opening the file of that name. `kind` is what it leads to, if anything. `true_folder` is the
 /// folder's path without links, and `depth` says how far that lies below the folder that was named.
-#[doc(hidden)]
 pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, depth: usize) -> FolderEntry {
     let Some(kind) = kind else {
         if path.is_symlink() && reason_to_pass_over(&path, false).is_none() {
@@ -174,7 +171,6 @@ pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, de
 }
 
 /// What a file in a folder is.
-#[doc(hidden)]
 pub struct JudgedFile {
     pub found: FoundPath,
     /// Whether its first bytes could be read. If not, only its name has counted.
@@ -182,7 +178,6 @@ pub struct JudgedFile {
 }
 
 /// Opens a file that was found in a folder, and judges it by its first bytes.
-#[doc(hidden)]
 pub fn judge_file(path: PathBuf) -> JudgedFile {
     // Something else may have taken its place since it was found, and opening a named pipe would block.
     let head = if path.is_file() { decoder::explain::read_head(&path).ok() } else { None };
@@ -191,7 +186,6 @@ pub fn judge_file(path: PathBuf) -> JudgedFile {
 
 /// How many photos and videos a file or folder stands for that a search has left out. It goes by names, and follows no links in a
 /// folder. Thumbnails and deleted files do not count, since nobody expects them in an album.
-#[doc(hidden)]
 pub fn count_left_out_pictures(path: &Path) -> u64 {
     count_pictures(path, DEPTH_MAX)
 }
@@ -214,7 +208,6 @@ fn count_pictures(path: &Path, depth_left: usize) -> u64 {
 }
 
 /// Why a folder is not searched even if the user names it.
-#[doc(hidden)]
 pub fn refusal_of_folder(path: &Path) -> Option<FailedFile> {
     // A pattern such as `~/Pictures/*` names a library too, so its name is no wish to share all of it.
     let is_library = libraries::is_apple_library(&path.canonicalize().unwrap_or_else(|_| path.to_owned()));

@@ -37,24 +37,20 @@ use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;
 pub(crate) use finding::judge_by_name;
-#[doc(hidden)]
 pub use finding::{
     FolderEntry, JudgedFile, count_left_out_pictures, judge_entry, judge_file, list_unopened_files,
     refusal_of_folder,
 };
 pub use finding::{FoundPath, IMAGE_ENDINGS, find_files};
 pub(crate) use libraries::library_around;
-#[doc(hidden)]
 pub use libraries::{APPLE_LIBRARY, APPLE_LIBRARY_HINT, LIBRARY_WARNING};
 pub use name_text::name_as_text;
 pub(crate) use own_folders::own_folders_among;
-#[doc(hidden)]
 pub use own_folders::{
     ALBUM_ID_LABEL, ALBUM_MARK, ALBUM_TEXT, EXPORT_LABEL, FOLLOW_LEDGER, OWN_FOLDER, OWN_FOLDER_HINT, PAGE,
     PAGE_FILES, PAGE_MARK_START, REMOVED_FOLDER, TREE_MARK, is_own_folder,
 };
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
-#[doc(hidden)]
 pub use store::is_left_by_system;
 
 /// Files on their way into one album.
@@ -123,7 +119,6 @@ impl Import {
     }
 
     /// The same import, for a caller that tries again later if a file may still be being copied.
-    #[doc(hidden)]
     pub fn awaiting_paused_copies(self, awaits_paused_copies: bool) -> Import {
         Import { awaits_paused_copies, ..self }
     }

@@ -8,7 +8,6 @@ use crate::run::{Snapshot, rfc3339};
 use crate::stacks::PhotoPeople;
 
 /// Size and boxes are those of the upright picture.
-#[doc(hidden)]
 pub fn album_words(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Words {
     let (file, me) = (&image.hash, node.user());
     // Other programs know one rating. It is this user's, or else the average.

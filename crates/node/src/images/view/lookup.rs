@@ -184,7 +184,6 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
 
 /// A hint with the most similar of these names of images, or else `otherwise`. A camera numbers its photos, so a name that differs
 /// only in digits is that of another photo, and is never suggested.
-#[doc(hidden)]
 pub fn similar_image_hint(typed: &str, mut names: Vec<String>, otherwise: &str) -> String {
     let digits = |name: &str| name.chars().filter(char::is_ascii_digit).collect::<String>();
     let typed_digits = digits(typed);

@@ -19,7 +19,6 @@ use crate::stacks::StackPlace;
 
 #[doc(inline)]
 pub use crate::custody::Losses;
-#[doc(hidden)]
 pub use lookup::similar_image_hint;
 pub use lookup::{NO_ALBUM, NamedAlbum, ambiguous_name_failure, image_named, pick_album, pick_album_here};
 pub use words::{CommentEntry, comment_entries, describe};

@@ -27,7 +27,6 @@ use reading::{Findings, Reader};
 /// What a rehearsal has found out about one album.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Rehearsal {
     /// When it ended, in ms since 1970.
     pub at: u64,
@@ -77,7 +76,6 @@ impl LastRehearsal {
 impl Vault {
     /// Rehearses a restore of all photos for a person who gets the progress, and remembers the result.
     /// An error says that the vault could not be judged, for example because it is away.
-    #[doc(hidden)]
     pub async fn rehearse(&self, person: &ProgressSender) -> Result<Rehearsal> {
         Box::pin(self.rehearse_share(Share::All, Some(person))).await
     }
@@ -122,7 +120,6 @@ impl Vault {
     }
 
     /// Notes in its last rehearsal what its library lacks. That holds until this is called again.
-    #[doc(hidden)]
     pub async fn note_library_lacks(&self, lacking: Vec<String>) {
         remember(&self.handle, (self.album, self.id), |choices| {
             if let Some(last) = &mut choices.rehearsal {
@@ -181,7 +178,6 @@ impl Vault {
     }
 
     /// The result of its last rehearsal. This asks no storage.
-    #[doc(hidden)]
     pub fn last_rehearsal(&self) -> Option<Rehearsal> {
         self.remembered_rehearsal().map(|last| last.result)
     }

@@ -28,7 +28,6 @@ pub struct RehearsedFolder {
 impl Library {
     /// What a restore would lack besides the contents of this home's albums, in words. `places` are where `recover` would look
     /// for the small files of this library, or of a copy of it.
-    #[doc(hidden)]
     pub async fn rehearse_rest(&self, handle: &Handle, places: &[Place]) -> Result<Vec<String>> {
         let mut has_account_file = false;
         for place in places {

@@ -22,14 +22,12 @@ use super::{Place, Vault};
 
 impl Place {
     /// Where the vault at this place goes on for a successor. That is inside the first album's folder, since a key may open no other.
-    #[doc(hidden)]
     #[must_use]
     pub fn continued_for(&self, album: AlbumId) -> Place {
         Place { address: first_folder(&self.address).join(&continuing::folder_of(album)), ..self.clone() }
     }
 
     /// The marker of the vault that is there, if one can be read.
-    #[doc(hidden)]
     pub async fn marker(&self) -> Option<Marker> {
         require_marker(&self.open().ok()?, None).await.ok()
     }
@@ -45,19 +43,16 @@ fn first_folder(address: &Address) -> Address {
 // These lock other vaults, so the caller must not hold the state of any.
 impl Vault {
     /// Whether its album is an archive, or is only offered.
-    #[doc(hidden)]
     pub fn is_shelved(&self) -> bool {
         self.state().settings.shelf.is_some()
     }
 
     /// Whether the user has not followed its album yet. It is then only read, and may not exist.
-    #[doc(hidden)]
     pub fn is_offered(&self) -> bool {
         self.state().settings.is_offered()
     }
 
     /// The album that this home uses instead, if its own is an archive.
-    #[doc(hidden)]
     pub fn followed_album(&self) -> Option<AlbumId> {
         match self.state().settings.shelf {
             Some(Shelf::Archive { followed }) => Some(followed),
@@ -77,7 +72,6 @@ impl Vault {
     }
 
     /// Those of them that this one continues.
-    #[doc(hidden)]
     pub fn former_vaults(&self) -> Vec<Arc<Vault>> {
         let mut vaults = self.vaults_of_archives();
         vaults.retain(|vault| self.is_beside(vault));

@@ -35,7 +35,6 @@ impl Vault {
     }
 
     /// Whether each member who has used it has written to the continued vault, which only followers do.
-    #[doc(hidden)]
     pub fn have_all_users_left(&self) -> bool {
         self.continued_vault().is_some_and(|continued| self.users().is_subset(&continued.users()))
     }
@@ -46,7 +45,6 @@ impl Vault {
     }
 
     /// How many files it still has that the successor has purged.
-    #[doc(hidden)]
     pub fn count_purged_in(&self, successor: &crdt::Album) -> u64 {
         if self.state().progress.is_gone {
             return 0;

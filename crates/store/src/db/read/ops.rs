@@ -95,7 +95,6 @@ impl Db {
     }
 
     /// The hash of the op that was stored last for an album. It reads one row, however large the album is.
-    #[doc(hidden)]
     pub fn last_op(&self, album: &Hash) -> Result<Option<Hash>, ReadError> {
         self.reader.with_connection(|db| {
             let Some(album_n) = album_number(db, album)? else { return Ok(None) };

@@ -39,7 +39,6 @@ impl Db {
     }
 
     /// How many rows [`Db::scan`] has read since the database was opened. This shows what a start costs, without a clock.
-    #[doc(hidden)]
     pub fn scanned_values(&self) -> usize {
         self.reader.scanned_values.load(Ordering::Relaxed)
     }

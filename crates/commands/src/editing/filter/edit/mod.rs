@@ -31,7 +31,6 @@ use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, means_one_image};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct EditPhotos {
     pub(crate) album: Option<String>,
     pub(crate) which: ImageChoice,

@@ -14,7 +14,6 @@ use crdt::fact::Image;
 use futures_util::future::BoxFuture;
 use node::overruled::Merging;
 
-#[doc(hidden)]
 pub use self::rule::{DueMerge, due_merges};
 use super::Attention;
 use super::job::{Job, Jobs};

@@ -17,9 +17,7 @@ use crate::outsiders::cuts::{Edits, Lineage};
 const BASES_MAX: usize = 64;
 
 /// An edit that has to be written.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct DueMerge {
     pub photo: BlobHash,
     /// The notes of all rivals.
@@ -30,7 +28,6 @@ pub struct DueMerge {
 }
 
 /// The merges that this device has to write. Each device that has written a rival does so, since the others may be switched off.
-#[doc(hidden)]
 pub fn due_merges(album: &Album, device: &PublicKey) -> Vec<DueMerge> {
     let photos = album.photos_with_rival_of(device);
     let edits = Edits::of(album);
