@@ -2,6 +2,10 @@
 
 Arguments: the program, an empty folder, rounds. libvips takes part where `vips` is installed (apt-get install libvips-tools), OpenCV
 where the Python of the variable PYTHON has it. The best run of each counts, as other load on the machine only ever makes a run slower.
+
+Each time covers the whole process. `vipsthumbnail` shrinks a picture while it decodes it, which `resize` must not do, as that would
+change its result. To measure memory, read `Pss` from /proc/PID/smaps_rollup every 5 ms for `apply` and for its decoder process, and
+take the largest sum.
 """
 
 import os

@@ -5,6 +5,9 @@
 #   bench_browse.sh [PHOTOS [METHOD…]]   photos of twenty years, 100,000 unless told; kitty, iterm2, sixel and blocks unless told
 #
 #   BENCH_HOME=DIR   keeps the album there, and uses it again: making it takes longer than measuring
+#
+# The window has 160 × 48 characters. A time is the processor time of `browse`, its decoders and the node, without the terminal's drawing.
+# Memory fluctuates by about 3 MB, so a run can miss the goal for its growth without any lasting growth.
 set -euo pipefail
 [ -z "${BENCH_HOME:-}" ] || BENCH_HOME="$(realpath -m "$BENCH_HOME")"
 cd "$(dirname "$0")/../.."

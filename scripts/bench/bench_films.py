@@ -1,6 +1,8 @@
 """Measures a long film between two peers on loopback, and an import and an export of camera JPEGs, beside plain tools.
 
 It prints Markdown tables. It needs ffmpeg, b3sum and vipsthumbnail, and room for three times the film.
+
+The film counts as received only when it is synced to disk, whereas `cp` and `b3sum` do not sync. Both peers share the processors.
 """
 
 import argparse

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # Prints the filters beside OpenCV and libvips, for docs/internals/performance.md. Argument: rounds (5).
 # Both are reached through Python: PYTHON names one that has cv2, numpy and pyvips (python3).
+#
+# The picture is generated, with 6000×4000 pixels. Each program runs on one thread, and keeps the memory that it has allocated. The times
+# are processor time, as medians of interleaved rounds. For the thumbnail, both programs decode the JPEG at a quarter of its size.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 python="${PYTHON:-python3}"

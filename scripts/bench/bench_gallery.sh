@@ -6,6 +6,9 @@
 #
 #   BENCH_HOME=DIR   keeps the album there, and uses it again: making it takes longer than measuring
 #   ASSETS=DIR       takes the page's files from there, not from the program; the times are then too long
+#
+# The window has 1280 × 800 pixels for a desktop, and 390 × 844 for a phone. The photos that come into view have previews of the usual
+# size, and the others are tiny. The figures for jumps, tasks and the next photo are the slowest of their run.
 set -euo pipefail
 [ -z "${BENCH_HOME:-}" ] || BENCH_HOME="$(realpath -m "$BENCH_HOME")"
 cd "$(dirname "$0")/../.."

@@ -3,6 +3,8 @@
 # DHT beyond it. The inviter also serves the built-in central. Nothing leaves this machine. It takes about three minutes.
 #
 #   cargo build -p dht --example dht_nodes; CALOTYPE=PROGRAM scripts/bench/bench_idle.sh
+#
+# A wake-up is a voluntary context switch of any thread. The script waits 90 s, and then counts for a minute.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source scripts/lib/machines.sh

@@ -6,6 +6,9 @@ as JPEGs of quality 92.
 
 It needs heif-convert, vipsthumbnail, rclone, chromium, `npm ci --prefix crates/web/tests`, and room for three times the JPEGs.
 It ends with 1 if a goal is missed by more than a tenth.
+
+`vipsthumbnail` is given 512 pixels, the size of calotype's previews. The comparison is fair only if no file contains a larger
+thumbnail, so that both programs have to decode the full picture.
 """
 
 import argparse

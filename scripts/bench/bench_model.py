@@ -5,6 +5,9 @@
 CAPTIONS has lines of a file name in the folder PHOTOS, optionally `#` and a number, white space, and a caption, as Flickr8k.token.txt
 has. The first caption of each photo counts. The documented figures are for the test split of Flickr8k (Hodosh, Young and Hockenmaier,
 "Framing Image Description as a Ranking Task", 2013). The times need `pip install onnxruntime numpy pillow`. Not 0 if a goal is missed.
+
+The documented run used a copy that was scaled to 224 × 224 pixels without keeping the aspect ratio
+(github.com/RlNZLER/Image-Text-Matching at 56a15d91).
 """
 
 import argparse

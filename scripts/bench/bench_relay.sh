@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Megabytes a second from one machine to another, directly and through a relay on a third: network namespaces of their own, on
 # one wire. The wire has no limit of its own, unless a rate is given as tc has it: scripts/bench/bench_relay.sh 1gbit
+#
+# The relay runs with --relay-rate 100000, which lifts its default limit of 125 MB/s.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [ -n "${CALOTYPE_INSIDE:-}${CALOTYPE:-}" ] || cargo build --quiet --release -p central --example relay --bin calotype-central

@@ -4,6 +4,8 @@
 
 ffmpeg makes short H.264 films of a sample photo, with noise, and decodes the MP4 files that the programs write. A difference is
 the mean absolute difference of red, green and blue, in levels of 255. Both programs must be of the same profile.
+
+To detect trails behind moving objects, it compares each painted film with a painting of the same scene without noise.
 """
 
 import argparse

@@ -6,6 +6,9 @@
 #   bench_swarm.sh edits [HOMES]            the messages of one edit, idle bytes and links, beside those of 12 homes
 #
 # HOMES is by default 12 and 40. CALOTYPE names the program, UPLINK another rate for `tc`. SYNCTHING_SECONDS=0 leaves Syncthing out.
+#
+# Each router has a queue of 1,000 packets. Bytes are counted there, with all headers. The homes find each other through a central
+# server. calotype's time includes the import, and the seconds that the script needs to ask each home whether it has all photos.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 case "${1:-}" in

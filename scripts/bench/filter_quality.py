@@ -4,7 +4,7 @@
 
 Each photo (by default those of samples/) is shrunk to 384 pixels, spoilt in a known way, and restored. The error is the mean CIE76
 difference from the unspoilt photo. Needs ImageMagick's `convert`, and `pip install opencv-python-headless`.
-Exits with 1 if a goal is missed. The goals are set for the Kodak photos that docs/internals/performance.md names.
+Exits with 1 if a goal is missed. The goals are set for the Kodak test photos 1, 3, 4, 5, 7, 8, 13, 15, 19 and 23.
 """
 
 import argparse

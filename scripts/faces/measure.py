@@ -12,6 +12,8 @@
 CALOTYPE names the program. LFW has a folder of photos for each person, who is in their middle, as Labeled Faces in the Wild has
 (Huang, Ramesh, Berg and Learned-Miller, University of Massachusetts Amherst, 2007). Without DIR the models are downloaded.
 It needs `pip install 'opencv-python-headless<5' onnx onnxruntime`; OpenCV 5.1 cannot run this file of SFace.
+
+The copy of LFW behind the documented figures is in greyscale, so half of the photos are tinted for the comparison with OpenCV.
 """
 
 import argparse

@@ -2,6 +2,8 @@
 
 Each part takes at most two minutes for two programs. `idle` needs curl, and programs that know vaults and phones. `watch` takes
 longer for a large folder, and with `--share` it needs bindfs.
+
+The time until a watched photo is added includes the three seconds for which a file has to stay unchanged.
 """
 
 import argparse

@@ -2,6 +2,8 @@
 
 CALOTYPE names the program. At full size it needs 30 GB in TMPDIR and hours, four of them for `idle`. Linux only.
 `many` needs libfaketime.
+
+calotype's download counts as finished only when the files are decrypted, hashed and synced to disk, whereas rclone does not sync.
 """
 
 import argparse

@@ -8,6 +8,9 @@
   6. Each command that has an effect by crates/commands/src/registry/effects.toml has worked at least once.
 
 CALOTYPE names the program. A seed fixes the draws, but not the timing. A failed one prints its commands. The model is in custody/.
+
+Each seed gets its own network and its own disks in memory. On a computer where no node is running, everyday commands load only the album
+that they use, however small the other albums are.
 """
 
 import argparse
