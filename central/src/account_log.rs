@@ -4,7 +4,8 @@
 //! are logged as fields, which `tracing` puts in quotes and escapes. So a name cannot forge a line or act on a terminal.
 
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::bucket::{Buckets, Rate};
 
@@ -54,7 +55,7 @@ impl AccountLog {
     }
 
     fn limits(&self) -> MutexGuard<'_, Limits> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Logs a change of an account, such as "new account".

@@ -1,7 +1,8 @@
 //! TLS 1.3 between client and central. There are no certificate authorities: clients pin the server's key.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, ring, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
@@ -69,7 +70,7 @@ pub struct Pinned {
 impl Pinned {
     /// The key that the server showed.
     pub fn met(&self) -> Option<Fingerprint> {
-        *self.seen_key.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.seen_key.lock()
     }
 }
 
@@ -86,7 +87,7 @@ impl ServerCertVerifier for Pinned {
         _now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let seen_key = fingerprint(end_entity)?;
-        *self.seen_key.lock().unwrap_or_else(PoisonError::into_inner) = Some(seen_key);
+        *self.seen_key.lock() = Some(seen_key);
         match self.pin {
             Pin::Key(expected) if expected != seen_key => {
                 Err(CertificateError::ApplicationVerificationFailure.into())

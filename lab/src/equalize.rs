@@ -3,11 +3,11 @@
 
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use clap::Args;
 use lab_client::{File, Session, Wait};
 use messages::Code;
+use parking_lot::Mutex;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::error::{self, Result};
@@ -140,7 +140,7 @@ struct StatusLine {
 
 impl StatusLine {
     fn show(&self, wait: &Wait) {
-        let last_wait = self.last_wait.lock().unwrap_or_else(PoisonError::into_inner).replace(wait.clone());
+        let last_wait = self.last_wait.lock().replace(wait.clone());
         if last_wait.as_ref() == Some(wait) {
             return;
         }

@@ -11,9 +11,10 @@
 //! When one of them fails, [`Shared::close`] notes the reason, and all waiting requests fail with it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncRead, AsyncWrite, ReadHalf, WriteHalf};
 use tokio::sync::{RwLock, Semaphore, mpsc, oneshot, watch};
@@ -154,7 +155,7 @@ impl Inner {
             return Err(Failure::new(Code::Usage, message, NO_HINT).into());
         }
         let (sender, receiver) = oneshot::channel();
-        lock(&self.shared.answer_senders).insert(id, sender);
+        self.shared.answer_senders.lock().insert(id, sender);
         // Removes the entry however this ends: by an answer, a lost connection, the deadline, or because the caller
         // dropped the future.
         let _remove_sender = RemoveAnswerSender { shared: &self.shared, id };
@@ -185,7 +186,7 @@ struct RemoveAnswerSender<'a> {
 
 impl Drop for RemoveAnswerSender<'_> {
     fn drop(&mut self) {
-        lock(&self.shared.answer_senders).remove(&self.id);
+        self.shared.answer_senders.lock().remove(&self.id);
     }
 }
 
@@ -199,7 +200,7 @@ impl Shared {
             }
             was_open
         });
-        lock(&self.answer_senders).clear();
+        self.answer_senders.lock().clear();
     }
 }
 
@@ -216,7 +217,7 @@ async fn read_messages(
         match message {
             Ok(FromCentral::Answer(answer)) => {
                 // If there is no sender, the answer came after its deadline.
-                if let Some(answer_sender) = lock(&shared.answer_senders).remove(&answer.id) {
+                if let Some(answer_sender) = shared.answer_senders.lock().remove(&answer.id) {
                     let _ = answer_sender.send(answer);
                 }
             }
@@ -256,8 +257,4 @@ pub(super) async fn keep_alive(inner: std::sync::Weak<Inner>) {
             return;
         }
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -36,7 +36,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-use self::connection::{Inner, keep_alive, lock};
+use self::connection::{Inner, keep_alive};
 use crate::limits::{CLIENT_CONNECT_DEADLINE, INTEGER_MAX};
 use crate::proto::{Ask, Code, Failure, HelloOk, Push, VERSION};
 use crate::requests::wall_clock_ms;
@@ -118,7 +118,7 @@ impl Client {
     /// The pushes of this connection. `None` if they were taken already. Pushes are only hints: those that do not fit
     /// into the channel are dropped, and counted by [`Client::pushes_missed`].
     pub fn pushes(&self) -> Option<mpsc::Receiver<Push>> {
-        lock(&self.0.pushes).take()
+        self.0.pushes.lock().take()
     }
 
     /// How many pushes were dropped because nobody read them.

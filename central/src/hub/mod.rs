@@ -14,8 +14,9 @@ mod state;
 mod timers;
 mod writer;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -62,9 +63,8 @@ impl Core {
         })
     }
 
-    /// A poisoned lock is used all the same. Otherwise a panic in one connection's task would make every later request panic.
     pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// The registry's time: milliseconds since the central was started.

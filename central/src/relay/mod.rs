@@ -11,9 +11,10 @@ mod copy;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use crdt::id::PublicKey;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, oneshot};
@@ -78,7 +79,7 @@ impl Relay {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<(PublicKey, PublicKey), Meeting>> {
-        self.meetings.lock().unwrap_or_else(PoisonError::into_inner)
+        self.meetings.lock()
     }
 
     /// Opens a meeting of two devices, and returns its ticket. An earlier meeting that `from` asked for with `to` ends,

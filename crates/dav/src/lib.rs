@@ -21,8 +21,6 @@ mod temporary;
 mod tree;
 mod viewer;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 pub use incoming::read_small;
 pub use listing::{Resource, Source};
 pub use refusal::{Refusal, Result};
@@ -32,10 +30,6 @@ pub use tree::{
     Batch, Closing, EarlierFile, Fate, KeptFile, Overwritten, RefusedFile, StagedFile, Summary, Tree,
     TreeFolder,
 };
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 /// The work goes on to its end even if the client leaves.
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {

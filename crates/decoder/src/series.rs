@@ -7,9 +7,9 @@
 
 use std::io;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
 use codec::{Shot, ShotDetails};
+use parking_lot::Mutex;
 
 use crate::ask::{MemoryReservation, PictureAnswer};
 use crate::error::{AnswerFailure, DecodeError};
@@ -103,7 +103,7 @@ impl Series {
     ) -> Option<T> {
         let decoder = &self.for_small_files;
         let _permit = decoder.process_permits.acquire().await.expect("never closed");
-        let idle_process = self.idle_processes().pop();
+        let idle_process = self.idle_processes.lock().pop();
         let mut process = match idle_process {
             Some(process) => process,
             None => decoder.start(Lifetime::ManyFiles).ok()?,
@@ -113,14 +113,10 @@ impl Series {
         // A process that kept to the protocol can take the next picture.
         let kept_to_protocol = matches!(&answer, Ok(_) | Err(AnswerFailure::Error(DecodeError::File(_))));
         if kept_to_protocol {
-            self.idle_processes().push(process);
+            self.idle_processes.lock().push(process);
         } else {
             end_process(&mut process.child).await;
         }
         answer.ok()
-    }
-
-    fn idle_processes(&self) -> std::sync::MutexGuard<'_, Vec<DecoderProcess>> {
-        self.idle_processes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

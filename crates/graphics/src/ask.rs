@@ -4,9 +4,9 @@
 //! last answer and no further, and keys that came in between are kept for whoever reads keys next.
 
 use std::io::{self, IsTerminal as _, Write as _};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use platform::tty::screen::{EscapeSequences, is_in_foreground};
 use platform::tty::{self, SingleKeys};
 
@@ -34,7 +34,7 @@ struct Knowledge {
 }
 
 fn knowledge() -> MutexGuard<'static, Knowledge> {
-    KNOWLEDGE.lock().unwrap_or_else(PoisonError::into_inner)
+    KNOWLEDGE.lock()
 }
 
 /// What becomes of keys that were typed before the question.

@@ -6,11 +6,12 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::StatusCode;
 use messages::{Code, Failure};
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 
@@ -98,17 +99,13 @@ impl Session {
         Session { login_file: login_file.map(Path::to_owned), state: Arc::new(Mutex::new(state)) }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn client(&self) -> Client {
-        self.state().client.clone()
+        self.state.lock().client.clone()
     }
 
     /// The service's address, as HOST:PORT.
     pub fn address(&self) -> String {
-        self.state().client.address().to_owned()
+        self.state.lock().client.address().to_owned()
     }
 
     /// Creates a workload from a form. Returns its id, and what removes it from the service however the command ends.
@@ -160,7 +157,7 @@ impl Session {
 
         while let Some(event) = events.next_event().await.map_err(Setback::of_connection)? {
             let Ok(FileNews { file, reason }) = serde_json::from_str(&event.data) else { continue };
-            self.state().away_since = None;
+            self.state.lock().away_since = None;
 
             if !matches!(file.status, FileStatus::Queued | FileStatus::Running) {
                 return Ok(file);
@@ -222,7 +219,7 @@ impl Session {
         loop {
             let failure = match attempt().await {
                 Ok(value) => {
-                    self.state().away_since = None;
+                    self.state.lock().away_since = None;
                     return Ok(value);
                 }
                 Err(Setback::LoggedOut(_)) if !has_logged_in_again => {
@@ -234,7 +231,7 @@ impl Session {
                 Err(Setback::Away(failure)) => failure,
             };
 
-            let away_since = *self.state().away_since.get_or_insert_with(Instant::now);
+            let away_since = *self.state.lock().away_since.get_or_insert_with(Instant::now);
             if away_since.elapsed() >= RECONNECT_TIME {
                 let message = format!("the job service has been away for a minute: {}", failure.message);
                 return Err(Failure::new(failure.code, message, "try again when it is back"));
@@ -248,7 +245,7 @@ impl Session {
     async fn log_in_again(&self) -> Result<()> {
         let url = self.client().base_url;
         let client = sign_in(&url, self.login_file.as_deref()).await?;
-        self.state().client = client;
+        self.state.lock().client = client;
         Ok(())
     }
 }

@@ -6,14 +6,15 @@
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::state::{Shared, lock};
+use crate::state::Shared;
 use crate::{guests, limits, link};
 
 /// Wait after the system refused a connection, as it does when file descriptors run out.
@@ -108,7 +109,7 @@ impl HalfOpenConnections {
             limits::HALF_OPEN_PER_ADDRESS_MAX
         };
         let mut eviction_reasons = Vec::new();
-        let mut table = lock(&self.0);
+        let mut table = self.0.lock();
         let entries = &mut table.entries;
         if entries.iter().filter(|entry| entry.ip == ip).count() >= per_address_max
             && let Some(oldest) = entries.iter().position(|entry| entry.ip == ip)
@@ -133,7 +134,7 @@ impl HalfOpenConnections {
 
 impl Drop for HalfOpen {
     fn drop(&mut self) {
-        lock(&self.connections.0).entries.retain(|entry| entry.id != self.id);
+        self.connections.0.lock().entries.retain(|entry| entry.id != self.id);
     }
 }
 
@@ -157,7 +158,7 @@ mod tests {
     }
 
     fn len(table: &HalfOpenConnections) -> usize {
-        table.0.lock().unwrap().entries.len()
+        table.0.lock().entries.len()
     }
 
     #[test]

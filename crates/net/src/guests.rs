@@ -7,7 +7,7 @@ use std::sync::Arc;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 
-use crate::state::{Shared, lock};
+use crate::state::Shared;
 use crate::{Net, limits};
 
 /// First byte of a guest's connection. TLS begins with 22.
@@ -26,7 +26,7 @@ impl Net {
     /// the channel, further ones are refused.
     pub fn accept_guests(&self) -> mpsc::Receiver<Guest> {
         let (sender, guests) = mpsc::channel(limits::GUESTS_WAITING_MAX);
-        *lock(&self.shared.guests) = Some(sender);
+        *self.shared.guests.lock() = Some(sender);
         guests
     }
 }
@@ -41,7 +41,7 @@ pub(crate) async fn hand_over_guest(
     if !matches!(tcp.peek(&mut first_byte).await, Ok(1)) || first_byte != [GUEST_FIRST_BYTE] {
         return Some(tcp);
     }
-    let handed_over = lock(&shared.guests).as_ref().map(|sender| sender.try_send(Guest { tcp, address }));
+    let handed_over = shared.guests.lock().as_ref().map(|sender| sender.try_send(Guest { tcp, address }));
     if !matches!(handed_over, Some(Ok(()))) {
         // Nobody accepts guests now, or too many of them wait. This counts like a half-open connection that was closed to make
         // room.

@@ -69,9 +69,10 @@ mod zmtp;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use crdt::id::{AlbumId, PublicKey};
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -289,7 +290,7 @@ impl Net {
     pub async fn shutdown(self) {
         self.shared.stop.cancel();
         // Whoever accepts guests may hold a `Linker`, and with it this sender: they would wait for ever.
-        state::lock(&self.shared.guests).take();
+        self.shared.guests.lock().take();
         self.shared.tasks.close();
         self.shared.tasks.wait().await;
         self.shared.bus.wait_until_stopped().await;

@@ -6,10 +6,11 @@
 //! reports through its [`PacedLink`].
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// Number of the reserved topic on which the PUB publishes its markers ([`crate::zmtp::probe_topic`]).
@@ -48,22 +49,19 @@ impl Pace {
     /// Adds a link. No other link has had this `id`.
     pub(crate) fn add_link(self: &Arc<Self>, id: u64) -> PacedLink {
         let state = Arc::new(LinkPace::default());
-        if let Ok(mut links) = self.links.lock() {
-            links.insert(id, state.clone());
-        }
+        self.links.lock().insert(id, state.clone());
         PacedLink { pace: self.clone(), id, state }
     }
 
     /// The next marker to publish, if there is a link to carry it.
     pub(crate) fn next_marker(&self) -> Option<u64> {
-        let has_no_link = self.links.lock().is_ok_and(|links| links.is_empty());
+        let has_no_link = self.links.lock().is_empty();
         (!has_no_link).then(|| self.last_marker.fetch_add(1, Ordering::Relaxed) + 1)
     }
 
     /// Whether every link for which the PUB waits has carried this marker.
     fn is_carried(&self, marker: u64) -> bool {
-        let Ok(links) = self.links.lock() else { return true };
-        links.values().all(|link| {
+        self.links.lock().values().all(|link| {
             !link.markers_active.load(Ordering::Acquire)
                 || link.carried_marker.load(Ordering::Relaxed) >= marker
                 || link.is_lagging.load(Ordering::Relaxed)
@@ -83,8 +81,7 @@ impl Pace {
             }
         };
         if tokio::time::timeout(limit, all_have_carried_it).await.is_err() {
-            let Ok(links) = self.links.lock() else { return };
-            for link in links.values() {
+            for link in self.links.lock().values() {
                 if link.carried_marker.load(Ordering::Relaxed) < marker {
                     link.is_lagging.store(true, Ordering::Relaxed);
                 }
@@ -116,9 +113,7 @@ impl PacedLink {
 
 impl Drop for PacedLink {
     fn drop(&mut self) {
-        if let Ok(mut links) = self.pace.links.lock() {
-            links.remove(&self.id);
-        }
+        self.pace.links.lock().remove(&self.id);
         self.pace.progress.notify_waiters();
     }
 }

@@ -5,10 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use crdt::id::{AlbumId, PublicKey};
 use crdt::keys::Certificate;
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -128,22 +129,17 @@ impl Counters {
     }
 
     pub(crate) fn add(&self, kind: &'static str) {
-        *lock(&self.counts).entry(kind).or_default() += 1;
+        *self.counts.lock().entry(kind).or_default() += 1;
     }
 
     /// Whether one more event may be sent in this second.
     fn may_send_event(&self) -> bool {
-        lock(&self.event_rate).take()
+        self.event_rate.lock().take()
     }
 
     pub(crate) fn all(&self) -> BTreeMap<&'static str, u64> {
-        lock(&self.counts).clone()
+        self.counts.lock().clone()
     }
-}
-
-/// Locks a mutex, even a poisoned one: its data is still valid, as no code of ours can panic half-way through a change.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

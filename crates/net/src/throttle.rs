@@ -1,13 +1,12 @@
 //! Holds the bytes of all answers together to the rates that the user has set.
 
 use std::num::NonZeroU64;
-use std::sync::Mutex;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 use crate::Net;
-use crate::state::lock;
 
 /// How much unused time counts for the next bytes. Without any, each late timer would lower the rate.
 const SLACK: Duration = Duration::from_millis(100);
@@ -27,12 +26,12 @@ pub(crate) struct Throttle(Mutex<Option<(NonZeroU64, Instant)>>);
 
 impl Throttle {
     pub(crate) fn is_set(&self) -> bool {
-        lock(&self.0).is_some()
+        self.0.lock().is_some()
     }
 
     /// Counts bytes, and returns when they are paid for.
     pub(crate) fn count(&self, bytes: usize) -> Option<Instant> {
-        let mut state = lock(&self.0);
+        let mut state = self.0.lock();
         let (rate, paid_at) = state.as_mut()?;
         let now = Instant::now();
         *paid_at = (*paid_at).max(now.checked_sub(SLACK).unwrap_or(now));
@@ -53,7 +52,7 @@ impl Net {
         for (throttle, rate) in
             [(&self.shared.upload, limits.upload), (&self.shared.download, limits.download)]
         {
-            *lock(&throttle.0) = rate.map(|rate| (rate, Instant::now()));
+            *throttle.0.lock() = rate.map(|rate| (rate, Instant::now()));
         }
     }
 }

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::peers::Peers;
-use crate::state::{Shared, lock};
+use crate::state::Shared;
 use crate::{DialError, Net, dial, guard};
 
 /// The future that [`Way::reach`] returns.
@@ -54,7 +54,7 @@ impl Linker {
 impl Net {
     /// Adds a way, for peers that are dialled from now on.
     pub fn add_way(&self, way: Arc<dyn Way>) {
-        lock(&self.shared.ways).push(way);
+        self.shared.ways.lock().push(way);
     }
 
     /// What turns connections that were not made by [`Net::dial`] into links.
@@ -65,7 +65,7 @@ impl Net {
 
 /// Tries all ways to a peer whenever a link to it is missing. This never ends by itself: the caller drops it.
 pub(crate) async fn try_ways(shared: &Arc<Shared>, peer: PublicKey) {
-    let ways = lock(&shared.ways).clone();
+    let ways = shared.ways.lock().clone();
     let mut tasks = JoinSet::new();
     for way in ways {
         tasks.spawn(try_way(shared.clone(), peer, way));

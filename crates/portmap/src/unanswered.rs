@@ -1,7 +1,8 @@
 //! Remembers the requests that a router has not answered. It may have made those mappings all the same, so they are given back too.
 
 use std::net::Ipv4Addr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::{Protocol, Request, datagrams, upnp};
 
@@ -24,7 +25,7 @@ pub struct Unanswered(Mutex<Vec<Asked>>);
 
 impl Unanswered {
     fn list(&self) -> MutexGuard<'_, Vec<Asked>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn note(&self, asked: &Asked) {

@@ -6,15 +6,16 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use messages::{Code, Failure};
+use parking_lot::Mutex;
 use platform::disk;
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::silence::Progress;
-use crate::{Bytes, Entry, FILES_MAX, Page, Part, Result, lock};
+use crate::{Bytes, Entry, FILES_MAX, Page, Part, Result};
 
 /// The most calls at a time, with those that hang, that all folders beside each other share. Each folder has one more for itself,
 /// because its neighbour may be another disk.
@@ -31,7 +32,7 @@ static LIMITS_BY_FOLDER: Limits = Mutex::new(BTreeMap::new());
 static LIMITS_BY_PARENT: Limits = Mutex::new(BTreeMap::new());
 
 fn limit_for(limits: &Limits, path: &Path, threads: usize) -> Arc<Semaphore> {
-    let mut limits = lock(limits);
+    let mut limits = limits.lock();
     if let Some(limit) = limits.get(path).and_then(Weak::upgrade) {
         return limit;
     }

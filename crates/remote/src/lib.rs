@@ -19,7 +19,7 @@ mod xml;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 pub use hyper::body::Bytes;
@@ -368,11 +368,6 @@ impl Store {
 /// to the system, and its untouched part costs nothing.
 fn buffer_for(bytes: u64) -> Vec<u8> {
     Vec::with_capacity(if bytes < 4 << 20 { bytes as usize } else { 32 << 20 })
-}
-
-/// The locks of this crate guard no rule that a panic could leave half kept.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// What the names in a folder begin with.

@@ -17,8 +17,9 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Mutex, PoisonError};
 use std::thread;
+
+use parking_lot::Mutex;
 
 use crate::block_reader::{BlockInput, BlockReader};
 use crate::partial_file::PartialFile;
@@ -116,7 +117,7 @@ pub fn separate_file_into(
     if !is_complete {
         return Ok(None);
     }
-    let lost_pieces = reader.into_inner().unwrap_or_else(PoisonError::into_inner).lost_pieces();
+    let lost_pieces = reader.into_inner().lost_pieces();
     let files = partial_files.into_iter().map(PartialFile::finish).collect::<Result<_>>()?;
     Ok(Some(Separated { files, lost_pieces }))
 }
@@ -132,7 +133,7 @@ fn separate_blocks(
 ) {
     while !is_stopped.load(Ordering::Relaxed) {
         // The lock is held while reading the song, not while computing.
-        let next_block = reader.lock().unwrap_or_else(PoisonError::into_inner).read_block();
+        let next_block = reader.lock().read_block();
         let separated_block = match next_block {
             Ok(None) => break,
             Ok(Some(BlockInput { number, sound })) => {

@@ -16,9 +16,9 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
+use parking_lot::{Mutex, MutexGuard};
 use platform::disk::{file_id, open_file_id, read_exact_at, write_all_at};
 
 use crate::files::{private_dir, remove_if_there};
@@ -119,7 +119,7 @@ impl CacheTable {
 
     /// Shows `visit` all values, in one pass over the file. It must not call this table.
     pub fn for_each(&self, mut visit: impl FnMut(&Hash, &[u8])) {
-        let mut directory = self.lock();
+        let mut directory = self.directory.lock();
         let Ok(file) = File::open(&self.path) else { return };
         let mut count = 0;
         self.pass(&file, |_, content| {
@@ -196,7 +196,7 @@ impl CacheTable {
 
     /// Frees the memory that makes lookups quick. The next one takes a pass over the file.
     pub fn rest(&self) {
-        if let Ok(mut directory) = self.directory.try_lock() {
+        if let Some(mut directory) = self.directory.try_lock() {
             *directory = None;
         }
     }
@@ -214,10 +214,6 @@ impl CacheTable {
 
     fn folder(&self) -> &Path {
         self.path.parent().unwrap_or(&self.path)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Directory>> {
-        self.directory.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn note_write(&self) {
@@ -261,7 +257,7 @@ impl CacheTable {
 
     /// Opens the file anew for each call, as it may have been deleted.
     fn open(&self, to_write: bool) -> io::Result<OpenTable<'_>> {
-        let mut directory = self.lock();
+        let mut directory = self.directory.lock();
         let file = if to_write { self.open_to_write()? } else { File::open(&self.path)? };
         let stamp = stamp(&file);
         directory.take_if(|directory| directory.stamp != stamp);

@@ -12,13 +12,14 @@ use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
 use codec::clip::GifWriter;
 use codec::{ClipError, ClipWriter};
 use filters::{ClipFilter, Raster, Recipe};
+use parking_lot::Mutex;
 use steadying::SteadyFrames;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
@@ -119,7 +120,7 @@ struct UnsentBytes(Arc<Mutex<Vec<u8>>>);
 
 impl Write for UnsentBytes {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend(bytes);
+        self.0.lock().extend(bytes);
         Ok(bytes.len())
     }
 
@@ -141,7 +142,7 @@ struct StreamedGif {
 impl StreamedGif {
     /// Sends what was written. Waits while the browser is [`FRAMES_QUEUED_MAX`] frames behind.
     fn send_written(&self) -> Result<(), ClipError> {
-        let bytes = std::mem::take(&mut *self.unsent.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let bytes = std::mem::take(&mut *self.unsent.0.lock());
         if bytes.is_empty() {
             return Ok(());
         }

@@ -3,7 +3,7 @@
 //! The node runs in this process or in another one, such as a prompt. That other process may end while the gallery goes on. Then
 //! the first request that fails connects to a new node or starts one, and is sent again.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
@@ -25,7 +25,7 @@ pub struct NodeConnection {
 struct Shared {
     settings: Settings,
     /// Sends requests to the present node. It is a copy of that in `host`, so that requests need not wait for that lock.
-    control: std::sync::RwLock<Control>,
+    control: parking_lot::RwLock<Control>,
     /// Knows whether the node runs in this process, and if so owns it. `None` if it only follows, or is closed.
     host: RwLock<Option<Host>>,
     /// Held while a request looks for a new node. Other requests wait for the result instead of looking too.
@@ -50,7 +50,7 @@ impl NodeConnection {
     fn new(control: Control, host: Option<Host>, settings: Settings) -> Self {
         let shared = Shared {
             settings,
-            control: std::sync::RwLock::new(control),
+            control: parking_lot::RwLock::new(control),
             host: RwLock::new(host),
             replacement: Mutex::new(()),
             node_changed: Notify::new(),
@@ -73,7 +73,7 @@ impl NodeConnection {
     }
 
     pub fn control(&self) -> Control {
-        let control = self.shared.control.read().unwrap_or_else(PoisonError::into_inner);
+        let control = self.shared.control.read();
         if self.reads_keys { control.reading_keys() } else { control.clone() }
     }
 
@@ -165,7 +165,7 @@ impl NodeConnection {
     async fn open_again(&self) -> Result<()> {
         let new_host = Host::open(&self.shared.settings).await?;
         new_host.keep_export_folder(&self.shared.settings);
-        *self.shared.control.write().unwrap_or_else(PoisonError::into_inner) = new_host.control.clone();
+        *self.shared.control.write() = new_host.control.clone();
         *self.shared.host.write().await = Some(new_host);
         self.shared.node_changed.notify_one();
         Ok(())

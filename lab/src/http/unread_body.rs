@@ -4,7 +4,7 @@
 //! such a connection after the answer. Closing a socket with unread bytes resets it, and the client then loses what it has not
 //! received yet (RFC 9112, 9.6).
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, HttpBody as _};
@@ -12,6 +12,7 @@ use axum::extract::Request;
 use axum::middleware::Next;
 use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
+use parking_lot::Mutex;
 
 use super::BODY_BYTES_MAX;
 
@@ -28,9 +29,7 @@ pub async fn discard_after_route(request: Request, next: Next) -> Response {
     let body = Arc::new(Mutex::new(body.into_data_stream()));
     let read_body = || {
         let body = Arc::clone(&body);
-        stream::poll_fn(move |context| {
-            body.lock().unwrap_or_else(PoisonError::into_inner).poll_next_unpin(context)
-        })
+        stream::poll_fn(move |context| body.lock().poll_next_unpin(context))
     };
     let answer = next.run(Request::from_parts(parts, Body::from_stream(read_body()))).await;
     // Only now: the first read tells a client that sent `Expect: 100-continue` to upload, unless it has its answer already.

@@ -13,10 +13,11 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use messages::Code;
+use parking_lot::Mutex;
 use platform::process::{Tied, start_tied_async};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
@@ -119,7 +120,7 @@ impl Studio {
         sound: &[u8],
     ) -> Result<Vec<u8>> {
         let idle_process = {
-            let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut idle = self.idle.lock();
             idle.iter().position(|process| process.models == models).map(|index| idle.swap_remove(index))
         };
         let work = async {
@@ -157,11 +158,11 @@ impl Studio {
     /// cancelled, and may end it sooner.
     fn keep_idle(&self, process: SeparatorProcess) {
         let id = process.child.id();
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(process);
+        self.idle.lock().push(process);
         let idle = Arc::clone(&self.idle);
         tokio::spawn(async move {
             tokio::time::sleep(IDLE_TIMEOUT).await;
-            idle.lock().unwrap_or_else(PoisonError::into_inner).retain(|process| process.child.id() != id);
+            idle.lock().retain(|process| process.child.id() != id);
         });
     }
 }

@@ -39,7 +39,10 @@ const WALLS: [(&str, &[&str]); 9] = [
     ("crates/engine", &["base64", "crdt", "rand", "rand_chacha", "serde", "serde_json", "thiserror"]),
     ("crates/stage", &["blake3", "crdt", "serde", "serde_json", "thiserror"]),
     ("crates/together", &["blake3", "crdt", "serde", "serde_json"]),
-    ("crates/filters", &["blake3", "bytemuck", "multiversion", "painting", "rayon", "strsim", "thiserror"]),
+    (
+        "crates/filters",
+        &["blake3", "bytemuck", "multiversion", "painting", "parking_lot", "rayon", "strsim", "thiserror"],
+    ),
     (
         "crates/find",
         &[

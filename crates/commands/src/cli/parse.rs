@@ -2,10 +2,11 @@
 //! calotype's own prompt or in a script. clap builds both parsers from the types in `cli.rs`. The help, the manual pages and
 //! tab completion read the same parsers.
 
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::sync::LazyLock;
 
 use clap::{CommandFactory, FromArgMatches};
 use filters::vocabulary::Lengths;
+use parking_lot::Mutex;
 
 use super::aliases::{self, with_aliases};
 use crate::arguments::dashed_words;
@@ -95,7 +96,7 @@ fn parse_words(
     crate::arguments::recipe_words::refuse_dashed_filter(&words, built_prompt_parser)?;
     crate::arguments::recipe_words::spell_out(&mut words, lengths, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
-    let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut parser = PARSER.lock();
     let matches = parser.try_get_matches_from_mut(words)?;
 
     let is_from_shell = false;

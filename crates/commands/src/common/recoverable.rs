@@ -3,10 +3,10 @@
 //! adds the purges that can still be cancelled. The answer permits no deletion.
 
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Instant, SystemTime};
 
 use node::custody::further::{CopyKind, CopyRecord, FurtherCopies, Presence, blob_in_backup};
+use parking_lot::Mutex;
 
 use super::export_ledger::{album_folders, originals_in};
 use super::further_copies::FurtherPlace;
@@ -260,7 +260,7 @@ fn check(node: &Snapshot, record: &CopyRecord, files: Vec<BlobHash>) -> (Vec<Blo
 
 /// Reads a copy, unless it was found intact a short while ago.
 fn is_copy_intact(node: &Snapshot, state: CopyState) -> bool {
-    let found_intact = || FOUND_INTACT.lock().unwrap_or_else(PoisonError::into_inner);
+    let found_intact = || FOUND_INTACT.lock();
     let is_recent = |found_at: &Instant| found_at.elapsed() < INTACT_KEPT;
     if found_intact().get(&state).is_some_and(is_recent) {
         return true;

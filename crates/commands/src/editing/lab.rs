@@ -7,8 +7,8 @@
 //!
 //! Waiting, reconnecting and cleaning up after Ctrl-C are the work of the crate `lab_client`.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use codec::Media;
 use crdt::fact::Image;
@@ -17,6 +17,7 @@ use filters::{Recipe, RecipeError};
 use lab_client::{AlgorithmCall, Cleanup, File, OnWait, Session, Wait};
 use messages::Progress;
 use node::together::load_background;
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use crate::editing::lab_hints;
@@ -255,7 +256,7 @@ impl Lab {
 
         // Beside a result, the key `error` has a note about what the result lacks.
         if let Some(note) = file.error.filter(|note| !note.is_empty()) {
-            let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut notes = self.notes.lock();
             notes.push(format!("{}: {note}", source.name));
         }
 
@@ -294,7 +295,7 @@ impl Lab {
 
     /// The service's notes about the results so far. Each begins with the name of its image.
     pub(crate) fn notes(&self) -> Vec<String> {
-        let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut notes = self.notes.lock().clone();
         notes.sort();
         notes
     }

@@ -6,9 +6,9 @@
 //! A process carries out one typed line at a time. Its door says here what that line has named, and [`Ui`](super::Ui) reads it.
 
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use messages::wording::Elsewhere;
+use parking_lot::{Mutex, MutexGuard};
 use terminal::as_argument;
 
 use crate::api::Reply;
@@ -28,7 +28,7 @@ pub struct Scope {
 static OF_LINE: Mutex<Scope> = Mutex::new(Scope { album: None, home: None });
 
 fn of_line() -> MutexGuard<'static, Scope> {
-    OF_LINE.lock().unwrap_or_else(PoisonError::into_inner)
+    OF_LINE.lock()
 }
 
 /// Notes the `--home` of the process.

@@ -5,7 +5,8 @@
 //! user has to take, such as `/verifyUser bob --yes`.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::cli::names::commands_in;
 
@@ -20,7 +21,7 @@ static SHOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 /// What is left of a reply's suggestions, which are in the prompt's spelling. `None` if nothing is.
 pub(super) fn shorten(next: &str) -> Option<String> {
-    choose(next, &mut SHOWN.lock().unwrap_or_else(PoisonError::into_inner))
+    choose(next, &mut SHOWN.lock())
 }
 
 fn choose(next: &str, shown: &mut BTreeSet<String>) -> Option<String> {

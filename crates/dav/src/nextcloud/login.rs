@@ -2,15 +2,15 @@
 //! the password, which the app then fetches with the token. The page's key is a hash of the token, so nothing is kept for strangers.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
 use axum::response::{Html, IntoResponse as _};
+use parking_lot::Mutex;
 use serde_json::json;
 
 use super::{json_answer, unknown};
-use crate::{Answer, hash_text, lock};
+use crate::{Answer, hash_text};
 
 /// The content security policy that the page needs.
 pub const LOGIN_POLICY: &str =
@@ -42,13 +42,13 @@ impl Logins {
 
     /// Answers the page with this key, on which a right password was typed.
     pub fn grant(&self, key: &str, user: String, password: String) -> Answer {
-        lock(&self.0).insert(user, Grant { key: key.to_owned(), password, at: Instant::now() });
+        self.0.lock().insert(user, Grant { key: key.to_owned(), password, at: Instant::now() });
         page("<p>This phone is connected. Close this page, and go back to the app.</p>")
     }
 
     /// Gives the app its account, once.
     pub fn poll(&self, server: &str, token: &str) -> Answer {
-        let (mut grants, key) = (lock(&self.0), hash_text(token));
+        let (mut grants, key) = (self.0.lock(), hash_text(token));
         grants.retain(|_, grant| grant.at.elapsed() < GRANT_LIFE);
         let Some((user, grant)) = grants.extract_if(.., |_, grant| grant.key == key).next() else {
             return unknown();

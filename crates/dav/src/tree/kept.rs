@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::state::Change;
 use super::{Fate, Tree};
-use crate::{Result, lock};
+use crate::Result;
 
 /// A file that stays outside the album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -25,12 +25,12 @@ pub struct KeptFile {
 impl Tree {
     /// A number that rises with each change.
     pub fn serial(&self) -> u64 {
-        lock(&self.stored).state.serial
+        self.stored.lock().state.serial
     }
 
     /// All files that stay outside the album.
     pub fn kept_files(&self) -> Vec<KeptFile> {
-        let state = &lock(&self.stored).state;
+        let state = &self.stored.lock().state;
         let kept: Vec<_> = state.on_disk().filter(|(_, upload)| upload.fate.is_some()).collect();
         if kept.is_empty() {
             return Vec::new();
@@ -56,7 +56,7 @@ impl Tree {
 
     /// Gives kept files the fates that the album has found for them. One that has none stays as it is.
     pub fn settle_kept(&self, files: &[KeptFile], fates: Vec<Option<Fate>>) -> Result<()> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         let mut settled = Vec::new();
         for (file, fate) in files.iter().zip(fates) {
             // One that was renamed meanwhile waits for the album, which judges it by itself.
@@ -70,7 +70,7 @@ impl Tree {
 
     /// Notes which files a purge or a person has deleted from the folder while the tree was open.
     pub fn settle_deleted(&self) -> Result<()> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         let mut settled = Vec::new();
         for (number, upload) in stored.state.on_disk() {
             if matches!(self.folder.files().join(&upload.file_name).try_exists(), Ok(false)) {

@@ -13,10 +13,11 @@ mod viewing;
 use std::fs::File;
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use axum::http::StatusCode;
+use parking_lot::Mutex;
 use platform::names::Style;
 use platform::{disk, private};
 
@@ -29,7 +30,7 @@ use self::state::{Change, Entry, State, Upload};
 use crate::incoming::Received;
 use crate::limits::{OTHER_BYTES_MAX, TRANSFERS_MAX};
 use crate::request::{Claims, Depth};
-use crate::{Refusal, Resource, Result, Source, chunks, clock_seconds, lock};
+use crate::{Refusal, Resource, Result, Source, chunks, clock_seconds};
 
 const FILES: &str = "files";
 const CHUNKS: &str = "chunks";
@@ -130,7 +131,7 @@ impl Tree {
 
     /// Makes the ledger agree with the files that are there.
     fn reconcile(&self, files: Vec<(u64, String)>) -> Result<()> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         let mut missing = stored.state.on_disk.clone();
         for (number, file_name) in files {
             if stored.state.uploads.get(&number).is_some_and(|upload| upload.file_name == file_name) {
@@ -210,7 +211,7 @@ impl Tree {
 
     /// What is at a path, followed by what is in it.
     pub(crate) fn list(&self, path: &[String], depth: Depth) -> Result<Vec<Resource>> {
-        let state = &lock(&self.stored).state;
+        let state = &self.stored.lock().state;
         let children =
             state.get(path).filter(|_| depth == Depth::One).into_iter().flat_map(|entry| &entry.children);
         let children = children.map(|(name, entry)| self.resource(state, name, entry));
@@ -248,7 +249,7 @@ impl Tree {
 
     /// Refuses a file before its bytes come, if that can be told. Makes its folders if the client asks for that.
     pub(crate) fn prepare(&self, path: &[String], claims: &Claims) -> Result<()> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         for parent in (1..path.len()).map(|len| &path[..len]).filter(|_| claims.makes_parents) {
             if stored.state.get(parent).is_none() {
                 self.commit(
@@ -281,7 +282,7 @@ impl Tree {
         let store = || {
             disk::persist(file, &on_disk)?;
             disk::sync_folder(&self.folder.files())?;
-            let mut stored = lock(&self.stored);
+            let mut stored = self.stored.lock();
             self.check_kind(&stored.state, &upload.path, size)?;
             let modified = claims.modified.unwrap_or_else(clock_seconds);
             let change = Change::File { path: path.to_vec(), modified, number, upload: Box::new(upload) };
@@ -300,7 +301,7 @@ impl Tree {
 
     pub(crate) fn make_folder(&self, path: &[String]) -> Result<Placed> {
         let change = Change::Folder { path: path.to_vec(), modified: clock_seconds() };
-        self.place(&mut lock(&self.stored), path, &Claims::default(), change)
+        self.place(&mut self.stored.lock(), path, &Claims::default(), change)
     }
 
     /// Copies to this depth, or moves if there is none.
@@ -311,7 +312,7 @@ impl Tree {
         copy: Option<Depth>,
         claims: Claims,
     ) -> Result<Placed> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         self.check_conditions(&stored.state, &from, &Claims { may_replace: true, ..claims.clone() })?;
         let change = match copy {
             Some(depth) => Change::Copy { from, to: to.to_vec(), is_deep: depth != Depth::Zero },
@@ -321,24 +322,24 @@ impl Tree {
     }
 
     pub(crate) fn touch(&self, path: Vec<String>, modified: u64) -> Result<()> {
-        self.commit(&mut lock(&self.stored), Change::Touch { path, modified })
+        self.commit(&mut self.stored.lock(), Change::Touch { path, modified })
     }
 
     pub(crate) fn delete(&self, path: Vec<String>, claims: &Claims) -> Result<()> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         self.check_conditions(&stored.state, &path, claims)?;
         self.commit(&mut stored, Change::Delete { path })
     }
 
     /// Changes the summary in memory. It does not block.
     pub fn note(&self, change: impl FnOnce(&mut Summary)) {
-        change(&mut lock(&self.summaries).0);
+        change(&mut self.summaries.lock().0);
     }
 
     /// Writes the summary if it has changed. Returns the number of files that wait for the album.
     pub fn publish(&self) -> u64 {
-        let stored = lock(&self.stored);
-        let (mut summary, written) = lock(&self.summaries).clone();
+        let stored = self.stored.lock();
+        let (mut summary, written) = self.summaries.lock().clone();
         let waiting = stored.state.on_disk().filter(|(_, upload)| upload.fate.is_none()).count() as u64;
         if stored.state.received > written.received {
             summary.last_file = Some(clock_seconds() * 1000);
@@ -352,7 +353,7 @@ impl Tree {
         summary.kept = stored.state.on_disk.len() as u64 - waiting;
         summary.problem.take_if(|_| waiting == 0);
         if summary != written && self.folder.write_summary(&summary).is_ok() {
-            lock(&self.summaries).1 = summary;
+            self.summaries.lock().1 = summary;
         }
         waiting
     }

@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 use super::state::{Change, State, Upload};
 use super::{Overwritten, Tree, disk_name};
-use crate::{Result, lock};
+use crate::Result;
 
 /// Most files in a batch.
 const BATCH_FILES_MAX: usize = 500;
@@ -104,7 +104,7 @@ impl Tree {
 
     fn batch_without_newest(&self, count: usize) -> Result<Batch> {
         let (mut waiting, mut bytes) = (Vec::new(), 0);
-        let stored = lock(&self.stored);
+        let stored = self.stored.lock();
         let unsettled: Vec<_> = stored.state.on_disk().filter(|(_, upload)| upload.fate.is_none()).collect();
         let newest = unsettled.iter().rev().take(count);
         let left_out: BTreeSet<&str> = newest.map(|(_, upload)| without_endings(&upload.path)).collect();
@@ -152,7 +152,7 @@ impl Tree {
 
     /// Notes the fate of each file of a batch. One that has none goes on waiting.
     pub fn settle(&self, batch: Batch, fates: Vec<Option<Fate>>) -> Result<()> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         let mut settled: Vec<(u64, Fate)> = Vec::new();
         for (((number, path), file), fate) in batch.origins.into_iter().zip(&batch.files).zip(fates) {
             // One that was renamed meanwhile is judged again.

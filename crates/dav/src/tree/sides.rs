@@ -11,7 +11,7 @@ use platform::private;
 
 use super::state::{State, Upload};
 use super::{Tree, TreeFolder};
-use crate::{Result, lock};
+use crate::Result;
 
 const SIDES: &str = "sides";
 /// Stands for the sides of a file that the album does not tell, so that it is not asked again.
@@ -50,7 +50,7 @@ impl State {
 impl Tree {
     /// Up to `count` files whose sides the album was not asked for yet: the number of each, and its hash there.
     pub fn without_sides(&self, count: usize) -> Vec<(u64, String)> {
-        let state = &lock(&self.stored).state;
+        let state = &self.stored.lock().state;
         let unmeasured = state.uploads.iter().filter(|(_, upload)| upload.sides.is_none());
 
         unmeasured
@@ -61,7 +61,7 @@ impl Tree {
 
     /// Keeps the upright width and height of files from [`Tree::without_sides`], so that they outlast a purge.
     pub fn note_sides(&self, sides: impl IntoIterator<Item = (u64, Option<(u32, u32)>)>) -> Result<()> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
 
         // Each line begins with its break, so that a torn one does not spoil the next.
         let mut lines = String::new();

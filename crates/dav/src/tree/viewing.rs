@@ -2,8 +2,8 @@
 
 use super::state::{Entry, Upload};
 use super::{Fate, Tree};
+use crate::Resource;
 use crate::search::Found;
-use crate::{Resource, lock};
 
 impl Upload {
     /// Its hash in the album, if that has it or had it.
@@ -40,7 +40,7 @@ fn find_number(folder: &Entry, number: u64) -> Option<(&String, &Entry)> {
 
 impl Tree {
     pub(crate) fn with_number(&self, number: u64) -> Option<Resource> {
-        let state = &lock(&self.stored).state;
+        let state = &self.stored.lock().state;
         let (name, entry) = find_number(state.get(&[])?, number)?;
 
         Some(self.resource(state, name, entry))
@@ -48,7 +48,7 @@ impl Tree {
 
     /// All files and folders of which `is_wanted` says so, given the path.
     pub(crate) fn select(&self, is_wanted: impl Fn(&[String], &Resource) -> bool) -> Vec<Found> {
-        let state = &lock(&self.stored).state;
+        let state = &self.stored.lock().state;
         let Some(top) = state.get(&[]) else { return Vec::new() };
 
         let mut selected = Vec::new();

@@ -16,7 +16,9 @@
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::sync::mpsc;
+
+use parking_lot::Mutex;
 
 use crate::bands::{BufferedStep, make_rows};
 use crate::chain::{ProgressCallback, halo, result_shape};
@@ -165,7 +167,7 @@ impl<'a, T: Depth, I: Iterator<Item = (&'a mut [T], u32)>> SharedWork<'a, T, I> 
         let len = result_shape(self.plans).row_len();
         let mut steps: Vec<BufferedStep<T>> = self.plans.iter().map(BufferedStep::new).collect();
         loop {
-            let next = self.stripes.lock().unwrap_or_else(PoisonError::into_inner).next();
+            let next = self.stripes.lock().next();
             let Some((out, mut start)) = next else { return };
             for band in out.chunks_mut(self.band_rows * len) {
                 if self.cancelled.load(Ordering::Relaxed) {

@@ -3,9 +3,9 @@
 //! job) needs to reach only this process, so it is a plain call of the [`Bell`].
 
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use rusqlite::functions::FunctionFlags;
 use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, OpenFlags, Statement, ToSql, TransactionBehavior};
@@ -41,9 +41,8 @@ impl Sqlite {
 
 impl Db for Sqlite {
     fn transact(&self, work: &mut dyn FnMut(&mut dyn Sql) -> bool) -> Result<(), DbError> {
-        // The mutex is poisoned if `work` panicked. That dropped the transaction and so rolled it back, and the
-        // connection is in order.
-        let connection = self.connection.lock().unwrap_or_else(PoisonError::into_inner);
+        // If earlier `work` has panicked, that has dropped its transaction and so rolled it back.
+        let connection = self.connection.lock();
         let transaction = rusqlite::Transaction::new_unchecked(&connection, TransactionBehavior::Immediate)
             .map_err(|error| failure(&connection, &error))?;
         let should_commit = work(&mut Transaction(&transaction));

@@ -23,10 +23,11 @@ mod subscriber;
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::id::{AlbumId, PublicKey};
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -37,7 +38,6 @@ use self::publisher::{Command, PublisherSetup, start_publisher};
 use self::socket_files::prepare_folder;
 use self::subscriber::receive_gossip;
 use crate::pace::Pace;
-use crate::state::lock;
 use crate::zmtp::SocketKind;
 use crate::{Event, PublishError, StartError, limits};
 
@@ -149,7 +149,7 @@ impl Bus {
 
     /// Waits until both tasks have ended and the files of the sockets are gone. The token `stop` of `start` ends the tasks.
     pub(crate) async fn wait_until_stopped(&self) {
-        let tasks = std::mem::take(&mut *lock(&self.tasks));
+        let tasks = std::mem::take(&mut *self.tasks.lock());
         for task in tasks {
             let _ = task.await;
         }

@@ -13,7 +13,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::links::LinkHandle;
 use super::{Peers, Table};
-use crate::state::lock;
 use crate::{Net, limits};
 
 /// A peer that is being dialled.
@@ -114,33 +113,33 @@ impl Peers {
 
     /// Notes that a link to a peer came up, for [`Peers::take_link_came_up`].
     pub(crate) fn on_link_up(&self, peer: &PublicKey) {
-        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+        if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
             dial.link_came_up = true;
         }
     }
 
     /// Whether a link to a dialled peer came up since this was last called.
     pub(crate) fn take_link_came_up(&self, peer: &PublicKey) -> bool {
-        lock(&self.0.table).dials.get_mut(peer).is_some_and(|dial| std::mem::take(&mut dial.link_came_up))
+        self.0.table.lock().dials.get_mut(peer).is_some_and(|dial| std::mem::take(&mut dial.link_came_up))
     }
 
     /// Notes whether a dialling task is trying addresses now.
     pub(crate) fn set_trying(&self, peer: &PublicKey, is_trying: bool) {
-        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+        if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
             dial.is_trying = is_trying;
         }
     }
 
     /// Notes that all addresses of this revision were tried.
     pub(crate) fn set_tried(&self, peer: &PublicKey, revision: u64) {
-        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+        if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
             dial.tried_revision = revision;
         }
     }
 
     /// Notes whether something has accepted the connection at the peer's address, for [`Net::is_answering`].
     pub(crate) fn set_answering(&self, peer: &PublicKey, is_answering: bool) {
-        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+        if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
             dial.is_answering = is_answering;
         }
     }

@@ -10,16 +10,16 @@ mod dials;
 mod links;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use crdt::id::PublicKey;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::dials::DialState;
 use self::links::EndingLink;
-use crate::state::lock;
 use crate::transport::Meter;
 
 pub(crate) use dials::DialAdvice;
@@ -73,13 +73,13 @@ impl Peers {
 
     /// Changes the table, and wakes all tasks that wait for a change.
     fn change_table<R>(&self, change: impl FnOnce(&mut Table) -> R) -> R {
-        let result = change(&mut lock(&self.0.table));
+        let result = change(&mut self.0.table.lock());
         self.0.changes.send_modify(|count| *count = count.wrapping_add(1));
         result
     }
 
     fn read_table<R>(&self, read: impl FnOnce(&Table) -> R) -> R {
-        read(&lock(&self.0.table))
+        read(&self.0.table.lock())
     }
 
     /// Changes with every change of links, blocks and dials.

@@ -15,11 +15,12 @@ mod zmtp;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::id::{AlbumId, PublicKey};
 use crdt::keys::{Certificate, KeyPair};
+use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
@@ -41,25 +42,25 @@ struct Rules {
 
 impl Policy for Rules {
     fn may_link(&self, device: &PublicKey, _certificate: &Certificate) -> bool {
-        !self.no_link.lock().unwrap().contains(device)
+        !self.no_link.lock().contains(device)
     }
 
     fn may_read(&self, device: &PublicKey, topic: &AlbumId) -> bool {
-        !self.no_read.lock().unwrap().contains(&(*device, *topic))
+        !self.no_read.lock().contains(&(*device, *topic))
     }
 }
 
 impl Rules {
     fn forbid_link(&self, device: PublicKey) {
-        self.no_link.lock().unwrap().insert(device);
+        self.no_link.lock().insert(device);
     }
 
     fn forbid_read(&self, device: PublicKey, topic: AlbumId) {
-        self.no_read.lock().unwrap().insert((device, topic));
+        self.no_read.lock().insert((device, topic));
     }
 
     fn allow_read(&self, device: PublicKey, topic: AlbumId) {
-        self.no_read.lock().unwrap().remove(&(device, topic));
+        self.no_read.lock().remove(&(device, topic));
     }
 }
 

@@ -6,11 +6,12 @@
 
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, SystemTime};
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::Notify;
 use tokio::time::{Instant, Sleep, timeout};
@@ -19,7 +20,6 @@ use super::frame_check::FrameCheck;
 use super::pacer::{Pacer, REPORT_BYTES};
 use crate::limits;
 use crate::rate::Bucket;
-use crate::state::lock;
 
 /// After this long without a report, a sender looks again whether it may go on.
 const REPORT_WAIT: Duration = Duration::from_millis(500);
@@ -69,7 +69,7 @@ impl Meter {
     /// Waits until there is something to report after `reported` bytes to a peer that reports too. Returns the bytes that have
     /// come, and when.
     pub(crate) async fn next_report(&self, reported: u64) -> (u64, u64) {
-        while self.bytes_in() < reported + REPORT_BYTES || lock(&self.pacer).is_none() {
+        while self.bytes_in() < reported + REPORT_BYTES || self.pacer.lock().is_none() {
             self.bytes_came.notified().await;
         }
         (self.bytes_in(), self.last_read_ms.load(Ordering::Relaxed))
@@ -77,7 +77,7 @@ impl Meter {
 
     /// Takes in the peer's report.
     pub(crate) fn on_report(&self, got: u64, at: u64) {
-        lock(&self.pacer).get_or_insert_with(Pacer::new).on_report(self.now(), self.bytes_out(), got, at);
+        self.pacer.lock().get_or_insert_with(Pacer::new).on_report(self.now(), self.bytes_out(), got, at);
         self.report_came.notify_waiters();
         self.bytes_came.notify_one();
     }
@@ -87,12 +87,12 @@ impl Meter {
         let report_came = self.report_came.notified();
         let is_draining =
             SystemTime::UNIX_EPOCH.elapsed().is_ok_and(|time| time.as_millis() % 60_000 < DRAIN_MS);
-        let piece = match lock(&self.pacer).as_mut() {
+        let piece = match self.pacer.lock().as_mut() {
             Some(pacer) => pacer.admit(self.now(), self.bytes_out(), length, is_draining),
             None => Some(length),
         };
         if piece.is_none() && timeout(REPORT_WAIT, report_came).await.is_err() {
-            lock(&self.pacer).iter_mut().for_each(|pacer| pacer.on_silence(self.bytes_out()));
+            self.pacer.lock().iter_mut().for_each(|pacer| pacer.on_silence(self.bytes_out()));
         }
         piece.unwrap_or(0)
     }

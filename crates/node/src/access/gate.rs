@@ -9,12 +9,12 @@
 //! Revoked devices may never connect, nor those of users whom this user has blocked. `shut_out` decides who is revoked or paused.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 use engine::Access;
+use parking_lot::{Mutex, MutexGuard};
 
 /// Largest number of devices to expect for albums that have not arrived, since a central that lies could name them
 /// without end.
@@ -56,7 +56,7 @@ struct ExpectedDevice {
 
 impl Gate {
     fn rules(&self) -> MutexGuard<'_, Rules> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Replaces the albums' rules. The caller then makes the guard check its connections again.

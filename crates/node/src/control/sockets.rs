@@ -8,8 +8,9 @@
 use std::io;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use platform::local;
 use platform::wakeups::Changes;
 use tokio::sync::mpsc;
@@ -110,7 +111,7 @@ impl Sockets {
     }
 
     fn state(&self) -> MutexGuard<'_, SocketsState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

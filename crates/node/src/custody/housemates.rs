@@ -4,10 +4,11 @@
 //! told anybody of its deletions. So its copies do not count until it connects again from somewhere else.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use crdt::id::{PublicKey, UserId};
+use parking_lot::Mutex;
 use store::{CommitError, Write};
 
 use crate::account::Account;
@@ -53,7 +54,7 @@ impl Housemates {
         let household = Household::of(node.home.path());
         let folder_changed = household.folder().metadata().and_then(|about| about.modified()).ok();
 
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         let known_before = match &*last {
             Some(last) if last.folder_changed == folder_changed && just_linked.is_none() => {
                 return last.clone();

@@ -6,7 +6,6 @@
 //! that ticket.
 
 use std::pin::Pin;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use central::Client;
@@ -14,6 +13,7 @@ use central::proto::Ticket;
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;
 use net::{Meeting, Policy as _};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::run::Node;
 
@@ -27,7 +27,7 @@ pub struct Relays(Mutex<Vec<Client>>);
 impl Relays {
     /// The relays, without those whose connection is lost.
     fn connected(&self) -> MutexGuard<'_, Vec<Client>> {
-        let mut clients = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.0.lock();
         clients.retain(|client| !client.is_closed());
         clients
     }

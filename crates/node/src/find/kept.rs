@@ -1,8 +1,9 @@
 //! Keeps what a search has loaded for the next one, but not for good.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// How long a value stays after its last use.
@@ -25,7 +26,7 @@ impl<K, V> Default for Kept<K, V> {
 
 impl<K: PartialEq + Send + 'static, V: Send + Sync + 'static> Kept<K, V> {
     pub(crate) fn get(&self, key: &K) -> Option<Arc<V>> {
-        let mut kept = lock(&self.0);
+        let mut kept = self.0.lock();
         let used = kept.as_mut().filter(|used| used.key == *key)?;
         used.at = Instant::now();
         Some(used.value.clone())
@@ -40,7 +41,7 @@ impl<K: PartialEq + Send + 'static, V: Send + Sync + 'static> Kept<K, V> {
     }
 
     pub(crate) fn set(&self, key: K, value: Arc<V>) {
-        if lock(&self.0).replace(Used { key, value, at: Instant::now() }).is_none() {
+        if self.0.lock().replace(Used { key, value, at: Instant::now() }).is_none() {
             platform::tasks::spawn(drop_when_idle(Arc::downgrade(&self.0)));
         }
     }
@@ -49,15 +50,11 @@ impl<K: PartialEq + Send + 'static, V: Send + Sync + 'static> Kept<K, V> {
 async fn drop_when_idle<K, V>(kept: Weak<Mutex<Option<Used<K, V>>>>) {
     let end_if_still_kept = || {
         let kept = kept.upgrade()?;
-        let mut kept = lock(&kept);
+        let mut kept = kept.lock();
         kept.take_if(|used| used.at.elapsed() >= IDLE_TIME);
         kept.as_ref().map(|used| used.at + IDLE_TIME)
     };
     while let Some(end) = end_if_still_kept() {
         tokio::time::sleep_until(end).await;
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -42,7 +42,7 @@ pub struct Handle {
     pub(crate) finding: Arc<Finding>,
     pub vaults: crate::vaults::Vaults,
     pub(crate) job_records: crate::jobs::JobRecords,
-    pub(crate) watched_folders: std::sync::Arc<std::sync::Mutex<crate::jobs::WatchedFolders>>,
+    pub(crate) watched_folders: std::sync::Arc<parking_lot::Mutex<crate::jobs::WatchedFolders>>,
     pub(crate) further: crate::custody::further::FurtherState,
     pub(crate) offline: crate::access::offline::OfflineSwitch,
     pub(crate) loading: crate::common::Loading,

@@ -8,13 +8,14 @@
 //! command is written with an incarnation of its own. To everybody it is then an edit that was made apart from these.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, BlobHash, HeaderHash, Incarnation};
 use crdt::op::Op;
 use crdt::{Album, Author, AuthorError, Draft, Revision};
 use messages::{Code, Failure, News};
+use parking_lot::{Mutex, MutexGuard};
 use store::Write;
 use tokio::sync::OwnedMutexGuard;
 
@@ -82,7 +83,7 @@ impl EditTurns {
     }
 
     fn under_way(&self) -> MutexGuard<'_, Option<(AlbumId, BTreeSet<BlobHash>)>> {
-        self.under_way.lock().unwrap_or_else(PoisonError::into_inner)
+        self.under_way.lock()
     }
 }
 

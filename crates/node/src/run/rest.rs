@@ -13,9 +13,10 @@
 //! The state belongs to the process, since the gallery's server shares it with the node. A process without a node never rests.
 
 use std::io;
-use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use platform::wakeups::{Changes, Ticks};
 use tokio::sync::Notify;
 
@@ -45,7 +46,7 @@ struct State {
 }
 
 fn state() -> MutexGuard<'static, State> {
-    STATE.lock().unwrap_or_else(PoisonError::into_inner)
+    STATE.lock()
 }
 
 /// Called when a node starts.

@@ -14,12 +14,13 @@ mod shown;
 
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use crdt::fact::{Fact, Image};
 use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::note::Field;
 use crdt::{Album, ImageView};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use self::pairs::PairFinder;
@@ -257,7 +258,7 @@ impl LastStacks {
     fn get_or(&self, album: &Album, find: impl FnOnce() -> Stacks) -> Arc<Stacks> {
         let mark = album.entries_mark();
         // It is not locked during the search, since the loop may ask too.
-        let last = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = || self.0.lock();
         let known =
             last().get(&album.id()).filter(|(last_mark, _)| *last_mark == mark).map(|it| it.1.clone());
         known.unwrap_or_else(|| {

@@ -2,12 +2,12 @@
 
 use std::collections::HashMap;
 use std::fs::File;
-use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use containers::boxes::find_in;
 use containers::{Budget, Pieces, Section, Source};
 use crdt::id::BlobHash;
+use parking_lot::Mutex;
 use store::Blobs;
 
 /// The lengths that were read, in milliseconds. `None` for a film that does not tell.
@@ -17,7 +17,7 @@ pub struct FilmLengths(Mutex<HashMap<BlobHash, Option<u64>>>);
 impl FilmLengths {
     /// The length of an MP4 or MOV, in milliseconds. It blocks while it reads the file, which it begins only before `deadline`.
     pub fn get(&self, blobs: &Blobs, film: BlobHash, deadline: Instant) -> Option<u64> {
-        let known = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = || self.0.lock();
         if let Some(length) = known().get(&film) {
             return *length;
         }

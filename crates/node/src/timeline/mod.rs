@@ -4,10 +4,11 @@
 mod film_lengths;
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::{Album, DatedFile};
+use parking_lot::Mutex;
 
 pub use self::film_lengths::FilmLengths;
 use crate::run::Snapshot;
@@ -56,7 +57,7 @@ pub(crate) struct Timelines {
 pub fn current(node: &Snapshot, album: &Album) -> Arc<Timeline> {
     let source = (album.entries_mark(), node.user());
     // It is not locked while one is made, since the loop may ask too.
-    let by_album = || node.timelines.by_album.lock().unwrap_or_else(PoisonError::into_inner);
+    let by_album = || node.timelines.by_album.lock();
     by_album().retain(|id, timeline| match *id == album.id() {
         true => timeline.source == source,
         false => node.engine.album(id).is_some(),

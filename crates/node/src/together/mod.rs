@@ -20,19 +20,12 @@ mod result_rows;
 mod stage_result;
 mod stage_results;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 pub use asker::{Helper, MadePart, SharedWork};
 pub use background::load_background;
 pub use helper::HelperService;
 pub use known_helpers::KnownHelpers;
 pub use stage_result::{ResultProgress, StageResult, Strip};
 pub use stage_results::StageResults;
-
-/// Locks a mutex, even if a thread has panicked while it held it.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 #[cfg(test)]
 mod tests {

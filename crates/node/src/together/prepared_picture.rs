@@ -1,10 +1,11 @@
 //! A decoded picture with a recipe, from which any rows of the filtered picture can be made. The asker and the helpers both use it.
 
 use std::ops::{ControlFlow, Range};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use decoder::Picture;
 use filters::{FilterError, PreparedRecipe, Raster, Recipe};
+use parking_lot::Mutex;
 use versions::VersionError;
 
 use super::result_rows::ResultForm;
@@ -35,7 +36,7 @@ impl PreparedPicture {
         let source = &self.source.decoded.raster;
         let prepared_recipe = {
             // Others who call this meanwhile wait for the lock, as they need the same preparation.
-            let mut prepared = self.prepared_recipe.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut prepared = self.prepared_recipe.lock();
             match &*prepared {
                 Some(prepared) => prepared.clone(),
                 None => {

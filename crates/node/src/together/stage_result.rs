@@ -7,16 +7,17 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use crdt::id::{AlbumId, BlobHash};
 use filters::Recipe;
 use messages::News;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use versions::Version;
 
 use super::asker::{Helper, MadePart, SharedWork};
-use super::{load_background, lock};
+use super::load_background;
 use crate::common::blocking;
 use crate::news;
 use crate::run::Handle;
@@ -68,11 +69,11 @@ impl StageResult {
 
     /// The rows that are here, from the top.
     pub fn strips(&self) -> Vec<Strip> {
-        lock(&self.strips).values().cloned().collect()
+        self.strips.lock().values().cloned().collect()
     }
 
     pub fn helpers(&self) -> Vec<Helper> {
-        lock(&self.helpers).clone()
+        self.helpers.lock().clone()
     }
 
     /// Waits until the result is made, and returns it; `None` if it cannot be made. `report_progress` is called each time more of it
@@ -82,7 +83,7 @@ impl StageResult {
         loop {
             let progress = *changes.borrow_and_update();
             if progress.has_ended {
-                return lock(&self.version).clone();
+                return self.version.lock().clone();
             }
             report_progress(progress);
             changes.changed().await.ok()?;
@@ -102,7 +103,7 @@ impl StageResult {
         let shared_work = SharedWork::begin_stage_result(node, album, recipe, own_device).await;
         let on_part = |part: &MadePart| {
             let rows_made = self.add_strip(part);
-            *lock(&self.helpers) = shared_work.helpers();
+            *self.helpers.lock() = shared_work.helpers();
             self.progress.send_modify(|progress| {
                 progress.rows_made = rows_made;
                 progress.rows = part.picture_height;
@@ -111,7 +112,7 @@ impl StageResult {
         };
         let version = shared_work.make_version((self.image, name), file, on_part).await;
         let version = version.inspect_err(|error| tracing::info!("the stage's result: {error}")).ok()?;
-        *lock(&self.version) = Some(Arc::new(version));
+        *self.version.lock() = Some(Arc::new(version));
         Some(())
     }
 
@@ -122,7 +123,7 @@ impl StageResult {
         let jpeg = codec::preview_with_profile(&part.pixels, STRIP_SIDE_MAX, icc);
         let jpeg = jpeg.unwrap_or_default();
         let strip = Strip { rows: part.rows.clone(), width: part.pixels.width, jpeg: Arc::new(jpeg) };
-        let mut strips = lock(&self.strips);
+        let mut strips = self.strips.lock();
         strips.insert(part.rows.start, strip);
         strips.values().map(|strip| strip.rows.len() as u32).sum()
     }

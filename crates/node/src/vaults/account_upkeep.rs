@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::account_file::{AccountFile, BYTES_MAX, SettingValues, list_paths};
 use super::files::get;
 use super::sealed::{Sealed as _, split};
-use super::{Effort, Library, Place, Result, Vaults, lock};
+use super::{Effort, Library, Place, Result, Vaults};
 use crate::account::Account;
 use crate::common::blocking;
 use crate::run::{Handle, Node, clock_ms, rest};
@@ -43,11 +43,11 @@ struct LastTry {
 impl Vaults {
     /// Until this is called, no account file is written.
     pub fn use_settings(&self, settings: HomeSettings) {
-        lock(&self.0).home_settings = Some(settings);
+        self.0.lock().home_settings = Some(settings);
     }
 
     pub fn home_settings(&self) -> Option<HomeSettings> {
-        lock(&self.0).home_settings.clone()
+        self.0.lock().home_settings.clone()
     }
 }
 
@@ -66,7 +66,7 @@ pub async fn update_account_files(handle: &Handle, effort: Effort, wait: Duratio
 }
 
 async fn update_all(handle: &Handle, effort: Effort) {
-    let turn = lock(&handle.vaults.0).account_turn.clone();
+    let turn = handle.vaults.0.lock().account_turn.clone();
     let _turn = turn.lock().await;
 
     for library in handle.vaults.libraries() {
@@ -152,7 +152,7 @@ impl Library {
 
     /// Deletes the files of all of this user's computers. Call it after [`Library::forget`].
     pub async fn delete_account_files(&self, handle: &Handle) -> Result<()> {
-        let turn = lock(&handle.vaults.0).account_turn.clone();
+        let turn = handle.vaults.0.lock().account_turn.clone();
         let _turn = turn.lock().await;
         let Some(user) = handle.with(|node| node.user()).await? else { return Ok(()) };
 

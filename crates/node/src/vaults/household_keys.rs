@@ -12,7 +12,7 @@ use messages::{Code, Failure};
 
 use super::files::get;
 use super::spare_key::{BYTES_MAX, FOLDER, SpareKey, check, paths_of, prefix_of};
-use super::{Library, Place, Result, lock};
+use super::{Library, Place, Result};
 use crate::account::Account;
 use crate::common::blocking;
 use crate::household::{FIRST_PASSWORD, Household};
@@ -72,7 +72,7 @@ pub async fn update_spare_keys_if_due(handle: &Handle) {
         return;
     }
 
-    let updates = lock(&handle.vaults.0).key_updates.clone();
+    let updates = handle.vaults.0.lock().key_updates.clone();
     let mut updates = updates.lock().await;
     let Ok(home) = handle.with(|node| node.home.path().to_owned()).await else { return };
     let people = blocking(move || People::read(&home)).await;
@@ -105,7 +105,7 @@ pub async fn update_spare_keys_if_due(handle: &Handle) {
 
 /// Notes a failure for `status`. A library that is away says nothing about its keys, and its vaults tell of that themselves.
 fn report(handle: &Handle, library: &Library, result: Result<()>) {
-    let failures = &mut lock(&handle.vaults.0).key_failures;
+    let failures = &mut handle.vaults.0.lock().key_failures;
     match result {
         Err(failure) if failure.code != Code::Unreachable => failures.insert(library.id, failure),
         _ => failures.remove(&library.id),
@@ -115,7 +115,7 @@ fn report(handle: &Handle, library: &Library, result: Result<()>) {
 impl Library {
     /// Why the keys of the household may not be up to date in it. `home` is this node's.
     pub fn spare_key_failure(&self, handle: &Handle, home: &Path) -> Option<Failure> {
-        let failure = lock(&handle.vaults.0).key_failures.get(&self.id).cloned();
+        let failure = handle.vaults.0.lock().key_failures.get(&self.id).cloned();
         if failure.is_some() || Household::person_of(home).is_some() {
             return failure;
         }

@@ -11,7 +11,7 @@ use vault::{LibraryMarker, Marker};
 
 use super::files::get;
 use super::opening::try_full_pack;
-use super::{Place, Result, Vault, lock, refresh, spare_settings};
+use super::{Place, Result, Vault, refresh, spare_settings};
 use crate::common::blocking;
 use crate::run::Handle;
 
@@ -85,7 +85,7 @@ impl Library {
         handle.with(move |node| node.delete(super::account_upkeep::SPACE, &id.0)).await?;
         spare_settings::update(handle, None).await;
 
-        lock(&handle.vaults.0).libraries.insert(self.id, self);
+        handle.vaults.0.lock().libraries.insert(self.id, self);
         refresh(handle).await
     }
 
@@ -98,7 +98,7 @@ impl Library {
         blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())?;
         spare_settings::update(handle, Some(self.id)).await;
 
-        lock(&handle.vaults.0).libraries.remove(&self.id);
+        handle.vaults.0.lock().libraries.remove(&self.id);
         refresh(handle).await
     }
 

@@ -12,7 +12,7 @@ use vault::{Catalog, Claim, LogFile, Marker, Name, Survey, Unreadable, Writer};
 
 use super::files::{Folders, Found, list};
 use super::unlogged::{self, Unlogged};
-use super::{LinkState, Result, Vault, key_bytes, links_of, lock, opening};
+use super::{LinkState, Result, Vault, key_bytes, links_of, opening};
 use crate::common::blocking;
 use crate::run::{Node, clock_ms};
 
@@ -251,7 +251,7 @@ impl Vault {
 
         let store = self.store()?;
         self.list_log(&store).await?;
-        let root = lock(&self.handle.vaults.0).root.clone();
+        let root = self.handle.vaults.0.lock().root.clone();
 
         // A visit that began before the key was lent may have found files closed since.
         if root.is_some() {

@@ -46,7 +46,7 @@ mod unlogged;
 mod visiting;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::fact::Role;
@@ -54,6 +54,7 @@ use crdt::id::{AlbumId, VaultId};
 use crdt::keys::KeyPair;
 use engine::{Engine, VaultStock};
 use messages::Failure;
+use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;
 
 pub use account_file::{AccountFile, KeptAccount, SettingValues};
@@ -119,12 +120,8 @@ pub struct LentRoot(Vaults);
 
 impl Drop for LentRoot {
     fn drop(&mut self) {
-        lock(&self.0.0).root = None;
+        self.0.0.lock().root = None;
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn key_bytes((album, vault): Key) -> Vec<u8> {
@@ -156,7 +153,7 @@ impl Vaults {
 
     /// The places that take all albums.
     pub fn libraries(&self) -> Vec<Library> {
-        lock(&self.0).libraries.values().cloned().collect()
+        self.0.lock().libraries.values().cloned().collect()
     }
 
     /// Tells by space and key which values of the database may have a secret of the household. Those are all that name a place,
@@ -176,7 +173,7 @@ impl Vaults {
 
     /// Lends the account's main key. It opens the log files that were written before this computer joined the account.
     pub fn lend_root(&self, root: KeyPair) -> LentRoot {
-        lock(&self.0).root = Some(root);
+        self.0.lock().root = Some(root);
         for vault in self.all() {
             vault.state().catalog.try_closed_again();
         }
@@ -185,24 +182,24 @@ impl Vaults {
 
     /// All vaults that this machine uses.
     pub fn all(&self) -> Vec<Arc<Vault>> {
-        lock(&self.0).running.values().map(|(vault, _)| vault.clone()).collect()
+        self.0.lock().running.values().map(|(vault, _)| vault.clone()).collect()
     }
 
     /// Whether the vaults have started, and each has told what was new at `since_ms`.
     pub(crate) fn are_read_lately(&self, since_ms: u64) -> bool {
-        let has_started = lock(&self.0).has_started;
+        let has_started = self.0.lock().has_started;
         has_started && self.all().iter().all(|vault| vault.is_read_lately(since_ms))
     }
 
     /// The vaults of an album that this machine uses.
     pub fn of(&self, album: AlbumId) -> Vec<Arc<Vault>> {
         let keys = (album, VaultId([0; 16]))..=(album, VaultId([u8::MAX; 16]));
-        lock(&self.0).running.range(keys).map(|(_, (vault, _))| vault.clone()).collect()
+        self.0.lock().running.range(keys).map(|(_, (vault, _))| vault.clone()).collect()
     }
 
     /// Whether an album may have a vault. It can be asked while none runs.
     pub(crate) fn may_take(&self, album: &crdt::Album) -> bool {
-        let shared = lock(&self.0);
+        let shared = self.0.lock();
 
         !shared.libraries.is_empty()
             || shared.choices.keys().any(|(id, _)| *id == album.id())
@@ -229,16 +226,16 @@ impl Vaults {
     }
 
     fn choices(&self, key: Key) -> Choices {
-        lock(&self.0).choices.get(&key).cloned().unwrap_or_default()
+        self.0.lock().choices.get(&key).cloned().unwrap_or_default()
     }
 
     fn record_of(&self, key: Key) -> health::Record {
-        lock(&self.0).choices.get(&key).map(|choices| choices.record.clone()).unwrap_or_default()
+        self.0.lock().choices.get(&key).map(|choices| choices.record.clone()).unwrap_or_default()
     }
 
     /// Changes a vault's choices without a write. The change is stored with the next one that is worth a write.
     fn change_in_memory(&self, key: Key, change: impl FnOnce(&mut Choices)) {
-        change(lock(&self.0).choices.entry(key).or_default());
+        change(self.0.lock().choices.entry(key).or_default());
     }
 
     fn follow_albums(
@@ -249,7 +246,7 @@ impl Vaults {
         now: u64,
         _: WholeHome,
     ) {
-        let shared = &mut *lock(&self.0);
+        let shared = &mut *self.0.lock();
         let me = engine.me().map(|me| me.author.user()).filter(|_| !shared.has_ended);
         let wanted = me.map(|me| succession::wanted_vaults(shared, engine, &me)).unwrap_or_default();
         let paces = paces_of(&wanted, &shared.choices, current_album);
@@ -323,7 +320,7 @@ pub async fn refresh(handle: &Handle) -> Result<()> {
         let handle = node.handle.clone();
         let me = node.engine.me().map(|me| me.author.user());
         let handed_on = me
-            .map(|me| succession::hand_on(&mut lock(&handle.vaults.0), &node.engine, &me))
+            .map(|me| succession::hand_on(&mut handle.vaults.0.lock(), &node.engine, &me))
             .unwrap_or_default();
 
         // These are queued at once, so that no visit can store a former vault's mark before the continued vault's place.
@@ -362,7 +359,7 @@ async fn remember(handle: &Handle, key: Key, change: impl FnOnce(&mut Choices)) 
 }
 
 async fn store_choices(handle: &Handle, key: Key) -> Result<()> {
-    let storing = lock(&handle.vaults.0).storing.clone();
+    let storing = handle.vaults.0.lock().storing.clone();
     let _turn = storing.lock().await;
 
     handle.keep_json(CHOICES, &key_bytes(key), &handle.vaults.choices(key)).await
@@ -373,7 +370,7 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     struct Running(Handle);
     impl Drop for Running {
         fn drop(&mut self) {
-            let mut shared = lock(&self.0.vaults.0);
+            let mut shared = self.0.vaults.0.lock();
             shared.has_ended = true;
             shared.running.clear();
         }
@@ -381,7 +378,7 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     let running = Running(handle);
     spare_settings::update(&running.0, None).await;
     refresh(&running.0).await?;
-    lock(&running.0.vaults.0).has_started = true;
+    running.0.vaults.0.lock().has_started = true;
     Ok(async move {
         let rehearsing = rehearsal::keep_rehearsing(running.0.clone());
         let _rehearsing = AbortOnDropHandle::new(platform::tasks::spawn(rehearsing));

@@ -14,7 +14,7 @@ use vault::{LogFile, Marker, Name, Unreadable};
 
 use super::files::{Folders, Found, get, list, patiently};
 use super::log::open_file;
-use super::{Choices, Place, Result, Vault, choose, lock, shared_vaults};
+use super::{Choices, Place, Result, Vault, choose, shared_vaults};
 use crate::run::{Handle, clock_ms};
 
 /// Errors: `unreachable` if there is no vault; `exists` if it is another album's.
@@ -245,7 +245,7 @@ impl Site {
         }
 
         // It begins anew, as files may open now that did not.
-        let running = lock(&handle.vaults.0).running.remove(&(album, id));
+        let running = handle.vaults.0.lock().running.remove(&(album, id));
         running.into_iter().for_each(|(vault, _)| vault.retire());
 
         choose(handle, (album, id), |it| {

@@ -23,7 +23,7 @@ use vault::{DAY_MS, LibraryMarker, Listing, LogFile, Unreadable};
 use super::files::{Folders, Found, list};
 use super::log::open_file;
 use super::schedule::is_a_week_ago;
-use super::{Choices, Library, Place, Result, Site, Vaults, lock};
+use super::{Choices, Library, Place, Result, Site, Vaults};
 use crate::albums::Gap;
 use crate::albums::own::{self, Note};
 use crate::common::blocking;
@@ -115,7 +115,7 @@ fn is_pause_over(library: &Library, since: u64) -> bool {
 impl Vaults {
     /// Called when a vault of a library has been read. `was_away` if the try before that had failed.
     pub(super) fn note_library_reached(&self, library: &Library, was_away: bool) {
-        let mut shared = lock(&self.0);
+        let mut shared = self.0.lock();
         if was_away {
             shared.searches.tried_at.remove(&library.id);
         }
@@ -126,12 +126,12 @@ impl Vaults {
 
     /// How many albums of this user in a library the key of this computer does not open.
     pub fn closed_album_count(&self, library: &Library) -> u64 {
-        lock(&self.0).searches.records.get(&library.id).map_or(0, Record::closed_album_count) as u64
+        self.0.lock().searches.records.get(&library.id).map_or(0, Record::closed_album_count) as u64
     }
 
     /// The libraries that may have albums of the user which this home cannot name. `incarnation` is the home's.
     pub(crate) fn gaps(&self, incarnation: Incarnation) -> Vec<Gap> {
-        let shared = lock(&self.0);
+        let shared = self.0.lock();
 
         let mut gaps = Vec::new();
         for library in shared.libraries.values() {
@@ -155,7 +155,7 @@ impl Vaults {
 
 /// Searches at the start, and whenever a visit has found a search due.
 pub(crate) async fn keep_searching(handle: Handle) {
-    let wake = lock(&handle.vaults.0).searches.wake.clone();
+    let wake = handle.vaults.0.lock().searches.wake.clone();
     loop {
         Box::pin(search_all(&handle, Effort::IfDue)).await;
         wake.notified().await;
@@ -175,11 +175,11 @@ pub async fn search_for_own_albums(handle: &Handle, effort: Effort, wait: Durati
 }
 
 async fn search_all(handle: &Handle, effort: Effort) {
-    let turn = lock(&handle.vaults.0).searches.turn.clone();
+    let turn = handle.vaults.0.lock().searches.turn.clone();
     let _turn = turn.lock().await;
 
     for library in handle.vaults.libraries() {
-        let is_due = lock(&handle.vaults.0).searches.is_due(&library);
+        let is_due = handle.vaults.0.lock().searches.is_due(&library);
         if effort == Effort::IfDue && !is_due {
             continue;
         }
@@ -223,7 +223,7 @@ impl Searcher {
         let albums = stored.chain(shelved).chain(own::given_up(node));
         let mut known: BTreeSet<VaultId> = albums.map(|album| library.vault_of(album)).collect();
 
-        let shared = lock(&node.handle.vaults.0);
+        let shared = node.handle.vaults.0.lock();
         known.extend(shared.choices.keys().map(|(_, vault)| *vault));
         let keys = std::iter::once(me.author.device.clone()).chain(shared.root.clone()).collect();
 
@@ -240,16 +240,16 @@ impl Searcher {
 
     async fn search(&self) -> Result<()> {
         let id = self.library.id;
-        let before = lock(&self.handle.vaults.0).searches.records.get(&id).cloned().unwrap_or_default();
+        let before = self.handle.vaults.0.lock().searches.records.get(&id).cloned().unwrap_or_default();
         let is_restored = before.incarnation != Some(self.incarnation);
 
         // Each shell command starts a node, and must not ask a server again.
         let is_recent = !is_restored && !is_pause_over(&self.library, before.searched_at);
         if self.effort == Effort::IfDue && is_recent {
-            lock(&self.handle.vaults.0).searches.tried_at.insert(id, before.searched_at);
+            self.handle.vaults.0.lock().searches.tried_at.insert(id, before.searched_at);
             return Ok(());
         }
-        lock(&self.handle.vaults.0).searches.tried_at.insert(id, clock_ms());
+        self.handle.vaults.0.lock().searches.tried_at.insert(id, clock_ms());
 
         let Some(marker) = Library::marker_at(&self.library.place).await? else { return Ok(()) };
         let mut private_marker = LibraryMarker::new(marker.id);
@@ -283,7 +283,7 @@ impl Searcher {
             record.searched_at = if self.library.place.is_folder() { 0 } else { clock_ms() };
         }
         if record != before {
-            lock(&self.handle.vaults.0).searches.records.insert(id, record.clone());
+            self.handle.vaults.0.lock().searches.records.insert(id, record.clone());
             self.handle.keep_json(SPACE, &id.0, &record).await?;
         }
         result

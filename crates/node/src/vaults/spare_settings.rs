@@ -10,7 +10,7 @@ use decoder::explain::ExplainedError as _;
 use serde::{Deserialize, Serialize};
 use store::{Db, Home, Write};
 
-use super::{CHOICES, Choices, Key, Library, Result, key_bytes, library, lock, parse_key};
+use super::{CHOICES, Choices, Key, Library, Result, key_bytes, library, parse_key};
 use crate::common::blocking;
 use crate::run::Handle;
 
@@ -72,7 +72,7 @@ pub(super) async fn update(handle: &Handle, removed_library: Option<VaultId>) {
     let Ok((home, db)) = handle.with(|node| (node.home.clone(), node.db().clone())).await else {
         return;
     };
-    let storing = lock(&handle.vaults.0).storing.clone();
+    let storing = handle.vaults.0.lock().storing.clone();
     let _turn = storing.lock().await;
 
     let write = move || {

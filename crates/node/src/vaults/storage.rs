@@ -1,15 +1,14 @@
 //! What the vaults on one server or one disk share, so that 200 albums take no more memory and bandwidth than two.
 
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use messages::{Code, Failure};
+use parking_lot::Mutex;
 use platform::machine::StayAwake;
 use remote::Address;
 use tokio::sync::Semaphore;
-
-use super::lock;
 
 /// How many vaults of one storage move packs in one direction at a time.
 pub(super) const ROUNDS_AT_ONCE: u32 = 2;
@@ -49,7 +48,7 @@ impl Storage {
 
     /// Whether to warn of a vault's failure. A wrong password fails in all albums at once, and one warning says it.
     pub fn is_news(&self, failure: &Failure) -> bool {
-        let mut warned = lock(&self.warned);
+        let mut warned = self.warned.lock();
         if warned.is_some_and(|(code, at)| code == failure.code && at.elapsed() < WARNING_LASTS) {
             return false;
         }
@@ -60,7 +59,7 @@ impl Storage {
 
     /// Keeps the computer from sleeping until the last of these guards is dropped.
     pub fn stay_awake(&self) -> Arc<StayAwake> {
-        let mut shared = lock(&self.awake);
+        let mut shared = self.awake.lock();
         if let Some(guard) = shared.upgrade() {
             return guard;
         }

@@ -7,7 +7,7 @@ use crdt::id::AlbumId;
 use messages::{Code, Failure};
 
 use super::settings::Settings;
-use super::{Choices, Key, Library, Result, Vault, choose, lock};
+use super::{Choices, Key, Library, Result, Vault, choose};
 use crate::common::blocking;
 use crate::run::Handle;
 
@@ -44,7 +44,7 @@ impl Library {
         let address = is_trusted.then(|| self.place.address.clone());
         choose(handle, (ALL_ALBUMS, self.id), |choices| choices.trusted = address).await?;
 
-        let all_choices = lock(&handle.vaults.0).choices.clone();
+        let all_choices = handle.vaults.0.lock().choices.clone();
         for (key, chosen) in all_choices.into_iter().filter(|(key, _)| key.0 != ALL_ALBUMS) {
             let own_address = chosen.trusted.as_ref().or(chosen.place.as_ref().map(|place| &place.address));
             let is_inside = key.1 == self.vault_of(key.0)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crdt::Album;
@@ -11,6 +11,7 @@ use engine::VaultStock;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use messages::{Code, Failure};
+use parking_lot::{Mutex, MutexGuard};
 use remote::Store;
 use tokio::sync::{Notify, OnceCell, Semaphore};
 use vault::{AlbumFile, Catalog, Listing, Name, Survey};
@@ -22,7 +23,7 @@ use super::settings::Settings;
 use super::stock::LastStock;
 use super::storage::{ROUNDS_AT_ONCE, Storage};
 use super::unlogged::Unlogged;
-use super::{Key, Place, Result, TICK, lock};
+use super::{Key, Place, Result, TICK};
 use crate::common::blocking;
 use crate::run::rest;
 use crate::run::{Handle, clock_ms};
@@ -209,7 +210,7 @@ impl Vault {
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
+        self.state.lock()
     }
 
     pub(super) fn survey(&self) -> Arc<Survey> {
@@ -265,7 +266,7 @@ impl Vault {
             let (id, state) = (self.album, self.state.clone());
             let tried = self.handle.with(move |node| {
                 let album = node.engine.album(&id)?;
-                Some(if node.engine.is_durable(id) { Ok(work(album, &mut lock(&state))) } else { Err(work) })
+                Some(if node.engine.is_durable(id) { Ok(work(album, &mut state.lock())) } else { Err(work) })
             });
             match tried
                 .await?
@@ -301,7 +302,7 @@ impl Vault {
         })
         .await;
         let tell = self.handle.with(move |node| {
-            let State { progress, settings, survey, .. } = &*lock(&shared);
+            let State { progress, settings, survey, .. } = &*shared.lock();
             if progress.is_away || progress.fetch_failure.is_some() {
                 offered.clear();
             }
@@ -336,7 +337,7 @@ impl Vault {
                 .map(|album| node.purging.purger().count_past_delay(album))
                 .sum(),
             known_devices: node.known_devices.len(),
-            lost_packs: lock(&state).unlogged.news.lost.len(),
+            lost_packs: state.lock().unlogged.news.lost.len(),
         });
         stamp.await
     }

@@ -7,7 +7,9 @@
 use std::io;
 use std::ops::{Deref, DerefMut};
 use std::process::{Child, Command};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
+use std::sync::{Arc, Weak};
+
+use parking_lot::{Mutex, RwLock};
 
 /// Is read-locked while a child is being started.
 static STARTING: RwLock<()> = RwLock::new(());
@@ -21,7 +23,7 @@ pub struct Tied<C> {
 
 /// Starts a child that does not outlive this process.
 pub fn start_tied(command: &mut Command) -> io::Result<Tied<Child>> {
-    let _starting = STARTING.read().unwrap_or_else(PoisonError::into_inner);
+    let _starting = STARTING.read();
 
     let watcher = Watcher::watch(command);
     let child = command.spawn()?;
@@ -32,7 +34,7 @@ pub fn start_tied(command: &mut Command) -> io::Result<Tied<Child>> {
 
 /// Like [`start_tied`], for tokio.
 pub fn start_tied_async(command: &mut tokio::process::Command) -> io::Result<Tied<tokio::process::Child>> {
-    let _starting = STARTING.read().unwrap_or_else(PoisonError::into_inner);
+    let _starting = STARTING.read();
 
     let watcher = Watcher::watch(command.as_std_mut());
     let child = command.spawn()?;
@@ -44,7 +46,7 @@ pub fn start_tied_async(command: &mut tokio::process::Command) -> io::Result<Tie
 /// Does `work` at a moment in which no tied child is half started, and so still in the group of this process.
 #[cfg(unix)]
 pub(crate) fn between_starts<T>(work: impl FnOnce() -> T) -> T {
-    let _no_starts = STARTING.write().unwrap_or_else(PoisonError::into_inner);
+    let _no_starts = STARTING.write();
     work()
 }
 
@@ -77,7 +79,7 @@ impl Watcher {
         }
         super::shield_from_terminal(command);
 
-        let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut running = RUNNING.lock();
         let watcher = running.upgrade().or_else(|| Watcher::start().ok().map(Arc::new))?;
         *running = Arc::downgrade(&watcher);
 

@@ -10,8 +10,9 @@ use std::os::windows::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::ptr::{null, null_mut};
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::sync::LazyLock;
 
+use parking_lot::Mutex;
 use windows_sys::Win32::Foundation::{
     ERROR_NOT_ENOUGH_QUOTA, HANDLE, STATUS_ACCESS_VIOLATION, STATUS_NO_MEMORY, STATUS_QUOTA_EXCEEDED,
     STATUS_STACK_BUFFER_OVERRUN, STATUS_STACK_OVERFLOW,
@@ -202,7 +203,7 @@ pub fn limit_memory(soft: u64, _hard: u64) -> io::Result<()> {
 
 fn limit_this_process(flags: u32, change: impl FnOnce(&mut Limits)) -> io::Result<()> {
     static OWN_JOB: Mutex<Option<Job>> = Mutex::new(None);
-    let mut own_job = OWN_JOB.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut own_job = OWN_JOB.lock();
     let job = match &mut *own_job {
         Some(job) => job,
         None => {

@@ -7,9 +7,10 @@
 mod slow_routers;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 
@@ -130,19 +131,19 @@ impl Router {
     }
 
     fn mapped_ports(&self) -> Vec<u16> {
-        self.table.lock().unwrap().mapped_ports.iter().copied().collect()
+        self.table.lock().mapped_ports.iter().copied().collect()
     }
 }
 
 async fn answer_http(mut tcp: TcpStream, quirks: Quirks, table: Arc<Mutex<Table>>) {
-    table.lock().unwrap().connections += 1;
+    table.lock().connections += 1;
 
     let mut request = String::new();
     while !request.ends_with(if request.starts_with("GET") { "\r\n\r\n" } else { "</s:Envelope>\r\n" }) {
         request.push(tcp.read_u8().await.unwrap().into());
     }
 
-    let answer = answer_request(&request, tcp.peer_addr().unwrap().ip(), &quirks, &mut table.lock().unwrap());
+    let answer = answer_request(&request, tcp.peer_addr().unwrap().ip(), &quirks, &mut table.lock());
     if answer.is_empty() {
         std::future::pending::<()>().await;
     }
@@ -248,7 +249,7 @@ async fn mappings_do_not_pile_up_in_a_router_that_never_replaces_one() {
 async fn a_request_that_is_dropped_while_it_waits_for_the_outer_address_leaves_no_mapping() {
     let router = Router::start(Quirks { outer_address: Some(String::new()), ..upnp_only() }).await;
     let is_waiting = async {
-        while !router.table.lock().unwrap().was_asked_for_address {
+        while !router.table.lock().was_asked_for_address {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
@@ -301,7 +302,7 @@ async fn a_renewal_restores_what_a_restart_has_lost() {
     let mut mapping = router.request.send().await.unwrap();
     assert_eq!(mapping.renew_after(), RENEWAL_MAX);
 
-    router.table.lock().unwrap().mapped_ports.clear();
+    router.table.lock().mapped_ports.clear();
     mapping.renew().await.unwrap();
     assert_eq!(router.mapped_ports(), [PORT]);
 }
@@ -326,7 +327,7 @@ async fn no_other_machine_is_connected_with() {
     let error = error_with(Quirks { description: Some(redirect), ..upnp_only() }).await;
     assert_eq!(error, Error::Unusable("it has no description where it says"));
 
-    assert_eq!(other.table.lock().unwrap().connections, 0);
+    assert_eq!(other.table.lock().connections, 0);
 }
 
 #[tokio::test]

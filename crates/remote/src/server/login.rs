@@ -2,14 +2,14 @@
 //! credentials let one request find out, and share its refusal.
 
 use std::collections::HashSet;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use messages::Failure;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
-use crate::{Result, lock};
+use crate::Result;
 
 /// How long an accepted login is relied on. The password may be changed between two visits.
 const ACCEPTED_FOR: Duration = Duration::from_secs(10);
@@ -68,7 +68,7 @@ impl State {
 impl Login {
     /// Fails while a refusal is remembered. `folder` is the location of the store that asks.
     pub(super) fn check(&self, folder: &str) -> Result<()> {
-        lock(&self.state).check(folder)
+        self.state.lock().check(folder)
     }
 
     /// Waits until the login is known to be good, or until it is this request's turn to try it. Then the others wait until the
@@ -79,7 +79,7 @@ impl Login {
             let trial_ended = self.trial_ended.notified();
 
             let other_trial_until = {
-                let mut state = lock(&self.state);
+                let mut state = self.state.lock();
                 state.check(folder)?;
                 if state.accepted.is_some_and(|accepted| accepted.elapsed() < ACCEPTED_FOR) {
                     return Ok(None);
@@ -101,7 +101,7 @@ impl Login {
     }
 
     pub(super) fn note_accepted(&self, folder: &str, started: Instant) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if state.is_outdated(started) {
             return;
         }
@@ -115,7 +115,7 @@ impl Login {
     }
 
     pub(super) fn note_refused(&self, folder: &str, started: Instant, failure: Failure) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if state.is_outdated(started) || state.closed_folders.contains(folder) {
             return;
         }
@@ -128,14 +128,14 @@ impl Login {
 
     /// Allows one more try at once.
     pub(super) fn forget_refusal(&self) {
-        if let Some(refusal) = &mut lock(&self.state).refusal {
+        if let Some(refusal) = &mut self.state.lock().refusal {
             refusal.is_forgotten = true;
         }
     }
 
     /// Whether it knows of a refusal that a store opened later should know of too.
     pub(super) fn is_worth_keeping(&self) -> bool {
-        lock(&self.state).refusal.as_ref().is_some_and(|refusal| refusal.at.elapsed() < PAUSE_MAX * 4)
+        self.state.lock().refusal.as_ref().is_some_and(|refusal| refusal.at.elapsed() < PAUSE_MAX * 4)
     }
 }
 
@@ -148,7 +148,7 @@ pub(super) struct Trial<'a> {
 impl Drop for Trial<'_> {
     fn drop(&mut self) {
         // If this one took too long, the trial under way is another request's.
-        lock(&self.login.state).trial_until.take_if(|until| *until == self.until);
+        self.login.state.lock().trial_until.take_if(|until| *until == self.until);
         self.login.trial_ended.notify_waiters();
     }
 }

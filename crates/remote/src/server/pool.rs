@@ -3,7 +3,7 @@
 //! hyper's own pool cannot promise that: it dials for a request while it waits for an idle connection, and keeps both.
 
 use std::error::Error;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::body::Incoming;
@@ -11,6 +11,7 @@ use hyper::client::conn::http1::{self, SendRequest};
 use hyper::header::{HOST, HeaderValue};
 use hyper::{Request, Response, Uri};
 use hyper_rustls::HttpsConnector;
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
@@ -18,7 +19,6 @@ use tower_service::Service as _;
 
 use super::Upload;
 use crate::http::{Connector, IDLE_TIMEOUT};
-use crate::lock;
 
 /// Hetzner's Storage Box allows 10 for an account.
 const CONNECTIONS_MAX: usize = 8;
@@ -71,7 +71,7 @@ impl Pool {
         let place = self.places.acquire().await.ok();
 
         // Best is a connection that can be used again, and next a place where no useful one has to be closed.
-        let mut free = lock(&self.free);
+        let mut free = self.free.lock();
         let fitting = free.iter().rposition(|old| old.as_ref().is_some_and(|old| old.serves(dialer, origin)));
         let unused = || free.iter().position(|old| old.as_ref().is_none_or(|old| !old.is_idle()));
         let index = fitting.or_else(unused).unwrap_or(0);
@@ -149,7 +149,7 @@ impl Drop for Lease<'_> {
         }
 
         // The permits are fields, and so are given back only after this.
-        lock(&self.pool.free).push(self.connection.take());
+        self.pool.free.lock().push(self.connection.take());
     }
 }
 

@@ -1,13 +1,15 @@
 //! What all stores of this process have in common for one server, so that 200 albums look like one client to it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::backoff::Backoff;
 use super::login::Login;
 use super::pool::{Dialer, Pool};
 use crate::http::{Connector, Proxy, Trusted};
-use crate::{Credentials, Fingerprint, Options, lock};
+use crate::{Credentials, Fingerprint, Options};
 
 /// By [`crate::Address::server_key`].
 static SERVERS: Mutex<BTreeMap<String, Arc<Shared>>> = Mutex::new(BTreeMap::new());
@@ -39,23 +41,23 @@ struct DialRules {
 impl Shared {
     /// Finds or makes the state of a server. It outlives its stores while it has a pause or a refusal to remember.
     pub(super) fn of(server_key: &str) -> Arc<Shared> {
-        let mut servers = lock(&SERVERS);
+        let mut servers = SERVERS.lock();
         let shared = servers.entry(server_key.to_owned()).or_default().clone();
         servers.retain(|_, other| Arc::strong_count(other) > 1 || other.is_worth_keeping());
         shared
     }
 
     fn is_worth_keeping(&self) -> bool {
-        let has_refusal = lock(&self.logins).iter().any(|(_, login)| login.is_worth_keeping());
+        let has_refusal = self.logins.lock().iter().any(|(_, login)| login.is_worth_keeping());
         has_refusal || self.backoff().pause_left().is_some()
     }
 
     pub(super) fn backoff(&self) -> MutexGuard<'_, Backoff> {
-        lock(&self.backoff)
+        self.backoff.lock()
     }
 
     pub(super) fn login(&self, account: Account) -> Arc<Login> {
-        let mut logins = lock(&self.logins);
+        let mut logins = self.logins.lock();
         if let Some((_, login)) = logins.iter().find(|(known, _)| *known == account) {
             return login.clone();
         }
@@ -71,7 +73,7 @@ impl Shared {
         let trusted = options.certificates.take().map_or(Trusted::System(confirmed), Trusted::Only);
         let rules = DialRules { public_only: options.public_only, trusted, proxy: Proxy::own() };
 
-        let mut dialers = lock(&self.dialers);
+        let mut dialers = self.dialers.lock();
         if let Some((_, dialer)) = dialers.iter().find(|(known, _)| *known == rules) {
             return dialer.clone();
         }
@@ -84,6 +86,6 @@ impl Shared {
 
     /// Lets the next store read the system's certificates again: the user may install the one that was missing.
     pub(super) fn forget_dialer(&self, dialer: &Dialer) {
-        lock(&self.dialers).retain(|(_, known)| !Arc::ptr_eq(known, dialer));
+        self.dialers.lock().retain(|(_, known)| !Arc::ptr_eq(known, dialer));
     }
 }

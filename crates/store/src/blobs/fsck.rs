@@ -5,7 +5,6 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::PoisonError;
 use std::time::SystemTime;
 
 use crate::Hash;
@@ -53,7 +52,7 @@ impl Blobs {
     /// [`Blobs::total_bytes`] for people to read. It lists only the folders that have changed since they were last listed, and so
     /// misses a file that was damaged in place.
     pub fn shown_bytes(&self) -> Result<u64, BlobError> {
-        let known = self.paths.folder_sizes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let known = self.paths.folder_sizes.lock().clone();
         let bytes_in = |folder: PathBuf| match known.get(&folder) {
             Some((at, bytes)) if settled_change(&folder) == Some(*at) => Ok(*bytes),
             _ => FolderContents::default().add(&self.paths, folder),
@@ -114,11 +113,7 @@ impl FolderContents {
                 _ => self.strays.push(file),
             }
         }
-        paths
-            .folder_sizes
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .extend(changed_at.map(|at| (folder, (at, bytes))));
+        paths.folder_sizes.lock().extend(changed_at.map(|at| (folder, (at, bytes))));
         Ok(bytes)
     }
 }

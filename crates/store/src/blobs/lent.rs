@@ -16,7 +16,6 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::PoisonError;
 use std::time::{Duration, SystemTime};
 
 use platform::deleting::{Permit, Reason};
@@ -54,7 +53,7 @@ impl Blobs {
 
     fn lend_file(&self, hash: &Hash, name: &str, made: Option<&[u8]>) -> Result<PathBuf, BlobError> {
         // Only one call at a time works in the folder.
-        let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
+        let _lending = self.lending.lock();
         if Path::new(name).file_name() != Some(name.as_ref()) {
             return Err(BlobError::Io { path: name.into(), source: io::ErrorKind::InvalidFilename.into() });
         }
@@ -101,7 +100,7 @@ impl Blobs {
 
     /// As [`Blobs::remove_copies`], with the permit for the blobs themselves.
     pub fn remove_copies_with(&self, permit: Permit, hashes: &BTreeSet<Hash>) -> io::Result<()> {
-        let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
+        let _lending = self.lending.lock();
         for copy in self.unchanged_copies().filter(|copy| hashes.iter().any(|hash| is_copy_of(copy, hash))) {
             copy.parent().map_or(Ok(()), |folder| remove_copy(permit, folder))?;
         }
@@ -127,7 +126,7 @@ impl Blobs {
 
     /// Removes the copies that were not handed out for a day, also those of long films, which take long to read.
     pub fn remove_old_copies(&self) {
-        let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
+        let _lending = self.lending.lock();
         remove_unused_copies(self, COPY_LIFETIME, u64::MAX);
     }
 }

@@ -8,7 +8,9 @@
 use std::collections::HashMap;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::Hash;
 use crate::blobs::list::verify_list;
@@ -50,7 +52,7 @@ impl OpenParts {
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<Hash, Weak<Inner>>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock()
     }
 }
 

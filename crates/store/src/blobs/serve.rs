@@ -6,7 +6,9 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::fs::File;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::Hash;
 use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len};
@@ -78,7 +80,7 @@ impl Blobs {
             return Ok(list);
         }
         // Peers ask again while a film is read for minutes. They all wait for that one reading.
-        let _making = self.lists.making.lock().unwrap_or_else(PoisonError::into_inner);
+        let _making = self.lists.making.lock();
         if let Some(list) = load() {
             return Ok(list);
         }
@@ -131,7 +133,7 @@ impl ListCache {
     }
 
     fn lock(&self) -> MutexGuard<'_, CachedLists> {
-        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cached.lock()
     }
 }
 

@@ -9,8 +9,9 @@
 //! the database ([`Queue::readmit`]).
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::{Condvar, Mutex};
 
 use crate::Hash;
 use crate::db::{BadValue, Done, Trouble, Write};
@@ -148,9 +149,9 @@ impl Queue {
     /// Appends a task. Waits for room if `may_wait`, which is false for callbacks on the writer's thread: they would
     /// wait for themselves.
     pub fn push(&self, task: Task, may_wait: bool) -> Result<(), PushError> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         while may_wait && !state.has_writer_ended && !state.has_room_for(task.bytes) {
-            state = self.room_made.wait(state).unwrap_or_else(PoisonError::into_inner);
+            self.room_made.wait(&mut state);
         }
         // This is checked after the wait, as the writer may have failed meanwhile.
         if state.has_writer_ended {
@@ -174,7 +175,7 @@ impl Queue {
     /// Notes that tasks failed. Takes out all tasks that wait, since they may build on the failed ones. From now on ops
     /// of all their albums are refused, until [`Queue::readmit`].
     pub fn fail(&self, failed: &[Task], trouble: Trouble) -> Vec<Task> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let waiting_tasks: Vec<Task> = std::iter::from_fn(|| state.pop()).collect();
         failed.iter().chain(&waiting_tasks).for_each(|task| state.note_failure(task, trouble));
         drop(state);
@@ -185,24 +186,24 @@ impl Queue {
     /// Notes that a task failed which never came into the queue, since it was beyond a limit. Later ops of its albums are
     /// then refused as on a full disk, until the caller has read the album again ([`Queue::readmit`]).
     pub fn fail_untried(&self, task: &Task) {
-        self.lock().note_failure(task, Trouble::NoRoom);
+        self.state.lock().note_failure(task, Trouble::NoRoom);
     }
 
     /// Accepts ops of an album again.
     pub fn readmit(&self, album: &Hash) {
-        self.lock().failed_albums.remove(album);
+        self.state.lock().failed_albums.remove(album);
     }
 
     /// Takes the next group. Waits for a first task, and then up to [`GATHER_MAX`] until `expected` tasks are there. With
     /// `expected` ≤ 1 there is no such second wait, so a lone caller is never delayed. Returns `None` once the queue is
     /// closed and empty.
     pub fn take_group(&self, expected: usize) -> Option<Vec<Task>> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         while state.tasks.is_empty() {
             if state.is_closed {
                 return None;
             }
-            state = self.task_added.wait(state).unwrap_or_else(PoisonError::into_inner);
+            self.task_added.wait(&mut state);
         }
         let deadline = Instant::now() + GATHER_MAX;
         state.awaited = expected.min(GROUP_BATCHES_MAX);
@@ -211,7 +212,7 @@ impl Queue {
             if time_left.is_zero() {
                 break;
             }
-            state = self.task_added.wait_timeout(state, time_left).unwrap_or_else(PoisonError::into_inner).0;
+            self.task_added.wait_for(&mut state, time_left);
         }
         state.awaited = 0;
         let group = state.pop_group();
@@ -222,28 +223,22 @@ impl Queue {
 
     /// Waits up to `pause` for a task. Returns whether none came. Returns `false` at once if the queue is closed.
     pub fn is_idle_for(&self, pause: Duration) -> bool {
-        let state = self.lock();
+        let mut state = self.state.lock();
         let is_idle = |state: &mut State| state.tasks.is_empty() && !state.is_closed;
-        let waited = self.task_added.wait_timeout_while(state, pause, is_idle);
-        let (_state, outcome) = waited.unwrap_or_else(PoisonError::into_inner);
-        outcome.timed_out()
+        self.task_added.wait_while_for(&mut state, is_idle, pause);
+        is_idle(&mut state)
     }
 
     /// The writer calls this when it has ended. Takes out all tasks that wait, and refuses every other one from now on.
     pub fn end(&self) -> Vec<Task> {
-        self.lock().has_writer_ended = true;
+        self.state.lock().has_writer_ended = true;
         self.fail(&[], Trouble::Other)
     }
 
     /// Lets the writer end once it has done the tasks that wait.
     pub fn close(&self) {
-        self.lock().is_closed = true;
+        self.state.lock().is_closed = true;
         self.task_added.notify_all();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        // The state is good even after a panic, as nothing can panic in the middle of a change.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -18,11 +18,12 @@ use std::fs::File;
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use platform::disk;
 
 use super::holder::Holder;
@@ -182,7 +183,7 @@ impl Lease {
 
     /// Calls `write` if the lease is still ours, and returns its result only if the lease is ours afterwards too.
     pub(super) fn write<T>(&self, write: impl FnOnce() -> T) -> io::Result<T> {
-        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = self.writing.lock();
         self.require_own()?;
         let result = write();
         self.require_own()?;
@@ -214,7 +215,7 @@ impl Lease {
 
     /// Removes the file, if it is still ours. Does nothing while a write is under way.
     pub(super) fn release(&self) {
-        let Ok(_writing) = self.writing.try_lock() else { return };
+        let Some(_writing) = self.writing.try_lock() else { return };
         if let Ok(Some(_)) = self.file.read_if_own() {
             self.file.is_released.store(true, Ordering::SeqCst);
             // If this fails, the next process finds a holder that has ended.

@@ -6,9 +6,9 @@ use std::cell::Cell;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use store::{Hash, Home};
 
 /// How long to wait for the lock of a process that was just killed.
@@ -61,7 +61,7 @@ pub fn child_home() -> Option<PathBuf> {
 pub fn run_alone() -> Option<Alone> {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let has_it = IS_ALONE.replace(true);
-    (!has_it).then(|| Alone { _lock: ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner) })
+    (!has_it).then(|| Alone { _lock: ONE_AT_A_TIME.lock() })
 }
 
 thread_local!(static IS_ALONE: Cell<bool> = const { Cell::new(false) });

@@ -10,13 +10,14 @@ mod finished;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::http::request::Parts;
 use metadata::NameMask;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::changes::read_json;
@@ -413,7 +414,7 @@ fn attachment(name: &str, mut answer: Answer) -> Answer {
 impl Downloads {
     /// Adds a download. Its number is random, so that an address from before a restart does not mean another download.
     fn add(&self, download: Arc<Download>) -> u64 {
-        let (mut downloads, number) = (self.0.lock().unwrap_or_else(PoisonError::into_inner), rand::random());
+        let (mut downloads, number) = (self.0.lock(), rand::random());
         downloads.push_back((number, download));
         if downloads.len() > DOWNLOADS_MAX {
             downloads.pop_front();
@@ -422,7 +423,7 @@ impl Downloads {
     }
 
     fn get(&self, number: u64) -> Option<Arc<Download>> {
-        let mut downloads = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut downloads = self.0.lock();
         let index = downloads.iter().position(|(other, _)| *other == number)?;
         let (_, download) = downloads.remove(index)?;
         downloads.push_back((number, download.clone()));

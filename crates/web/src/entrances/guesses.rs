@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use axum::http::{HeaderValue, StatusCode, header};
+use parking_lot::Mutex;
 
 use crate::limits::{GUESS_PAUSE, GUESSERS_MAX};
 use crate::refusal_page::refuse;
@@ -28,17 +28,17 @@ impl Guesses {
     /// Whether a machine has no try left. Then its secret must not even be looked at, or the answer would tell if it was right.
     pub fn is_used_up(&self, machine: IpAddr) -> bool {
         let limit = Instant::now() + GUESS_PAUSE * (self.stock - 1);
-        self.full_at().get(&network_of(machine)).is_some_and(|full_at| *full_at > limit)
+        self.full_at.lock().get(&network_of(machine)).is_some_and(|full_at| *full_at > limit)
     }
 
     /// As [`Guesses::is_used_up`], but who has come in before under this id is not held up by a guesser behind the same address.
     pub fn holds_up(&self, machine: IpAddr, id: Option<&String>) -> bool {
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.known.lock();
         self.is_used_up(machine) && !id.is_some_and(|id| known.contains(&(machine, id.clone())))
     }
 
     pub fn note_right(&self, machine: IpAddr, id: &str) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         if known.len() >= GUESSERS_MAX {
             known.clear();
         }
@@ -46,17 +46,13 @@ impl Guesses {
     }
 
     pub fn note_wrong(&self, machine: IpAddr) {
-        let (mut machines, now) = (self.full_at(), Instant::now());
+        let (mut machines, now) = (self.full_at.lock(), Instant::now());
         let full_at = machines.entry(network_of(machine)).or_insert(now);
         *full_at = now.max(*full_at) + GUESS_PAUSE;
         if machines.len() > GUESSERS_MAX {
             let mildest = machines.iter().min_by_key(|(_, full_at)| **full_at).map(|(machine, _)| *machine);
             machines.retain(|machine, _| Some(*machine) != mildest);
         }
-    }
-
-    fn full_at(&self) -> MutexGuard<'_, BTreeMap<IpAddr, Instant>> {
-        self.full_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,10 +1,11 @@
 //! The home's record of browsers and guests, as the server reads and changes it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use commands::api::Result;
 use commands::host::run_blocking;
 use commands::sharing::{GalleryFolder, Record};
+use parking_lot::Mutex;
 
 pub struct Records {
     pub folder: GalleryFolder,
@@ -20,7 +21,7 @@ impl Records {
     /// The record as it is now. Each request reads the small file again, so what another process has ended counts at once. A
     /// damaged record lets nobody in.
     pub fn read(&self) -> Result<Arc<Record>> {
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         let text = self.folder.read_text()?;
         if text != last.0 {
             let record = self.folder.parse(&text).inspect_err(|failure| tracing::warn!("{failure}"));
@@ -31,7 +32,7 @@ impl Records {
     }
 
     pub fn last_read(&self) -> Arc<Record> {
-        self.last.lock().unwrap_or_else(PoisonError::into_inner).1.clone()
+        self.last.lock().1.clone()
     }
 
     pub async fn change<T: Send + 'static>(

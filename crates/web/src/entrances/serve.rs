@@ -2,7 +2,7 @@
 //! the size of headers, or the time that they may take.
 
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Instant;
 
 use axum::Router;
@@ -12,6 +12,7 @@ use hyper::server::conn::http1;
 use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -43,13 +44,13 @@ pub struct Connection {
 impl Connection {
     /// Notes whom the connection serves. When that pairing or link ends, the connection is cut, with any stream on it.
     pub fn set_visitor(&self, id: Option<&str>) {
-        *self.visitor.lock().unwrap_or_else(PoisonError::into_inner) = id.map(str::to_owned);
+        *self.visitor.lock() = id.map(str::to_owned);
     }
 
     async fn wait_until_visitor_is_ended(&self, records: &Records) {
         loop {
             node::run::sleep_to_beat(FOLLOW_INTERVAL).await;
-            let visitor = self.visitor.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let visitor = self.visitor.lock().clone();
             if visitor.is_some_and(|id| !records.last_read().admits(&id, clock_ms())) {
                 return;
             }
@@ -95,9 +96,7 @@ pub async fn serve(
         if connections.len() >= GUEST_CONNECTIONS_KEPT {
             let open =
                 connections.iter().filter_map(|it| it.1.upgrade()).filter(|it| !it.retiring.is_cancelled());
-            if let Some(oldest) =
-                open.min_by_key(|it| *it.used_at.lock().unwrap_or_else(PoisonError::into_inner))
-            {
+            if let Some(oldest) = open.min_by_key(|it| *it.used_at.lock()) {
                 oldest.retiring.cancel();
             }
         }
@@ -152,7 +151,7 @@ async fn answer_requests(
     let (routes, retiring) = (TowerToHyperService::new(router), connection.retiring.clone());
     let service = service_fn(move |mut request: Request<Incoming>| {
         connection.set_visitor(None);
-        *connection.used_at.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        *connection.used_at.lock() = Instant::now();
         request.extensions_mut().insert(connection.clone());
         routes.call(request)
     });

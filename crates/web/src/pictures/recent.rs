@@ -1,8 +1,9 @@
 //! Keeps one costly thing for as long as requests keep asking for the same.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 /// How long it is kept after its last use.
@@ -25,7 +26,7 @@ impl<T> Default for Recent<T> {
 impl<T: Send + Sync + 'static> Recent<T> {
     /// What is kept, if it has this key. Otherwise `make` makes what is kept from now on.
     pub fn get(&self, key: &str, make: impl FnOnce() -> T) -> Arc<T> {
-        let mut slot = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slot = self.0.lock();
         if slot.is_none() {
             platform::tasks::spawn(drop_when_unused(self.0.clone()));
         }
@@ -38,7 +39,7 @@ impl<T: Send + Sync + 'static> Recent<T> {
 
 async fn drop_when_unused<T>(slot: Arc<Mutex<Option<Kept<T>>>>) {
     let next_look = || {
-        let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slot = slot.lock();
         slot.take_if(|kept| kept.until <= Instant::now());
         slot.as_ref().map(|kept| kept.until)
     };

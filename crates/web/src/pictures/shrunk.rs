@@ -3,9 +3,10 @@
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use filters::{Crop, Progress, Raster, Recipe, RecipeError, Shape, Step};
+use parking_lot::Mutex;
 
 use commands::api::Result;
 use decoder::explain::ExplainedError as _;
@@ -91,7 +92,7 @@ impl ShrunkPhoto {
             return Ok(self.largest.clone());
         }
         // Held while a copy is made, as the next requests want the same one.
-        let mut copies = self.copies.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut copies = self.copies.lock();
         if let Some(copy) = copies.iter().find(|copy| long_side(copy.shape()) == side) {
             return Ok(copy.clone());
         }

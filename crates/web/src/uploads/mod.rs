@@ -13,12 +13,13 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::body::{Body, Bytes, HttpBody as _};
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
+use parking_lot::Mutex;
 use platform::names::Style;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
@@ -192,8 +193,8 @@ impl Uploads {
         )
     }
 
-    fn received(&self) -> std::sync::MutexGuard<'_, ReceivedFiles> {
-        self.received.lock().unwrap_or_else(PoisonError::into_inner)
+    fn received(&self) -> parking_lot::MutexGuard<'_, ReceivedFiles> {
+        self.received.lock()
     }
 }
 

@@ -1,8 +1,9 @@
 //! Takes over the terminal, and gives it back however the program ends: by dropping, by a panic on any thread, or by a fatal signal.
 
 use std::io::{self, Write as _};
-use std::sync::{Mutex, MutexGuard, Once, PoisonError};
+use std::sync::Once;
 
+use parking_lot::{Mutex, MutexGuard};
 use platform::tty::screen::{CrashGuard, EscapeSequences};
 use platform::tty::{RawMode, SavedModes, SingleKeys};
 
@@ -16,7 +17,7 @@ const LEAVE: &str = "\x1b\\\x1b[?2026l\x1b[0m\x1b[?1004l\x1b[?2004l\x1b[?7h\x1b[
 static FORMER_MODES: Mutex<Option<SavedModes>> = Mutex::new(None);
 
 fn former_modes() -> MutexGuard<'static, Option<SavedModes>> {
-    FORMER_MODES.lock().unwrap_or_else(PoisonError::into_inner)
+    FORMER_MODES.lock()
 }
 
 /// Whether this process has the terminal.

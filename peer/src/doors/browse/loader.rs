@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use browse::{CloseUpPicture, CloseUpRequest, NoPicture, PictureWish, Pictures, Source};
 use commands::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage};
@@ -13,6 +13,7 @@ use decoder::explain::ExplainedError as _;
 use decoder::{Decoder, Series};
 use filters::{Raster, Recipe};
 use graphics::{Display, Pixels, Sprite};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Semaphore;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
@@ -150,11 +151,11 @@ impl Loader {
 
 impl Tools {
     fn filter_source(&self) -> MutexGuard<'_, Option<(String, Arc<DecodedFile>)>> {
-        self.filter_source.lock().unwrap_or_else(PoisonError::into_inner)
+        self.filter_source.lock()
     }
 
     fn close_up_source(&self) -> MutexGuard<'_, Option<Arc<CloseUpSource>>> {
-        self.close_up_source.lock().unwrap_or_else(PoisonError::into_inner)
+        self.close_up_source.lock()
     }
 
     async fn on_thread<T: Send + 'static>(

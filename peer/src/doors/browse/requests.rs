@@ -1,6 +1,6 @@
 //! Turns what the browser wants into the requests of existing commands, and their replies into what the browser shows.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use browse::{Action, Detail, Kind, Outcome, Page, PageRequest, Photo, Scope, Stars, Target};
@@ -12,6 +12,7 @@ use commands::api::{
 use commands::bare;
 use commands::control::Control;
 use commands::ui::{Paint, render_reply};
+use parking_lot::Mutex;
 use tokio::time::timeout;
 
 use crate::doors::perform::{fail_if_incomplete, open_viewer};
@@ -100,15 +101,15 @@ impl BrowsedAlbum {
         }
 
         if matches!(action, Action::Undo) {
-            self.changes.lock().unwrap_or_else(PoisonError::into_inner).pop();
+            self.changes.lock().pop();
         } else if let Ok(Some(id)) = self.newest_own_command().await {
-            self.changes.lock().unwrap_or_else(PoisonError::into_inner).push(id);
+            self.changes.lock().push(id);
         }
         outcome
     }
 
     fn last_change(&self) -> Option<String> {
-        self.changes.lock().unwrap_or_else(PoisonError::into_inner).last().cloned()
+        self.changes.lock().last().cloned()
     }
 
     async fn newest_own_command(&self) -> Result<Option<String>> {

@@ -1,8 +1,9 @@
 //! Asks the node (the running peer) for the names of images, albums and members that Tab can complete at the prompt.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use super::super::Invocation;
 use commands::api::{NameKind, Names, Reply};
@@ -34,11 +35,11 @@ impl CompletionSource {
 
     /// Asks another node from now on, because the old one has ended.
     pub fn follow(&self, control: Control) {
-        *self.control.lock().unwrap_or_else(PoisonError::into_inner) = control;
+        *self.control.lock() = control;
     }
 
     pub fn set_album(&self, album: Option<String>) {
-        *self.album.lock().unwrap_or_else(PoisonError::into_inner) = album;
+        *self.album.lock() = album;
     }
 
     /// Whether a word is the name of an album, or that of an image with or without its ending.
@@ -60,8 +61,8 @@ impl CompletionSource {
     /// The names of this kind that begin with `begin`, in `album` or the prompt's. If the node does not answer soon, the list
     /// is empty.
     pub fn names(&self, kind: NameKind, album: Option<String>, begin: String) -> Vec<String> {
-        let control = self.control.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let album = album.or_else(|| self.album.lock().unwrap_or_else(PoisonError::into_inner).clone());
+        let control = self.control.lock().clone();
+        let album = album.or_else(|| self.album.lock().clone());
         let request = Names { album, kind, begin }.into();
         let answer = async { tokio::time::timeout(ANSWER_TIMEOUT, control.ask_at_once(request)).await };
         match self.runtime.block_on(answer) {

@@ -11,8 +11,9 @@
 //! [`LivePrompt`] is the state that the loop and readline's thread share for this. Only a drawing that no key has caused is left.
 //! Readline is left in the same way at the end of a paste (`paste_end.rs`), and when the window grows (`widening.rs`).
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::widening::{self, Wrapping};
 
@@ -72,7 +73,7 @@ struct PromptState {
 
 impl LivePrompt {
     fn state(&self) -> MutexGuard<'_, PromptState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Sets the prompt that should be shown. Returns whether it differs from the one on the screen.

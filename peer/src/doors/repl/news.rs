@@ -10,9 +10,10 @@
 //! | `Exclusive` | is kept until the terminal is free again |
 
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::task::JoinHandle;
 
 use super::live_prompt;
@@ -57,7 +58,7 @@ struct TerminalState {
 
 impl Terminal {
     fn state(&self) -> MutexGuard<'_, TerminalState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     fn print(&self, line: &str) {
@@ -98,12 +99,12 @@ impl NewsDisplay {
 
     /// Sets the user of this prompt. What they do themselves is no news for them.
     pub fn set_user(&self, user: Option<String>) {
-        *self.feed.own_user.lock().unwrap_or_else(PoisonError::into_inner) = user;
+        *self.feed.own_user.lock() = user;
     }
 
     /// Sets the name of this prompt's album. News of other albums names them in the commands that it offers.
     pub fn set_album(&self, name: Option<String>) {
-        *self.feed.own_album.lock().unwrap_or_else(PoisonError::into_inner) = name;
+        *self.feed.own_album.lock() = name;
     }
 
     /// Says who uses the terminal from now on. It must be called before they begin. Postponed lines are shown first.

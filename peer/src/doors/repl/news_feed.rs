@@ -7,9 +7,10 @@
 //! Some commands bring a part of the past here and report on it themselves, such as `/enterAlbum`. The feed is *held* while they run,
 //! and then drops the news of that part.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
 
@@ -61,9 +62,9 @@ impl NewsFeed {
         let Ok(stream) = control.watch().await else { return };
         let mut news = LastingNews::new(stream).waking(self.news_arrived.clone());
         while let Some(mut notices) = self.next_burst(&mut news).await {
-            let user = self.own_user.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let user = self.own_user.lock().clone();
             notices.retain(|notice| !is_own_action(notice, user.as_deref()));
-            let album = self.own_album.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let album = self.own_album.lock().clone();
             let readable = with_image_names(notices.clone(), &control).await;
             for line in notice::summary_at_prompt(&readable, album.as_deref()) {
                 if self.outputs.send(Output::News(line)).is_err() {
@@ -77,15 +78,11 @@ impl NewsFeed {
         self.news_arrived.notify_one();
     }
 
-    fn pending(&self) -> MutexGuard<'_, PendingNews> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// `None` when the node has ended.
     async fn next_burst(&self, news: &mut LastingNews) -> Option<Vec<Notice>> {
         loop {
             let due = {
-                let mut pending = self.pending();
+                let mut pending = self.pending.lock();
                 let due = pending.burst.due().filter(|_| !pending.is_held);
                 if due.is_some_and(|due| due <= Instant::now()) {
                     return Some(std::mem::take(&mut pending.burst).notices);
@@ -97,9 +94,9 @@ impl NewsFeed {
                 notice = news.next() => match notice {
                     // The prompt's own text may show what is left out here.
                     Ok(Some(notice)) if is_left_out(&notice) => self.news_arrived.notify_one(),
-                    Ok(Some(notice)) => self.pending().burst.push(notice),
+                    Ok(Some(notice)) => self.pending.lock().burst.push(notice),
                     Ok(None) | Err(_) => {
-                        let rest = std::mem::take(&mut self.pending().burst).notices;
+                        let rest = std::mem::take(&mut self.pending.lock().burst).notices;
                         return (!rest.is_empty()).then_some(rest);
                     }
                 },
@@ -110,11 +107,11 @@ impl NewsFeed {
     }
 
     pub fn hold_back(&self) {
-        self.pending().is_held = true;
+        self.pending.lock().is_held = true;
     }
 
     pub fn release(&self) {
-        self.pending().is_held = false;
+        self.pending.lock().is_held = false;
         self.released.notify_one();
     }
 
@@ -124,14 +121,14 @@ impl NewsFeed {
         let deadline = Instant::now() + DRAIN_TIME_MAX;
         loop {
             let end_of_pause =
-                self.pending().burst.last_arrival().map(|last| (last + SHORT_PAUSE).min(deadline));
+                self.pending.lock().burst.last_arrival().map(|last| (last + SHORT_PAUSE).min(deadline));
             match end_of_pause {
                 Some(end) if end > Instant::now() => sleep_until(end).await,
                 _ => break,
             }
         }
 
-        let notices = &mut self.pending().burst.notices;
+        let notices = &mut self.pending.lock().burst.notices;
         let count_before = notices.len();
         notices.retain(|notice| !is_told(notice));
         notices.len() < count_before

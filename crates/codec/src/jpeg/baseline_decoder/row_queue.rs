@@ -7,7 +7,8 @@
 //! ```
 
 use std::collections::VecDeque;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::blocks::BlockRow;
 
@@ -71,12 +72,11 @@ impl RowQueue {
             if row.is_some() || state.is_closed {
                 return row;
             }
-            state = self.has_changed.wait(state).unwrap_or_else(PoisonError::into_inner);
+            self.has_changed.wait(&mut state);
         }
     }
 
-    /// The state is complete after each step, so a panic elsewhere does not harm it.
     fn lock(&self) -> MutexGuard<'_, QueueState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }

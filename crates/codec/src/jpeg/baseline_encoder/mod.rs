@@ -23,7 +23,9 @@ mod quantize;
 mod transform;
 
 use std::io::{self, Write};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
+
+use parking_lot::Mutex;
 
 use crate::jpeg_markers::END_OF_PICTURE;
 use crate::jpeg_tables::{CHROMA_AC, CHROMA_DC, CHROMA_STEPS, LUMA_AC, LUMA_DC, LUMA_STEPS};
@@ -105,7 +107,7 @@ impl JpegWriter {
         let code_until_done = || {
             let mut bits = BandBits::default();
             loop {
-                let next = bands.lock().unwrap_or_else(PoisonError::into_inner).next();
+                let next = bands.lock().next();
                 let Some((number, top)) = next else { return };
                 let rows = top..end_row.min(top + band_rows);
                 bits.clear();
@@ -117,7 +119,7 @@ impl JpegWriter {
                 if top + band_rows >= end_row {
                     last_means.get_or_init(|| means);
                 }
-                joiner.lock().unwrap_or_else(PoisonError::into_inner).add(number, &bits);
+                joiner.lock().add(number, &bits);
             }
         };
         rayon::in_place_scope(|scope| {

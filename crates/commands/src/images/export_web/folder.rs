@@ -5,8 +5,8 @@
 
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use platform::deleting::{Permit, Reason};
 use store::{BlobError, sync_user_dir};
 use tempfile::NamedTempFile;
@@ -82,7 +82,7 @@ impl WebFolder {
     }
 
     pub fn has(&self, file: &str) -> bool {
-        self.found.contains(file) || self.written().contains(file)
+        self.found.contains(file) || self.written.lock().contains(file)
     }
 
     /// Errors: `disk_full` if the folder's disk has less room than `bytes` for the file `name`.
@@ -104,7 +104,7 @@ impl WebFolder {
         let path = self.dir.join(FILES).join(&file);
         create_folder(path.parent().unwrap_or(&self.dir))?;
         give_name(temp, &path)?;
-        self.written().insert(file);
+        self.written.lock().insert(file);
         Ok(())
     }
 
@@ -116,7 +116,7 @@ impl WebFolder {
 
     /// Writes the page with its `list` of images.
     pub fn write_page(&self, heading: &Heading, list: &str) -> Result<()> {
-        let (files, written) = (self.dir.join(FILES), self.written());
+        let (files, written) = (self.dir.join(FILES), self.written.lock());
         for (name, text) in page::files().into_iter().chain([(page::LIST_FILE, list.to_owned())]) {
             write_file(&files.join(name), text.as_bytes())?;
         }
@@ -130,13 +130,9 @@ impl WebFolder {
     }
 
     pub fn counts(&self) -> FileCounts {
-        let written = self.written();
+        let written = self.written.lock();
         let already = self.found.difference(&written).count() as u64;
         FileCounts { written: written.len() as u64, already, deleted: self.deleted.len() as u64 }
-    }
-
-    fn written(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

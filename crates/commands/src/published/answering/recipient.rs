@@ -1,7 +1,7 @@
 //! Adds the answers of a link to its album, by the rules for the uploads and comments of guests.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use answers::{Outcome, Recipient, Sender, Words};
 use crdt::note::Guest;
@@ -9,6 +9,7 @@ use futures_util::future::BoxFuture;
 use messages::Progress;
 use node::keep::aside;
 use node::library::SentFolders;
+use parking_lot::Mutex;
 use tokio::sync::{OnceCell, mpsc};
 
 use super::intake::LEDGER;
@@ -139,7 +140,7 @@ impl AlbumOfLink {
         // A long visit must not go on showing photos at once after the publisher has turned that off.
         let terms = self.files.link().await?.and_then(|link| link.answers);
         let is_held = !terms.is_some_and(|terms| terms.show);
-        let stated = std::mem::take(&mut *self.stated.lock().unwrap_or_else(PoisonError::into_inner));
+        let stated = std::mem::take(&mut *self.stated.lock());
         let found_by = FoundBy::Visitor {
             link: self.link.id.clone(),
             browser: self.browser_of(&sender),
@@ -301,7 +302,7 @@ impl Recipient for AlbumOfLink {
     }
 
     fn note_modified_time(&self, path: PathBuf, seconds: u64) {
-        let mut stated = self.stated.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stated = self.stated.lock();
         stated.insert(path, Stated::made_at(Some(seconds)));
     }
 

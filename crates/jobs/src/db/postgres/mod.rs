@@ -10,9 +10,11 @@ mod listen;
 mod settings;
 mod statements;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::{Condvar, Mutex};
 
 use super::{Bell, Clock, Db, DbError, Sql, Value};
 use connect::Connector;
@@ -124,7 +126,7 @@ impl Postgres {
         let result = self.run_transaction(connection, work);
         if matches!(result, Err(DbError::Away(_))) {
             // The idle ones are most likely lost too, and each would take its time to find that out.
-            let idle = std::mem::take(&mut self.pool.lock().unwrap_or_else(PoisonError::into_inner).idle);
+            let idle = std::mem::take(&mut self.pool.lock().idle);
             drop((idle, lent.connection.take()));
         }
         result
@@ -156,11 +158,10 @@ impl Postgres {
 
     /// Takes an idle connection from the pool, or opens a new one. Waits while [`CONNECTIONS_MAX`] are in use.
     fn take_connection(&self) -> Result<Connection, DbError> {
-        let pool = self.pool.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pool = self.pool.lock();
         let all_in_use = |pool: &mut Pool| pool.in_use >= CONNECTIONS_MAX;
-        let waited = self.connection_given_back.wait_timeout_while(pool, RETRY_TIMEOUT, all_in_use);
-        let (mut pool, waited) = waited.unwrap_or_else(PoisonError::into_inner);
-        if waited.timed_out() {
+        self.connection_given_back.wait_while_for(&mut pool, all_in_use, RETRY_TIMEOUT);
+        if all_in_use(&mut pool) {
             return Err(DbError::Away("all connections to it are waiting".into()));
         }
         pool.in_use += 1;
@@ -175,7 +176,7 @@ impl Postgres {
     /// Puts a connection back into the pool. `None` stands for one that was lost or could not be opened: only its place
     /// in the pool becomes free.
     fn give_back_connection(&self, connection: Option<Connection>) {
-        let mut pool = self.pool.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pool = self.pool.lock();
         pool.in_use -= 1;
         pool.idle.extend(connection);
         self.connection_given_back.notify_one();
@@ -201,7 +202,7 @@ impl Drop for Postgres {
     fn drop(&mut self) {
         self.ended.store(true, Ordering::Relaxed);
         // Closing a connection blocks on a runtime of the client's own, which panics on a thread that runs async code.
-        let idle = std::mem::take(&mut self.pool.get_mut().unwrap_or_else(PoisonError::into_inner).idle);
+        let idle = std::mem::take(&mut self.pool.get_mut().idle);
         if let Ok(closing) = std::thread::Builder::new().spawn(move || drop(idle)) {
             let _ = closing.join();
         }

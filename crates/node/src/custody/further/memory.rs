@@ -1,8 +1,9 @@
 //! Keeps the records of further copies, and their lists of files, in the database. A start reads neither, and a list is read only
 //! when a file is looked up in it. All methods here block.
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
+use parking_lot::{Mutex, MutexGuard};
 use store::{Db, Write};
 
 use super::file_list::{BUCKET_COUNT, FileList};
@@ -120,7 +121,7 @@ impl Memory {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Vec<Remembered>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -1,8 +1,7 @@
 //! Keeps a spare copy of the records of backups and trees in a private file of the home, so that a damaged database does not make
 //! this computer forget where they are. `fsck` puts the records back, without their lists of files. All functions here block.
 
-use std::sync::{Mutex, PoisonError};
-
+use parking_lot::Mutex;
 use store::{Db, Home};
 
 use super::memory::{Memory, RECORDS_OF_KIND_MAX};
@@ -31,7 +30,7 @@ pub(super) fn forget(home: &Home, record: &CopyRecord) {
 
 /// It changes one record only, since the database may already have lost the others.
 fn replace(home: &Home, old: &CopyRecord, new: Option<CopyRecord>) {
-    let _turn = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = CHANGING.lock();
 
     let others = read(home).into_iter().filter(|other| other.kind != old.kind || other.place != old.place);
     let records: Vec<CopyRecord> = new.into_iter().chain(others).take(RECORDS_OF_KIND_MAX).collect();

@@ -2,7 +2,7 @@
 //! its vaults have. The answer is stored, so that a laptop knows it on the road too.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use crdt::Album;
@@ -10,6 +10,7 @@ use crdt::id::{AlbumId, PublicKey};
 use engine::wire::{RefusalCode, encode_answer};
 use futures_util::future::join_all;
 use net::{Net, Responder};
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use vault::Survey;
 
@@ -55,7 +56,7 @@ pub(super) struct Partners {
 
 impl Partners {
     fn links(&self) -> MutexGuard<'_, BTreeMap<PublicKey, Arc<()>>> {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner)
+        self.links.lock()
     }
 }
 

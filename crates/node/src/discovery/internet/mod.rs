@@ -16,12 +16,13 @@ pub mod open_port;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr, SocketAddrV4};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::id::InviteId;
 use dht::{Dht, PublicAddress, SigningKey};
 use net::Net;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep};
 
@@ -157,7 +158,7 @@ impl Internet {
     }
 
     pub fn hosted_codes(&self) -> MutexGuard<'_, BTreeMap<CodeTag, InviteId>> {
-        self.0.hosted_codes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.hosted_codes.lock()
     }
 }
 

@@ -13,16 +13,15 @@ mod table;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::Mutex;
 use std::{fs, io};
 
 use crdt::id::{AlbumId, BlobHash};
 use faces::{Label, Model};
 use messages::{Code, Failure};
+use parking_lot::Mutex;
 use store::{CacheTable, Home};
 
 use super::index::{self, write_failure};
-use super::kept::lock;
 use crate::common::blocking;
 use crate::run::{Handle, Node};
 pub(super) use scanning::run;
@@ -73,7 +72,7 @@ impl FaceIndex {
         album: AlbumId,
         work: impl FnOnce(&mut FaceTable) -> io::Result<T>,
     ) -> io::Result<Option<T>> {
-        let (mut tables, folder) = (lock(&self.tables), self.folder_of(album));
+        let (mut tables, folder) = (self.tables.lock(), self.folder_of(album));
         // Taken out, so that it is read anew after a failure.
         let loaded = tables.remove(&album).filter(FaceTable::is_as_stored);
         if !folder.is_dir() {
@@ -86,7 +85,7 @@ impl FaceIndex {
     }
 
     fn turn_off(&self, album: AlbumId) -> io::Result<()> {
-        let mut tables = lock(&self.tables);
+        let mut tables = self.tables.lock();
         tables.remove(&album);
         match platform::scratch::remove_folder(self.folder_of(album)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),

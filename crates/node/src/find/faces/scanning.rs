@@ -16,7 +16,6 @@ use super::table::{FaceCounts, FaceTable, Scan};
 use super::{albums, in_index, in_table, model};
 use crate::common::blocking;
 use crate::find::index::{PERIODS_AFTER_FAILURE, forget_if_purged, period, until_stopped};
-use crate::find::kept::lock;
 use crate::jobs::{self, JobHealth, JobKind};
 use crate::run::Handle;
 use crate::{ProgressSender, news};
@@ -32,7 +31,7 @@ pub(super) fn background_job(album: AlbumId) -> jobs::Job {
 /// Looks at all photos that are here, and tries those again that have failed. Stops when `progress` is closed.
 pub async fn scan(handle: &Handle, album: AlbumId, progress: &ProgressSender) -> Result<FaceCounts, Failure> {
     in_table(handle, album, FaceTable::retry_failed).await?;
-    lock(&handle.finding.index.faces.put_off).clear();
+    handle.finding.index.faces.put_off.lock().clear();
     let finished =
         until_stopped(progress, Scanner::new(handle, album).scan(Some(progress))).await.transpose()?;
     if finished.is_some() {
@@ -87,7 +86,7 @@ async fn keep_scanning(handle: &Handle) {
             tokio::time::sleep(period() * PERIODS_AFTER_FAILURE).await;
         }
         if !handle.running_commands.has_any() {
-            let _ = in_index(handle, |index| Ok(std::mem::take(&mut *lock(&index.tables)))).await;
+            let _ = in_index(handle, |index| Ok(std::mem::take(&mut *index.tables.lock()))).await;
         }
     }
 }
@@ -163,13 +162,13 @@ impl Scanner<'_> {
         let (_turn, mut scans) = (self.handle.finding.index.faces.turn.lock().await, Vec::new());
         for (file, job) in self.lacking(batch.to_vec()).await? {
             let put_off = &self.handle.finding.index.faces.put_off;
-            if lock(put_off).contains(&file) {
+            if put_off.lock().contains(&file) {
                 continue;
             }
             match self.find(file, job).await? {
                 Ok(found) => scans.push((file, Scan::new(job, Some(found)))),
                 Err(Lack::Lasting) => scans.push((file, Scan::new(job, None))),
-                Err(Lack::Passing) => _ = lock(put_off).insert(file),
+                Err(Lack::Passing) => _ = put_off.lock().insert(file),
             }
         }
         // A photo may have been removed since the plan was made.

@@ -2,12 +2,13 @@
 //! rest. All that is done is stored batch by batch, so the work can be stopped at any time and goes on later.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crdt::id::{AlbumId, BlobHash};
 use crdt::{Album, FileNumbers};
 use messages::{Failure, Progress};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
@@ -15,7 +16,6 @@ use super::making::{Job, Maker};
 use super::{Kind, Row, Source, keep_bytes};
 use crate::ProgressSender;
 use crate::common::blocking;
-use crate::find::kept::lock;
 use crate::find::{pass_over, read_album, sharing};
 use crate::run::{Handle, Snapshot};
 
@@ -132,8 +132,8 @@ pub(super) async fn update_in_spare_time(handle: &Handle, album: AlbumId, kind: 
 /// Forgets which files gave no value, so that the next update tries them again.
 pub async fn retry_failed(handle: &Handle) -> Result<(), Failure> {
     let (index, state) = (super::of(handle), &handle.finding.caches.filling);
-    lock(&state.put_off).clear();
-    lock(&state.settled).clear();
+    state.put_off.lock().clear();
+    state.settled.lock().clear();
     let retry = move |kind| index.rows(kind).remove_where(|row| row.value.is_none());
     blocking(move || Kind::ALL.into_iter().try_for_each(retry)).await?;
 
@@ -211,7 +211,7 @@ impl Filling<'_> {
 
     async fn update(&self) -> Result<Coverage, Failure> {
         let (stamp, key) = (self.stamp().await?, (self.album, self.kind));
-        if let Some((_, coverage)) = lock(&self.state().settled).get(&key).filter(|it| it.0 == stamp) {
+        if let Some((_, coverage)) = self.state().settled.lock().get(&key).filter(|it| it.0 == stamp) {
             return Ok(*coverage);
         }
         let (coverage, mut files) = self.survey().await?;
@@ -226,7 +226,7 @@ impl Filling<'_> {
         if made > 0 || self.is_stopped() {
             return Ok(Coverage { stopped: self.is_stopped(), ..self.survey().await?.0 });
         }
-        lock(&self.state().settled).insert(key, (stamp, coverage));
+        self.state().settled.lock().insert(key, (stamp, coverage));
         Ok(coverage)
     }
 

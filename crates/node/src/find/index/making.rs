@@ -1,7 +1,7 @@
 //! Works out the row of one file. Decoders read the file, and the model's process makes vectors; none of it happens in the node's
 //! process but the fingerprint of pixels that a decoder has sent.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
@@ -11,11 +11,11 @@ use engine::Engine;
 use filters::Samples;
 use find::duplicates::Fingerprint;
 use messages::{Code, Failure};
+use parking_lot::Mutex;
 use siglip::Vector;
 
 use super::{CameraFacts, Kind, LensFacts, Row, Source, Value, camera_name, keep, keep_bytes};
 use crate::common::blocking;
-use crate::find::kept::lock;
 use crate::run::{Handle, Node};
 
 /// An original without a preview that has more bytes is made small before its pixels are taken.
@@ -91,7 +91,7 @@ impl Maker {
     /// `None` if the file cannot be read at the moment.
     pub(super) async fn row(&self, kind: Kind, job: Job) -> Result<Option<Row<Vec<u8>>>, Failure> {
         let put_off = &self.handle.finding.caches.filling.put_off;
-        if lock(put_off).contains(&(kind, job.file)) {
+        if put_off.lock().contains(&(kind, job.file)) {
             return Ok(None);
         }
         let made = match kind {
@@ -106,7 +106,7 @@ impl Maker {
             Err(Lack::Lasting) => row(None),
             Err(Lack::Passing) => Ok(None),
             Err(Lack::UntilRestart) => {
-                lock(put_off).insert((kind, job.file));
+                put_off.lock().insert((kind, job.file));
                 Ok(None)
             }
             Err(Lack::OfAllFiles(failure)) => Err(failure),
@@ -115,7 +115,7 @@ impl Maker {
 
     /// Stores the lens facts that were read along with camera facts. What cannot be stored is read again when it is needed.
     pub(super) async fn keep_lenses(&self) {
-        let rows = std::mem::take(&mut *lock(&self.lenses));
+        let rows = std::mem::take(&mut *self.lenses.lock());
         if let Err(failure) = keep(&self.handle, rows).await {
             tracing::info!("lenses are not stored: {failure}");
         }
@@ -123,7 +123,7 @@ impl Maker {
 
     async fn camera_facts(&self, job: Job) -> Result<CameraFacts, Lack> {
         let (camera, lens) = self.facts(job).await?;
-        lock(&self.lenses).push(Row { file: job.file, value: Some(lens), source: Source::Own });
+        self.lenses.lock().push(Row { file: job.file, value: Some(lens), source: Source::Own });
         Ok(camera)
     }
 

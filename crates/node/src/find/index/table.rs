@@ -8,15 +8,14 @@
 
 use std::io;
 use std::marker::PhantomData;
-use std::sync::Mutex;
 
 use crdt::id::{BlobHash, PublicKey};
 use crdt::{Album, FileNumbers};
 use messages::Failure;
+use parking_lot::Mutex;
 use store::{Blobs, CacheTable, Hash, Home};
 
 use super::{Kind, write_failure};
-use crate::find::kept::lock;
 use crate::find::scope::files_of;
 
 /// Bytes of a row before its value.
@@ -120,7 +119,7 @@ impl<T: Value> Table<T> {
 
     /// Marks all that came from a device as checked.
     pub fn note_checked(&self, device: PublicKey) -> Result<(), Failure> {
-        let _writing = lock(&self.0.writing);
+        let _writing = self.0.writing.lock();
         let files = self.0.hashes_where(|row| row.source == Source::Unchecked(device));
         let checked = |file: &Hash, bytes: &[u8]| {
             Some(encode(&Row { source: Source::Checked(device), ..decode(file, bytes)? }))
@@ -179,7 +178,7 @@ impl Rows {
     }
 
     pub(super) fn put(&self, rows: Vec<Row<Vec<u8>>>, blobs: &Blobs) -> io::Result<()> {
-        let _writing = lock(&self.writing);
+        let _writing = self.writing.lock();
         let files: Vec<BlobHash> = rows.iter().map(|row| row.file).collect();
         let ranks = self.get(&files, |old| rank(&old));
         let better = rows.iter().zip(ranks).filter(|(row, old)| Some(rank(row)) >= *old);
@@ -187,7 +186,7 @@ impl Rows {
     }
 
     pub(super) fn remove_where(&self, is_meant: impl Fn(&Row<&[u8]>) -> bool) -> Result<(), Failure> {
-        let _writing = lock(&self.writing);
+        let _writing = self.writing.lock();
         self.stored.remove(&self.hashes_where(is_meant)).map_err(write_failure)
     }
 

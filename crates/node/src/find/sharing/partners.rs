@@ -2,17 +2,17 @@
 //! has cheated.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use ::find::exchange::Request;
 use crdt::id::{AlbumId, PublicKey};
 use messages::Failure;
 use net::{Net, Policy as _};
+use parking_lot::Mutex;
 
 use super::{members, sample};
-use crate::find::kept::lock;
 use crate::run::{Handle, Node};
 
 /// An answer may take this long, and [`WAIT_PER_FILE`] for each file: a line of 3 kB a second is enough.
@@ -54,7 +54,7 @@ pub(crate) fn on_link_up(node: &Node, device: PublicKey, hello: &[u8]) {
         rests_until: Mutex::default(),
         asked: Mutex::default(),
     };
-    lock(&members(&node.handle).partners.0).insert(device, Arc::new(partner));
+    members(&node.handle).partners.0.lock().insert(device, Arc::new(partner));
     super::wake(&node.handle);
 }
 
@@ -64,14 +64,14 @@ pub(crate) fn on_link_down(node: &Node, device: &PublicKey) {
 
 /// Ends the asking of a device, also in pulls that are under way.
 pub(super) fn dismiss(handle: &Handle, device: &PublicKey) {
-    if let Some(partner) = lock(&members(handle).partners.0).remove(device) {
+    if let Some(partner) = members(handle).partners.0.lock().remove(device) {
         partner.is_dismissed.store(true, Ordering::Relaxed);
     }
 }
 
 /// The partners to ask now about an album. Only members learn which files it has.
 pub(super) async fn of(handle: &Handle, album: AlbumId) -> Result<Vec<Arc<Partner>>, Failure> {
-    let mut partners: Vec<Arc<Partner>> = lock(&members(handle).partners.0).values().cloned().collect();
+    let mut partners: Vec<Arc<Partner>> = members(handle).partners.0.lock().values().cloned().collect();
     let keep_members = move |node: &mut Node| {
         partners.retain(|partner| partner.may_be_asked() && node.gate.may_read(&partner.device, &album));
         partners
@@ -81,7 +81,7 @@ pub(super) async fn of(handle: &Handle, album: AlbumId) -> Result<Vec<Arc<Partne
 
 impl Partner {
     fn may_be_asked(&self) -> bool {
-        let is_resting = lock(&self.rests_until).is_some_and(|until| Instant::now() < until);
+        let is_resting = self.rests_until.lock().is_some_and(|until| Instant::now() < until);
         !is_resting && !self.is_dismissed.load(Ordering::Relaxed)
     }
 
@@ -97,16 +97,16 @@ impl Partner {
         };
         let wait = ANSWER_WAIT + WAIT_PER_FILE * request.files.len() as u32;
         tokio::time::timeout(wait, answer).await.unwrap_or_else(|_| {
-            *lock(&self.rests_until) = Some(Instant::now() + SILENT_REST);
+            *self.rests_until.lock() = Some(Instant::now() + SILENT_REST);
             None
         })
     }
 
     pub(super) fn asked_buckets(&self, album: AlbumId, subject: &str) -> AskedBuckets {
-        lock(&self.asked).get(&(album, subject.to_owned())).cloned().unwrap_or_default()
+        self.asked.lock().get(&(album, subject.to_owned())).cloned().unwrap_or_default()
     }
 
     pub(super) fn note_asked(&self, album: AlbumId, subject: &str, buckets: AskedBuckets) {
-        lock(&self.asked).entry((album, subject.to_owned())).or_default().extend(buckets);
+        self.asked.lock().entry((album, subject.to_owned())).or_default().extend(buckets);
     }
 }

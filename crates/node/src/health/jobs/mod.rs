@@ -20,10 +20,11 @@ mod rule;
 mod watched_folders;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crdt::id::AlbumId;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 use crate::run::{Handle, clock_ms};
@@ -249,7 +250,7 @@ impl<'a> Jobs<'a> {
     }
 
     fn records(self) -> MutexGuard<'a, BTreeMap<Key, Record>> {
-        self.0.job_records.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.job_records.0.lock()
     }
 
     fn store(self, record: &mut Record) {

@@ -2,7 +2,6 @@
 //! again when it starts.
 
 use std::collections::BTreeMap;
-use std::sync::PoisonError;
 
 use serde::{Deserialize, Serialize};
 
@@ -43,6 +42,6 @@ impl Jobs<'_> {
     }
 
     fn with_watched_folders<T>(self, action: impl FnOnce(&mut WatchedFolders) -> T) -> T {
-        action(&mut self.0.watched_folders.lock().unwrap_or_else(PoisonError::into_inner))
+        action(&mut self.0.watched_folders.lock())
     }
 }

@@ -4,11 +4,12 @@
 //! side, and each of them counts here.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crdt::id::PublicKey;
 use engine::{Kind, Traffic};
+use parking_lot::Mutex;
 
 use super::staying_awake::TransferWatch;
 
@@ -39,7 +40,7 @@ impl BlobTraffic {
     }
 
     fn count_download(&self, bytes: usize) {
-        let mut seconds = self.seconds.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seconds = self.seconds.lock();
         match seconds.back_mut().filter(|(start, _)| start.elapsed() < SECOND) {
             Some((_, sum)) => *sum += bytes as u64,
             None => {
@@ -51,7 +52,7 @@ impl BlobTraffic {
 
     /// Bytes a second that have come lately.
     pub fn download_rate(&self) -> u64 {
-        let seconds = self.seconds.lock().unwrap_or_else(PoisonError::into_inner);
+        let seconds = self.seconds.lock();
         let time = seconds.front().map_or(SECOND, |(start, _)| start.elapsed().clamp(SECOND, RATE_TIME));
         let bytes = seconds.iter().filter(|(start, _)| start.elapsed() < RATE_TIME).map(|(_, bytes)| bytes);
         (bytes.sum::<u64>() as f64 / time.as_secs_f64()) as u64
@@ -74,8 +75,7 @@ impl BlobTraffic {
         traffic.merge(&self.lock());
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Traffic> {
-        // Counters are valid at any moment, so a panic elsewhere does not matter.
-        self.traffic.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, Traffic> {
+        self.traffic.lock()
     }
 }

@@ -1,8 +1,9 @@
 //! Keeps the computer from falling asleep while photos travel between it and other members.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use platform::machine::StayAwake;
 
 /// How often it is checked whether the transfers go on.
@@ -58,7 +59,7 @@ impl TransferWatch {
     }
 
     fn update(&self, action: impl FnOnce(&mut Activity) -> bool) -> bool {
-        action(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        action(&mut self.0.lock())
     }
 }
 

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 
 use metadata::limits::CSV_BYTES_MAX;
 use metadata::{AppleRow, Unreadable};
+use parking_lot::Mutex;
 
 use super::exports::{APPLE_HIDDEN, ExportFolder, Withheld, is_apple_part, letters, name_of};
 use super::folders::{ByFolder, Folders};
-use super::lock;
 use super::sidecar_files::{Listing, caseless, split_ending};
 
 /// So much of a CSV file tells whether it is such a list, in bytes.
@@ -34,7 +34,7 @@ pub(super) struct AppleLists {
 impl AppleLists {
     /// The lists that were read so far.
     pub(super) fn take_paths(&self) -> Vec<PathBuf> {
-        std::mem::take(&mut lock(&self.read))
+        std::mem::take(&mut self.read.lock())
     }
 
     /// The row of a photo that may be shared, if it has one.
@@ -77,7 +77,7 @@ impl AppleLists {
             if !is_details && !has_head() {
                 continue;
             }
-            lock(&self.read).push(path.clone());
+            self.read.lock().push(path.clone());
             let unknown = |why: &dyn std::fmt::Display| {
                 Withheld::Unknown(format!("{}: {why}", path.file_name().unwrap_or_default().display()))
             };

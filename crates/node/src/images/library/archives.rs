@@ -7,15 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufReader, ErrorKind, Read, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
 use messages::{Code, Progress};
+use parking_lot::Mutex;
 use platform::names::Style;
 use zip::ZipArchive;
 
 use super::sidecar_files::is_sidecar;
-use super::{exports, lock, zip_names};
+use super::{exports, zip_names};
 use crate::ProgressSender;
 use crate::import::{
     FailedFile, FoundPath, GROUP_FILES, OWN_FOLDER, failed_file, judge_by_name, own_folders_among,
@@ -180,7 +180,9 @@ impl Archives {
         let entry = self.sidecars.get(path)?;
         let read = || {
             let mut bytes = Vec::new();
-            lock(&self.zips[entry.archive].1)
+            self.zips[entry.archive]
+                .1
+                .lock()
                 .by_index(entry.index)?
                 .take(bytes_max)
                 .read_to_end(&mut bytes)?;
@@ -244,7 +246,7 @@ impl Archives {
         if platform::disk::space(&self.folder).is_some_and(|space| space.free_bytes / 2 < len) {
             return Err(ErrorKind::StorageFull.into());
         }
-        let mut zip = lock(&self.zips[entry.archive].1);
+        let mut zip = self.zips[entry.archive].1.lock();
         let mut source = zip.by_index(entry.index)?;
         std::fs::create_dir_all(path.parent().unwrap_or(&self.folder))?;
         let (mut file, mut done, mut piece) = (File::create(path)?, 0, Vec::new());

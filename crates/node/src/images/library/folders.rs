@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
+use super::Archives;
 use super::exports::{self, ExportFolder};
 use super::sidecar_files::Listing;
-use super::{Archives, lock};
 
 /// What a browser tells of the folders that its files come from. The sender's paths are never looked up on this disk.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -49,7 +50,7 @@ impl<T> Default for ByFolder<T> {
 
 impl<T: Clone> ByFolder<T> {
     pub(super) fn get_or(&self, folder: &Path, find: impl FnOnce() -> T) -> T {
-        lock(&self.0).entry(folder.to_owned()).or_insert_with(find).clone()
+        self.0.lock().entry(folder.to_owned()).or_insert_with(find).clone()
     }
 }
 

@@ -19,11 +19,12 @@ mod zip_names;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use codec::{Moment, UndecodedMedia};
 use metadata::limits::{JSON_BYTES_MAX, XMP_BYTES_MAX};
 use metadata::{Unreadable, Words};
+use parking_lot::Mutex;
 
 pub use album_words::album_words;
 use apple_lists::AppleLists;
@@ -74,10 +75,6 @@ pub struct WordsReader {
     found: Mutex<FoundWords>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl WordsReader {
     /// A file that was unpacked from these archives has its sidecars in them.
     pub fn new(archives: Arc<Archives>) -> WordsReader {
@@ -91,28 +88,28 @@ impl WordsReader {
 
     /// All that was read so far.
     pub fn take(&self) -> FoundWords {
-        let mut found = std::mem::take(&mut *lock(&self.found));
+        let mut found = std::mem::take(&mut *self.found.lock());
         found.sidecars.extend(self.apple_lists.take_paths());
         found
     }
 
     /// See [`FileWords::date_entry`].
     pub(crate) fn date_entry(&self, path: &Path, changed: Option<Moment>) -> Option<Moment> {
-        lock(&self.found).files.entry(path.to_owned()).or_default().date_entry(path, changed)
+        self.found.lock().files.entry(path.to_owned()).or_default().date_entry(path, changed)
     }
 
     /// Whether a sidecar gives the file a place.
     pub(crate) fn tells_place(&self, path: &Path) -> bool {
-        lock(&self.found).either_way(path).any(|told| told.place.is_some())
+        self.found.lock().either_way(path).any(|told| told.place.is_some())
     }
 
     /// See [`FileWords::compare_place`].
     pub(crate) fn compare_place(&self, path: &Path, own: (f64, f64)) {
-        lock(&self.found).either_way(path).for_each(|told| told.compare_place(own));
+        self.found.lock().either_way(path).for_each(|told| told.compare_place(own));
     }
 
     pub(crate) fn forget_place(&self, path: &Path) {
-        lock(&self.found).either_way(path).for_each(|told| told.place = None);
+        self.found.lock().either_way(path).for_each(|told| told.place = None);
     }
 
     /// Why a file is not for others to see. The file itself need not be there. It blocks.
@@ -164,7 +161,7 @@ impl WordsReader {
                 || title.contains(char::is_alphabetic)
                     && letters(&caseless(title.as_ref())) == letters(&name_of(folder));
             (fits && title.len() <= KEPT_BYTES_MAX).then(|| {
-                lock(&self.found).sidecars.insert(path);
+                self.found.lock().sidecars.insert(path);
                 title
             })
         };
@@ -231,18 +228,18 @@ impl WordsReader {
                     std::mem::swap(&mut said, &mut otherwise);
                 }
                 let claim = Claim { sidecar, is_named, otherwise: weigh(otherwise) };
-                lock(&self.found).claims.insert(path.to_owned(), claim);
+                self.found.lock().claims.insert(path.to_owned(), claim);
             }
         }
         let told = weigh(said);
         if told != FileWords::default() {
-            lock(&self.found).files.insert(path.to_owned(), told);
+            self.found.lock().files.insert(path.to_owned(), told);
         }
         Ok(())
     }
 
     fn read_moi(&self, path: &Path) -> Option<Moment> {
-        lock(&self.found).sidecars.insert(path.to_owned());
+        self.found.lock().sidecars.insert(path.to_owned());
         let head = self.folders.read(path, camcorder::HEAD_BYTES).unwrap_or_default();
         let date = camcorder::date_in_moi(&head);
         if date.is_none() {
@@ -266,7 +263,7 @@ impl WordsReader {
 
     /// One that cannot be read is noted, and has no words.
     fn read_sidecar(&self, path: &Path, parse: impl FnOnce(&[u8]) -> Result<Words, Unreadable>) -> Words {
-        lock(&self.found).sidecars.insert(path.to_owned());
+        self.found.lock().sidecars.insert(path.to_owned());
         let words = match self.folders.read(path, XMP_BYTES_MAX + 1) {
             Ok(bytes) if bytes.trim_ascii().iter().all(|byte| *byte == 0) => Err("it is empty".to_owned()),
             Ok(bytes) => parse(&bytes).map_err(|why| why.to_string()).inspect(|words| {
@@ -285,6 +282,6 @@ impl WordsReader {
     }
 
     fn note_unreadable(&self, path: &Path, why: impl ToString) {
-        lock(&self.found).unreadable.insert(path.to_owned(), why.to_string());
+        self.found.lock().unreadable.insert(path.to_owned(), why.to_string());
     }
 }

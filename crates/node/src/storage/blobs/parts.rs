@@ -2,11 +2,12 @@
 //! stores the blob. Meanwhile the chunks that are here are served to other peers.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use engine::wire::Bits;
 use engine::{Event, FetchId, Held, Outcome};
+use parking_lot::{Mutex, MutexGuard};
 use store::{Blobs, Part, PartError};
 
 use super::{BlobSource, blocking, disk_outcome};
@@ -45,7 +46,7 @@ impl OpenParts {
     }
 
     fn lock(&self) -> MutexGuard<'_, VecDeque<Part>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -15,12 +15,13 @@ mod parts;
 mod wanted_picture;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use ::together::Crew;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use filters::{FilterError, Recipe};
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use versions::{Version, VersionError};
 
@@ -28,7 +29,6 @@ use self::dispatcher::{Dispatcher, PictureOrder};
 use self::parts::{cut_into_parts, join_parts};
 use self::wanted_picture::WantedPicture;
 use super::limits::{PARTS_AT_ONCE, STAGE_PARTS};
-use super::lock;
 use crate::common::blocking;
 use crate::run::Handle;
 
@@ -125,7 +125,7 @@ impl SharedWork {
     /// Whether a device that helped with this image was caught later with wrong pixels. Then the image is to be made again, by
     /// this machine alone.
     pub async fn is_in_doubt(&self, image: &BlobHash) -> bool {
-        let makers = lock(&self.makers).get(image).cloned().unwrap_or_default();
+        let makers = self.makers.lock().get(image).cloned().unwrap_or_default();
         self.has_false_helper(makers).await
     }
 
@@ -185,7 +185,7 @@ impl SharedWork {
             let made_parts = receive_parts(part_receiver, result.shape().height, &on_part).await?;
             // A device that was caught meanwhile may have sent wrong rows of this picture too. Then the picture is made again.
             let makers: BTreeSet<PublicKey> = made_parts.values().map(|part| part.maker).collect();
-            lock(&self.makers).insert(image, makers.clone());
+            self.makers.lock().insert(image, makers.clone());
             if !self.has_false_helper(makers.clone()).await {
                 break (made_parts, makers);
             }

@@ -12,7 +12,6 @@ use filters::Recipe;
 use super::making::PartTools;
 use super::{HelperService, denied, refusal_of_error};
 use crate::together::limits::{PICTURE_KEPT_FOR, STAGE_BYTES_MAX};
-use crate::together::lock;
 use crate::together::prepared_picture::PreparedPicture;
 
 pub(super) struct LastPicture {
@@ -36,7 +35,7 @@ impl HelperService {
         request: &RowsRequest,
         recipe: &Recipe,
     ) -> Result<Arc<PreparedPicture>, Refusal> {
-        if let Some(last) = lock(&self.last_picture).as_mut()
+        if let Some(last) = self.last_picture.lock().as_mut()
             && (last.image, &last.picture.recipe) == (request.image, recipe)
             && last.picture.source.decoded.probe.pixel_engine() == request.pixel_engine
         {
@@ -44,7 +43,7 @@ impl HelperService {
             return Ok(last.picture.clone());
         }
         // Free the old picture first: its memory may be needed for this one.
-        *lock(&self.last_picture) = None;
+        *self.last_picture.lock() = None;
         let decode = |hash: [u8; 32]| {
             let file = tools.handle.blobs.read(&hash).map_err(|_| denied("the image is damaged here"))?;
             (tools.decode)(&file).map_err(refusal_of_error)
@@ -60,7 +59,7 @@ impl HelperService {
             return Err(denied("this program makes other pixels"));
         }
         let picture = Arc::new(PreparedPicture::new(source, recipe).map_err(refusal_of_error)?);
-        *lock(&self.last_picture) =
+        *self.last_picture.lock() =
             Some(LastPicture { image: request.image, picture: picture.clone(), last_used: Instant::now() });
         Ok(picture)
     }
@@ -69,7 +68,7 @@ impl HelperService {
     pub(super) async fn free_last_picture(self: Arc<Self>) {
         loop {
             tokio::time::sleep(PICTURE_KEPT_FOR).await;
-            let mut last_picture = lock(&self.last_picture);
+            let mut last_picture = self.last_picture.lock();
             match last_picture.as_ref() {
                 // A thread may still be busy with a part that nobody waits for any more.
                 Some(picture) if !picture.is_unused() => {}
@@ -83,16 +82,16 @@ impl HelperService {
 
     /// Drops the rows that were kept of stages' results.
     pub fn clear_stage(&self) {
-        lock(&self.stage_rows).clear();
+        self.stage_rows.lock().clear();
     }
 
     /// The rows of a stage's result, if they were made before.
     pub(super) fn find_stage_rows(&self, request: &RowsRequest) -> Option<Arc<Vec<u8>>> {
-        lock(&self.stage_rows).iter().find(|(known, _)| known == request).map(|(_, rows)| rows.clone())
+        self.stage_rows.lock().iter().find(|(known, _)| known == request).map(|(_, rows)| rows.clone())
     }
 
     pub(super) fn keep_stage_rows(&self, request: RowsRequest, rows: Arc<Vec<u8>>) {
-        let mut stage_rows = lock(&self.stage_rows);
+        let mut stage_rows = self.stage_rows.lock();
         stage_rows.push_back((request, rows));
         while stage_rows.iter().map(|(_, rows)| rows.len()).sum::<usize>() > STAGE_BYTES_MAX {
             stage_rows.pop_front();

@@ -14,11 +14,12 @@ mod queue;
 mod serve;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 
 use ::together::{Refusal, RefusalCode, RowsRequest};
 use crdt::id::PublicKey;
 use filters::FilterError;
+use parking_lot::Mutex;
 use rayon::ThreadPool;
 use tokio::sync::Semaphore;
 use versions::VersionError;

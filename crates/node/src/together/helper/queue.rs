@@ -8,12 +8,11 @@ use crdt::id::PublicKey;
 
 use super::{HelperService, refusal};
 use crate::together::limits::{PARTS_MAX, PARTS_PER_DEVICE_MAX};
-use crate::together::lock;
 
 impl HelperService {
     /// Takes a part of this device into the queue, unless the queue is full.
     pub(super) fn queue_part(this: &Arc<Self>, device: PublicKey) -> Result<QueuedPart, Refusal> {
-        let mut queued_parts = lock(&this.queued_parts);
+        let mut queued_parts = this.queued_parts.lock();
         let of_all_devices: usize = queued_parts.values().sum();
         let of_device = queued_parts.entry(device).or_default();
         if *of_device >= PARTS_PER_DEVICE_MAX || of_all_devices >= PARTS_MAX {
@@ -33,7 +32,7 @@ pub(super) struct QueuedPart {
 
 impl Drop for QueuedPart {
     fn drop(&mut self) {
-        let mut queued_parts = lock(&self.service.queued_parts);
+        let mut queued_parts = self.service.queued_parts.lock();
         if let Some(of_device) = queued_parts.get_mut(&self.device) {
             *of_device -= 1;
         }
@@ -59,6 +58,6 @@ mod tests {
         assert!(queue_part(0).is_err(), "the first has all that one may have");
         queued_parts.push(queue_part(200).ok().unwrap());
         queued_parts.clear();
-        assert!(lock(&service.queued_parts).is_empty());
+        assert!(service.queued_parts.lock().is_empty());
     }
 }

@@ -17,7 +17,9 @@ use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::Hash;
 use crate::blobs::early_sync::EarlySync;
@@ -176,8 +178,7 @@ impl Part {
 
 impl Inner {
     pub fn lock(&self) -> MutexGuard<'_, State> {
-        // A panic cannot leave this state half changed, since no change of it can panic.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// As [`Inner::lock`], but fails if the download has ended.
@@ -197,7 +198,7 @@ impl Inner {
 
     /// Takes a step of the early syncs. If one has failed, any chunk may be lost, so all count as missing.
     fn sync_early(&self, step: impl FnOnce(&mut EarlySync) -> io::Result<()>) -> io::Result<()> {
-        let result = step(&mut self.early_sync.lock().unwrap_or_else(PoisonError::into_inner));
+        let result = step(&mut self.early_sync.lock());
         result.inspect_err(|_| self.lock().missing = Gaps::all(chunk_count(self.size)))
     }
 

@@ -8,7 +8,8 @@
 //! So a chunk that a crash has left half written counts as missing.
 
 use std::io;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::{Gaps, Inner, State, write_error};
 use crate::Hash;
@@ -56,7 +57,7 @@ impl Inner {
 
     /// Finds the chunks that the file holds, as soon as there is a list. Other callers wait for the first one.
     pub fn find_chunks_once(&self) -> Result<(), PartError> {
-        let mut is_searched = self.is_searched.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut is_searched = self.is_searched.lock();
         let Some(list) = self.lock().list.clone().filter(|_| !*is_searched) else { return Ok(()) };
         self.find_chunks(&list).map_err(write_error(&self.paths.part(&self.hash), self.size))?;
         *is_searched = true;

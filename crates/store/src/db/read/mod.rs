@@ -10,8 +10,8 @@ mod verify;
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicUsize;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use rusqlite::Connection;
 
 use crate::db::{ReadError, connect};
@@ -40,7 +40,7 @@ impl Reader {
 
     /// Closes the idle connections.
     pub fn close(&self) {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.idle.lock().clear();
     }
 
     /// Runs `read` with an idle connection, or with a new one if none is idle.
@@ -48,12 +48,12 @@ impl Reader {
         &self,
         read: impl FnOnce(&Connection) -> rusqlite::Result<T>,
     ) -> Result<T, ReadError> {
-        let idle_connection = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
+        let idle_connection = self.idle.lock().pop();
         let run = || {
             let db = idle_connection.map_or_else(|| connect::open_reader(&self.path), Ok)?;
             let result = read(&db)?;
             // After an error the connection is closed, not kept.
-            let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut idle = self.idle.lock();
             if idle.len() < IDLE_CONNECTIONS_MAX {
                 idle.push(db);
             }

@@ -1,13 +1,13 @@
 //! Makes and stores the picture of one photo of an edit.
 
 use std::ops::ControlFlow;
-use std::sync::{Mutex, PoisonError};
 
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{FilterError, Recipe};
 use metadata::rewrite::with_image_id;
 use node::together::load_background;
+use parking_lot::Mutex;
 use versions::VersionError;
 use versions::finishing::{LastTouches, Resolution};
 
@@ -58,7 +58,7 @@ impl Jobs {
     }
 
     pub(super) fn unchanged_names(&self) -> Vec<String> {
-        let mut names = self.unchanged.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut names = self.unchanged.lock().clone();
         names.sort();
         names
     }
@@ -80,7 +80,7 @@ impl Jobs {
                 Made::Version(image) => Ok(Some(*image)),
                 Made::Stopped => Ok(None),
                 Made::Unchanged => {
-                    self.unchanged.lock().unwrap_or_else(PoisonError::into_inner).push(job.name.clone());
+                    self.unchanged.lock().push(job.name.clone());
                     Ok(None)
                 }
             };
