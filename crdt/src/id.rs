@@ -9,9 +9,8 @@ use std::str::FromStr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-use crate::base64url::from_digits;
 
 /// Why a text is not an id of the wanted kind.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -23,6 +22,14 @@ pub struct IdError {
 
 /// Base64url digits of the longest id, a signature.
 const DIGITS_MAX: usize = 86;
+
+/// Decodes exactly `N` bytes of unpadded base64url (RFC 4648 §5). Each value has one spelling, as the decoder refuses padding,
+/// and a last digit whose unused bits are not 0.
+pub(crate) fn from_base64url<const N: usize>(digits: &[u8]) -> Option<[u8; N]> {
+    let mut bytes = [0; N];
+    let length = URL_SAFE_NO_PAD.decode_slice(digits, &mut bytes).ok()?;
+    (length == N).then_some(bytes)
+}
 
 macro_rules! ids {
     ($($(#[$doc:meta])* $name:ident: $len:literal,)*) => {$(
@@ -57,27 +64,13 @@ macro_rules! ids {
 
             /// Lower-case hex, as people see it.
             pub fn hex(&self) -> String {
-                let mut out = String::with_capacity($len * 2);
-                for byte in self.0 {
-                    out.push(char::from(b"0123456789abcdef"[usize::from(byte >> 4)]));
-                    out.push(char::from(b"0123456789abcdef"[usize::from(byte & 15)]));
-                }
-                out
+                HEXLOWER.encode(&self.0)
             }
 
             /// Reads exactly `2 × LEN` hex digits, either case.
             pub fn from_hex(text: &str) -> Option<Self> {
-                let digits = text.as_bytes();
-                if digits.len() != $len * 2 {
-                    return None;
-                }
-                let mut out = [0u8; $len];
-                for (byte, pair) in out.iter_mut().zip(digits.chunks_exact(2)) {
-                    let high = char::from(pair[0]).to_digit(16)?;
-                    let low = char::from(pair[1]).to_digit(16)?;
-                    *byte = (high * 16 + low) as u8;
-                }
-                Some(Self(out))
+                let bytes = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok()?;
+                bytes.try_into().ok().map(Self)
             }
         }
 
@@ -100,7 +93,7 @@ macro_rules! ids {
 
             fn from_str(text: &str) -> Result<Self, IdError> {
                 let error = IdError { bytes: $len };
-                from_digits(text.as_bytes()).map(Self).ok_or(error)
+                from_base64url(text.as_bytes()).map(Self).ok_or(error)
             }
         }
 
@@ -183,6 +176,9 @@ mod tests {
         assert!("_____________________w==".parse::<ActorId>().is_err());
         // The same digit in ordinary base64.
         assert!(text.replace('_', "/").parse::<ActorId>().is_err());
+        // One byte less, and one more.
+        assert!("A".repeat(20).parse::<ActorId>().is_err());
+        assert!("A".repeat(23).parse::<ActorId>().is_err());
         assert!("".parse::<ActorId>().is_err());
     }
 

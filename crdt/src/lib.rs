@@ -111,8 +111,8 @@ mod waiting;
 use graph::deps;
 pub use graph::{clock, shared};
 use history::held;
+use op::canonical_reader;
 pub use op::header;
-use op::{base64url, canonical_reader};
 
 pub use album::{Album, FactId, Receipt, Trust};
 pub use author::{Author, AuthorError, Draft, Revision};

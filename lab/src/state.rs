@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use data_encoding::HEXLOWER;
 use jobs::{Db, DbError, Sql};
 use messages::Secret;
 use rand::RngCore as _;
@@ -137,5 +138,5 @@ pub fn new_id() -> String {
 /// request that is sent twice creates only one thing. Unlike other ids it does not sort by time.
 pub fn id_of_key(account: &str, key: &str) -> String {
     let hash = blake3::derive_key("calotype-lab idempotency", format!("{account}\n{key}").as_bytes());
-    hash.iter().take(13).map(|byte| format!("{byte:02x}")).collect()
+    HEXLOWER.encode(&hash[..13])
 }

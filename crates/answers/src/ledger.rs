@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use data_encoding::HEXLOWER;
 use publish::Random;
 use rand::Rng as _;
 use serde::{Deserialize, Serialize};
 
-use crate::{Allowance, Outcome, Secrets, Sender, Waiting, WaitingFile, hex};
+use crate::{Allowance, Outcome, Secrets, Sender, Waiting, WaitingFile};
 
 /// How many answers that have arrived are remembered, so that a copy of their pieces adds nothing.
 const ARRIVED_MAX: usize = 100_000;
@@ -91,7 +92,7 @@ impl Ledger {
     pub fn new(random: &mut dyn Random) -> Self {
         Ledger {
             secrets: Secrets::new(random),
-            folder: hex(&random.r#gen::<[u8; 16]>()),
+            folder: HEXLOWER.encode(&random.r#gen::<[u8; 16]>()),
             settled: BTreeMap::new(),
             last_number: 0,
             waiting: Waiting::default(),

@@ -23,6 +23,7 @@ mod waiting;
 
 use std::path::PathBuf;
 
+use data_encoding::HEXLOWER;
 use futures_util::future::BoxFuture;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
@@ -103,24 +104,13 @@ pub trait Recipient: Sync {
     ) -> BoxFuture<'_, Result<Outcome>>;
 }
 
-fn hex(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-
-    let mut text = String::with_capacity(2 * bytes.len());
-    for byte in bytes {
-        text.push(DIGITS[usize::from(byte >> 4)].into());
-        text.push(DIGITS[usize::from(byte & 15)].into());
-    }
-    text
-}
-
 fn is_hex(text: &str, digits: usize) -> bool {
     text.len() == digits && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
 }
 
 /// 128 random bits in hex.
 fn random_name() -> String {
-    hex(&rand::random::<[u8; 16]>())
+    HEXLOWER.encode(&rand::random::<[u8; 16]>())
 }
 
 fn to_json(value: &impl Serialize) -> Vec<u8> {

@@ -3,13 +3,14 @@
 //! A signature lasts a week at most, so *sets* of them are signed ahead. That takes 200,000 signatures, which is why this does not
 //! go through `remote`: here the key is derived once for a set, and no URL is built.
 
+use data_encoding::HEXLOWER;
 use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use remote::Credentials;
 use ring::{digest, hmac};
 use url::Url;
 
-use crate::{FILE_PIECE_BYTES, HEAD_BYTES, hex};
+use crate::{FILE_PIECE_BYTES, HEAD_BYTES};
 
 /// The slots from 0 on take the pieces of files, and those after them take words.
 pub(crate) const FILE_SLOTS: usize = 10_000;
@@ -78,7 +79,7 @@ impl Signer {
             "{}{name}?{}&X-Amz-Signature={}",
             self.folder,
             self.query,
-            hex(self.sign(name, bytes).as_ref())
+            HEXLOWER.encode(self.sign(name, bytes).as_ref())
         )
     }
 
@@ -91,7 +92,7 @@ impl Signer {
             self.folder.path(),
         );
 
-        let digest = hex(digest::digest(&digest::SHA256, request.as_bytes()).as_ref());
+        let digest = HEXLOWER.encode(digest::digest(&digest::SHA256, request.as_bytes()).as_ref());
         hmac::sign(&self.key, format!("{preamble}{digest}").as_bytes())
     }
 }
@@ -129,7 +130,7 @@ mod tests {
                 );
 
                 assert_eq!(signer.url(&slot.to_string(), bytes.parse().unwrap()), theirs.as_str());
-                assert!(theirs.as_str().ends_with(&hex(&all[32 * slot..][..32])));
+                assert!(theirs.as_str().ends_with(&HEXLOWER.encode(&all[32 * slot..][..32])));
             }
         }
     }

@@ -1,5 +1,6 @@
 //! Checks a file against the header `OC-Checksum`, such as `SHA1:da39…`.
 
+use data_encoding::HEXLOWER;
 use sha1::Digest as _;
 
 use crate::{Refusal, Result};
@@ -51,7 +52,7 @@ impl Checksum {
             Hasher::Md5(hasher) => hasher.finalize().to_vec(),
             Hasher::Adler32(hasher) => hasher.finish().to_be_bytes().to_vec(),
         };
-        let found: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        let found = HEXLOWER.encode(&bytes);
         // Adler-32 is written as a number, without leading zeros.
         match found.strip_suffix(&self.stated).is_some_and(|rest| rest.bytes().all(|digit| digit == b'0')) {
             true => Ok(format!("{}:{}", self.kind, self.stated)),

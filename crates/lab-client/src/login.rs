@@ -4,6 +4,7 @@
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
+use data_encoding::HEXLOWER;
 use messages::{Code, Failure, Secret};
 use rand::RngCore as _;
 
@@ -74,7 +75,7 @@ fn own_login_file() -> Result<PathBuf> {
     }
     let mut random = [0; RANDOM_BYTES];
     rand::rngs::OsRng.fill_bytes(&mut random);
-    let digits: String = random.iter().map(|byte| format!("{byte:02x}")).collect();
+    let digits = HEXLOWER.encode(&random);
     let (unique_suffix, password) = digits.split_at(SUFFIX_DIGITS);
     let user = std::env::var("USER").unwrap_or_default();
     let user_letters: String = user.chars().filter(char::is_ascii_alphanumeric).take(32).collect();

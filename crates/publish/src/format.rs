@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
 use crdt::id::BlobHash;
+use data_encoding::HEXLOWER;
 use rand::Rng as _;
 use ring::{aead, digest, hkdf, pbkdf2};
 use serde::{Deserialize, Serialize};
@@ -49,7 +50,7 @@ impl Keys {
 
     /// What follows the `#` of the link.
     pub fn fragment(&self) -> String {
-        hex(&self.link)
+        HEXLOWER.encode(&self.link)
     }
 
     /// Whether visitors need a password beside the link.
@@ -59,7 +60,7 @@ impl Keys {
 
     /// Stands for a photo under this link, and does not tell its hash.
     pub fn item_id(&self, file: &BlobHash) -> String {
-        hex(&blake3::keyed_hash(&derive(&self.link, "ids"), &file.0).as_bytes()[..8])
+        HEXLOWER.encode(&blake3::keyed_hash(&derive(&self.link, "ids"), &file.0).as_bytes()[..8])
     }
 
     /// How the root begins. By it the page tells a wrong key from a wrong password, and both from a changed file.
@@ -125,14 +126,6 @@ fn padded_bytes(bytes: u64) -> u64 {
     bytes.next_multiple_of(1 << (bytes.ilog2() - bytes.ilog2().ilog2() - 1))
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes
-        .iter()
-        .flat_map(|byte| [byte >> 4, byte & 15])
-        .filter_map(|it| char::from_digit(it.into(), 16))
-        .collect()
-}
-
 /// Content on the web space, in pieces that are a file each.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Sealed {
@@ -155,15 +148,15 @@ pub struct Piece {
 impl Sealed {
     /// The id is random, so a name never gets other content.
     pub fn new(size: u64, piece: u64, random: &mut dyn Random) -> Self {
-        Sealed { id: hex(&random.r#gen::<[u8; 12]>()), size, piece }
+        Sealed { id: HEXLOWER.encode(&random.r#gen::<[u8; 12]>()), size, piece }
     }
 
     /// The pieces, in the order of the content.
     pub fn pieces(&self) -> Vec<Piece> {
         let piece = |number: u64| {
-            let hash =
-                hex(&digest::digest(&digest::SHA256, format!("{}/{number}", self.id).as_bytes()).as_ref()
-                    [..16]);
+            let hash = HEXLOWER.encode(
+                &digest::digest(&digest::SHA256, format!("{}/{number}", self.id).as_bytes()).as_ref()[..16],
+            );
             let plain_bytes = self.piece.min(self.size - number * self.piece);
             Piece { name: format!("{}/{}", &hash[..1], &hash[1..]), plain_bytes }
         };

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use data_encoding::HEXLOWER_PERMISSIVE;
 use ring::digest::{SHA256, digest};
 
 /// The SHA-256 hash of a certificate. It is displayed as browsers and `openssl x509 -fingerprint -sha256` show it.
@@ -18,11 +19,9 @@ impl Fingerprint {
     /// Reads 64 hexadecimal digits, with or without colons and blanks. OpenSSL's label `sha256 Fingerprint=` may come first.
     pub fn parse(text: &str) -> Option<Fingerprint> {
         let without_label = text.rsplit('=').next()?;
-        let signs = without_label.chars().filter(|sign| *sign != ':' && !sign.is_whitespace());
-        let digits: Vec<u32> = signs.map(|sign| sign.to_digit(16)).collect::<Option<_>>()?;
+        let digits = without_label.replace(|sign: char| sign == ':' || sign.is_whitespace(), "");
 
-        let (pairs, []) = digits.as_chunks::<2>() else { return None };
-        let bytes: Vec<u8> = pairs.iter().map(|[high, low]| (high * 16 + low) as u8).collect();
+        let bytes = HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok()?;
         bytes.try_into().ok().map(Fingerprint)
     }
 }

@@ -8,10 +8,10 @@
 //! If a text departs from this spelling in one byte, or breaks a rule, the reader returns `None`, and `Op::decode`
 //! hands the text to serde. The tests below show that both readers read the same.
 
-use crate::base64url::from_digits;
 use crate::carry;
 use crate::fact::{self, Fact, Image, Preview, Shape, Version};
 use crate::header::{DotRun, Header, Intro, OpRef};
+use crate::id::from_base64url;
 use crate::id::{
     ActorId, AlbumId, BlobHash, Digest, HeaderHash, HeaderRef, Incarnation, PublicKey, Signature,
 };
@@ -92,7 +92,7 @@ impl<'a> Reader<'a> {
     pub(crate) fn bytes<const N: usize>(&mut self) -> Option<[u8; N]> {
         self.expect("\"")?;
         let digits = (N * 8).div_ceil(6);
-        let out = from_digits(self.rest().get(..digits)?)?;
+        let out = from_base64url(self.rest().get(..digits)?)?;
         self.offset += digits;
         self.expect("\"")?;
         Some(out)

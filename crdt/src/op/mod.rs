@@ -8,7 +8,6 @@
 //! *canonical* one. Of an op in that spelling an album keeps only the values, and writes the text again when it is
 //! needed.
 
-pub(crate) mod base64url;
 pub(crate) mod canonical_reader;
 mod decode;
 mod genesis;

@@ -13,6 +13,7 @@ use central::folder::FolderError;
 use central::server::ServeError;
 use central::store::StoreError;
 use clap::ArgMatches;
+use data_encoding::HEXLOWER;
 
 use super::{Invocation, block_on, exit_code_of_output};
 use commands::LocalAnswer;
@@ -104,10 +105,7 @@ fn read_key(folder: &Path) -> Result<CentralKey> {
         let hint = "name the folder that the central was started with: --data DIR";
         Failure::new(Code::NotFound, message, hint)
     })?;
-    Ok(CentralKey {
-        key: key.iter().map(|byte| format!("{byte:02x}")).collect(),
-        words: central::words::fingerprint(&key),
-    })
+    Ok(CentralKey { key: HEXLOWER.encode(&key), words: central::words::fingerprint(&key) })
 }
 
 fn server_failure(error: &RunError) -> Failure {

@@ -21,8 +21,8 @@ const WALLS: [(&str, &[&str]); 9] = [
     (
         "crates/publish",
         &[
-            "blake3", "crdt", "futures-util", "messages", "rand", "ring", "serde", "serde_json",
-            "unicode-normalization",
+            "blake3", "crdt", "data-encoding", "futures-util", "messages", "rand", "ring", "serde",
+            "serde_json", "unicode-normalization",
         ],
     ),
     (
@@ -32,8 +32,8 @@ const WALLS: [(&str, &[&str]); 9] = [
     (
         "crdt",
         &[
-            "base64", "blake3", "crdts", "curve25519-dalek", "ed25519-dalek", "serde", "serde_json", "sha2",
-            "thiserror", "unicode-normalization", "zeroize",
+            "base64", "blake3", "crdts", "data-encoding", "curve25519-dalek", "ed25519-dalek", "serde",
+            "serde_json", "sha2", "thiserror", "unicode-normalization", "zeroize",
         ],
     ),
     ("crates/engine", &["base64", "crdt", "rand", "rand_chacha", "serde", "serde_json", "thiserror"]),

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use data_encoding::HEXLOWER;
 use messages::{Code, Failure};
 use rand::rngs::OsRng;
 use ring::digest;
@@ -12,7 +13,7 @@ use super::{Mailbox, OWN_FOLDER};
 use crate::ledger::SlotSet;
 use crate::piece::VERSION;
 use crate::slots::{FILE_SLOTS, SET_SECONDS, WORD_SLOTS};
-use crate::{Allowance, FILE_BYTES_MAX, Outcome, Result, hex, random_name, to_json};
+use crate::{Allowance, FILE_BYTES_MAX, Outcome, Result, random_name, to_json};
 
 const OFFER: &str = "answers/offer";
 const HOUR_SECONDS: u64 = 60 * 60;
@@ -62,7 +63,7 @@ impl Mailbox<'_> {
         if self.storage.bucket.is_none() {
             return String::new();
         }
-        hex(digest::digest(&digest::SHA256, &to_json(self.storage.setup.signing_key())).as_ref())
+        HEXLOWER.encode(digest::digest(&digest::SHA256, &to_json(self.storage.setup.signing_key())).as_ref())
     }
 
     pub(super) async fn renew_offer(&mut self, allowance: Allowance, until_ms: Option<u64>) -> Result<()> {
@@ -153,8 +154,8 @@ impl Mailbox<'_> {
         });
         let offer = Offer {
             version: VERSION,
-            key: hex(&lock.key),
-            salt: hex(&lock.salt),
+            key: HEXLOWER.encode(&lock.key),
+            salt: HEXLOWER.encode(&lock.salt),
             closes: ledger.offered.closes,
             file_bytes_max: bytes_left.min(FILE_BYTES_MAX),
             bytes_left,

@@ -243,27 +243,8 @@ fn without_file_scheme(word: &OsStr) -> OsString {
         return word.to_owned();
     };
     let encoded_path = address.strip_prefix("localhost").unwrap_or(address);
-    let mut path = Vec::with_capacity(encoded_path.len());
-    let mut bytes = encoded_path.bytes();
-    while let Some(byte) = bytes.next() {
-        // `%20` stands for the byte 0x20, a space.
-        match parse_hex_pair(bytes.clone()).filter(|_| byte == b'%') {
-            Some(decoded_byte) => {
-                path.push(decoded_byte);
-                // Skips the two digits.
-                bytes.nth(1);
-            }
-            None => path.push(byte),
-        }
-    }
+    let path = percent_encoding::percent_decode_str(encoded_path).collect();
     String::from_utf8(path).map(OsString::from).unwrap_or_else(|_| word.to_owned())
-}
-
-/// The value of the next two hexadecimal digits; `None` if there are none.
-fn parse_hex_pair(mut bytes: std::str::Bytes<'_>) -> Option<u8> {
-    let mut digit = || char::from(bytes.next()?).to_digit(16);
-    let (high, low) = (digit()?, digit()?);
-    u8::try_from(high * 16 + low).ok()
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! What the record keeps for those who come from outside: the proxy, its place in a household, and the passes of paired browsers.
 
+use data_encoding::HEXLOWER;
+
 use super::{Audience, Ending, GalleryFolder, Holder, Proxy, Record, THIS_MACHINE};
 use crate::prelude::*;
 
@@ -36,8 +38,7 @@ pub fn path_of_person(name: &str) -> String {
         return name.to_owned();
     }
 
-    let digits: String = name.bytes().map(|byte| format!("{byte:02x}")).collect();
-    format!("~{digits}")
+    format!("~{}", HEXLOWER.encode(name.as_bytes()))
 }
 
 impl Proxy {

@@ -24,6 +24,7 @@ pub(crate) mod tv_announcing;
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use data_encoding::HEXLOWER;
 use rand::RngCore as _;
 
 pub use self::away::{AwayPass, ProxyWish, path_of_person};
@@ -57,7 +58,7 @@ pub(crate) fn checked_label(label: Option<String>) -> Result<Option<String>> {
 pub fn new_secret() -> String {
     let mut bytes = [0; 16];
     rand::rngs::OsRng.fill_bytes(&mut bytes);
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    HEXLOWER.encode(&bytes)
 }
 
 /// What is stored of a secret. Secrets are compared by it, so the time that this takes does not reveal where they differ.

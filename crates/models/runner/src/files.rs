@@ -1,13 +1,13 @@
 //! The files of one model: how they are recognised, and where they come from.
 
-use std::fmt::Write as _;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use data_encoding::HEXLOWER;
 use messages::{Code, Failure};
-use ring::digest::{Digest, SHA256, digest};
+use ring::digest::{SHA256, digest};
 
 use crate::download::Server;
 use crate::install::{self, Source};
@@ -32,7 +32,7 @@ pub struct ModelFile {
 impl ModelFile {
     /// Describes a file of a model for tests.
     pub fn with_content(name: &'static str, content: &[u8], at_hub: &'static str) -> ModelFile {
-        let (sha256, crc32) = (hex(&digest(&SHA256, content)), crc32fast::hash(content));
+        let (sha256, crc32) = (HEXLOWER.encode(digest(&SHA256, content).as_ref()), crc32fast::hash(content));
         ModelFile { name, bytes: content.len() as u64, sha256, crc32, at_hub, at_publisher: None }
     }
 }
@@ -146,11 +146,4 @@ fn is_intact(path: &Path, wanted: &ModelFile) -> io::Result<bool> {
         checksum.update(&buffer[..count]);
     }
     Ok(checksum.finalize() == wanted.crc32)
-}
-
-pub(crate) fn hex(digest: &Digest) -> String {
-    digest.as_ref().iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }

@@ -4,13 +4,14 @@ use std::fs::TryLockError;
 use std::io::{self, ErrorKind, SeekFrom};
 use std::path::{Path, PathBuf};
 
+use data_encoding::HEXLOWER;
 use messages::{Code, Failure};
 use ring::digest::{Context, SHA256};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
 
 use crate::download::Server;
-use crate::files::{Files, ModelFile, hex};
+use crate::files::{Files, ModelFile};
 
 /// Files are read, and progress is told, in steps of this size.
 const STEP_BYTES: usize = 1 << 20;
@@ -244,7 +245,7 @@ impl<'a> PartialFile<'a> {
     async fn finish(self, message: &str, hint: &str) -> Result<(), Failure> {
         let failure = |error| cannot_write(self.folder, &error);
         let path = partial_path(self.folder, self.wanted);
-        if hex(&self.hash.finish()) != self.wanted.sha256 {
+        if HEXLOWER.encode(self.hash.finish().as_ref()) != self.wanted.sha256 {
             platform::scratch::remove_file(path).map_err(failure)?;
             return Err(Failure::new(Code::Damaged, format!("{message}: its SHA-256 is wrong"), hint));
         }

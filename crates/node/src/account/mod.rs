@@ -25,6 +25,7 @@ use chacha20poly1305::aead::{Aead as _, KeyInit as _};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use crdt::id::{Incarnation, PublicKey};
 use crdt::keys::{Certificate, KeyPair};
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use rand::RngCore as _;
 use serde::{Deserialize, Serialize};
 use store::Home;
@@ -126,7 +127,7 @@ impl Account {
             confirmed: false,
             central: None,
             device_name: None,
-            device_seed: to_hex(&*device.seed()),
+            device_seed: HEXLOWER.encode(&*device.seed()),
             certificate,
             sealed_root,
             password_changes: Vec::new(),
@@ -282,7 +283,11 @@ impl SealedRoot {
     fn new(root: &KeyPair, password: &str) -> Result<Self, Failure> {
         let salt: [u8; 16] = random_bytes();
         let (nonce, ciphertext) = seal(root, &*derive_key(password, &salt)?)?;
-        Ok(Self { salt: to_hex(&salt), nonce: to_hex(&nonce), ciphertext: to_hex(&ciphertext) })
+        Ok(Self {
+            salt: HEXLOWER.encode(&salt),
+            nonce: HEXLOWER.encode(&nonce),
+            ciphertext: HEXLOWER.encode(&ciphertext),
+        })
     }
 
     fn open(&self, password: &str) -> Option<KeyPair> {
@@ -339,15 +344,8 @@ fn derive_key(password: &str, salt: &[u8]) -> Result<Zeroizing<[u8; 32]>, Failur
     Ok(key)
 }
 
-fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: Option<Vec<u8>> =
-        text.chars().map(|digit| digit.to_digit(16).map(|value| value as u8)).collect();
-    let digits = digits.filter(|digits| digits.len() % 2 == 0)?;
-    Some(digits.chunks_exact(2).map(|pair| pair[0] * 16 + pair[1]).collect())
+    HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok()
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
+use data_encoding::HEXLOWER;
 use ring::digest::{Context, SHA256, digest};
 
 /// Bytes of a block, and of each end of a sampled film.
@@ -26,7 +27,7 @@ pub fn fingerprint(path: &Path, size: u64, is_sampled: bool) -> io::Result<Strin
         platform::disk::read_exact_at(&file, &mut bytes, block.start)?;
         whole.update(digest(&SHA256, &bytes).as_ref());
     }
-    Ok(whole.finish().as_ref().iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(HEXLOWER.encode(whole.finish().as_ref()))
 }
 
 fn blocks(size: u64, is_sampled: bool) -> Vec<Range<u64>> {
