@@ -6,6 +6,7 @@ use std::io::{self, Read as _, Write as _};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use platform::disk::{self, Readers, Synced};
 use platform::private;
 use serde::{Deserialize, Serialize};
 
@@ -129,24 +130,10 @@ pub fn read_small(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Writes a file (0600): under another name first, then syncs it and moves it into place.
+/// Writes a private file, durably and in one step.
 pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), FolderError> {
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".{}.tmp", std::process::id()));
-    let temp = path.with_file_name(name);
-    let write = || {
-        remove_if_there(&temp)?;
-        let mut file = private::file().create_new(true).open(&temp)?;
-        file.write_all(bytes)?;
-        platform::disk::sync(&file)?;
-        platform::disk::rename(&temp, path)?;
-        // The folder is synced too, so that the new name survives a power cut.
-        match path.parent() {
-            Some(parent) if !parent.as_os_str().is_empty() => platform::disk::sync_folder(parent),
-            _ => platform::disk::sync_folder(Path::new(".")),
-        }
-    };
-    write().map_err(|source| io_error(path, source))
+    disk::write_whole(path, bytes, Readers::Owner, Synced::ContentAndName)
+        .map_err(|source| io_error(path, source))
 }
 
 fn remove_file(path: &Path) -> Result<(), FolderError> {

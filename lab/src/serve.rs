@@ -15,6 +15,7 @@ use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use messages::Code;
+use platform::disk::{self, Readers, Synced};
 use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
@@ -145,9 +146,7 @@ fn start_message(address: SocketAddr, location: &str, trust_local: TrustLocal) -
 /// Writes the ready file. It is renamed into place, so that whoever waits for it never sees half of it.
 fn write_ready_file(file: &Path, address: SocketAddr) -> Result<()> {
     let text = json!({ "http": address.to_string(), "pid": std::process::id() }).to_string();
-    let unfinished = file.with_extension("tmp");
-    std::fs::write(&unfinished, text + "\n")?;
-    Ok(std::fs::rename(unfinished, file)?)
+    Ok(disk::write_whole(file, (text + "\n").as_bytes(), Readers::Usual, Synced::Nothing)?)
 }
 
 /// Accepts connections and serves each in a task.

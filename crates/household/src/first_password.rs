@@ -1,12 +1,12 @@
 //! The random password with which a person's account is made. Nobody types it. It stays in their home only until they have kept
 //! their recovery words, which it unlocks. From then on the words set a password if one is needed.
 
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use commands::api::{Result, Secret};
 use node::household::FIRST_PASSWORD;
-use platform::disk;
+use platform::disk::{self, Readers, Synced};
 
 use crate::file_failure;
 
@@ -46,10 +46,11 @@ impl FirstPassword {
     }
 
     fn write(&self, password: &Secret) -> io::Result<()> {
-        let mut file = disk::temp_file(&self.home)?;
-        file.write_all(password.0.as_bytes())?;
-        disk::sync(file.as_file())?;
-        disk::persist(file, &self.home.join(FIRST_PASSWORD))?;
-        disk::sync_folder(&self.home)
+        disk::write_whole(
+            &self.home.join(FIRST_PASSWORD),
+            password.0.as_bytes(),
+            Readers::Owner,
+            Synced::ContentAndName,
+        )
     }
 }

@@ -13,6 +13,8 @@ mod tests;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use platform::disk::{self, Readers, Synced};
+
 /// Tells the launchers of this crate from others.
 const MARK: &str = "Written by `calotype service install`, which will overwrite changes.";
 
@@ -109,10 +111,5 @@ fn write_file(path: &Path, content: &[u8]) -> io::Result<()> {
         fs::create_dir_all(folder)?;
     }
 
-    let unfinished = path.with_added_extension("new");
-    let written = fs::write(&unfinished, content).and_then(|()| fs::rename(&unfinished, path));
-    if written.is_err() {
-        let _ = platform::scratch::remove_file(&unfinished);
-    }
-    written
+    disk::write_whole(path, content, Readers::Usual, Synced::Nothing)
 }

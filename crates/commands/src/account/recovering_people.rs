@@ -3,14 +3,14 @@
 //! Each such person gets a home in the household again, and the same command is carried out there with their key.
 
 use std::fs::File;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::Path;
 use std::pin::Pin;
 
 use crdt::keys::KeyPair;
 use node::household::{FIRST_PASSWORD, Household, PersonsHome};
 use node::vaults::{Place, SpareKey};
-use platform::disk;
+use platform::disk::{self, Readers, Synced};
 
 use super::new_device::RecoveryKeys;
 use super::recover::Recover;
@@ -159,11 +159,7 @@ fn lock_home(person: &PersonsHome) -> io::Result<File> {
 fn first_password(home: &Path) -> io::Result<Secret> {
     let path = home.join(FIRST_PASSWORD);
     if !path.exists() {
-        let mut file = disk::temp_file(home)?;
-        file.write_all(new_secret().as_bytes())?;
-        disk::sync(file.as_file())?;
-        disk::persist(file, &path)?;
-        disk::sync_folder(home)?;
+        disk::write_whole(&path, new_secret().as_bytes(), Readers::Owner, Synced::ContentAndName)?;
     }
     std::fs::read_to_string(path).map(Secret)
 }

@@ -3,11 +3,11 @@
 
 use std::ffi::OsString;
 use std::fs;
-use std::io::Write as _;
 use std::path::Path;
 
 use node::backup::{RestoreReport, SETTINGS_IN_HOME};
 use node::shut_out::Recipients;
+use platform::disk::{self, Readers, Synced};
 use store::backup::{DATABASE, SPARE_DATABASE};
 
 use super::merge::{MergeBackup, Merged};
@@ -130,15 +130,11 @@ pub(crate) fn recipients_text(recipients: &Recipients) -> String {
 
 /// Returns whether it has written the settings. All homes of this user read the file, so an existing one stays.
 fn put_in_place(text: &str, file: &Path) -> bool {
-    let temp = file.with_extension("restored");
     let write = || {
         file.parent().map_or(Ok(()), fs::create_dir_all)?;
 
         // The settings may have the secret address of a service for notifications.
-        let mut new_file = platform::private::file().create(true).truncate(true).open(&temp)?;
-        new_file.write_all(text.as_bytes())?;
-        platform::disk::sync(&new_file)?;
-        platform::disk::rename(&temp, file)
+        disk::write_whole(file, text.as_bytes(), Readers::Owner, Synced::Content)
     };
     file.symlink_metadata().is_err() && write().is_ok()
 }

@@ -1,8 +1,10 @@
 //! The hidden file in which a followed folder lists what the export has written there. It lies in the folder, so the folder can be moved.
 
-use std::io::{self, Read as _, Write as _};
+use std::io::{self, Read as _};
 use std::path::{Component, Path};
 use std::time::UNIX_EPOCH;
+
+use platform::disk::{self, Readers, Synced};
 
 use crate::prelude::*;
 
@@ -80,10 +82,12 @@ impl Ledger {
     }
 
     pub fn write(&self, dir: &Path) -> io::Result<()> {
-        let mut temp = platform::private::ordinary_temp_file(dir)?;
-        temp.write_all(&serde_json::to_vec(self)?)?;
-        platform::disk::sync(temp.as_file())?;
-        platform::disk::persist(temp, &dir.join(LEDGER_NAME))?;
+        disk::write_whole(
+            &dir.join(LEDGER_NAME),
+            &serde_json::to_vec(self)?,
+            Readers::Usual,
+            Synced::Content,
+        )?;
         store::sync_user_dir(dir)
     }
 }

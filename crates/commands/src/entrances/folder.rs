@@ -2,11 +2,12 @@
 //! whole, and holds a lock from reading the record until it has written it.
 
 use std::fs::{self, File, TryLockError};
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::Instant;
 
-use platform::{disk, private};
+use platform::disk::{self, Readers, Synced};
+use platform::private;
 
 use super::Record;
 use crate::prelude::*;
@@ -90,14 +91,8 @@ impl GalleryFolder {
 
     /// Replaces a file, durably.
     pub fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
-        let write = || {
-            let mut file = disk::temp_file(&self.0)?;
-            file.write_all(bytes)?;
-            disk::sync(file.as_file())?;
-            disk::persist(file, &self.path(name))?;
-            disk::sync_folder(&self.0)
-        };
-        write().map_err(|error| self.failure(&error))
+        disk::write_whole(&self.path(name), bytes, Readers::Owner, Synced::ContentAndName)
+            .map_err(|error| self.failure(&error))
     }
 
     /// Keeps other processes from changing the record and from taking a port, until the file is dropped.

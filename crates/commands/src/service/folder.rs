@@ -5,6 +5,7 @@ use std::fs::{self, File, TryLockError};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use platform::disk::{self, Readers, Synced};
 use serde::{Deserialize, Serialize};
 
 use super::ServiceState;
@@ -141,7 +142,7 @@ impl ServiceFolder {
             Err(TryLockError::WouldBlock) => return Ok(None),
             Err(TryLockError::Error(error)) => return Err(error),
         }
-        platform::disk::write_all_at(&lock, format!("{:>10}\n", std::process::id()).as_bytes(), 0)?;
+        disk::write_all_at(&lock, format!("{:>10}\n", std::process::id()).as_bytes(), 0)?;
         self.write_state(ServiceState::Starting, None);
         Ok(Some(lock))
     }
@@ -185,7 +186,7 @@ impl ServiceFolder {
     pub fn add_to_log(&self, line: &str) -> io::Result<()> {
         let log = self.log();
         if fs::metadata(&log).is_ok_and(|log| log.len() >= LOG_BYTES_MAX) {
-            platform::disk::rename(&log, log.with_extension("old"))?;
+            disk::rename(&log, log.with_extension("old"))?;
         }
         platform::private::file()
             .append(true)
@@ -199,10 +200,7 @@ impl ServiceFolder {
     }
 
     fn write(&self, path: &Path, content: &impl Serialize) -> io::Result<()> {
-        let mut file = platform::disk::temp_file(&self.0)?;
-        file.write_all(&serde_json::to_vec_pretty(content)?)?;
-        platform::disk::sync(file.as_file())?;
-        platform::disk::persist(file, path)
+        disk::write_whole(path, &serde_json::to_vec_pretty(content)?, Readers::Owner, Synced::Content)
     }
 }
 

@@ -3,11 +3,12 @@
 //! People edit that file by hand too, so only the bytes of the one setting are replaced: comments, order and line ends stay. The
 //! new text is read as a start of the program would read it, and written only if that works.
 
-use std::io::{self, Write as _};
+use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use messages::{Code, Failure};
+use platform::disk::{self, Synced};
 use serde::Serialize;
 use terminal::clean;
 use toml::de::DeTable;
@@ -284,7 +285,7 @@ fn replace_file(path: &Path, text: &str) -> io::Result<()> {
     let folder = path.parent().unwrap_or(Path::new("."));
     std::fs::create_dir_all(folder)?;
 
-    let mut new_file = platform::disk::temp_file(folder)?;
+    let new_file = disk::temp_file(folder)?;
     if let Ok(old_file) = path.metadata() {
         if old_file.permissions().readonly() {
             return Err(io::ErrorKind::PermissionDenied.into());
@@ -292,9 +293,7 @@ fn replace_file(path: &Path, text: &str) -> io::Result<()> {
         new_file.as_file().set_permissions(old_file.permissions())?;
     }
 
-    new_file.write_all(text.as_bytes())?;
-    platform::disk::sync(new_file.as_file())?;
-    platform::disk::persist(new_file, &path)
+    disk::write_whole_through(new_file, &path, text.as_bytes(), Synced::Content)
 }
 
 impl ChangedSetting {

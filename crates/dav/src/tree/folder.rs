@@ -1,11 +1,12 @@
 //! A connection's folder, as far as any process may use it without opening the tree.
 
 use std::fs;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::PathBuf;
 
 use platform::deleting::{Permit, Reason};
-use platform::{disk, private};
+use platform::disk::{self, Synced};
+use platform::private;
 use serde::{Deserialize, Serialize};
 
 use super::ledger::Ledger;
@@ -119,9 +120,8 @@ impl TreeFolder {
     }
 
     pub(super) fn write_summary(&self, summary: &Summary) -> io::Result<()> {
-        let mut file = disk::temp_file(&self.0.join(TEMPORARY))?;
-        file.write_all(&serde_json::to_vec(summary)?)?;
-        disk::persist(file, &self.0.join(SUMMARY))
+        let temp = disk::temp_file(&self.0.join(TEMPORARY))?;
+        disk::write_whole_through(temp, &self.0.join(SUMMARY), &serde_json::to_vec(summary)?, Synced::Nothing)
     }
 
     /// Deletes the tree of a connection that has ended, unless it still has a file. Returns whether it is gone.

@@ -4,9 +4,10 @@
 //! short. The folder is named after the home. Its path depends on the node's environment, and a door may have another
 //! one (cron, sudo, a service). So a file in the home, the *record*, lists the folders.
 
-use std::io::{self, Read as _, Write as _};
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
+use platform::disk::{self, Readers, Synced};
 use platform::local;
 use platform::private::{self, UserId};
 
@@ -16,8 +17,6 @@ const SOCKET_PATH_BYTES_MAX: usize = 104;
 const SOCKET_NAME_BYTES: usize = 24;
 /// Name of the record: the file in the home that lists the folders of its node's sockets, one a line.
 const RECORD: &str = "sockets";
-/// Name under which the record is written before it replaces the old one.
-const NEW_RECORD: &str = "sockets.new";
 /// Largest part of the record that is read, in bytes.
 const RECORD_BYTES_MAX: u64 = 4096;
 /// Name of the control socket in its folder.
@@ -125,7 +124,7 @@ pub(crate) fn read_record(home: &Path) -> Vec<PathBuf> {
         Ok(bytes)
     };
     let bytes = read_bytes().unwrap_or_default();
-    let folders = bytes.split(|byte| *byte == b'\n').map(platform::disk::path_of_bytes);
+    let folders = bytes.split(|byte| *byte == b'\n').map(disk::path_of_bytes);
     // If a home was copied or moved, its record still lists the folder of the old one.
     let own_name = folder_name(home);
     let is_of_this_home = |folder: &&Path| {
@@ -144,11 +143,8 @@ pub(crate) fn write_record(home: &Path, folders: &[PathBuf]) -> io::Result<()> {
     }
     let text: Vec<u8> =
         folders.iter().flat_map(|folder| [folder.as_os_str().as_encoded_bytes(), b"\n"].concat()).collect();
-    // Readers see either the old text or the new one. The file need not survive a crash, as the sockets do not either.
-    let new_path = home.join(NEW_RECORD);
-    let mut file = private::file().create(true).truncate(true).open(&new_path)?;
-    file.write_all(&text)?;
-    std::fs::rename(new_path, path)
+    // The file need not survive a crash, as the sockets do not either.
+    disk::write_whole(&path, &text, Readers::Owner, Synced::Nothing)
 }
 
 /// Makes a private folder. Refuses one that belongs to somebody else or is open to others, since whoever

@@ -6,12 +6,12 @@
 //! ```
 
 use std::collections::BTreeSet;
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, ErrorKind};
 use std::path::PathBuf;
 
 use crdt::id::UserId;
 use messages::{Code, Failure};
-use platform::disk;
+use platform::disk::{self, Readers, Synced};
 
 use super::{Household, PersonsHome};
 use crate::account::Account;
@@ -31,12 +31,12 @@ impl Household {
 
     /// Records a person, durably.
     pub fn note_added(&self, name: &str, user: UserId) -> io::Result<()> {
-        let mut file = disk::temp_file(&self.folder())?;
-        file.write_all(user.hex().as_bytes())?;
-        disk::sync(file.as_file())?;
-
-        disk::persist(file, &self.entry_of(name, ADDED))?;
-        disk::sync_folder(&self.folder())
+        disk::write_whole(
+            &self.entry_of(name, ADDED),
+            user.hex().as_bytes(),
+            Readers::Owner,
+            Synced::ContentAndName,
+        )
     }
 
     /// Records everybody who has a home here now.

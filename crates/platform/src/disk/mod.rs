@@ -11,6 +11,7 @@ mod status_time;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
+mod whole_file;
 
 pub use cloning::clone_into;
 pub use identity::{disk_number, may_share_disk};
@@ -21,6 +22,7 @@ pub use network::network_file_system;
 pub use shared_sync::SharedSync;
 pub use status_time::status_time;
 pub use system::*;
+pub use whole_file::{Readers, Synced, write_whole, write_whole_through};
 
 /// The size of a disk, and how much of it this user may still write.
 pub struct Space {

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
 use platform::deleting::{Permit, Reason};
-use platform::disk;
+use platform::disk::{self, Synced};
 use platform::names::Style;
 
 use crate::files::{hex, private_dir, sync_dir, unhex};
@@ -139,9 +139,7 @@ impl Aside {
 
         let sidecar_path = path.with_added_extension(SIDECAR_ENDING);
         if let Some(text) = sidecar.filter(|_| !sidecar_path.exists()) {
-            let temp = self.0.paths.temp_with(text.as_bytes())?;
-            disk::sync(temp.as_file())?;
-            disk::persist(temp, &sidecar_path)?;
+            disk::write_whole_through(self.0.paths.temp()?, &sidecar_path, text.as_bytes(), Synced::Content)?;
         }
         sync_dir(&directory)
     }

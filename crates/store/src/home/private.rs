@@ -2,8 +2,10 @@
 //! *home*). Only their owner may read them, and a crash never leaves half of one.
 
 use std::fs::File;
-use std::io::{self, Read, Write as _};
+use std::io::{self, Read};
 use std::path::PathBuf;
+
+use platform::disk::{self, Synced};
 
 use crate::files::{self, sync_dir};
 use crate::{Home, cache_table, checkpoints};
@@ -59,10 +61,7 @@ impl Home {
             return Err(PrivateError::TooLarge { path, bytes: bytes.len() as u64 });
         }
         let write = || -> io::Result<()> {
-            let mut temp = platform::disk::temp_file(&self.tmp())?;
-            temp.write_all(bytes)?;
-            platform::disk::sync(temp.as_file())?;
-            platform::disk::persist(temp, &path)?;
+            disk::write_whole_through(disk::temp_file(&self.tmp())?, &path, bytes, Synced::Content)?;
             sync_dir(self.path())
         };
         self.write_unless_taken_over(write).and_then(|written| written).map_err(

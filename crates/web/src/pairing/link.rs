@@ -1,6 +1,6 @@
 //! Makes the one-time link that pairs a browser, shows it, and opens it for a person at this machine.
 
-use std::io::{IsTerminal as _, Write as _};
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
@@ -13,6 +13,7 @@ use commands::sharing::{
 };
 use commands::ui::Ui;
 use node::run::clock_ms;
+use platform::disk::{self, Readers, Synced};
 use platform::process::{has_screen, start_showing_file};
 
 /// How long the link of `calotype gallery` waits for a browser of this machine, if the command runs that long.
@@ -101,7 +102,8 @@ pub fn write_forwarding_page(folder: &GalleryFolder, url: &str) -> Result<PathBu
 fn write_for_snap(page: &str) -> Option<PathBuf> {
     let folder = platform::sandbox::folder_of_snap_browser()?;
     platform::private::folder().recursive(true).create(&folder).ok()?;
-    let (mut temp, file) = (platform::disk::temp_file(&folder).ok()?, folder.join("calotype.html"));
-    temp.write_all(page.as_bytes()).ok()?;
-    platform::disk::persist(temp, &file).ok().map(|()| file)
+
+    let file = folder.join("calotype.html");
+    disk::write_whole(&file, page.as_bytes(), Readers::Owner, Synced::Nothing).ok()?;
+    Some(file)
 }

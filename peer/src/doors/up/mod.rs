@@ -7,10 +7,10 @@
 mod login;
 mod watching;
 
-use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
+use platform::disk::{self, Readers, Synced};
 use serde::Serialize;
 
 use super::interrupt::stop_signal;
@@ -133,12 +133,9 @@ async fn run_node(
 
 /// Writes the ready file. It appears with all its content at once, so whoever sees it can read it.
 fn write_ready(path: &Path, ready: &Ready<'_>) -> Result<()> {
-    let folder = path.parent().unwrap_or(Path::new("/"));
     let write = || -> std::io::Result<()> {
-        let mut file = platform::disk::temp_file(folder)?;
-        serde_json::to_writer(&mut file, ready)?;
-        file.write_all(b"\n")?;
-        platform::disk::persist(file, path)
+        let line = serde_json::to_string(ready)? + "\n";
+        disk::write_whole(path, line.as_bytes(), Readers::Owner, Synced::Nothing)
     };
     write().map_err(|e| {
         let why = format!("cannot write the ready file {}: {e}", path.display());

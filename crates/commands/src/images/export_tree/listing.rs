@@ -1,9 +1,11 @@
 //! Lists the files of an album's folder without reading them, and reads and writes the folder's own small files.
 
 use std::ffi::OsStr;
-use std::io::{self, Read as _, Write as _};
+use std::io::{self, Read as _};
 use std::path::Path;
 use std::time::UNIX_EPOCH;
+
+use platform::disk::{self, Readers, Synced};
 
 use super::folders::MARK_NAME;
 use crate::common::export_ledger::LEDGER_NAME;
@@ -81,12 +83,7 @@ pub(super) fn read_small_file(path: &Path) -> io::Result<Vec<u8>> {
 /// Writes a file durably and in one step.
 pub(super) fn replace_file(folder: &Path, name: &str, bytes: &[u8]) -> Result<()> {
     let path = folder.join(name);
-    let write = || -> io::Result<()> {
-        let mut temp = platform::private::ordinary_temp_file(folder)?;
-        temp.write_all(bytes)?;
-        platform::disk::sync(temp.as_file())?;
-        platform::disk::persist(temp, &path)?;
-        store::sync_user_dir(folder)
-    };
-    write().map_err(|error| io_failure(&path, error))
+    disk::write_whole(&path, bytes, Readers::Usual, Synced::Content)
+        .and_then(|()| store::sync_user_dir(folder))
+        .map_err(|error| io_failure(&path, error))
 }

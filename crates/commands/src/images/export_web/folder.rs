@@ -8,6 +8,7 @@ use std::path::Path;
 
 use parking_lot::Mutex;
 use platform::deleting::{Permit, Reason};
+use platform::disk::{self, Readers, Synced};
 use store::{BlobError, sync_user_dir};
 use tempfile::NamedTempFile;
 
@@ -87,7 +88,7 @@ impl WebFolder {
 
     /// Errors: `disk_full` if the folder's disk has less room than `bytes` for the file `name`.
     pub fn require_room(&self, name: &str, bytes: u64) -> Result<()> {
-        if platform::disk::space(&self.dir).is_none_or(|space| space.free_bytes >= bytes) {
+        if disk::space(&self.dir).is_none_or(|space| space.free_bytes >= bytes) {
             return Ok(());
         }
         let message = format!("the disk of {} has too little space for {name}", self.dir.display());
@@ -167,15 +168,11 @@ fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
     if std::fs::read(path).is_ok_and(|there| there == bytes) {
         return Ok(());
     }
-    let write = || {
-        let mut temp = platform::private::ordinary_temp_file(path.parent().unwrap_or(Path::new(".")))?;
-        temp.as_file_mut().write_all(bytes).map(|()| temp)
-    };
-    give_name(write().map_err(|error| io_failure(path, error))?, path)
+    disk::write_whole(path, bytes, Readers::Usual, Synced::Content).map_err(|error| io_failure(path, error))
 }
 
 fn give_name(temp: NamedTempFile, path: &Path) -> Result<()> {
-    let named = platform::disk::sync(temp.as_file()).and_then(|()| platform::disk::persist(temp, path));
+    let named = disk::sync(temp.as_file()).and_then(|()| disk::persist(temp, path));
     named.map_err(|error| io_failure(path, error))
 }
 
