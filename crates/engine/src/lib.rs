@@ -101,7 +101,6 @@ pub struct Engine {
     failed_albums: BTreeSet<AlbumId>,
     /// See [`Engine::pause_receiving`].
     is_receiving_paused: bool,
-    verifier: crdt::op::RunVerifier,
     links: Links,
     neighbours: Neighbours,
     followers: Followers,
@@ -167,7 +166,6 @@ impl Engine {
             albums: BTreeMap::new(),
             failed_albums: BTreeSet::new(),
             is_receiving_paused: false,
-            verifier: Default::default(),
             links: Links::default(),
             neighbours: Neighbours::default(),
             followers: Followers::default(),

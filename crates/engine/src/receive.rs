@@ -69,9 +69,7 @@ impl Engine {
             let Some(replica) = self.albums.get_mut(&id) else { return received };
             received.reached.entry(op.header.actor).or_default().merge(Reach::of(&op, &replica.album));
             let refused_before = replica.album.refused().clone();
-            let trust =
-                if self.verifier.vouches_for(&replica.album, &op) { Trust::Stored } else { Trust::Verify };
-            match replica.album.receive(op.clone(), trust) {
+            match replica.album.receive(op.clone(), Trust::Verify) {
                 // These are the op, and those that had waited for it.
                 Receipt::Received(ops) => {
                     new_ops.extend(ops);

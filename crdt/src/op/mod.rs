@@ -13,7 +13,6 @@ mod decode;
 mod genesis;
 pub mod header;
 mod refusal;
-mod runs;
 
 use std::ops::Range;
 
@@ -24,7 +23,6 @@ use crate::keys::{Domain, KeyPair, verify};
 pub use genesis::{Genesis, check_genesis};
 pub use refusal::Refusal;
 pub(crate) use refusal::at_most;
-pub use runs::RunVerifier;
 
 /// An op, as received: one text, and what was read from it.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -32,8 +32,8 @@ const WALLS: [(&str, &[&str]); 9] = [
     (
         "crdt",
         &[
-            "base64", "blake3", "crdts", "data-encoding", "curve25519-dalek", "ed25519-dalek", "serde",
-            "serde_json", "sha2", "thiserror", "unicode-normalization", "zeroize",
+            "base64", "blake3", "crdts", "data-encoding", "ed25519-dalek", "serde", "serde_json",
+            "thiserror", "unicode-normalization", "zeroize",
         ],
     ),
     ("crates/engine", &["base64", "crdt", "rand", "rand_chacha", "serde", "serde_json", "thiserror"]),

@@ -33,7 +33,6 @@ pub mod raw;
 pub mod recipe;
 pub mod request;
 pub mod rows;
-pub mod signature;
 pub mod stage;
 mod talk;
 pub mod vault;
@@ -106,7 +105,6 @@ targets! {
     recipe 20_000 4,
     filters 1_500 24,
     words 8_000 16,
-    signature 1_000 8,
     answer 200 8,
 }
 

@@ -203,7 +203,7 @@ macro_rules! replay_tests {
 replay_tests! {
     op, gossip, vault, stage, request, album_list, dht, rows, index, checkpoint, chunk_list, zmtp, hello,
     central, webdav, image, camera, containers, film, raw, #[cfg(feature = "library")] library,
-    #[cfg(feature = "library")] proofs, recipe, filters, words, signature, answer
+    #[cfg(feature = "library")] proofs, recipe, filters, words, answer
 }
 
 #[test]
