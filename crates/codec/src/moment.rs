@@ -3,9 +3,12 @@
 //! EXIF 2.32 asks for `YYYY:MM:DD HH:MM:SS` in 20 bytes. Real files also have 21 bytes, dashes or slashes, the form of ISO 8601,
 //! fractions and time zones within the text, and blanks or zeros for an unknown date.
 
+use jiff::SignedDuration;
+use jiff::civil::{DateTime, datetime};
+
 /// Longest date that is read, in bytes. ISO 8601 with nanoseconds and a time zone has 35.
 const TEXT_MAX: usize = 64;
-const SECONDS_PER_DAY: i64 = 86_400;
+const UNIX_EPOCH: DateTime = datetime(1970, 1, 1, 0, 0, 0, 0);
 
 /// A date and time by the clock of a camera.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,22 +57,8 @@ impl Moment {
 
     /// Converts seconds since the beginning of 1970 to a date in UTC.
     pub fn from_unix(seconds: i64) -> Option<Moment> {
-        let (day, second) = (seconds.div_euclid(SECONDS_PER_DAY), seconds.rem_euclid(SECONDS_PER_DAY) as u32);
-        // Howard Hinnant's `civil_from_days`. Years begin in March, so that a leap day is the last day of its year; the days are
-        // counted from 1 March of the year 0. The calendar repeats after an era of 400 years, which has 146,097 days.
-        let day = day.checked_add(719_468)?;
-        let (era, day_of_era) = (day.div_euclid(146_097), day.rem_euclid(146_097));
-        // Without the leap days (every 4 years, but not every 100, but every 400) each year has 365 days.
-        let year_of_era = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-        let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        // From March on, every 5 months have 153 days: 31, 30, 31, 30, 31.
-        let months_since_march = (5 * day_of_year + 2) / 153;
-        let month = if months_since_march < 10 { months_since_march + 3 } else { months_since_march - 9 };
-        let year = u32::try_from(year_of_era + era * 400 + i64::from(month <= 2)).ok()?;
-        let day = day_of_year - (153 * months_since_march + 2) / 5 + 1;
-        let time = [second / 3600, second / 60 % 60, second % 60];
-        let micros = 0;
-        Moment::new([year, month as u32, day as u32], time, micros)
+        let time = UNIX_EPOCH.checked_add(SignedDuration::from_secs(seconds)).ok()?;
+        Moment::at(time, 0)
     }
 
     /// Adds the fraction of the second from a field of its own: in `SubSecTime`, `05` means 50 ms.
@@ -82,23 +71,17 @@ impl Moment {
 
     /// `None` if there is no such day or time. That includes a date of zeros, which means that it is not known.
     fn new([year, month, day]: [u32; 3], [hour, minute, second]: [u32; 3], micros: u32) -> Option<Moment> {
-        let is_leap_year = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-        let days = match month {
-            2 => 28 + u32::from(is_leap_year),
-            4 | 6 | 9 | 11 => 30,
-            1..=12 => 31,
-            _ => return None,
-        };
-        if !(1..=9999).contains(&year)
-            || !(1..=days).contains(&day)
-            || hour > 23
-            || minute > 59
-            || second > 59
-        {
-            return None;
-        }
-        let second = format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}");
-        Some(Moment { second, micros })
+        let year = i16::try_from(year).ok()?;
+        let [month, day, hour, minute, second] =
+            [month, day, hour, minute, second].map(|part| i8::try_from(part).ok());
+
+        let time = DateTime::new(year, month?, day?, hour?, minute?, second?, 0).ok()?;
+        Moment::at(time, micros)
+    }
+
+    /// `None` before the year 1.
+    fn at(time: DateTime, micros: u32) -> Option<Moment> {
+        (time.year() >= 1).then(|| Moment { second: time.to_string(), micros })
     }
 }
 

@@ -46,7 +46,7 @@ const WALLS: [(&str, &[&str]); 9] = [
     (
         "crates/find",
         &[
-            "caseless", "country-boundaries", "crdt", "flate2", "serde", "serde_json", "thiserror",
+            "caseless", "country-boundaries", "crdt", "flate2", "jiff", "serde", "serde_json", "thiserror",
             "unicode-normalization",
         ],
     ),

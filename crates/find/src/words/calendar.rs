@@ -2,6 +2,9 @@
 
 use std::ops::RangeInclusive;
 
+use jiff::SignedDuration;
+use jiff::civil::Date;
+
 /// From a first day to a last one.
 pub(super) type Days = RangeInclusive<u32>;
 
@@ -19,36 +22,35 @@ pub(super) fn text(day: u32) -> String {
 }
 
 pub(super) fn last_of_month(year: u32, month: u32) -> u32 {
-    let is_leap_year = year.is_multiple_of(4) && !year.is_multiple_of(100) || year.is_multiple_of(400);
-    let length = match month {
-        2 => 28 + u32::from(is_leap_year),
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
-    };
-    day(year, month, length)
+    from_date(to_date(day(year, month, 1)).last_of_month())
 }
 
 pub(super) fn days_before(start: u32, count: u32) -> u32 {
-    (0..count).fold(start, |later, _| match parts(later) {
-        (year, 1, 1) => day(year - 1, 12, 31),
-        (year, month, 1) => last_of_month(year, month - 1),
-        _ => later - 1,
-    })
+    let date = to_date(start);
+
+    // People also type `before 31 june`. Then the month's last day is the first one before.
+    let steps = count.saturating_sub(u32::from(from_date(date) < start));
+    from_date(date.saturating_sub(SignedDuration::from_hours(24 * i64::from(steps))))
 }
 
 pub(super) fn day_after(earlier: u32) -> u32 {
-    match parts(earlier) {
-        (year, month, _) if earlier < last_of_month(year, month) => earlier + 1,
-        (year, 12, _) => day(year + 1, 1, 1),
-        (year, month, _) => day(year, month + 1, 1),
-    }
+    from_date(to_date(earlier).tomorrow().unwrap_or(Date::MAX))
 }
 
-/// The first day of a day's week, by Zeller's congruence.
+/// The first day of a day's week.
 pub(super) fn monday_of(day: u32) -> u32 {
+    days_before(day, to_date(day).weekday().to_monday_zero_offset().unsigned_abs().into())
+}
+
+/// A day that does not exist, such as 31 June, gives the nearest one that does.
+fn to_date(day: u32) -> Date {
     let (year, month, of_month) = parts(day);
-    let (year, month) = if month < 3 { (year - 1, month + 12) } else { (year, month) };
-    days_before(day, (of_month + 13 * (month + 1) / 5 + year + year / 4 - year / 100 + year / 400 + 5) % 7)
+    let first = jiff::civil::date(year.min(9999) as i16, month.clamp(1, 12) as i8, 1);
+    jiff::civil::date(first.year(), first.month(), (of_month as i8).clamp(1, first.days_in_month()))
+}
+
+fn from_date(date: Date) -> u32 {
+    day(date.year().max(0) as u32, date.month() as u32, date.day() as u32)
 }
 
 /// Of the western churches, by Gauss's formula in Lichtenberg's form. Its days are counted from the first of March.
@@ -61,5 +63,16 @@ pub(super) fn easter_monday(year: u32) -> u32 {
     match full_moon + 8 - (full_moon - first_sunday) % 7 {
         monday @ ..=31 => day(year, 3, monday),
         monday => day(year, 4, monday - 31),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_day_that_does_not_exist_lies_between_two_months() {
+        assert_eq!(days_before(day(2024, 2, 31), 1), day(2024, 2, 29));
+        assert_eq!(day_after(day(2024, 2, 30)), day(2024, 3, 1));
     }
 }
