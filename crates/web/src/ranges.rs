@@ -3,14 +3,16 @@
 //!
 //! A task writes the bytes into a short channel, and so waits for a browser that reads slowly. It is dropped when the browser goes.
 
+use std::ops::Bound::{Included, Unbounded};
 use std::ops::Range;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
-use axum::http::header::{self, HeaderValue};
+use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
+use headers::HeaderMapExt as _;
 use tokio::sync::mpsc;
 
 use super::responses::{Answer, response, set_header};
@@ -50,8 +52,7 @@ pub async fn answer<Work: Future<Output = Result<()>> + Send + 'static>(
 ) -> Result<Answer> {
     let tag = format!("\"{tag}\"");
     let is_same = request.headers.get(header::IF_RANGE).is_none_or(|theirs| theirs == tag.as_str());
-    let wanted = request.headers.get(header::RANGE).filter(|_| is_same && request.method == Method::GET);
-    let wanted = wanted.and_then(|text| parse_range(text.to_str().ok()?, len));
+    let wanted = wanted_range(&request.headers, len).filter(|_| is_same && request.method == Method::GET);
     let range = wanted.clone().unwrap_or(0..len);
     let mut answer = response(content_type, Body::empty());
     if request.method == Method::GET && !range.is_empty() {
@@ -84,22 +85,18 @@ pub async fn answer<Work: Future<Output = Result<()>> + Send + 'static>(
     Ok(answer)
 }
 
-/// The bytes that a `Range` names of so many; empty if it lies behind them. `None` if the header is to be ignored: it is
-/// malformed, or names several ranges.
-fn parse_range(text: &str, len: u64) -> Option<Range<u64>> {
-    let (unit, range) = text.split_once('=')?;
-    let (first, last) = range.trim().split_once('-').filter(|_| unit.eq_ignore_ascii_case("bytes"))?;
-    let number = |text: &str| {
-        let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        is_number.then(|| text.parse().unwrap_or(u64::MAX))
-    };
-    match (first, last) {
-        ("", count) => Some(len.saturating_sub(number(count)?)..len),
-        (first, "") => Some(number(first)?.min(len)..len),
-        (first, last) => {
-            let (first, last) = (number(first)?, number(last)?);
-            (first <= last).then(|| first.min(len)..last.saturating_add(1).min(len))
+/// The bytes that the header `Range` names of so many; empty if it lies behind them. `None` if all are to be sent: the header is
+/// missing or malformed, or names several ranges.
+fn wanted_range(headers: &HeaderMap, len: u64) -> Option<Range<u64>> {
+    let ranges = headers.typed_get::<headers::Range>()?;
+    let ranges: Vec<_> = ranges.satisfiable_ranges(len).take(2).collect();
+
+    match ranges[..] {
+        [(Included(first), Unbounded)] => Some(first.min(len)..len),
+        [(Included(first), Included(last))] if first <= last => {
+            Some(first.min(len)..last.saturating_add(1).min(len))
         }
+        _ => None,
     }
 }
 

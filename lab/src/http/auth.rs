@@ -10,6 +10,7 @@ use axum::extract::{ConnectInfo, FromRequestParts};
 use axum::http::header::{self, HeaderMap};
 use axum::http::request::Parts;
 use axum::http::{Extensions, Method};
+use headers::{Cookie, HeaderMapExt as _};
 use messages::Code;
 
 use crate::accounts::Purpose;
@@ -27,10 +28,11 @@ impl FromRequestParts<Lab> for Account {
     type Rejection = Error;
 
     async fn from_request_parts(parts: &mut Parts, lab: &Lab) -> Result<Account> {
+        let cookies = parts.headers.typed_get::<Cookie>();
         let token = match bearer(&parts.headers) {
             Some(token) => token,
             None if [Method::GET, Method::HEAD].contains(&parts.method) => {
-                cookie(&parts.headers).ok_or_else(no_token)?
+                cookies.as_ref().and_then(|cookies| cookies.get(COOKIE)).ok_or_else(no_token)?
             }
             None => return Err(no_token()),
         };
@@ -83,12 +85,6 @@ pub fn bearer(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
     let (scheme, token) = value.trim().split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
-}
-
-fn cookie(headers: &HeaderMap) -> Option<&str> {
-    let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.find_map(|(name, value)| (name == COOKIE).then_some(value))
 }
 
 /// Whether requests from this machine may do some things without a token: the option `--trust-local`.

@@ -2,6 +2,7 @@
 //! and requests for a part of a file (Range), which players send when people jump in a song. [`body_from_pieces`] is for
 //! files that are made while they are sent.
 
+use std::ops::Bound::{Included, Unbounded};
 use std::ops::Range;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -10,6 +11,8 @@ use axum::body::{Body, Bytes};
 use axum::http::header::{self, HeaderMap};
 use axum::http::{HeaderName, StatusCode};
 use axum::response::{IntoResponse as _, Response};
+use headers::HeaderMapExt as _;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::sync::mpsc;
 
 /// Answers with a file that never changes, or with the range of it that the request asks for.
@@ -70,55 +73,42 @@ impl FileHeaders<'_> {
         let Some(size) = size else { return (headers, body(0..usize::MAX)).into_response() };
         // A client that has a part of an older file needs the whole new one.
         let is_unchanged = request_header(header::IF_RANGE).is_none_or(|known| known == tag);
-        match request_header(header::RANGE).filter(|_| is_unchanged).map(|range| parse_range(range, size)) {
-            Some(ByteRange::Within(range)) => {
+        let wanted = wanted_range(request_headers, size as u64).filter(|_| is_unchanged);
+        match wanted.map(|range| range.start as usize..range.end as usize) {
+            Some(range) if !range.is_empty() => {
                 let content_range = format!("bytes {}-{}/{size}", range.start, range.end - 1);
                 let range_headers = [(header::CONTENT_RANGE, content_range)];
                 let length = [(header::CONTENT_LENGTH, range.len())];
                 (StatusCode::PARTIAL_CONTENT, range_headers, length, headers, body(range)).into_response()
             }
-            Some(ByteRange::Beyond) => {
+            Some(_) => {
                 let range_headers = [(header::CONTENT_RANGE, format!("bytes */{size}"))];
                 (StatusCode::RANGE_NOT_SATISFIABLE, range_headers).into_response()
             }
-            Some(ByteRange::WholeFile) | None => {
-                ([(header::CONTENT_LENGTH, size)], headers, body(0..size)).into_response()
-            }
+            None => ([(header::CONTENT_LENGTH, size)], headers, body(0..size)).into_response(),
         }
     }
 }
 
-/// What a Range header asks for.
-#[derive(Debug, PartialEq, Eq)]
-enum ByteRange {
-    Within(Range<usize>),
-    /// Bytes after the end of the file.
-    Beyond,
-    /// Several ranges, or a range that is not understood. The whole file is a valid answer too (RFC 9110, 14.2).
-    WholeFile,
-}
+/// The bytes that the header `Range` names of so many; empty if it lies behind them. `None` if all are to be sent: the header is
+/// missing or malformed, or names several ranges.
+fn wanted_range(headers: &HeaderMap, len: u64) -> Option<Range<u64>> {
+    let ranges = headers.typed_get::<headers::Range>()?;
+    let ranges: Vec<_> = ranges.satisfiable_ranges(len).take(2).collect();
 
-/// Parses the Range header of a request for a file of `size` bytes.
-fn parse_range(range: &str, size: usize) -> ByteRange {
-    let Some((first, last)) = range.strip_prefix("bytes=").and_then(|range| range.split_once('-')) else {
-        return ByteRange::WholeFile;
-    };
-    let range = match (first.trim().parse::<usize>(), last.trim().parse::<usize>()) {
-        (Ok(first), Ok(last)) if first <= last => first..last.saturating_add(1).min(size),
-        (Ok(first), Err(_)) if last.trim().is_empty() => first..size,
-        // `bytes=-500` asks for the last 500 bytes.
-        (Err(_), Ok(count)) if first.trim().is_empty() => size.saturating_sub(count)..size,
-        _ => return ByteRange::WholeFile,
-    };
-    if range.is_empty() { ByteRange::Beyond } else { ByteRange::Within(range) }
+    match ranges[..] {
+        [(Included(first), Unbounded)] => Some(first.min(len)..len),
+        [(Included(first), Included(last))] if first <= last => {
+            Some(first.min(len)..last.saturating_add(1).min(len))
+        }
+        _ => None,
+    }
 }
 
 /// Encodes text for a header (RFC 8187). It works for the query of an address too.
 pub fn percent_encode(text: &str) -> String {
-    let stays = |byte: &u8| byte.is_ascii_alphanumeric() || b"-._~".contains(byte);
-    text.bytes()
-        .map(|byte| if stays(&byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") })
-        .collect()
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// A body that is sent piece by piece, as the pieces come through the channel. An error breaks the answer off, so that the client
@@ -143,14 +133,18 @@ mod tests {
 
     #[test]
     fn range_headers_are_parsed() {
-        assert_eq!(parse_range("bytes=0-3", 10), ByteRange::Within(0..4));
-        assert_eq!(parse_range("bytes=7-", 10), ByteRange::Within(7..10));
-        assert_eq!(parse_range("bytes=-3", 10), ByteRange::Within(7..10));
-        assert_eq!(parse_range("bytes=5-99", 10), ByteRange::Within(5..10));
-        assert_eq!(parse_range("bytes=10-", 10), ByteRange::Beyond);
-        assert_eq!(parse_range("bytes=-0", 10), ByteRange::Beyond);
-        for other in ["bytes=3-1", "bytes=1-2,4-5", "rows=1-2", "bytes=", "bytes=a-b"] {
-            assert_eq!(parse_range(other, 10), ByteRange::WholeFile, "{other}");
+        let of_ten =
+            |text: &str| wanted_range(&HeaderMap::from_iter([(header::RANGE, text.parse().unwrap())]), 10);
+
+        assert_eq!(of_ten("bytes=0-3"), Some(0..4));
+        assert_eq!(of_ten("bytes=7-"), Some(7..10));
+        assert_eq!(of_ten("bytes=-3"), Some(7..10));
+        assert_eq!(of_ten("bytes=5-99"), Some(5..10));
+        assert_eq!(of_ten("bytes=10-"), Some(10..10));
+        assert_eq!(of_ten("bytes=-0"), Some(10..10));
+        for other in ["bytes=3-1", "bytes=1-2,4-5", "rows=1-2", "bytes=", "bytes=-", "bytes=a-b", "bytes=-11"]
+        {
+            assert_eq!(of_ten(other), None, "{other}");
         }
     }
 }

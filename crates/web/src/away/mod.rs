@@ -15,6 +15,7 @@ use axum::http::{Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Redirect};
 use axum::{Extension, Router};
+use headers::{Cookie, HeaderMapExt as _};
 use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use serde_json::json;
@@ -170,11 +171,10 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
 
 /// The paired browser that the request's cookie stands for, and that cookie.
 fn find_browser(record: &Record, request: &Request) -> Option<(Browser, String)> {
-    let lines = request.headers().get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    let cookies = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
+    let cookies = request.headers().typed_get::<Cookie>()?;
 
     // One request is not many guesses.
-    cookies.filter(|(name, _)| *name == COOKIE).take(4).find_map(|(_, cookie)| {
+    cookies.iter().filter(|(name, _)| *name == COOKIE).take(4).find_map(|(_, cookie)| {
         let hash = Some(secret_hash(cookie));
         let browser = record.browsers.iter().find(|browser| browser.away.cookie_hash == hash)?;
         browser.is_live(clock_ms()).then(|| (browser.clone(), cookie.to_owned()))

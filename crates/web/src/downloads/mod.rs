@@ -18,6 +18,7 @@ use axum::http::header;
 use axum::http::request::Parts;
 use metadata::NameMask;
 use parking_lot::Mutex;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
 use super::changes::read_json;
@@ -398,11 +399,8 @@ fn ending_fits(head: &[u8], name: &str) -> bool {
 /// Has every browser save a response as a file instead of displaying it.
 fn attachment(name: &str, mut answer: Answer) -> Answer {
     // RFC 8187: every byte is percent-encoded, except those of letters, digits and a few signs.
-    let encode = |byte: u8| match byte {
-        b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'.' | b'-' | b'_' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    let encoded_name: String = name.bytes().map(encode).collect();
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
+    let encoded_name = utf8_percent_encode(name, ESCAPED);
     set_header(
         &mut answer,
         header::CONTENT_DISPOSITION,

@@ -16,6 +16,7 @@ use axum::extract::{Request, State};
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
+use headers::{Cookie, HeaderMapExt as _};
 
 pub use self::link::{NewLink, make_link, show_link, write_forwarding_page};
 pub use self::routes::routes;
@@ -102,10 +103,10 @@ fn find_browser(
     headers: &HeaderMap,
     name: &str,
 ) -> Option<(Browser, String)> {
-    let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    let cookies = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
+    let cookies = headers.typed_get::<Cookie>()?;
+
     // Another server of this machine can add cookies of this name, but one request is not many guesses.
-    cookies.filter(|(key, _)| *key == name).take(4).find_map(|(_, value)| {
+    cookies.iter().filter(|(key, _)| *key == name).take(4).find_map(|(_, value)| {
         let (hash, ip) = (secret_hash(value), connection.entrance.address.ip());
         let is_it = |it: &&Browser| it.cookie_hash == hash && it.address.ip() == ip && it.is_live(clock_ms());
         record.browsers.iter().find(is_it).map(|browser| (browser.clone(), value.to_owned()))

@@ -28,13 +28,14 @@ impl Browser<'_> {
         assert_eq!((head.status, head.body.len(), heads), (200, 0, [&*len.to_string(), "bytes"]));
         let same = format!("If-Range: {}", head.head("etag"));
         let (last, beyond) = (format!("Range: bytes={}-", len - 1), format!("Range: bytes={len}-"));
-        let cases: [(&[&str], _); 10] = [
+        let cases: [(&[&str], _); 11] = [
             (&[], None),
             (&["Range: bytes=0-0"], Some(0..1)),
             (&["Range: bytes=7-", &same], Some(7..len)),
             (&["Range: bytes=7-", "If-Range: \"other\""], None),
             (&["Range: bytes=-9"], Some(len - 9..len)),
-            (&["Range: bytes=5-99999999999999999999999"], Some(5..len)),
+            (&["Range: bytes=5-18446744073709551615"], Some(5..len)),
+            (&["Range: bytes=5-99999999999999999999999"], None),
             (&[&last], Some(len - 1..len)),
             (&["Range: bytes=9-5"], None),
             (&["Range: bytes=0-1,5-6"], None),
