@@ -49,8 +49,8 @@ impl Credentials {
             return Ok(Credentials::new(&token, secret));
         }
         match file {
-            Some(text) if lines(text).into_iter().any(key_table::is_head) => {
-                let (user, secret) = key_table::read(&lines(text)).ok_or_else(|| {
+            Some(text) if key_table::is_table(text) => {
+                let (user, secret) = key_table::read(text).ok_or_else(|| {
                     let why =
                         "the table in the file of secrets does not have exactly one key with its secret";
                     usage(why, "it needs the columns `Access key ID` and `Secret access key`, and one row")
@@ -133,8 +133,8 @@ impl Credentials {
             [line] => line.split_once(':')?,
             // A password may begin with `#` and a user's name may not, so only here it is a comment.
             [comment, line] if comment.starts_with('#') => line.split_once(':')?,
-            // With a separator, the first line is the head of a table whose columns have other names.
-            [user, secret] if !user.contains(key_table::SEPARATORS) => (user, secret),
+            // With a separator, the first line is the head of a table that is not Amazon's.
+            [user, secret] if !user.contains([',', ';', '\t', '|']) => (user, secret),
             _ => return None,
         };
         Some(Credentials::new(user, secret.trim()))

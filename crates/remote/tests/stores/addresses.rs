@@ -64,8 +64,6 @@ fn secrets_are_read_as_editors_and_providers_write_them() {
         "export AWS_ACCESS_KEY_ID=me\nexport AWS_SECRET_ACCESS_KEY='a:b='",
         "\u{feff}Access key ID,Secret access key\r\nme,a:b=\r\n",
         "\"Access key ID\",\"Secret access key\"\n\"me\",\"a:b=\"\n",
-        "Access key ID; Secret access key;\nme; a:b=;\n;;\n",
-        "sep=\t\nMy key\nSecret access key\tAccess key ID\na:b=\tme\n",
         "User name,Password,Access key ID,Secret access key,Console login link\n\"Doe, J\",,me,a:b=,https://a.test\n",
         "# access key, secret key\n[default]\naws_access_key_id = me # laptop\naws_secret_access_key = a:b=\t; new\n",
         "export AWS_ACCESS_KEY_ID=\"me\" # laptop\nexport AWS_SECRET_ACCESS_KEY='a:b=';",
@@ -83,6 +81,9 @@ fn secrets_are_read_as_editors_and_providers_write_them() {
         "Access key ID,Secret access key\na,",
         "Secret access key\nb",
         "Kennung;Geheimnis\na;b",
+        "Access key ID;Secret access key\nme;a:b=",
+        "Access key ID; Secret access key;\nme; a:b=;\n;;\n",
+        "sep=\t\nMy key\nSecret access key\tAccess key ID\na:b=\tme\n",
     ] {
         assert_eq!(read("s3://bucket", Some(table)), None, "{table}");
     }
