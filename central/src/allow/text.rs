@@ -25,19 +25,9 @@ pub(super) enum LineMistake {
 
 /// The text of a file, with `\n` for each kind of line end. Bytes that cannot be decoded become U+FFFD.
 pub(super) fn decode(bytes: &[u8]) -> String {
-    // Windows PowerShell writes UTF-16 when its output is redirected into a file.
-    let text = match bytes {
-        [0xff, 0xfe, rest @ ..] => decode_utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => decode_utf16(rest, u16::from_be_bytes),
-        _ => String::from_utf8_lossy(bytes).into_owned(),
-    };
+    // This follows a byte order mark: Windows PowerShell writes UTF-16 when its output is redirected into a file.
+    let (text, ..) = encoding_rs::UTF_8.decode(bytes);
     text.replace("\r\n", "\n").replace('\r', "\n")
-}
-
-fn decode_utf16(bytes: &[u8], read_unit: fn([u8; 2]) -> u16) -> String {
-    let (pairs, _odd_byte) = bytes.as_chunks::<2>();
-    let units: Vec<u16> = pairs.iter().copied().map(read_unit).collect();
-    String::from_utf16_lossy(&units)
 }
 
 /// The name on a line, in normal form. `None` if the line is empty or a comment.

@@ -248,7 +248,7 @@ async fn a_login_file_is_read_as_editors_on_windows_write_it() {
 
     // The first login creates the account, so every later one has to send the same password.
     sign_in("ann:grüne Tür".as_bytes()).await.unwrap();
-    for text in ["ann:grüne Tür\r\n", "\u{feff}ann:grüne Tür\r\nsecond line\r\n"] {
+    for text in ["\u{feff}ann:grüne Tür\r\n", "\u{feff}ann:grüne Tür\r\nsecond line\r\n"] {
         let little_endian: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         let big_endian: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
         for content in [text.as_bytes().to_vec(), little_endian, big_endian] {
@@ -257,8 +257,10 @@ async fn a_login_file_is_read_as_editors_on_windows_write_it() {
     }
     assert_eq!(service.query("SELECT name FROM account WHERE name LIKE '%ann%'").len(), 1);
 
-    let failure = sign_in(b"ann:gr\xfcne T\xfcr".as_slice()).await.unwrap_err();
-    assert!(failure.message.contains("save it as UTF-8"), "{failure:?}");
+    for content in [b"ann:gr\xfcne T\xfcr".as_slice(), b"a\0:\0b\0"] {
+        let failure = sign_in(content).await.unwrap_err();
+        assert!(failure.message.contains("save it as UTF-8"), "{failure:?}");
+    }
 }
 
 #[test]

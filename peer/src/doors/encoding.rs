@@ -1,19 +1,19 @@
-//! Recognises the encodings in which editors save text files. calotype reads UTF-8, with or without a byte-order mark, and
-//! refuses UTF-16.
+//! Turns the bytes of a file that a person has saved into text.
 
-use commands::api::{Code, Failure};
+use commands::api::{Code, Failure, Result};
 
-/// The byte-order mark. Some editors put it in front of UTF-8; it is no part of the text.
-pub const BYTE_ORDER_MARK: char = '\u{feff}';
-/// The hint for a file in another encoding.
-pub const SAVE_AS_UTF_8: &str = "save it as UTF-8";
+/// Reads UTF-8, or UTF-16 with a byte order mark, and leaves out that mark. `name` is what the failure calls the file.
+pub fn decode(bytes: &[u8], name: &str) -> Result<String> {
+    let (text, _, has_errors) = encoding_rs::UTF_8.decode(bytes);
 
-/// Whether a file is UTF-16, by its byte-order mark. No UTF-8 text begins with these bytes.
-pub fn is_utf_16(bytes: &[u8]) -> bool {
-    bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff])
+    // No text has zeros, but UTF-16 without its mark reads so.
+    if has_errors || text.contains('\0') {
+        return Err(not_utf_8(Code::Usage, name));
+    }
+    Ok(text.into_owned())
 }
 
-/// The failure for a file in UTF-16. `name` says which one it is.
-pub fn utf_16_failure(code: Code, name: &str) -> Failure {
-    Failure::new(code, format!("{name} is UTF-16, not UTF-8"), SAVE_AS_UTF_8)
+/// The failure for what cannot be decoded. `name` says what it is.
+pub fn not_utf_8(code: Code, name: &str) -> Failure {
+    Failure::new(code, format!("{name} is not UTF-8"), "save it as UTF-8")
 }

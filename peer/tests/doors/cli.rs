@@ -165,11 +165,7 @@ fn a_script_from_another_system() {
         let output = command.stdin(std::fs::File::open(world.path("script")).unwrap()).output().unwrap();
         let err = String::from_utf8(output.stderr).unwrap();
         assert_eq!((output.status.code(), output.stdout.len()), (Some(2), 0), "{err}");
-        assert_eq!(
-            err.matches("the script is UTF-16, not UTF-8\nhint: save it as UTF-8").count(),
-            1,
-            "{err}"
-        );
+        assert_eq!(err.matches("the script is not UTF-8\nhint: save it as UTF-8").count(), 1, "{err}");
     }
 }
 
@@ -386,11 +382,8 @@ fn a_mark_in_front_of_a_password_file_is_no_part_of_it() {
     let units: Vec<u8> = format!("\u{feff}{password}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     std::fs::write(world.path("wide"), units).unwrap();
     let alice = world.home("alice");
-    let run = alice.run(&["register", "alice", "--password-file", "wide"], "");
-    assert_eq!(run.code, 3, "{run:?}");
-    assert!(run.err.contains("wide is UTF-16") && run.err.contains("save it as UTF-8"), "{run:?}");
-    alice.ok(&["register", "alice", "--password-file", "marked"]);
-    for file in ["pw", "marked"] {
+    alice.ok(&["register", "alice", "--password-file", "wide"]);
+    for file in ["pw", "marked", "wide"] {
         alice.ok(&["login", "alice", "--password-file", file]);
         alice.ok(&["recovery-words", "--password-file", file]);
     }

@@ -180,17 +180,15 @@ fn zip_with_raw_names(world: &World, archive: &str, names: &[&[u8]]) {
 }
 
 #[test]
-fn names_in_the_code_pages_of_windows_are_read() {
+fn names_in_an_archive_are_utf_8_or_in_code_page_437() {
     let world = World::new();
     let home = album(&world);
-    let names: [(&[u8], &str); 7] = [
+    let names: [(&[u8], &str); 4] = [
+        ("Отпуск\\Море.bmp".as_bytes(), "Море.bmp"),
         (b"Mein\x8erger.bmp", "MeinÄrger.bmp"),
-        (b"\x97\xb7\x8ds/\x97\\\x92\xe8\x95\\.bmp", "予定表.bmp"),
-        (b"\xce\xd2\xb5\xc4\xd5\xd5\xc6\xac.bmp", "我的照片.bmp"),
-        (b"\xb0\xa1\xc1\xb7\xbb\xe7\xc1\xf8.bmp", "가족사진.bmp"),
-        (b"\x8e\xe2\xaf\xe3\xe1\xaa\\\x8c\xae\xe0\xa5.bmp", "Море.bmp"),
         (b"Gr\x94\xe1e.bmp", "Größe.bmp"),
-        (b"S\xc6o Jo\xc6o.bmp", "São João.bmp"),
+        // `表.bmp` in Shift JIS. Its name is garbled, but the photo comes.
+        (b"\x95\\.bmp", "ò_.bmp"),
     ];
     for (number, (raw, name)) in names.into_iter().enumerate() {
         let archive = format!("{number}.zip");

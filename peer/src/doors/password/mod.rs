@@ -9,9 +9,10 @@ mod recovery_words;
 mod tty;
 
 use std::fs::File;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead as _, Read as _};
 use std::path::Path;
 
+use encoding_rs::{Encoding, UTF_8};
 use unicode_normalization::UnicodeNormalization as _;
 
 pub(super) use self::recovery_words::read_recovery_words;
@@ -26,6 +27,9 @@ use commands::{DoorTask, Newcomer, OwnerProof, PasswordCommand, PasswordSource};
 
 /// Longest password, and longest text with recovery words, in bytes.
 const BYTES_MAX: u64 = 1024;
+/// So much of a password's file is read, in bytes.
+const FILE_BYTES_MAX: u64 = 64 << 10;
+const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Why there is no password.
 pub enum NoPassword {
@@ -107,7 +111,7 @@ pub fn complete_task_with_answers(task: DoorTask, answers: &[Secret]) -> Result<
     let mut answers = answers.iter();
     complete_task_from(task, &mut || {
         let answer = answers.next().map_or("", |answer| &answer.0);
-        read_first_line(answer.as_bytes(), "the rest of the script")
+        first_line(answer.as_bytes(), UTF_8, "the rest of the script")
     })
 }
 
@@ -271,46 +275,58 @@ fn normalize(password: Secret, source: &PasswordSource) -> Result<Secret> {
             PasswordSource::File(path) => path.display().to_string(),
             PasswordSource::Stdin | PasswordSource::Terminal => "standard input".to_owned(),
         };
-        return Err(encoding::utf_16_failure(Code::Auth, &source_name));
+        return Err(encoding::not_utf_8(Code::Auth, &source_name));
     }
-    Ok(Secret(password.0.trim_start_matches(encoding::BYTE_ORDER_MARK).nfc().collect()))
+    Ok(Secret(password.0.trim_start_matches(BYTE_ORDER_MARK).nfc().collect()))
 }
 
+/// Takes only one line, as a second password may follow.
 fn read_stdin() -> Result<Secret> {
-    read_first_line(std::io::stdin().lock(), "standard input")
+    let name = "standard input";
+
+    // Two bytes more, for the end of the line.
+    let mut input = std::io::stdin().lock().take(BYTES_MAX + 2);
+    let mut line = Vec::new();
+    input
+        .read_until(b'\n', &mut line)
+        .map_err(|e| no_password(format!("cannot read the password from {name}: {e}")))?;
+
+    first_line(&line, UTF_8, name)
 }
 
 fn read_password_file(path: &Path) -> Result<Secret> {
     let name = path.display().to_string();
-    let file = File::open(path).map_err(|e| {
+    let mut bytes = Vec::new();
+    File::open(path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes)).map_err(|e| {
         let code = if e.kind() == std::io::ErrorKind::NotFound { Code::NotFound } else { Code::Auth };
         let message = format!("cannot read the password file {name}: {e}");
         Failure::new(code, message, "name a file whose first line is the password")
     })?;
-    read_first_line(BufReader::new(file), &name)
+
+    let encoding = Encoding::for_bom(&bytes).map_or(UTF_8, |(encoding, _)| encoding);
+    first_line(&bytes, encoding, &name)
 }
 
-/// Reads the first line of a file, which must be a password. `name` is that of the file, for error messages.
-fn read_first_line(file: impl BufRead, name: &str) -> Result<Secret> {
-    let mut line = Vec::new();
-    let failure = |why: String| Failure::new(Code::Auth, why, "its first line must be the password");
-    // Two bytes more, for the end of the line.
-    file.take(BYTES_MAX + 2)
-        .read_until(b'\n', &mut line)
-        .map_err(|e| failure(format!("cannot read the password from {name}: {e}")))?;
-    while matches!(line.last(), Some(b'\n' | b'\r')) {
-        line.pop();
+/// The first line of a text, which must be a password. `name` is that of the file, for error messages.
+fn first_line(bytes: &[u8], encoding: &'static Encoding, name: &str) -> Result<Secret> {
+    // The mark stays, because it is part of the password of some accounts: see `normalize`.
+    let (text, has_errors) = encoding.decode_without_bom_handling(bytes);
+    let line = text.lines().next().unwrap_or_default().trim_end_matches('\r');
+
+    if has_errors && line.contains(char::REPLACEMENT_CHARACTER) {
+        return Err(no_password(format!("the first line of {name} is not UTF-8")));
     }
-    if encoding::is_utf_16(&line) {
-        return Err(encoding::utf_16_failure(Code::Auth, name));
-    }
-    if line.is_empty() || line == encoding::BYTE_ORDER_MARK.to_string().as_bytes() {
-        return Err(failure(format!("there is no password in {name}")));
+    if line.trim_start_matches(BYTE_ORDER_MARK).is_empty() {
+        return Err(no_password(format!("there is no password in {name}")));
     }
     if line.len() as u64 > BYTES_MAX {
-        return Err(failure(format!("the first line of {name} is longer than {BYTES_MAX} bytes")));
+        return Err(no_password(format!("the first line of {name} is longer than {BYTES_MAX} bytes")));
     }
-    String::from_utf8(line).map(Secret).map_err(|_| failure(format!("the first line of {name} is not UTF-8")))
+    Ok(Secret(line.to_owned()))
+}
+
+fn no_password(why: String) -> Failure {
+    Failure::new(Code::Auth, why, "its first line must be the password")
 }
 
 fn question_for(command: &PasswordCommand) -> String {
@@ -346,7 +362,7 @@ mod tests {
 
     #[test]
     fn the_first_line_counts() {
-        let check = |text: &[u8], expect: Result<&str, &str>| match (read_first_line(text, "pw"), expect) {
+        let check = |text: &[u8], expect: Result<&str, &str>| match (first_line(text, UTF_8, "pw"), expect) {
             (Ok(secret), Ok(password)) => assert_eq!(secret.0, password),
             (Err(failure), Err(message)) => {
                 assert_eq!((failure.code, failure.message.as_str()), (Code::Auth, message))
@@ -358,8 +374,8 @@ mod tests {
         check(b" with spaces \n", Ok(" with spaces "));
         check(b"no end", Ok("no end"));
         check(b"\xef\xbb\xbf\n", Err("there is no password in pw"));
-        check(b"\xff\xfes\0\n\0", Err("pw is UTF-16, not UTF-8"));
-        check(b"\xfe\xff\0s\0\n", Err("pw is UTF-16, not UTF-8"));
+        check(b"secret\ncaf\xe9", Ok("secret"));
+        check(b"\xff\xfes\0\n", Err("the first line of pw is not UTF-8"));
         check(b"", Err("there is no password in pw"));
         check(b"\nsecond", Err("there is no password in pw"));
         check(b"\xff\n", Err("the first line of pw is not UTF-8"));
@@ -375,7 +391,7 @@ mod tests {
         assert_eq!(typed("cafe\u{301}").unwrap().0, "caf\u{e9}");
         // UTF-16 without a byte-order mark looks like UTF-8 with a NUL after each letter.
         let failure = typed("s\0e\0").unwrap_err();
-        assert_eq!(failure.message, "pw is UTF-16, not UTF-8");
+        assert_eq!(failure.message, "pw is not UTF-8");
         assert_eq!(failure.hint, "save it as UTF-8");
     }
 

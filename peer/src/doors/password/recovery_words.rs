@@ -39,14 +39,9 @@ fn printed_words(text: &str) -> Option<Secret> {
 /// Reads the text with the recovery words from a file. `name` is that of the file, for error messages.
 fn read_recovery_text(file: &mut dyn Read, name: &str) -> Result<Secret, NoPassword> {
     let mut bytes = Vec::new();
-    file.take(BYTES_MAX).read_to_end(&mut bytes).map_err(|error| unreadable_words(name, &error))?;
-    // A byte-order mark needs no care: it is no letter, so it is ignored when the words are read.
-    if encoding::is_utf_16(&bytes) || bytes.contains(&0) {
-        return Err(encoding::utf_16_failure(Code::Usage, name).into());
-    }
-    String::from_utf8(bytes).map(Secret).map_err(|_| {
-        Failure::new(Code::Usage, format!("{name} is not UTF-8"), encoding::SAVE_AS_UTF_8).into()
-    })
+    // UTF-16 takes two bytes for a letter.
+    file.take(2 * BYTES_MAX).read_to_end(&mut bytes).map_err(|error| unreadable_words(name, &error))?;
+    Ok(Secret(encoding::decode(&bytes, name)?))
 }
 
 fn unreadable_words(name: &str, error: &std::io::Error) -> Failure {
@@ -117,11 +112,13 @@ mod tests {
         assert_eq!(*recovery::seed_of(&marked).unwrap(), [0; 32]);
         let units = |of: fn(u16) -> [u8; 2]| words.encode_utf16().flat_map(of).collect::<Vec<u8>>();
         let (little, big) = (units(u16::to_le_bytes), units(u16::to_be_bytes));
-        for bytes in [[&b"\xff\xfe"[..], &little].concat(), [&b"\xfe\xff"[..], &big].concat(), little] {
-            let failure = read(&bytes).unwrap_err();
-            assert!(failure.message.ends_with("words is UTF-16, not UTF-8"), "{failure}");
+        for bytes in [[&b"\xff\xfe"[..], &little].concat(), [&b"\xfe\xff"[..], &big].concat()] {
+            assert_eq!(read(&bytes).unwrap(), words);
+        }
+        for bytes in [&little[..], b"caf\xe9"] {
+            let failure = read(bytes).unwrap_err();
+            assert!(failure.message.ends_with("words is not UTF-8"), "{failure}");
             assert_eq!(failure.hint, "save it as UTF-8");
         }
-        assert!(read(b"caf\xe9").unwrap_err().message.ends_with("words is not UTF-8"));
     }
 }

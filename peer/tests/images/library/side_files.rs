@@ -60,8 +60,13 @@ fn the_photo_comes_and_a_side_file_that_is_not_understood_is_named() {
     let long = "a".repeat(46);
     // Without a reason, its caption comes.
     let cases = [
-        ("wide", "xmp", good.encode_utf16().flat_map(u16::to_be_bytes).collect(), ""),
-        ("declared", "xmp", [b"<?xml version='1.0' encoding='windows-1251'?>", &cyrillic[..]].concat(), ""),
+        ("wide", "xmp", format!("\u{feff}{good}").encode_utf16().flat_map(u16::to_be_bytes).collect(), ""),
+        (
+            "declared",
+            "xmp",
+            [b"<?xml version='1.0' encoding='windows-1251'?>", &cyrillic[..]].concat(),
+            "not UTF-8",
+        ),
         ("cat_s", "json", titled("Cat's.bmp"), ""),
         (&long, "json", titled(&format!("{long} and more.bmp")), ""),
         ("undeclared", "xmp", cyrillic, "not UTF-8"),

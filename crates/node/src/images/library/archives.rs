@@ -100,24 +100,20 @@ impl Archives {
 
     fn add(&mut self, archive: &Path) -> io::Result<()> {
         let zip = ZipArchive::new(BufReader::new(File::open(archive)?))?;
-        let decode = zip_names::decoder(&Vec::from_iter(zip.file_names_raw()));
         let listed = (0..zip.len()).map(|index| zip.by_index_data(index)).collect::<Result<Vec<_>, _>>()?;
-        for name in zip_names::shadowed(archive, &zip)?
-            .iter()
-            .map(|name| decode(name))
-            .filter(|name| !name.ends_with('/'))
-        {
+        for name in zip_names::shadowed(archive, &zip)?.iter().filter(|name| !name.ends_with('/')) {
             let message = "the archive has several files of this name, and only the last is read".to_owned();
             let hint = "unpack it with a program that keeps both, and add that folder";
             self.not_unpacked.push(FoundPath::Failed(failed_file(
-                &archive.join(path_inside(&name)),
+                &archive.join(path_inside(name)),
                 Code::Damaged,
                 message,
                 hint,
             )));
         }
 
-        let paths: Vec<PathBuf> = listed.iter().map(|data| path_inside(&decode(data.name_raw()))).collect();
+        let names = listed.iter().map(zip_names::name_of).collect::<io::Result<Vec<_>>>()?;
+        let paths: Vec<PathBuf> = names.iter().map(|name| path_inside(name)).collect();
         let own_folders = own_folders_among(&paths);
         let is_in_own_folder =
             |path: &Path| path.ancestors().skip(1).any(|folder| own_folders.contains(folder));
@@ -126,8 +122,7 @@ impl Archives {
         }
 
         let first = self.entries.len();
-        for (index, data) in listed.into_iter().enumerate() {
-            let name = decode(data.name_raw());
+        for (index, (data, name)) in listed.into_iter().zip(names).enumerate() {
             if name.ends_with('/') && data.size() == 0 {
                 continue;
             }

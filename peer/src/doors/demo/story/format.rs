@@ -72,16 +72,7 @@ pub enum Action {
 impl Story {
     /// Reads a story's file. `name` is what failures call it.
     pub fn read(bytes: &[u8], name: &str) -> Result<Story> {
-        if encoding::is_utf_16(bytes) {
-            return Err(encoding::utf_16_failure(Code::Usage, name));
-        }
-        if bytes.contains(&0) {
-            let why = format!("{name} has zero bytes, so it is UTF-16 or no text");
-            return Err(Failure::new(Code::Usage, why, encoding::SAVE_AS_UTF_8));
-        }
-        let Ok(text) = std::str::from_utf8(bytes) else {
-            return Err(Failure::new(Code::Usage, format!("{name} is not UTF-8"), encoding::SAVE_AS_UTF_8));
-        };
+        let text = encoding::decode(bytes, name)?;
 
         let mut story = Story::default();
         for (line_number, line) in (1..).zip(text.trim_end().replace("\r\n", "\n").split(['\n', '\r'])) {
