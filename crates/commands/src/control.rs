@@ -13,8 +13,9 @@
 
 use std::path::{Path, PathBuf};
 
-use messages::wording::NOT_UNDERSTOOD;
+use messages::Cause;
 use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
+use node::control::NOT_UNDERSTOOD;
 use node::{self, RunningNode, Sockets};
 use platform::local;
 use platform::private::UserId;
@@ -302,18 +303,20 @@ impl AnswerStream {
     }
 }
 
-/// The message by which [`was_ending`] recognises the failure.
-const ENDING: &str = "calotype was just shutting down here";
-
 /// The node ended before it took the request, or none is running. Nothing was done, and another node may take the
 /// request.
 fn ended_before_request() -> Failure {
-    Failure::new(Code::Unreachable, ENDING, "try again; it starts automatically")
+    Failure::new(
+        Code::Unreachable,
+        "calotype was just shutting down here",
+        "try again; it starts automatically",
+    )
+    .caused_by(Cause::EndedBeforeRequest)
 }
 
 /// Whether a request failed because its node was just ending, so that it can be sent again.
 pub fn was_ending(failure: &Failure) -> bool {
-    failure.message == ENDING
+    failure.cause() == Some(&Cause::EndedBeforeRequest)
 }
 
 /// Whether a request failed because the node does not know its kind, so that nothing was done. All releases say it in these words.
@@ -327,6 +330,7 @@ pub const MAYBE_DONE_HINT: &str = "check whether it was done before you try agai
 /// The node ended after it took the request. How much of it was done is not known.
 pub fn ended_before_reply() -> Failure {
     Failure::new(Code::Unreachable, "the calotype that runs here ended before it answered", MAYBE_DONE_HINT)
+        .caused_by(Cause::EndedBeforeReply)
 }
 
 pub fn unexpected_reply() -> Failure {

@@ -10,7 +10,7 @@
 
 use std::ops::ControlFlow;
 
-use messages::wording::{Elsewhere, SHUTTING_DOWN};
+use messages::Elsewhere;
 use node::run::{EditTurn, LargeEdit, LastCheck, Wish};
 
 use crate::prelude::*;
@@ -196,7 +196,7 @@ pub async fn stored_command(edit: impl Into<Option<Edit>>) -> Result<Option<Comm
 /// Waits until an edit is on disk, if there was one.
 pub async fn wait_until_stored(durable: impl Into<Option<Durable>>) -> Result<()> {
     let Some(durable) = durable.into() else { return Ok(()) };
-    durable.await.unwrap_or_else(|_| Err(Failure::new(Code::Unreachable, SHUTTING_DOWN, "start it again")))
+    durable.await.unwrap_or_else(|_| Err(Failure::shutting_down("start it again")))
 }
 
 /// Finds an album that was here when the command began. It can be missing only for a moment: if a change could not be

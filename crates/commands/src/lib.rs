@@ -109,7 +109,6 @@ pub use {
     editing::nobody::NobodyFound, system::offline::OfflineKey, system::other_version::OtherVersion,
 };
 
-pub use arguments::check::did_you_mean;
 pub use arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};
 pub use arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
 pub use cli::parse::{parse_interactive_line, parse_line_with_flags, parse_shell_with_flags};
@@ -118,6 +117,7 @@ pub use cli::properties::{commands_asking_for_password, commands_taking_images};
 pub use cli::{Cli, PromptCommand, PromptLine, ShellCommand};
 pub use registry::door_task::Newcomer;
 pub use registry::{CommonCommand, DoorTask, LocalAnswer, PasswordCommand, start};
+pub use terminal::did_you_mean;
 
 /// Checks the name of a new account; returns it in normal form.
 /// Errors: `usage` or `too_large`, with what is wrong with the name.

@@ -10,12 +10,13 @@ pub use crdt::Album;
 pub use crdt::fact::{Fact, Role};
 pub use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 pub use engine::EditError;
-pub use messages::{Code, Failure, Reason, Secret};
+pub use messages::{Cause, Code, Failure, Reason, Secret};
 pub use node::blobs::blocking;
 pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc3339};
 pub use node::view::{ImageEntry, Rating, image_named};
 pub use node::{ProgressSender, central};
 pub use serde::Serialize;
+pub use terminal::did_you_mean;
 // The trait is serde's, and the derive of the same name is ours.
 pub use serde::de::Deserialize;
 pub use short_derive::Deserialize;
@@ -23,7 +24,6 @@ pub use terminal::table::{lay_out_rows, left, right, sentence};
 pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
 
 pub(crate) use crate::arguments::check;
-pub use crate::arguments::check::did_you_mean;
 pub use crate::arguments::context::Context;
 pub use crate::arguments::paths;
 pub(crate) use crate::arguments::slots::{Thing, arguments_are};

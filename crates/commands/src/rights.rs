@@ -4,7 +4,7 @@
 //! Roles are ordered: none < viewer < contributor < curator < owner. A role may do all that the lower ones may.
 
 use crdt::story::GoneView;
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 
 use crate::prelude::*;
 
@@ -80,7 +80,7 @@ pub(crate) fn refusal_of_removed(node: &Snapshot, album: &Album) -> Option<Failu
 
     if !node.was_told_of_removal(album.id()) {
         // Without its reason the gallery shows the message, which says that this is only hearsay.
-        failure.reply = None;
+        failure.reason = None;
         failure.message = format!(
             "the central server says that you are no longer a member of {}, after a change by {by}",
             album.name()

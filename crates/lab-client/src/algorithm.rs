@@ -2,10 +2,14 @@
 
 use std::fmt;
 
-use messages::wording::TEXT_FOR_ALGORITHM;
 use messages::{Code, Failure};
 
 use crate::Result;
+
+/// Begins the error of a file whose text cannot be passed to its algorithm.
+pub const TEXT_FOR_ALGORITHM: &str = "the text for";
+/// Follows the name of an algorithm that has read its text and refused it.
+pub const ALGORITHM_REFUSES: &str = "refuses this";
 
 /// No filter has this name, so a stored recipe that begins with it never means one.
 const PREFIX: &str = "algorithm:";
@@ -37,6 +41,12 @@ impl AlgorithmCall {
             return Err(Failure::new(Code::Usage, why, "shorten it"));
         }
         Ok(AlgorithmCall { name, text })
+    }
+
+    /// Whether a file has failed because of the text for its algorithm. The service's API has only the worker's message for a failed
+    /// file, and no code, so these two phrases are part of that API.
+    pub fn is_refusal_of_text(error: &str) -> bool {
+        error.contains(ALGORITHM_REFUSES) || error.starts_with(TEXT_FOR_ALGORITHM)
     }
 
     /// Whether a recipe begins with `algorithm:`.

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::{Cause, Reason};
+
 /// Kinds of failure, which scripts may rely on. docs/reference/errors.md lists them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -52,10 +54,81 @@ pub struct Failure {
     /// The reply for the part that was done, for example of a batch, or of a sync that ran out of time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reply: Option<Box<serde_json::Value>>,
+    /// For scripts and the gallery. This and `cause` are boxed, to keep every `Result` small.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<Box<Reason>>,
+    /// For our own code. It crosses the control socket in an [`Answer`](crate::Answer), and is in no other JSON.
+    #[serde(skip)]
+    pub cause: Option<Box<Cause>>,
 }
 
 impl Failure {
-    pub fn new(code: Code, message: impl Into<String>, hint: impl Into<String>) -> Self {
-        Self { code, message: message.into(), hint: hint.into(), retry_after_ms: None, reply: None }
+    pub fn new(code: Code, message: impl Into<String>, hint: impl Into<Hint>) -> Self {
+        let Hint { text: hint, suggests_name } = hint.into();
+        let cause = suggests_name.then(|| Box::new(Cause::SimilarName));
+
+        Self { code, message: message.into(), hint, retry_after_ms: None, reply: None, reason: None, cause }
+    }
+
+    /// A request was cut short because the node is ending.
+    pub fn shutting_down(hint: &str) -> Self {
+        Self::new(Code::Unreachable, "calotype is shutting down here", hint).caused_by(Cause::ShuttingDown)
+    }
+
+    #[must_use]
+    pub fn because(self, reason: Reason) -> Self {
+        Self { reason: Some(Box::new(reason)), ..self }
+    }
+
+    #[must_use]
+    pub fn caused_by(self, cause: Cause) -> Self {
+        Self { cause: Some(Box::new(cause)), ..self }
+    }
+
+    /// The reason to show. A failure that carries a reply has none, as a reason's text says that nothing was done.
+    pub fn reason(&self) -> Option<&Reason> {
+        self.reason.as_deref().filter(|_| !self.has_reply())
+    }
+
+    pub fn cause(&self) -> Option<&Cause> {
+        self.cause.as_deref()
+    }
+
+    /// Whether a part of the work was done, so that the failure carries a reply.
+    pub fn has_reply(&self) -> bool {
+        self.reply.is_some()
+    }
+
+    /// Whether the hint suggests a name that is like the one that was typed.
+    pub fn suggests_name(&self) -> bool {
+        matches!(self.cause(), Some(Cause::SimilarName | Cause::NoAccount { has_similar_name: true }))
+    }
+}
+
+/// The hint of a new failure. Any text is one.
+#[derive(Debug)]
+pub struct Hint {
+    pub text: String,
+    /// Gives the failure the cause [`Cause::SimilarName`].
+    pub suggests_name: bool,
+}
+
+impl<Text: Into<String>> From<Text> for Hint {
+    fn from(text: Text) -> Self {
+        Self { text: text.into(), suggests_name: false }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_with_a_reply_shows_no_reason() {
+        let failure = Failure::new(Code::Partial, "", "").because(Reason::EmptyFile);
+        assert_eq!(failure.reason(), Some(&Reason::EmptyFile));
+
+        let partial = Failure { reply: Some(Box::default()), ..failure };
+        assert_eq!(partial.reason(), None);
     }
 }

@@ -7,13 +7,16 @@
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+mod cause;
+mod elsewhere;
 mod failure;
 mod news;
 mod reason;
-pub mod wording;
 
 use serde::{Deserialize, Serialize};
 
+pub use cause::Cause;
+pub use elsewhere::Elsewhere;
 pub use failure::*;
 pub use news::*;
 pub use reason::Reason;
@@ -46,6 +49,6 @@ pub enum Answer<Reply> {
     Accepted,
     Progress(Progress),
     Reply(Reply),
-    Failure(Failure),
+    Failure(#[serde(with = "cause")] Failure),
     Notice(Notice),
 }

@@ -3,7 +3,6 @@
 
 mod address;
 mod bucket;
-pub mod causes;
 mod credentials;
 mod folder;
 pub mod http;

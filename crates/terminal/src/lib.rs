@@ -15,7 +15,7 @@ pub mod time;
 
 pub use clean::{as_argument, clean, quote_if_needed, reads_as, shorten};
 pub use human::bytes;
-pub use nearest::{did_you_mean, is_suggestion, nearest};
+pub use nearest::{did_you_mean, nearest};
 pub use paint::{Color, Paint};
 
 /// Writes a message, which brings its own line end, to stderr for a process that is about to end. An error in writing is

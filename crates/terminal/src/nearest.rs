@@ -2,11 +2,10 @@
 
 use std::cmp::Reverse;
 
+use messages::Hint;
+
 /// Fewest characters that count as the beginning of a name.
 const BEGINNING_MIN: usize = 3;
-
-/// Begins a hint that suggests a name.
-const SUGGESTION: &str = "did you mean";
 
 /// The known name that is nearest to what was typed, if one is near. A name that begins with it wins over all others: a
 /// word that was not typed to its end is more likely than one with a few wrong letters.
@@ -48,16 +47,10 @@ fn common_prefix_len(a: &str, b: &str) -> usize {
 }
 
 /// A hint with the nearest known name, or `otherwise` if none is near.
-pub fn did_you_mean(typed: &str, known: &[String], otherwise: &str) -> String {
-    match nearest(typed, known) {
-        Some(near) => format!("{SUGGESTION} {}?", crate::clean::quote_if_like_command(near)),
-        None => otherwise.to_owned(),
-    }
-}
+pub fn did_you_mean(typed: &str, known: &[String], otherwise: &str) -> Hint {
+    let Some(near) = nearest(typed, known) else { return otherwise.into() };
 
-/// Whether [`did_you_mean`] has found a name for this hint.
-pub fn is_suggestion(hint: &str) -> bool {
-    hint.starts_with(SUGGESTION)
+    Hint { text: format!("did you mean {}?", crate::clean::quote_if_like_command(near)), suggests_name: true }
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! The programs that a worker offers by `--algorithm NAME=COMMAND`, and how one is run for a picture.
 
 use lab_client::AlgorithmCall;
+use lab_client::TEXT_FOR_ALGORITHM;
 use messages::Code;
-use messages::wording::TEXT_FOR_ALGORITHM;
 
 use super::program::{INPUT, OUTPUT, Program, temporary_folder};
 use crate::error::{self, Result, internal};

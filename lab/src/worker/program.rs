@@ -7,8 +7,8 @@
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
+use lab_client::ALGORITHM_REFUSES;
 use messages::Code;
-use messages::wording::ALGORITHM_REFUSES;
 
 use super::guard::Guard;
 use crate::error::{self, Result, internal};

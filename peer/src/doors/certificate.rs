@@ -6,7 +6,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::password;
 use super::perform::ask_with_progress;
-use commands::api::{Reply, Request, Result};
+use commands::api::{Cause, Reply, Request, Result};
 use commands::control::Control;
 use commands::host::run_blocking;
 use commands::ui::{Ui, clean};
@@ -35,7 +35,10 @@ pub(super) async fn ask_and_confirm(
         Request::Recover(recover) => recover.vault.as_deref_mut(),
         _ => None,
     };
-    let fingerprint = remote::causes::refused_certificate(&failure);
+    let fingerprint = match failure.cause() {
+        Some(Cause::RefusedCertificate { fingerprint }) => remote::Fingerprint::parse(fingerprint),
+        _ => None,
+    };
     let Some(place) = place.filter(|_| can_ask && fingerprint.is_some()) else { return Err(failure) };
 
     let text = format!("{}\n{ADVICE}", clean(&failure.message));

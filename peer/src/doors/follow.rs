@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use commands::api::wording::SHUTTING_DOWN;
-use commands::api::{AwaitChange, Code, Export, ExportReport, ExportRound, Failure, Reply};
-use commands::control::{Control, ended_before_reply, was_ending};
+use commands::api::{AwaitChange, Cause, Code, Export, ExportReport, ExportRound, Failure, Reply};
+use commands::control::Control;
 use commands::ui::Ui;
 use node::jobs::{JobHealth, JobKind};
 use tokio::time::{Instant, sleep};
@@ -96,9 +95,7 @@ async fn follow(
 
 fn has_node_ended(failure: &Failure) -> bool {
     // A node whose loop has ended still answers the requests that were running, until its process ends.
-    let is_shutting_down = failure.code == Code::Unreachable && failure.message.contains(SHUTTING_DOWN);
-
-    is_shutting_down || was_ending(failure) || failure.message == ended_before_reply().message
+    matches!(failure.cause(), Some(Cause::ShuttingDown | Cause::EndedBeforeRequest | Cause::EndedBeforeReply))
 }
 
 /// The running calotype stops at each update. Starting a node here would keep the new one from starting.

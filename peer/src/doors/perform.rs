@@ -16,7 +16,6 @@ use super::lasting_news::LastingNews;
 use super::recipe_names::{is_list_without_hashes, with_image_names};
 use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
-use commands::api::wording::PASSWORD_FILE;
 use commands::api::{
     Code, Failure, Index, IndexFaces, News, Purge, QuitAlbum, Reply, Request, Result, ShownImage,
 };
@@ -232,12 +231,9 @@ async fn run_door_task(
         }
         DoorTask::Local(local) => ui.print_local_answer(&local)?,
         DoorTask::NeedsPassword { .. } => {
-            return Err(Failure::new(
-                Code::Auth,
-                "there is no password yet",
-                format!("give {PASSWORD_FILE}"),
-            )
-            .into());
+            return Err(
+                Failure::new(Code::Auth, "there is no password yet", "give --password-file FILE").into()
+            );
         }
     }
     Ok(())

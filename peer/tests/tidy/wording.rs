@@ -27,7 +27,7 @@ fn no_code_looks_for_literal_words_in_a_failure() {
     }
 
     offences.dedup();
-    assert_eq!(offences, [ALLOWED], "use a typed cause, or share an item of messages::wording");
+    assert_eq!(offences, [ALLOWED], "give the failure a messages::Cause");
 }
 
 /// JavaScript cannot share a constant with Rust, so this test holds the two sides together.
@@ -38,8 +38,8 @@ fn the_hints_have_the_words_that_the_gallery_looks_for() {
         ("--yes", "storage/vault_actions.js", "crates/commands/src/vaults/remove_vault.rs"),
         ("reference/visitor-uploads", "storage/guide.js", PROBE),
         ("CORS", "storage/guide.js", PROBE),
-        ("no secure connection to", "storage/certificate.js", "crates/remote/src/causes.rs"),
-        ("; its SHA-256 fingerprint is ", "storage/certificate.js", "crates/remote/src/causes.rs"),
+        ("no secure connection to", "storage/certificate.js", "crates/remote/src/server/mod.rs"),
+        ("; its SHA-256 fingerprint is ", "storage/certificate.js", "crates/remote/src/server/mod.rs"),
         ("the album again lists", "core/wording.js", "crates/commands/src/changes/effects.rs"),
         ("the album shows the same as before", "core/wording.js", "crates/commands/src/history/undo.rs"),
         ("shown version", "core/wording.js", "crates/commands/src/changes/notes.rs"),

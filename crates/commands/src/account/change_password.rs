@@ -12,7 +12,7 @@
 use ::central::Client;
 use ::central::limits::PASSWORD_BYTES_MAX;
 use crdt::keys::KeyPair;
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::account::{Account, PasswordChange};
 use node::recovery;
 

@@ -5,7 +5,7 @@
 //! other accounts on that computer (`revoking_household`).
 
 use crdt::keys::Revocation;
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::account::revoke_ops::record_revocations;
 use node::shut_out::Subject;
 

@@ -2,7 +2,7 @@
 //! machine, and among those that the central server lists for this user. An album that is not here yet is fetched from a
 //! member who is online.
 
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
 
@@ -128,7 +128,7 @@ fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
 
 /// Says how to get an album of an unknown name, unless the name looks like a typing error.
 fn offer_ways_in(node: &Node, name: &str, failure: Failure) -> Failure {
-    let Some(account) = node.account.as_ref().filter(|_| !terminal::is_suggestion(&failure.hint)) else {
+    let Some(account) = node.account.as_ref().filter(|_| !failure.suggests_name()) else {
         return failure;
     };
 

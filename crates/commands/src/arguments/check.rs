@@ -68,11 +68,6 @@ fn article(what: &str) -> &'static str {
     if what.starts_with(['a', 'i']) { "an" } else { "a" }
 }
 
-/// A hint with the known name that is most like what was typed; `otherwise` if none is.
-pub fn did_you_mean(typed: &str, known_names: &[String], otherwise: &str) -> String {
-    terminal::did_you_mean(typed, known_names, otherwise)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use messages::wording::PASSWORD_FILE;
 use messages::{Code, Failure};
 
 use super::flags::GlobalFlags;
@@ -73,8 +72,9 @@ impl Context<'_> {
             Failure::new(
                 Code::Auth,
                 format!("the password of {user} is needed, and nobody can be asked for it here"),
-                format!("put it into a file that only you can read: {line} {user} {PASSWORD_FILE}"),
+                format!("put it into a file that only you can read: {line} {user} --password-file FILE"),
             )
+            .caused_by(messages::Cause::PasswordNeeded)
         })
     }
 
@@ -84,8 +84,9 @@ impl Context<'_> {
             Failure::new(
                 Code::Auth,
                 "your password is needed, and nobody can be asked for it here",
-                format!("put it into a file that only you can read: {line} {PASSWORD_FILE}"),
+                format!("put it into a file that only you can read: {line} --password-file FILE"),
             )
+            .caused_by(messages::Cause::PasswordNeeded)
         })
     }
 
@@ -114,7 +115,8 @@ impl Context<'_> {
             _ if !is_wanted || self.can_ask() => Ok(is_wanted.then_some(PasswordSource::Terminal)),
             _ => {
                 let why = "the link needs its password, and nobody can be asked for it here";
-                Err(Failure::new(Code::Auth, why, format!("put it into a file, and add {PASSWORD_FILE}")))
+                let hint = "put it into a file, and add --password-file FILE";
+                Err(Failure::new(Code::Auth, why, hint).caused_by(messages::Cause::PasswordNeeded))
             }
         }
     }

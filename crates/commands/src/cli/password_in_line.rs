@@ -5,7 +5,6 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use super::names::{Spelling, to_kebab_case};
 use super::parse::parser_for;
 use super::plain_words::plain_words;
-use crate::api::wording::PASSWORD_FILE;
 use crate::api::{Code, Failure};
 
 /// The failure for such a line. `words` are those after the program's name.
@@ -26,7 +25,8 @@ pub(super) fn failure(error: &clap::Error, words: &[String], spelling: Spelling)
         Spelling::Slash => "write it into the next line",
         Spelling::Shell => "give --password-stdin",
     };
-    let hint =
-        format!("/{command} NAME asks for the password. In a script, {in_script}, or give {PASSWORD_FILE}");
+    let hint = format!(
+        "/{command} NAME asks for the password. In a script, {in_script}, or give --password-file FILE"
+    );
     Some(Failure::new(Code::Usage, "this command takes one name, and no password after it", hint))
 }

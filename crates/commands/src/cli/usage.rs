@@ -7,7 +7,7 @@ use super::suggest::Suggester;
 use super::suggest::arguments::with_arguments;
 use super::suggest::opposites::are_opposite_flags;
 pub use super::suggest::sole_guess::sole_guess;
-use crate::api::{Code, Failure};
+use crate::api::{Code, Failure, Hint};
 use crate::arguments::spaced_names::file_extension;
 use crate::cli::names::{self, Spelling};
 use crate::cli::parse::parser_for;
@@ -32,13 +32,13 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
             // more than its name.
             let commands = suggester.for_two_words(first, second);
             if let Some(commands) = commands.filter(|commands| commands.iter().all(|name| name != first)) {
-                failure.hint = suggestion_hint(&with_arguments(commands, rest), spelling);
+                failure.hint = suggestion_hint(&with_arguments(commands, rest), spelling).text;
             } else if is_unknown && *first == "apply" {
                 failure.hint.push_str("; /filter NAME RECIPE filters an image of the album");
-            } else if is_unknown && terminal::is_suggestion(&failure.hint) {
+            } else if is_unknown && failure.suggests_name() {
                 let arguments = [std::slice::from_ref(second), rest].concat();
                 failure.hint =
-                    suggestion_hint(&with_arguments(suggester.for_word(first), &arguments), spelling);
+                    suggestion_hint(&with_arguments(suggester.for_word(first), &arguments), spelling).text;
             }
         }
         // `calotype -c LINE`, as shells have it.
@@ -145,9 +145,9 @@ pub fn unknown_command(typed: &str, spelling: Spelling) -> Failure {
     }
 
     let hint = if spelling == Spelling::Slash && is_shell_command {
-        format!("it is a command of the shell: calotype {name} --help explains it")
+        format!("it is a command of the shell: calotype {name} --help explains it").into()
     } else if let Some(hint) = hint_for_no_command(typed).filter(|_| spelling == Spelling::Shell) {
-        hint
+        hint.into()
     } else {
         suggestion_hint(&Suggester::new(parser_for(spelling)).for_word(typed), spelling)
     };
@@ -180,13 +180,14 @@ fn hint_for_no_command(typed: &str) -> Option<String> {
     }
 }
 
-fn suggestion_hint(commands: &[String], spelling: Spelling) -> String {
+fn suggestion_hint(commands: &[String], spelling: Spelling) -> Hint {
     if commands.is_empty() {
-        return "/help lists the commands".to_owned();
+        return "/help lists the commands".into();
     }
 
     let commands: Vec<String> = commands.iter().map(|words| spell_command(words, spelling)).collect();
-    format!("did you mean {}? /help lists the commands", commands.join(" or "))
+    let text = format!("did you mean {}? /help lists the commands", commands.join(" or "));
+    Hint { text, suggests_name: true }
 }
 
 /// The command in which a word was wrong, as in `stage opne`. In clap's error only the usage line names it.

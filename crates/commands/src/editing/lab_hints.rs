@@ -2,14 +2,13 @@
 
 use filters::Draft;
 use lab_client::AlgorithmCall;
-use messages::wording::{ALGORITHM_REFUSES, TEXT_FOR_ALGORITHM};
 
 use crate::arguments::recipe_words::open_form;
 use crate::prelude::*;
 
 /// The hint for a job that has failed. The service gives no code for it, only the worker's message.
 pub(super) fn after_failed_algorithm(message: &str) -> &'static str {
-    if message.contains(ALGORITHM_REFUSES) || message.starts_with(TEXT_FOR_ALGORITHM) {
+    if AlgorithmCall::is_refusal_of_text(message) {
         "try another text"
     } else {
         "try again later, or ask whoever runs the worker"

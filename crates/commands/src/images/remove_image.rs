@@ -3,7 +3,7 @@
 
 use crdt::story::GoneView;
 use crdt::{Found, ImageView};
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::stacks::{self, Reach, Stacks};
 
 use crate::changes::effects::RemovedEntry;

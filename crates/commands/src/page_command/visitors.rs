@@ -50,8 +50,8 @@ pub(super) fn withhold_paths(answer: Result<Reply>, home: &Path) -> Result<Reply
         failure.reply = reply_without_paths(reply)?.for_failure();
     }
 
-    if let Some(Reason::MissingFolder { .. }) = failure.reason() {
-        failure.reply = None;
+    if let Some(Reason::MissingFolder { .. }) = failure.reason.as_deref() {
+        failure.reason = None;
     }
 
     // An error of the disk names the file that it is about.

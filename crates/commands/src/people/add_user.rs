@@ -109,13 +109,16 @@ async fn ask_central(node: &Handle, name: &str) -> Result<UserId> {
     let client = central::wait_for_client(node, LOOKUP_WAIT).await?;
     let account = client.lookup(name).await.map_err(|error| {
         let mut failure = central::client_failure(error);
-        if failure.code == Code::NotFound {
-            failure.message = format!("{} {name:?}", messages::wording::NO_ACCOUNT);
-            if !failure.hint.starts_with(::central::proto::SIMILAR_NAME_HINT) {
-                failure.hint = "check the name, or let them in with a code: /invite".to_owned();
-            }
+        if failure.code != Code::NotFound {
+            return failure;
         }
-        failure
+
+        let has_similar_name = failure.suggests_name();
+        failure.message = format!("there is no account {name:?}");
+        if !has_similar_name {
+            failure.hint = "check the name, or let them in with a code: /invite".to_owned();
+        }
+        failure.caused_by(Cause::NoAccount { has_similar_name })
     });
     Ok(account?.user)
 }

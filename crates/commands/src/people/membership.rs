@@ -6,7 +6,7 @@
 use std::cmp::Ordering;
 
 use clap::ValueEnum;
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::shut_out::Subject;
 
 use crate::common::named::find_member;

@@ -4,7 +4,7 @@
 //! users, so the two see the same words only if each has the other's true key. This node notes which user has a name, and
 //! whether the words were compared.
 
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::name_keys::key_changed_failure;
 use node::safety_words;
 

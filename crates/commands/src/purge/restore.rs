@@ -274,7 +274,7 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
     }
     let names: Vec<String> = gone.iter().map(|view| view.name.clone()).collect();
     let hint = node::view::similar_image_hint(name, names, "/trash lists what can be restored");
-    let message = messages::wording::no_image(name, &format!("the trash of {}", album.name()));
+    let message = format!("no image {name:?} in the trash of {}", album.name());
     Failure::new(Code::NotFound, message, hint)
 }
 

@@ -5,7 +5,6 @@
 
 use std::pin::Pin;
 
-use messages::wording::GO_ONLINE;
 use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
@@ -179,8 +178,12 @@ fn without_keys(mut failure: Failure) -> Failure {
 
 /// Whatever could not be reached, other advice does not help while the node is offline.
 fn with_offline_hint(mut failure: Failure, node: &Handle) -> Failure {
-    if failure.code == Code::Unreachable && node.is_offline() && !failure.hint.contains(GO_ONLINE) {
-        failure.hint = format!("this peer is offline, so try {GO_ONLINE} first; {}", failure.hint);
+    if failure.code == Code::Unreachable
+        && node.is_offline()
+        && failure.cause() != Some(&messages::Cause::Offline)
+    {
+        failure.hint = format!("this peer is offline, so try /online first; {}", failure.hint);
+        return failure.caused_by(messages::Cause::Offline);
     }
     failure
 }

@@ -90,7 +90,7 @@ impl Adviser<'_> {
 
     /// Keeps a hint that names a similar name, because a typing error is at least as likely as what `hint` assumes.
     fn beside_suggestion(&self, hint: String) -> String {
-        match terminal::is_suggestion(&self.failure.hint) {
+        match self.failure.suggests_name() {
             true => format!("{} Otherwise, {hint}", self.failure.hint),
             false => hint,
         }
@@ -283,9 +283,7 @@ impl Adviser<'_> {
             // The node's hint stays, because the album may have the file under another name.
             return match self.failure.code {
                 _ if self.grammar.deletes => None,
-                Code::NotFound if terminal::is_suggestion(&self.failure.hint) => {
-                    Some(self.beside_suggestion(advice))
-                }
+                Code::NotFound if self.failure.suggests_name() => Some(self.beside_suggestion(advice)),
                 Code::NotFound => Some(format!("{}; {advice}", self.failure.hint)),
                 _ => self.grammar.slots.is_empty().then_some(advice),
             };
@@ -348,7 +346,7 @@ impl Adviser<'_> {
             [] => return None,
         };
         let offer = self.line.offer(&[], &[flag_with_value("name", &pattern)]);
-        let has_other_hint = terminal::is_suggestion(&self.failure.hint);
+        let has_other_hint = self.failure.suggests_name();
         (!has_other_hint).then(|| format!("--name chooses images by name: {offer}"))
     }
 

@@ -220,7 +220,7 @@ impl RefusedLine {
 fn removal_failure(reading: &Reading, knowledge: &Knowledge, failure: &Failure) -> Option<Failure> {
     let meaning = knowledge.meaning(reading.removed_image()?, NamedKind::Removed)?;
 
-    let no_image = messages::wording::no_image(meaning.name(), knowledge.album.as_deref()?);
+    let no_image = format!("no image {:?} in {}", meaning.name(), knowledge.album.as_deref()?);
     let message = format!("{no_image}: {} removed it", meaning.removed_by.as_deref()?);
     Some(Failure::new(failure.code, message, meaning.hint.clone()?))
 }

@@ -48,7 +48,7 @@ pub(super) fn explain_wrong_recipe(
     if let RecipeError::UnknownFilter { name, .. } = &misread.error {
         let looks_like_image = file_extension(name).is_some() || looks_like_pattern(name);
         let is_first_of_several = words.len() > 1 && first_word.contains(name.as_str());
-        let suggests_image = failure.code == Code::NotFound && terminal::is_suggestion(&failure.hint);
+        let suggests_image = failure.code == Code::NotFound && failure.suggests_name();
 
         if looks_like_image || (is_first_of_several && (misread.meant_word.is_none() || suggests_image)) {
             return None;

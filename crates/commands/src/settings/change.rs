@@ -17,12 +17,12 @@ use super::file::{ConfigFile, read_text};
 use super::folder_binding::{self, BOUND_SETTINGS, FolderBinding};
 use super::read::without_own_variables;
 use super::{Origin, Settings};
-use crate::arguments::check::did_you_mean;
 use crate::arguments::context::Context;
 use crate::arguments::flags::{NodeFlags, ProcessFlags};
 use crate::arguments::paths;
 use crate::command::Result;
 use crate::printing::page::Page;
+use terminal::did_you_mean;
 
 /// A change that was typed and is not written yet.
 #[derive(Debug, Clone, PartialEq)]

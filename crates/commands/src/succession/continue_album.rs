@@ -3,8 +3,8 @@
 
 use crdt::carry::Scope;
 use crdt::succession::Unfit;
+use messages::Elsewhere;
 use messages::Progress;
-use messages::wording::Elsewhere;
 use node::succession;
 use tokio::time::{Instant, sleep};
 

@@ -3,7 +3,7 @@
 
 use crdt::succession::Unfit;
 use engine::Shelf;
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::succession;
 use tokio::time::{Instant, sleep};
 

@@ -1,6 +1,6 @@
 //! `set-role NAME owner`: the owner names an heir, with her root key. When that member continues the album, all follow unasked.
 
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 
 use crate::arguments::context::PasswordSource;
 use crate::common::named::{albums_in_use, find_member, find_member_of_any};

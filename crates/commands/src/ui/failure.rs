@@ -1,11 +1,12 @@
 //! Failures as text: what is wrong and why, and in the last line what to do next.
 
-use messages::wording::ERROR_LABEL;
-
 use super::{Paint, clean};
 use crate::api::Failure;
 use crate::cli::names::{self, Spelling};
 pub use crate::printing::page::item_line;
+
+/// Begins the line that has the message of a failure.
+pub const ERROR_LABEL: &str = "error:";
 
 /// The lines `error: …` and `hint: …`. Only the hint offers commands. The message repeats what was typed, so it is never respelled.
 pub fn text(failure: &Failure, spelling: Spelling, paint: Paint) -> String {

@@ -62,7 +62,7 @@ pub fn to_line_with_failure<T: Serialize>(content: &T, failure: &Failure, spelli
         message: &failure.message,
         hint: names::respell(&failure.hint, spelling),
         retry_after_ms: failure.retry_after_ms,
-        reason: failure.reason(),
+        reason: failure.reason().cloned(),
     };
     envelope_line(Envelope { schema: SCHEMA, content, error: Some(error) })
 }

@@ -7,7 +7,7 @@
 
 use std::path::Path;
 
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use parking_lot::{Mutex, MutexGuard};
 use terminal::as_argument;
 

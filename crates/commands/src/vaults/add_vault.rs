@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use messages::Elsewhere;
 use messages::Progress;
-use messages::wording::Elsewhere;
 use node::vaults::{Place, Site, Vault, VaultStatus, shared_vaults};
 use remote::Credentials;
 

@@ -4,7 +4,7 @@
 //! only refuses an unknown certificate. The terminal or the gallery then asks the person, and sends the request again.
 
 use node::vaults::Place;
-use remote::{Address, Fingerprint, causes};
+use remote::{Address, Fingerprint};
 
 use crate::prelude::*;
 
@@ -53,7 +53,7 @@ pub(crate) async fn run(
 
     let mut result = Box::pin(request.clone().run(node, progress_sender)).await;
 
-    if let Some(named) = result.as_ref().err().and_then(causes::named_region)
+    if let Some(Cause::OtherRegion { region: named }) = result.as_ref().err().and_then(Failure::cause)
         && let Some(Place { address: Address::Bucket { region, .. }, .. }) = request.named_place()
     {
         named.clone_into(region);
@@ -84,7 +84,7 @@ fn add_what_is_known(node: &Handle, place: &mut Place) {
 }
 
 fn with_next_step(failure: Failure, flag: &CertificateFlag) -> Failure {
-    let Some(fingerprint) = causes::refused_certificate(&failure) else { return failure };
+    let Some(Cause::RefusedCertificate { fingerprint }) = failure.cause() else { return failure };
 
     // This is worded differently, so that nobody is asked to overrule the flag.
     if flag.fingerprint.is_some() {

@@ -34,8 +34,8 @@ impl Handle {
     /// Errors: `unreachable` if a person has cut all syncing.
     pub fn require_online(&self) -> Result<(), Failure> {
         if self.is_offline() {
-            let hint = format!("{} syncs again", messages::wording::GO_ONLINE);
-            return Err(Failure::new(Code::Unreachable, "this peer is offline", hint));
+            let failure = Failure::new(Code::Unreachable, "this peer is offline", "/online syncs again");
+            return Err(failure.caused_by(messages::Cause::Offline));
         }
         Ok(())
     }

@@ -11,7 +11,7 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, UserId};
 use decoder::explain::ExplainedError as _;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE, Standing, quit_lines};
-use messages::{Code, Failure};
+use messages::Failure;
 use store::Write;
 use tokio::time::{Instant, sleep};
 
@@ -197,7 +197,7 @@ async fn stored(durable: Durable) -> Result<(), Failure> {
 }
 
 fn broke_off() -> Failure {
-    Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "quitting goes on at its next start")
+    Failure::shutting_down("quitting goes on at its next start")
 }
 
 /// Quits an album, as far as that can be done now. It goes on if the caller is dropped.

@@ -68,7 +68,7 @@ impl Handle {
 
         match stage {
             Ok(Stage::Whole) => Ok(WholeHome(())),
-            _ => Err(Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again")),
+            _ => Err(Failure::shutting_down("start it again")),
         }
     }
 

@@ -34,6 +34,9 @@ pub(crate) use sockets::NewListeners;
 pub use crate::common::ProgressSender;
 pub use sockets::Sockets;
 
+/// Is part of the message of a node that does not know a request, or one of its flags.
+pub const NOT_UNDERSTOOD: &str = "does not understand this request";
+
 /// The requests that doors may send. The commands are defined in a crate above this one, so whoever starts a node
 /// passes their type.
 pub trait Requests: DeserializeOwned + Send + 'static {
@@ -143,8 +146,7 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
     let request: R = match serde_json::from_slice(line.as_bytes()) {
         Ok(RequestLine { request }) => request,
         Err(error) => {
-            let message =
-                format!("the calotype that runs here {}: {error}", messages::wording::NOT_UNDERSTOOD);
+            let message = format!("the calotype that runs here {NOT_UNDERSTOOD}: {error}");
             let failure = Failure::new(Code::Usage, message, crate::common::other_version_hint());
             return drop(send_answer(&mut write_half, &Answer::<R::Reply>::Failure(failure)).await);
         }

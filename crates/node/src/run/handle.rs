@@ -5,7 +5,7 @@ use std::sync::Arc;
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use engine::Event;
-use messages::{Code, Failure, Notice};
+use messages::{Failure, Notice};
 use store::{Blobs, Write};
 use tokio::sync::{broadcast, mpsc, oneshot};
 
@@ -70,9 +70,7 @@ impl Handle {
         self.enqueue(move |node| drop(sender.send(closure(node))));
 
         // A loop that has ended drops the closure, and that closes the channel.
-        result
-            .await
-            .map_err(|_| Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again"))
+        result.await.map_err(|_| Failure::shutting_down("start it again"))
     }
 
     /// Stores a small value, and returns once it is on the disk.

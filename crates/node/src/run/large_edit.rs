@@ -214,5 +214,5 @@ impl LargeEdit {
 }
 
 fn shutting_down() -> Failure {
-    Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again")
+    Failure::shutting_down("start it again")
 }

@@ -1,13 +1,13 @@
 //! What the refusal of an object store means, and what a person can do about it.
 
 use hyper::Method;
-use messages::{Code, Failure};
+use messages::{Cause, Code, Failure};
 
 use super::Bucket;
 use crate::address::BUCKET_IN_HOST;
 use crate::http::header;
 use crate::server::{Answer, Verdict};
-use crate::{causes, xml};
+use crate::xml;
 
 const BAD_TOKEN: [&str; 3] = ["ExpiredToken", "InvalidToken", "InvalidTokenId"];
 const BAD_KEY: [&str; 2] = ["InvalidAccessKeyId", "SignatureDoesNotMatch"];
@@ -72,7 +72,10 @@ impl Bucket {
                 );
                 failure(Code::Usage, &hint)
             }
-            (_, ..=400, Some(region)) => failure(Code::Usage, &causes::other_region_hint(&region)),
+            (_, ..=400, Some(region)) => {
+                let hint = format!("the bucket is in {region}: set AWS_REGION={region}");
+                failure(Code::Usage, &hint).caused_by(Cause::OtherRegion { region })
+            }
             (_, 404, _) => failure(Code::NotFound, "is the bucket there? calotype does not make it"),
             _ if lacks_right(answer) && answer.method == Method::DELETE => failure(
                 Code::Denied,

@@ -19,13 +19,12 @@ use http_body_util::BodyExt as _;
 use hyper::body::{Body, Bytes, Frame, Incoming, SizeHint};
 use hyper::http::request::Builder;
 use hyper::{HeaderMap, Method, Request, Response, StatusCode};
-use messages::{Code, Failure};
+use messages::{Cause, Code, Failure};
 use tokio::time::{Instant, sleep, timeout};
 use url::Url;
 
 pub(crate) use shared::Account;
 
-use crate::causes::{FINGERPRINT_IS, NO_SECURE_CONNECTION};
 use crate::http::{self, PrivateHost, header};
 use crate::silence::Progress;
 use crate::{Options, Part, Result, not_public};
@@ -390,17 +389,19 @@ impl Server {
         let variable = self.options.certificates_variable;
         let mut hint = format!("check the address; name a certificate of your own in {variable}");
 
-        if let Some(fingerprint) = trust::refused_fingerprint(error) {
+        let fingerprint = trust::refused_fingerprint(error).map(|fingerprint| fingerprint.to_string());
+        if let Some(fingerprint) = &fingerprint {
             // Only vaults have confirmed certificates.
             if self.has_confirmed_certificate {
                 cause = "its certificate is not the one that was confirmed".to_owned();
                 hint = "if the server has got a new certificate, add the vault again with /addVault, which asks whether to trust it".to_owned();
             }
-            cause = format!("{cause}{FINGERPRINT_IS}{fingerprint}");
+            cause = format!("{cause}; its SHA-256 fingerprint is {fingerprint}");
         }
 
-        let why = format!("{NO_SECURE_CONNECTION} {} at {}: {cause}", self.noun, self.location);
-        Some(Failure::new(Code::Denied, why, hint))
+        let why = format!("no secure connection to {} at {}: {cause}", self.noun, self.location);
+        let cause = fingerprint.map(|fingerprint| Box::new(Cause::RefusedCertificate { fingerprint }));
+        Some(Failure { cause, ..Failure::new(Code::Denied, why, hint) })
     }
 
     /// The failure for a status that means the same in S3 and WebDAV.

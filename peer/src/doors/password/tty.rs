@@ -7,7 +7,6 @@ use std::io::{Read as _, Write as _};
 use platform::tty::{self, CTRL_C, Question, Terminal};
 
 use super::{BYTES_MAX, NoPassword};
-use commands::api::wording::PASSWORD_FILE;
 use commands::api::{Code, Failure, Secret};
 
 /// Whether the terminal shows what is typed.
@@ -65,7 +64,7 @@ pub fn ask_lines<T>(
 
 fn terminal_failure(error: std::io::Error) -> Failure {
     let why = format!("the terminal cannot be asked for a password: {error}");
-    Failure::new(Code::Auth, why, format!("give it with {PASSWORD_FILE}"))
+    Failure::new(Code::Auth, why, "give it with --password-file FILE")
 }
 
 // The bytes that a terminal sends for these keys.

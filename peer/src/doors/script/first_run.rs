@@ -10,8 +10,7 @@ use std::time::{Duration, Instant};
 use crate::doors::oneshot::SYNC_MS;
 use crate::doors::perform::CommandError;
 use commands::DoorTask;
-use commands::api::wording::NO_ACCOUNT;
-use commands::api::{Code, MemberList, Members, Request, Result, Sync, SyncReport};
+use commands::api::{Cause, Code, MemberList, Members, Request, Result, Sync, SyncReport};
 use commands::control::Control;
 use commands::ui::{Ui, clean};
 
@@ -26,9 +25,10 @@ const QUIET: Duration = Duration::from_secs(3);
 pub fn awaited_step(task: &DoorTask, error: &CommandError) -> Option<String> {
     let CommandError::Failure(failure) = error else { return None };
 
+    let lacks_account = matches!(failure.cause(), Some(Cause::NoAccount { .. }));
+
     match (task, failure.code) {
-        // The same code is also given for an album that is missing.
-        (DoorTask::Ask(Request::AddUser(add)), Code::NotFound) if failure.message.starts_with(NO_ACCOUNT) => {
+        (DoorTask::Ask(Request::AddUser(add)), _) if lacks_account => {
             Some(format!("{} to register", clean(&add.user)))
         }
         (DoorTask::Ask(Request::EnterAlbum(enter)), Code::NotFound | Code::Unreachable) => {

@@ -15,8 +15,7 @@ use household::FirstPassword;
 use super::Script;
 use crate::doors::password::{self, NoPassword};
 use crate::doors::{CANCELLED, Invocation, report_failure};
-use commands::api::wording::PASSWORD_FILE;
-use commands::api::{Code, Failure, PromptFacts, Register, Request, Result, Secret};
+use commands::api::{Cause, Code, Failure, PromptFacts, Register, Request, Result, Secret};
 use commands::command_line::TypedLine;
 use commands::extension::ParsedLine;
 use commands::ui::{Ui, clean};
@@ -341,7 +340,7 @@ fn passwords_differ(outcome: &str) -> Failure {
 
 /// Adds the other way to a hint that asks for a password file.
 fn mention_next_line(mut failure: Failure) -> Failure {
-    if failure.hint.ends_with(PASSWORD_FILE) {
+    if failure.cause() == Some(&Cause::PasswordNeeded) {
         failure.hint.push_str("; or write the password into the script's next line");
     }
     failure

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
 
-use commands::api::wording::ERROR_LABEL;
 use commands::api::{Code, Failure, Result};
 use commands::control::Control;
 use commands::service::{Launch, ServiceFolder, ServiceState};
+use commands::ui::failure::ERROR_LABEL;
 use platform::signals::Signals;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};

@@ -5,7 +5,6 @@
 use std::io::IsTerminal as _;
 
 use crate::doors::{Invocation, password};
-use commands::api::wording::PASSWORD_FILE;
 use commands::api::{Code, Failure, NewAccount, PromptFacts, Reply, Request, Result};
 use commands::control::Control;
 use commands::ui::{Ui, clean};
@@ -41,7 +40,7 @@ async fn request_with_password(command: PasswordCommand, source: &PasswordSource
     match tokio::task::spawn_blocking(move || password::complete_task(task)).await {
         Ok(Ok(DoorTask::Ask(request))) => Ok(request),
         Ok(Err(password::NoPassword::Failure(failure))) => Err(failure),
-        _ => Err(Failure::new(Code::Auth, "no password was given", format!("give it with {PASSWORD_FILE}"))),
+        _ => Err(Failure::new(Code::Auth, "no password was given", "give it with --password-file FILE")),
     }
 }
 

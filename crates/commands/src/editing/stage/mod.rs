@@ -441,11 +441,7 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Res
         return Err(Failure::new(
             Code::NotFound,
             message,
-            crate::arguments::check::did_you_mean(
-                own_words,
-                &round.proposed,
-                "/stage lists what was proposed",
-            ),
+            did_you_mean(own_words, &round.proposed, "/stage lists what was proposed"),
         ));
     }
     Ok(stage::MemberAct::Vote { round: round.number, recipe })

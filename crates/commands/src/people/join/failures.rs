@@ -1,6 +1,6 @@
 //! What `join` tells a guest who did not get into the album, and what they can do then.
 
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::code::invite_words::SpokenCode;
 
 use crate::prelude::*;

@@ -228,5 +228,5 @@ fn parse_version_filter(text: &str) -> Result<FilterChoice, String> {
         return Ok(FilterChoice::With(text.to_owned()));
     }
     filter_names.extend(["any".to_owned(), "none".to_owned()]);
-    Err(did_you_mean(text, &filter_names, &format!("there are {}", filter_names.join(", "))))
+    Err(did_you_mean(text, &filter_names, &format!("there are {}", filter_names.join(", "))).text)
 }

@@ -1,7 +1,7 @@
 //! What `status` and the gallery say about who is shut out, and about who may still get photos that are not meant for them.
 
 use engine::PauseCause;
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use node::shut_out::{PausedMember, Recipients, Subject};
 
 use super::jobs::album_flag;

@@ -66,5 +66,10 @@ pub fn client_failure(error: ClientError) -> Failure {
         central::proto::Code::Busy => Code::Busy,
         central::proto::Code::Internal => Code::Internal,
     };
-    Failure { retry_after_ms: refusal.retry_after_ms, ..Failure::new(code, refusal.message, refusal.hint) }
+
+    // The central's protocol has no field for this. It fixes how such a hint begins.
+    let suggests_name = refusal.hint.starts_with(central::proto::SIMILAR_NAME_HINT);
+    let hint = messages::Hint { text: refusal.hint, suggests_name };
+
+    Failure { retry_after_ms: refusal.retry_after_ms, ..Failure::new(code, refusal.message, hint) }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-use messages::wording::Elsewhere;
+use messages::Elsewhere;
 use net::DialError;
 
 use super::facts::{Facts, Member};

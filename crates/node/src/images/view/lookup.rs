@@ -174,17 +174,17 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
             names.sort_unstable();
             let hint = match album.files_named(name).iter().flat_map(|file| album.images_of_blob(file)).next()
             {
-                Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)),
+                Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)).into(),
                 None => similar_image_hint(name, names, "/getImages lists what is here"),
             };
-            Err(Failure::new(Code::NotFound, messages::wording::no_image(name, album.name()), hint))
+            Err(Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint))
         }
     }
 }
 
 /// A hint with the most similar of these names of images, or else `otherwise`. A camera numbers its photos, so a name that differs
 /// only in digits is that of another photo, and is never suggested.
-pub fn similar_image_hint(typed: &str, mut names: Vec<String>, otherwise: &str) -> String {
+pub fn similar_image_hint(typed: &str, mut names: Vec<String>, otherwise: &str) -> messages::Hint {
     let digits = |name: &str| name.chars().filter(char::is_ascii_digit).collect::<String>();
     let typed_digits = digits(typed);
 
@@ -212,7 +212,7 @@ mod tests {
 
     #[test]
     fn a_photo_with_another_number_is_never_suggested() {
-        let hint = |typed| similar_image_hint(typed, vec!["IMG_0021.jpg".into()], "none");
+        let hint = |typed| similar_image_hint(typed, vec!["IMG_0021.jpg".into()], "none").text;
 
         assert_eq!(hint("IMG_0029.jpg"), "none");
         assert_eq!(hint("IMG_0029"), "none");

@@ -14,9 +14,9 @@ use crate::doors::repl::completion_source::CompletionSource;
 use crate::doors::repl::reader::{ReadResult, Reader};
 use crate::doors::repl::slips::InputLine;
 use crate::doors::{Invocation, report_failure};
-use commands::api::wording::ERROR_LABEL;
 use commands::api::{Code, Failure, Result};
 use commands::names::Spelling;
+use commands::ui::failure::ERROR_LABEL;
 use commands::ui::{Ui, clean};
 use commands::{bare, command_line};
 
