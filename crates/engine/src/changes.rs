@@ -44,7 +44,7 @@ impl Engine {
         if may_change_members || may_revoke || may_end_hand_over {
             self.mark_late_ops(id, last_ops);
             self.judge_members(now, id);
-            self.outbox.push_fenced(Action::Access);
+            self.outbox.push_fenced(Action::access());
         }
         if !changes.is_empty() {
             let mine = edited_by == EditedBy::Me;

@@ -16,6 +16,7 @@ use crdt::keys::Certificate;
 use crdt::op::Op;
 use crdt::{Album, Author, Change};
 
+use crate::member_news::NewsToStore;
 use crate::wire::Bits;
 
 /// Who this device writes as.
@@ -213,6 +214,8 @@ pub enum Action {
         album: AlbumId,
         /// The ops, to be kept in this order.
         ops: Vec<Arc<Op>>,
+        /// Has to be written in one transaction with the ops, so that no crash leaves a late op without its mark.
+        news: Vec<NewsToStore>,
     },
     /// Remember this device's *incarnation*, the random part of the id under which it writes, durably before the next
     /// [`Action::Persist`].
@@ -324,7 +327,17 @@ pub enum Action {
         blob: BlobHash,
     },
     /// Membership changed: read [`crate::Engine::access`] again and check all links by it.
-    Access,
+    Access {
+        /// Has to be written first.
+        news: Vec<NewsToStore>,
+    },
+}
+
+impl Action {
+    /// [`Action::Access`] as it waits in the outbox. [`crate::Engine::poll`] adds the news.
+    pub(crate) fn access() -> Action {
+        Action::Access { news: Vec::new() }
+    }
 }
 
 /// Who may link and read, as the albums here say.

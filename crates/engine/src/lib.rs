@@ -112,7 +112,7 @@ pub struct Engine {
     /// See [`Engine::exclusions`].
     exclusions: std::sync::Arc<Exclusions>,
     member_news: BTreeMap<AlbumId, std::sync::Arc<member_news::MemberNews>>,
-    /// See [`Engine::take_news_to_store`].
+    /// Goes to the shell with the next [`Action::Persist`] or [`Action::Access`].
     news_to_store: Vec<NewsToStore>,
     /// See [`Engine::note_told_of_own_removals`].
     told_of_own_removal: BTreeSet<(PublicKey, AlbumId)>,
@@ -241,7 +241,13 @@ impl Engine {
 
     /// The next action, if it may be done now.
     pub fn poll(&mut self) -> Option<Action> {
-        self.outbox.poll()
+        let mut action = self.outbox.poll()?;
+
+        // The news is added only now. Ops are marked as late after their write was queued, and a fenced action may be overtaken.
+        if let Action::Persist { news, .. } | Action::Access { news } = &mut action {
+            *news = std::mem::take(&mut self.news_to_store);
+        }
+        Some(action)
     }
 
     /// When [`Event::Tick`] is due, in the milliseconds of `handle`.
@@ -298,7 +304,7 @@ impl Engine {
         self.neighbours.forget_album(&album);
         self.forget_news(album);
         self.renew_paused_members(now);
-        self.outbox.push(Action::Access);
+        self.outbox.push(Action::access());
     }
 
     /// Gives up the requests and wanted blobs of an album.

@@ -113,15 +113,15 @@ mod tests {
     #[test]
     fn a_fenced_action_waits_until_the_writes_before_it_are_durable() {
         let mut out = Outbox::default();
-        out.push_fenced(Action::Access);
+        out.push_fenced(Action::access());
         assert_eq!(count_ready_actions(&mut out), 1, "no write begun, no fence");
         let only = out.next_token(TRIP);
-        out.push_fenced(Action::Access);
+        out.push_fenced(Action::access());
         assert_eq!(count_ready_actions(&mut out), 0, "the write just begun is open");
         out.on_write_durable(only);
         assert_eq!(count_ready_actions(&mut out), 1);
         let (first, second) = (out.next_token(TRIP), out.next_token(TRIP));
-        out.push_fenced(Action::Access);
+        out.push_fenced(Action::access());
         out.on_write_durable(second);
         assert_eq!(count_ready_actions(&mut out), 0, "the first write is still open");
         out.on_write_durable(first);
@@ -132,13 +132,13 @@ mod tests {
     fn a_failed_write_drops_the_actions_that_speak_of_it() {
         let mut out = Outbox::default();
         let durable = out.next_token(OTHER);
-        out.push_fenced(Action::Access);
+        out.push_fenced(Action::access());
         let failed = out.next_token(TRIP);
         out.push_fenced(publish(TRIP));
         out.push_fenced(publish(OTHER));
         out.on_write_failed(failed, TRIP);
         out.on_write_durable(durable);
-        assert!(matches!(out.poll(), Some(Action::Access)));
+        assert!(matches!(out.poll(), Some(Action::Access { .. })));
         assert!(
             matches!(out.poll(), Some(Action::Publish { album: OTHER, .. })),
             "another album's word stands"

@@ -19,7 +19,7 @@ use serde_json::value::RawValue;
 
 use crate::changes::EditedBy;
 use crate::sync::Reach;
-use crate::{Action, Engine};
+use crate::{Action, Engine, Event};
 
 /// How ops came here.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,8 +28,8 @@ pub(crate) enum OpsFrom {
     Gossip,
     /// In the answer to a request.
     AntiEntropy,
-    /// Out of a vault. Linked peers get a hint, as there may be a whole history.
-    Vault,
+    /// Out of a vault, a backup or the news about members. Linked peers get a hint, as there may be a whole history.
+    NoPeer,
 }
 
 /// What came of a peer's ops.
@@ -44,6 +44,14 @@ pub(crate) struct ReceivedOps {
 }
 
 impl Engine {
+    /// Receives ops that no peer has sent, such as those in a vault or a backup, and checks them as it would a peer's. They may be
+    /// dropped, as on a full disk: the album tells which it knows.
+    pub fn receive_without_peer(&mut self, now: u64, album: AlbumId, texts: Vec<String>) {
+        let texts = texts.into_iter().filter_map(|text| RawValue::from_string(text).ok()).collect();
+        self.receive_ops(now, album, None, texts, OpsFrom::NoPeer);
+        self.handle(now, Event::Tick);
+    }
+
     pub(crate) fn receive_ops(
         &mut self,
         now: u64,
@@ -101,7 +109,7 @@ impl Engine {
         self.follow_changes(now, id, &new_ops, EditedBy::Peer);
         match came_by {
             OpsFrom::Gossip => self.publish_or_gather(now, id, new_ops),
-            OpsFrom::Vault => self.publish_hint(id),
+            OpsFrom::NoPeer => self.publish_hint(id),
             OpsFrom::AntiEntropy => {}
         }
     }

@@ -58,13 +58,13 @@ impl Engine {
         if before != shelf {
             for handed_over in self.albums_handed_over(|_| true) {
                 self.judge_members(now, handed_over);
-                self.outbox.push(Action::Access);
+                self.outbox.push(Action::access());
             }
         }
 
         if before != shelf && self.albums.contains_key(&album) {
             self.renew_paused_members(now);
-            self.outbox.push(Action::Access);
+            self.outbox.push(Action::access());
 
             self.begin_pass(now, Job::Select);
             self.fetch_due(now);

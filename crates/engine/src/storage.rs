@@ -52,7 +52,7 @@ impl Engine {
         self.transfer.want_blobs(id, named_blobs);
         self.judge_members(now, id);
         // The album brings its members, so the shell must check again who may be linked and who may read what.
-        self.outbox.push(Action::Access);
+        self.outbox.push(Action::access());
         self.sync_with_members(now, id);
     }
 
@@ -60,7 +60,7 @@ impl Engine {
     /// after the ops on which it builds.
     pub(crate) fn persist(&mut self, album: AlbumId, ops: Vec<Arc<Op>>) -> Token {
         let token = self.outbox.next_token(album);
-        self.outbox.push(Action::Persist { token, album, ops });
+        self.outbox.push(Action::Persist { token, album, ops, news: Vec::new() });
         token
     }
 

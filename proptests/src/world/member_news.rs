@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crdt::id::{AlbumId, Digest};
 use crdt::member_ops::MemberOp;
-use engine::{Engine, NewsRecord};
+use engine::{NewsRecord, NewsToStore};
 
 use super::{Input, PeerIndex, World};
 
@@ -36,9 +36,9 @@ impl World {
         central.extend(own.into_iter().map(|op| (op.id, op)));
     }
 
-    pub(super) fn store_news(&mut self, at: PeerIndex) {
+    pub(super) fn store_news(&mut self, at: PeerIndex, news: Vec<NewsToStore>) {
         let peer = &mut self.peers[at];
-        for change in peer.engine.as_mut().map(Engine::take_news_to_store).unwrap_or_default() {
+        for change in news {
             match change.record {
                 Some(record) => peer.stored_news.insert((change.album, change.key), record),
                 None => peer.stored_news.remove(&(change.album, change.key)),
@@ -48,7 +48,6 @@ impl World {
 
     /// Called when a peer's members may have changed.
     pub(super) fn follow_news(&mut self, at: PeerIndex) {
-        self.store_news(at);
         if self.telling.is_none() {
             return;
         }

@@ -252,9 +252,9 @@ impl World {
 
     fn carry_out(&mut self, at: PeerIndex, action: Action) {
         match action {
-            Action::Persist { token, album, ops } => {
+            Action::Persist { token, album, ops, news } => {
                 self.note_authored(at, album, &ops);
-                self.store_news(at);
+                self.store_news(at, news);
                 self.begin_write(at, Write::Ops { token, album, ops });
             }
             Action::Remember { incarnation } => self.begin_write(at, Write::Incarnation(incarnation)),
@@ -286,7 +286,8 @@ impl World {
                 }
             }
             Action::Arrived { .. } => {}
-            Action::Access => {
+            Action::Access { news } => {
+                self.store_news(at, news);
                 self.peers[at].access = self.engine(at).access();
                 self.follow_news(at);
                 self.recheck_links_of(at);

@@ -71,7 +71,7 @@ impl Engine {
         self.news_to_store.push(NewsToStore { album: successor, key: Digest(successor.0), record });
 
         self.judge_members(now, successor);
-        self.outbox.push(Action::Access);
+        self.outbox.push(Action::access());
     }
 
     /// Whether proved hand-overs lead from the album that is in use here to this one, and the user has not chosen against it.

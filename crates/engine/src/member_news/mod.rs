@@ -4,7 +4,7 @@
 //! names, and refuse whoever was let in meanwhile. So ops about members also travel alone, between peers and through the central.
 //!
 //! `rule` decides what follows from them. This file feeds it, and hands its [`Verdict`] to the rest of the engine, which treats a
-//! paused member as a former one (`exclusions`). The shell carries the ops, and stores what [`Engine::take_news_to_store`] returns.
+//! paused member as a former one (`exclusions`). The shell carries the ops, and stores each [`NewsToStore`] in the actions.
 //! No verdict on an op depends on any of this, so all replicas still reach the same state.
 
 mod hand_overs;
@@ -127,7 +127,7 @@ impl Engine {
                 self.attach_for_carriers(now, album);
             }
             self.sync_with_members(now, album);
-            self.outbox.push(Action::Access);
+            self.outbox.push(Action::access());
         }
         ops.iter().map(|op| self.has_member_op(op)).collect()
     }
@@ -142,12 +142,6 @@ impl Engine {
             NewsRecord::Late(op) => news.late.extend([op]),
             NewsRecord::HandOvers(hand_overs) => news.hand_overs = hand_overs,
         }
-    }
-
-    /// The changes of the records since the last call. The shell asks at each [`Action::Access`], and at each [`Action::Persist`].
-    /// It writes them in one transaction with those ops, so that no crash leaves a late op without its mark.
-    pub fn take_news_to_store(&mut self) -> Vec<NewsToStore> {
-        std::mem::take(&mut self.news_to_store)
     }
 
     /// Forgets the news of an album that leaves this device.
@@ -246,7 +240,7 @@ impl Engine {
             && let Some(op) = self.attachable_op(&id, &tried)
         {
             tried.insert(op.id);
-            self.receive_from_vault(now, id, vec![op.text.op.clone()]);
+            self.receive_without_peer(now, id, vec![op.text.op.clone()]);
         }
     }
 

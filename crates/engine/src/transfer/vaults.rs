@@ -4,11 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, BlobHash, VaultId};
 use crdt::shared::Shared;
-use serde_json::value::RawValue;
 
 use super::named::Class;
-use crate::receive::OpsFrom;
-use crate::{Action, Engine, Event};
+use crate::{Action, Engine};
 
 /// What a vault has, by its log.
 #[derive(Debug, Default)]
@@ -38,13 +36,6 @@ impl Stocks {
 }
 
 impl Engine {
-    /// Receives ops as from any peer. They may be dropped, as on a full disk: the album tells which it knows.
-    pub fn receive_from_vault(&mut self, now: u64, album: AlbumId, texts: Vec<String>) {
-        let texts = texts.into_iter().filter_map(|text| RawValue::from_string(text).ok()).collect();
-        self.receive_ops(now, album, None, texts, OpsFrom::Vault);
-        self.handle(now, Event::Tick);
-    }
-
     /// Whether all ops of an album are on the disk, so that they may leave this device.
     pub fn is_durable(&self, album: AlbumId) -> bool {
         !self.outbox.is_writing(album)

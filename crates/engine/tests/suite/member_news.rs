@@ -48,6 +48,14 @@ fn each_device_each_user_and_all_curators_have_a_limit_and_the_owner_keeps_her_r
     assert_eq!(flood(&mut alice, Who::first(b'a')), DEVICE_BYTES_MAX);
 }
 
+fn records_to_store(peer: &mut SingleEngine) -> usize {
+    let count = |action: &engine::Action| match action {
+        engine::Action::Persist { news, .. } | engine::Action::Access { news } => news.len(),
+        _ => 0,
+    };
+    peer.drain().iter().map(count).sum()
+}
+
 #[test]
 fn the_removal_by_somebody_who_was_never_a_curator_is_not_even_stored() {
     let mut alice = SingleEngine::new();
@@ -57,13 +65,13 @@ fn the_removal_by_somebody_who_was_never_a_curator_is_not_even_stored() {
 
     let forged = [b'c', b'x'].map(|person| removal(&alice, Who::first(person), b'd', 1));
     assert_eq!(alice.engine.take_member_ops(0, &forged), [false, false]);
-    assert_eq!(alice.engine.take_news_to_store(), []);
+    assert_eq!(records_to_store(&mut alice), 0);
     assert!(alice.engine.exclusions().members.is_empty());
 
     let genuine = [removal(&alice, Who::first(b'b'), b'd', 1)];
     for _twice in 0..2 {
         assert_eq!(alice.engine.take_member_ops(0, &genuine), [true]);
     }
-    assert_eq!(alice.engine.take_news_to_store().len(), 1);
+    assert_eq!(records_to_store(&mut alice), 1);
     assert!(!alice.engine.access().may_read(&alice.album, &people::certificate(b'd')));
 }

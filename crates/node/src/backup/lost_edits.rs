@@ -111,7 +111,7 @@ pub(super) async fn store_ops(handle: &Handle, id: AlbumId, texts: &[String]) ->
         let turn = turn.to_vec();
         let receive = move |node: &mut Node| {
             let now = node.now();
-            node.engine.receive_from_vault(now, id, turn);
+            node.engine.receive_without_peer(now, id, turn);
             node.carry_out();
         };
         handle.with(receive).await?;

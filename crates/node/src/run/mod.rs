@@ -184,8 +184,8 @@ impl Node {
             }
 
             match action {
-                Action::Persist { token, album, ops } => {
-                    self.persist(token, album, &ops);
+                Action::Persist { token, album, ops, news } => {
+                    self.persist(token, album, &ops, &news);
                     self.learn_authors(album, &ops);
                     self.look_for_files_of(&ops);
                 }
@@ -243,7 +243,10 @@ impl Node {
                     news::report_bytes_ready(self, self.followed(album), blob, BytesOrigin::Downloaded);
                     version_audit::retry_waiting_versions(self);
                 }
-                Action::Access => self.access_changed(),
+                Action::Access { news } => {
+                    self.store_member_news(&news);
+                    self.access_changed();
+                }
             }
         }
     }

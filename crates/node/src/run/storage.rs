@@ -82,7 +82,13 @@ pub(crate) fn receive_stored_ops(db: &Db, album: &mut Album, first_op: u64) -> R
 
 impl Node {
     /// Writes ops of an album to the disk. [`Node::on_persisted`] is called with the result.
-    pub(super) fn persist(&mut self, token: Token, album: AlbumId, ops: &[Arc<Op>]) {
+    pub(super) fn persist(
+        &mut self,
+        token: Token,
+        album: AlbumId,
+        ops: &[Arc<Op>],
+        news: &[engine::NewsToStore],
+    ) {
         let (incarnation_callback, incarnation_write) = match self.is_incarnation_on_disk {
             true => (None, None),
             false => (Some(self.incarnation_callback()), Some(incarnation_write(self.incarnation))),
@@ -97,7 +103,7 @@ impl Node {
         let op_writes = ops.iter().map(|op| write_of(album, op));
         let mut batch: Vec<Write> =
             incarnation_write.into_iter().chain(op_writes).chain(arrival_time_writes(album, ops)).collect();
-        batch.extend(self.take_member_news_writes());
+        batch.extend(crate::shut_out::member_news_writes(news));
         // The user must be able to remove and purge images on a full disk, so such ops of this device may use the store's
         // reserve.
         let own_actor = self.engine.me().map(|me| me.author.actor());
@@ -114,7 +120,7 @@ impl Node {
         self.carry_out();
 
         let (token, now) = (self.engine.begin_write(album), self.now());
-        self.persist(token, album, &ops);
+        self.persist(token, album, &ops, &[]);
         self.engine.take_stored(now, album, ops);
         self.durable(token)
     }

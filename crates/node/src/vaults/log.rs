@@ -331,7 +331,7 @@ impl Vault {
             self.handle
                 .with(move |node| {
                     let now = node.now();
-                    node.engine.receive_from_vault(now, album, texts)
+                    node.engine.receive_without_peer(now, album, texts)
                 })
                 .await?;
         }

@@ -98,7 +98,7 @@ impl History {
         ops.sort_by_key(|op| op.order());
 
         let texts = ops.iter().map(|op| op.bytes().to_owned()).collect();
-        self.purging.world.with_engine(at, |engine, now| engine.receive_from_vault(now, self.album, texts));
+        self.purging.world.with_engine(at, |engine, now| engine.receive_without_peer(now, self.album, texts));
 
         let album = self.world().album(at, self.album);
         let is_fooled = album.purges().iter().any(|it| self.vaults[vault].forged_ops.contains(&it.id.header));

@@ -197,7 +197,7 @@ impl Family {
             let album = self.album;
             return self
                 .world
-                .with_engine(at, |it, now| it.receive_from_vault(now, album, vec![op.text.op.clone()]));
+                .with_engine(at, |it, now| it.receive_without_peer(now, album, vec![op.text.op.clone()]));
         }
 
         let bit = self.model.add(&crdt::op::Op::decode(&op.text.op).unwrap(), op.by, op.text.by.device);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
-use engine::{NewsRecord, Pause, PauseCause};
+use engine::{NewsRecord, NewsToStore, Pause, PauseCause};
 use store::Write;
 
 use super::proofs::Removal;
@@ -74,20 +74,16 @@ impl Node {
         Ok(())
     }
 
-    /// What has to be written for the engine's news about members.
-    pub(crate) fn take_member_news_writes(&mut self) -> Vec<Write> {
-        let changes = self.engine.take_news_to_store();
-        changes.iter().map(|change| write_of(change.album, &change.key.0, change.record.as_ref())).collect()
+    /// Stores news that has come without ops.
+    pub(crate) fn store_member_news(&self, news: &[NewsToStore]) {
+        if !news.is_empty() {
+            // A removal has to hold on a full disk too.
+            self.db().commit_urgent(member_news_writes(news).collect(), Box::new(log_failure));
+        }
     }
 
-    /// Stores the news, and tells the user if it says that they were removed, or no longer does.
+    /// Tells the user if the news says that they were removed, or no longer does.
     pub(super) fn follow_member_news(&mut self) {
-        let writes = self.take_member_news_writes();
-        if !writes.is_empty() {
-            // A removal has to hold on a full disk too.
-            self.db().commit_urgent(writes, Box::new(log_failure));
-        }
-
         let Some(me) = self.user() else { return };
         let own_pauses = self.engine.exclusions().members.iter().filter(|(_, user)| *user == me);
         let removals: Vec<(AlbumId, Pause)> =
@@ -109,6 +105,10 @@ impl Node {
             self.welcome_back(*id, album.name().to_owned(), owner);
         }
     }
+}
+
+pub(crate) fn member_news_writes(news: &[NewsToStore]) -> impl Iterator<Item = Write> {
+    news.iter().map(|change| write_of(change.album, &change.key.0, change.record.as_ref()))
 }
 
 fn write_of(album: AlbumId, key: &[u8], record: Option<&NewsRecord>) -> Write {
