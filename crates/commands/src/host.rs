@@ -301,7 +301,6 @@ async fn start_node_for(
     let last_computer = store::Home::computer_using(home);
     let is_on_network = || platform::disk::network_file_system(home).is_some();
 
-    crate::published::answering::set_strip_gps(settings.strip_gps.value);
     let mut start = std::pin::pin!(async {
         let running =
             crate::registry::start_for(settings.node_config(lock_wait), settings.start_choices(), need)

@@ -12,6 +12,7 @@ use decoder::Decoder;
 use engine::Strategy;
 
 use crate::common::is_loopback;
+use crate::strip_gps::StripGps;
 use crate::watchdog::Pace;
 
 /// The name that stands for the central on this machine, which all homes of one system user share.
@@ -42,6 +43,7 @@ pub struct Config {
     pub verify: bool,
     /// Whether members who may add images use this machine in its spare time.
     pub share_work: bool,
+    pub strip_gps: StripGps,
     /// Whether this node announces itself in the local network and looks for members there. It never does while it
     /// accepts connections on loopback only.
     pub mdns: bool,

@@ -26,7 +26,7 @@
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
 //! | albums as ciphertext in a folder, a bucket or a share | [`vaults`] |
 //! | deleting images for good | [`purge`] |
-//! | importing and listing images | `images`: [`import`], [`library`], [`view`] |
+//! | importing and listing images | `images`: [`import`], [`library`], [`view`]; `strip_gps` |
 //! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
 //! | searching, places and duplicates | [`find`](mod@crate::find) |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
@@ -41,7 +41,7 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | basics | `common`, `config`, `news`, `health`, `stacks`, `timeline`, `overruled`, `carried` |
+//! | basics | `common`, `strip_gps`, `config`, `news`, `health`, `stacks`, `timeline`, `overruled`, `carried` |
 //! | the user and the disk | `access`, `account`, `household`, `storage`, `file_check` |
 //! | albums and their files | `verify`, `find`, `custody`, `keep`, `albums`, `images` |
 //! | other members | `discovery`, `swarm`, `stage`, `together`, `succession`, `code` |
@@ -86,6 +86,7 @@ pub mod stacks;
 pub mod stage;
 mod startup;
 mod storage;
+mod strip_gps;
 pub mod succession;
 pub mod swarm;
 pub mod timeline;
@@ -136,6 +137,7 @@ pub use socket_folders::{
 };
 pub use startup::{RunningNode, start, start_with};
 pub use startup::{prepare_home, start_for};
+pub use strip_gps::StripGps;
 
 /// The port by which a program lets the system choose a free one.
 const ANY_PORT: u16 = 0;

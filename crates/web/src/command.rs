@@ -59,10 +59,9 @@ impl SentCommand {
         }
         // Dropping them deletes them, so they are held until the node has answered.
         let files = uploads.map(|numbers| gallery.uploads.take(&numbers)).transpose()?;
-        let uploads = files.as_ref().map(|files| PageUploads {
-            paths: files.iter().map(|file| file.path.clone()).collect(),
-            strip_gps: gallery.strip_gps,
-        });
+        let uploads = files
+            .as_ref()
+            .map(|files| PageUploads { paths: files.iter().map(|file| file.path.clone()).collect() });
         let command = PageCommand {
             album,
             command,

@@ -81,8 +81,6 @@ struct Gallery {
     change_permits: Arc<Semaphore>,
     uploads: Uploads,
     downloads: Downloads,
-    /// The setting `strip_gps`: whether the place where a photo was taken is removed from uploaded files.
-    strip_gps: bool,
     audience: Audience,
 }
 
@@ -114,7 +112,6 @@ impl Gallery {
             change_permits: Arc::new(Semaphore::new(limits::CHANGES_MAX)),
             uploads: Uploads::new(&uploads_within, limits::UPLOADS_BYTES_MAX),
             downloads: Downloads::default(),
-            strip_gps: settings.strip_gps.value,
             audience,
         })
     }

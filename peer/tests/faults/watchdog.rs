@@ -98,6 +98,7 @@ fn hang(dir: std::path::PathBuf) {
         keeps_device_name: false,
         verify: true,
         share_work: false,
+        strip_gps: node::StripGps::default(),
         decoder: decoder::Decoder::own(),
         watchdog: Pace { period: Duration::from_millis(5), ticks: 20 },
     };

@@ -51,7 +51,9 @@ pub(super) async fn bring_settings(node: &Handle, kept: &KeptAccount) -> Result<
     let all_settings = kept.files().iter().flat_map(|file| file.settings.clone());
     values.extend(all_settings.filter(|(key, value)| is_protection(key, value)));
 
-    let outcome = blocking(move || in_vaults::recover(&home_settings.file, &values, is_revoked)).await;
+    let strip_gps = node.strip_gps.clone();
+    let recover = move || in_vaults::recover(&home_settings.file, &values, is_revoked, &strip_gps);
+    let outcome = blocking(recover).await;
     Ok(Some(VaultSettings { computer, date: rfc3339(best.at), outcome }))
 }
 

@@ -41,7 +41,7 @@ pub async fn add_clip(
         () = progress_sender.closed() => return Err(FilterError::Cancelled.failure()),
     }
     let (name, strip_gps) = (None, false);
-    let import = Import::new(node, id, name, strip_gps);
+    let import = Import::new(node, id, name, strip_gps).await;
     match import_all(import, vec![clip_path], progress_sender, node).await.pop() {
         Some(Ok(ImportedFile::New(file))) => {
             // Only the video tells when it was taken.

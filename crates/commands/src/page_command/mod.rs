@@ -56,7 +56,6 @@ pub struct PageCommand {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PageUploads {
     pub paths: Vec<PathBuf>,
-    pub strip_gps: bool,
 }
 
 /// The command of a phone that is paired for a limited time. It is a request of its own, because an older node refuses that, and
@@ -69,11 +68,8 @@ fn request_for(command: &str) -> Option<Rule> {
     Some(match command {
         // Images.
         "add" => anywhere(|page| {
-            let PageUploads { paths, strip_gps } = page.uploads()?;
-            Ok(act(
-                page.album()?,
-                GalleryChange::Add { paths, strip_gps, from_folder: page.get("from_folder")? },
-            ))
+            let PageUploads { paths } = page.uploads()?;
+            Ok(act(page.album()?, GalleryChange::Add { paths, from_folder: page.get("from_folder")? }))
         }),
         "rate" => anywhere(|page| {
             Ok(act(page.album()?, GalleryChange::Rate { images: page.images()?, stars: page.get("stars")? }))
@@ -415,7 +411,6 @@ fn request_for(command: &str) -> Option<Rule> {
                 by_address: false,
                 no_lan: false,
                 renew: page.get("renew")?,
-                strip_gps: false,
             })
         }),
         "feeders" => at_home(|page| Ok(Feeders { album: page.album()?, link: None })),

@@ -23,7 +23,6 @@ pub struct AddReceived {
     /// It has all the files beneath it.
     pub folder: PathBuf,
     pub files: Vec<StagedFile>,
-    pub strip_gps: bool,
     /// The connection's label, and the albums whose place its album has taken.
     #[serde(default)]
     pub label: Option<String>,
@@ -135,7 +134,7 @@ impl AddReceived {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<AddedImages> {
-        let add = AddImage { album: Some(id.hex()), paths, strip_gps: self.strip_gps, ..AddImage::default() };
+        let add = AddImage { album: Some(id.hex()), paths, ..AddImage::default() };
         let stated =
             self.files.iter().map(|file| (file.path.clone(), Stated::new(file, self.label.as_deref())));
         let found_by = FoundBy::Phone(stated.collect());
@@ -175,7 +174,7 @@ impl Command for AddReceived {
     const IS_UNATTENDED: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let strip_gps = self.strip_gps;
+        let strip_gps = node.strip_gps.is_on().await;
         let album = self.album.clone().unwrap_or_default();
         let maker = self.maker.clone();
         let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;

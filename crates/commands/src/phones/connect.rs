@@ -64,8 +64,7 @@ impl Arguments {
             return Err(Failure::new(Code::Usage, "a renewed connection keeps its album", hint));
         }
 
-        let strip_gps = context.settings.strip_gps.value;
-        Ok(DoorTask::Ask(Connect { kind, album, label, see, by_address, no_lan, renew, strip_gps }.into()))
+        Ok(DoorTask::Ask(Connect { kind, album, label, see, by_address, no_lan, renew }.into()))
     }
 }
 
@@ -82,9 +81,6 @@ pub struct Connect {
     /// Id of the connection that is to get a new secret and address, instead of a new one being made.
     #[serde(default)]
     pub renew: Option<String>,
-    /// The setting of who asks.
-    #[serde(default)]
-    pub strip_gps: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -209,7 +205,8 @@ impl Command for Connect {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Connect { kind, album, label, see, by_address, no_lan, renew, strip_gps } = self;
+        let Connect { kind, album, label, see, by_address, no_lan, renew } = self;
+        let strip_gps = node.strip_gps.is_on().await;
         let is_renewed = renew.is_some();
         let (label, is_phone) = (checked_label(label)?, kind == ConnectionKind::Phone);
         let look = move |node: &mut Node| {

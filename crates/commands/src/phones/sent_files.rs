@@ -22,7 +22,6 @@ pub struct ReviewKept {
     #[serde(default)]
     pub former_albums: Vec<String>,
     pub files: Vec<KeptFile>,
-    pub strip_gps: bool,
 }
 
 /// Asks which album has a file now that a connection has sent. The reply has that album's id, and no entries.
@@ -42,7 +41,8 @@ impl Command for ReviewKept {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let ReviewKept { album, maker, former_albums, files, strip_gps } = self;
+        let ReviewKept { album, maker, former_albums, files } = self;
+        let strip_gps = node.strip_gps.is_on().await;
         let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
 
         let handle = node.clone();

@@ -4,8 +4,8 @@
 //! protection that the user turned on later. So the reply always names the protections of privacy that are off.
 
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
 
+use node::StripGps;
 use node::vaults::{HomeSettings, SettingValues};
 use serde::{Deserialize, Serialize};
 
@@ -22,14 +22,6 @@ const KEYS_NOT_KEPT: [&str; 2] = ["device_name", "central"];
 const NOTIFY_URL: &str = "notify_url";
 /// This has the computer talk to a server, so it is not taken from a revoked computer.
 const DHT: &str = "dht";
-
-/// Whether a recovery has turned `strip_gps` on since this process has read its settings.
-static HAS_RECOVERED_STRIP_GPS: AtomicBool = AtomicBool::new(false);
-
-/// A prompt or a gallery that was opened before the recovery still sends its photos with the old setting.
-pub(crate) fn has_recovered_strip_gps() -> bool {
-    HAS_RECOVERED_STRIP_GPS.load(Ordering::Relaxed)
-}
 
 impl Settings {
     pub(crate) fn for_vaults(&self) -> HomeSettings {
@@ -78,7 +70,12 @@ pub(crate) struct RecoveredSettings {
 }
 
 /// Adds settings to the file. `is_of_revoked` says that a revoked computer has written them. Blocks.
-pub(crate) fn recover(file: &Path, values: &SettingValues, is_of_revoked: bool) -> RecoveredSettings {
+pub(crate) fn recover(
+    file: &Path,
+    values: &SettingValues,
+    is_of_revoked: bool,
+    strip_gps: &StripGps,
+) -> RecoveredSettings {
     let read_present = || {
         let text = read_text(file).unwrap_or_default();
         toml::from_str::<SettingValues>(&text).unwrap_or_default()
@@ -107,17 +104,17 @@ pub(crate) fn recover(file: &Path, values: &SettingValues, is_of_revoked: bool) 
             _ => {
                 let reason = objection.unwrap_or("it cannot be set here");
 
+                // The running node strips locations even if the file could not be written.
+                if key == "strip_gps" && *value == true && objection.is_none() {
+                    strip_gps.force_on();
+                }
+
                 // That address may have a password in it.
                 let shown = if key == NOTIFY_URL { key.clone() } else { format!("{key} = {value}") };
                 recovered.left_out.push(key.clone());
                 recovered.left_out_reasons.push(format!("{shown}, because {reason}"));
             }
         }
-    }
-
-    // This holds for the running program even if the file could not be written.
-    if values.get("strip_gps") == Some(&true.into()) && !before.contains_key("strip_gps") {
-        HAS_RECOVERED_STRIP_GPS.store(true, Ordering::Relaxed);
     }
 
     let after = read_present();
@@ -159,7 +156,7 @@ mod tests {
             "lan": false, "mdns": false, "internet": false, "color": "never", "verify": "perhaps", "of_a_newer_version": 1,
             "home": "/elsewhere", "device_name": "laptop", "purge_delay": "0s", "notify_url": "https://example.com/topic",
         });
-        let recovered = recover(&file, &serde_json::from_value(values).unwrap(), false);
+        let recovered = recover(&file, &serde_json::from_value(values).unwrap(), false, &StripGps::default());
 
         let text = std::fs::read_to_string(&file).unwrap();
         assert_eq!(text, "lan = true # mine\nmdns = false\ncolor = \"never\"\ninternet = false\n");
@@ -171,5 +168,18 @@ mod tests {
         assert!(recovered.left_out_reasons[4].starts_with(r#"purge_delay = "0s", because a thief"#));
         assert_eq!(recovered.notify_url.as_deref(), Some("https://example.com/topic"));
         assert_eq!(recovered.protections_off, ["strip_gps", "lan", "port_mapping"]);
+    }
+
+    #[tokio::test]
+    async fn locations_are_stripped_after_a_recovery_that_cannot_write_the_file() {
+        let not_a_folder = tempfile::NamedTempFile::new().unwrap();
+        let file = not_a_folder.path().join("config.toml");
+        let strip_gps = StripGps::in_file(file.clone(), false);
+
+        let values = SettingValues::from([("strip_gps".to_owned(), true.into())]);
+        let recovered = recover(&file, &values, false, &strip_gps);
+
+        assert_eq!(recovered.left_out, ["strip_gps"]);
+        assert!(strip_gps.is_on().await);
     }
 }

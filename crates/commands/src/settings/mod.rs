@@ -214,6 +214,7 @@ impl Settings {
             internet: if self.internet.value && !is_test { self.dht.value.clone() } else { Vec::new() },
             verify: self.verify.value,
             share_work: self.share_work.value,
+            strip_gps: node::StripGps::in_file(self.file.clone(), self.strip_gps.value),
             anti_entropy: std::env::var_os("CALOTYPE_TEST_GOSSIP_ONLY").is_none(),
             watchdog: watchdog_pace(std::env::var("CALOTYPE_TEST_WATCHDOG").ok().as_deref()),
         }

@@ -10,7 +10,6 @@ use crate::prelude::*;
 pub struct AddUploads {
     pub album: Option<String>,
     pub paths: Vec<PathBuf>,
-    pub strip_gps: bool,
     /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
     pub from_folder: bool,
     #[serde(default)]
@@ -41,14 +40,13 @@ impl Command for AddUploads {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let AddUploads { album, paths, strip_gps, from_folder, folders, guest_link } = self;
+        let AddUploads { album, paths, from_folder, folders, guest_link } = self;
         let found_by = match guest_link {
             Some((link, label)) => FoundBy::Guest { link, label },
             None if from_folder => FoundBy::FolderSearch,
             None => FoundBy::User,
         };
-        let (add, mut hashes) =
-            (AddImage { album, paths, strip_gps, ..AddImage::default() }, BTreeMap::new());
+        let (add, mut hashes) = (AddImage { album, paths, ..AddImage::default() }, BTreeMap::new());
         let (report, command) =
             Box::pin(add.add_noting_hashes(found_by, Some(folders), node, progress_sender, &mut hashes))
                 .await?;

@@ -8,7 +8,6 @@ use store::{AsideFile, AsideFolder};
 use super::gallery_acts::{GalleryAct, GalleryChange};
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
-use crate::published::answering::strips_gps;
 
 /// How many files of a folder are named.
 const NAMES_MAX: usize = 5;
@@ -135,7 +134,7 @@ impl Command for RestoreSetAside {
             return Err(Failure::new(Code::NotAnImage, "only comments are set aside here", hint));
         }
 
-        let deed = GalleryChange::Add { paths, strip_gps: strips_gps(), from_folder: false };
+        let deed = GalleryChange::Add { paths, from_folder: false };
         let reply = Box::pin(GalleryAct { album: self.album, deed }.run(node, progress_sender)).await?;
 
         // Files that have returned to an album of their folder's name leave the folder. If that fails, it is tried again later.

@@ -66,6 +66,7 @@ async fn start_peer_at(dir: &Path, servers: &[&Server], name: &str) -> Peer {
         anti_entropy: true,
         verify: false,
         share_work: false,
+        strip_gps: node::StripGps::default(),
         watchdog: node::watchdog::Pace::default(),
     };
     let choices = StartChoices { is_central_chosen: true, lan_address: None };

@@ -39,6 +39,7 @@ pub fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<Result<(
         keeps_device_name: false,
         verify: true,
         share_work: false,
+        strip_gps: crate::StripGps::default(),
         watchdog: crate::watchdog::Pace::default(),
     };
     let (mut node, input_queues) = Node::new(NodeParts {

@@ -36,6 +36,7 @@ pub struct Handle {
     pub blobs: Blobs,
     pub(crate) parts: crate::blobs::OpenParts,
     pub decoder: Decoder,
+    pub strip_gps: crate::strip_gps::StripGps,
     /// Counts the bytes of images that were sent and received.
     pub blob_traffic: BlobTraffic,
     pub running_commands: RunningCommands,

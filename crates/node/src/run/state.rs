@@ -240,6 +240,7 @@ impl Node {
             notices,
             blobs,
             decoder: config.decoder.clone(),
+            strip_gps: config.strip_gps.clone(),
             parts: OpenParts::default(),
             blob_traffic: BlobTraffic::default(),
             running_commands: RunningCommands::default(),

@@ -23,7 +23,6 @@ pub(super) async fn review(node: &NodeConnection, connection: &DavConnection, tr
             maker: connection.maker.clone(),
             former_albums: connection.former_albums.clone(),
             files: files.clone(),
-            strip_gps: node.settings().strip_gps.value,
         };
         let reply = node.ask(request.into()).await;
         let Ok(ReceivedFates { fates, .. }) = reply.and_then(TryInto::try_into) else { return false };

@@ -241,7 +241,6 @@ impl Trees {
             maker: connection.maker.clone(),
             folder: batch.folder().to_owned(),
             files: batch.files.clone(),
-            strip_gps: self.node.settings().strip_gps.value,
             label: connection.label.clone(),
             former_albums: connection.former_albums.clone(),
         };

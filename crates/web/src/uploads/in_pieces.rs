@@ -306,14 +306,7 @@ async fn add_files(
         folders.sidecars.clear();
     }
     let guest_link = guest.map(|it| (it.id.clone(), it.label.unwrap_or(it.id)));
-    let request = AddUploads {
-        album: Some(album),
-        paths,
-        strip_gps: gallery.strip_gps,
-        from_folder,
-        folders,
-        guest_link,
-    };
+    let request = AddUploads { album: Some(album), paths, from_folder, folders, guest_link };
     let reply = gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await?;
     let mut report = AddedUploads::try_from(reply)?;
     for file in report.failed.iter_mut().filter(|file| is_guest && file.code == Code::Denied) {

@@ -207,8 +207,7 @@ impl AddImage {
             return Err(Failure::new(Code::Usage, message, hint));
         }
         let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
-        let strip_gps = self.strip_gps || crate::settings::in_vaults::has_recovered_strip_gps();
-        let import = Import::new(node, id, name, strip_gps).without(unwanted).with_frames(frames);
+        let import = Import::new(node, id, name, self.strip_gps).await.without(unwanted).with_frames(frames);
         let import = import.awaiting_paused_copies(matches!(found_by, FoundBy::Watcher));
         let (outcomes, mut found) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;

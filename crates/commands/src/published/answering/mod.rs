@@ -15,4 +15,4 @@ pub(crate) mod sending_test;
 pub(super) mod terms;
 pub(crate) mod waiting_photos;
 
-pub(crate) use recipient::{is_visitor, set_strip_gps, strips_gps};
+pub(crate) use recipient::is_visitor;

@@ -1,7 +1,6 @@
 //! Adds the answers of a link to its album, by the rules for the uploads and comments of guests.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use answers::{Outcome, Recipient, Sender, Words};
 use crdt::note::Guest;
@@ -28,18 +27,6 @@ pub(super) const VISITOR_PREFIX: &str = "visitor-";
 const SENDER_DIGITS: usize = 12;
 /// The file that has the comments and hearts which are set aside.
 const WORDS_FILE: &str = "comments.txt";
-
-/// The setting `strip_gps` of the process that runs the node. Answers come without a request that could carry it.
-static STRIP_GPS: AtomicBool = AtomicBool::new(false);
-
-/// Has to be called before the node starts.
-pub(crate) fn set_strip_gps(strip_gps: bool) {
-    STRIP_GPS.store(strip_gps, Ordering::Relaxed);
-}
-
-pub(crate) fn strips_gps() -> bool {
-    STRIP_GPS.load(Ordering::Relaxed) || crate::settings::in_vaults::has_recovered_strip_gps()
-}
 
 /// Whether something came as an answer to a published link, and not by a guest link.
 pub(crate) fn is_visitor(guest: Guest<'_>) -> bool {
@@ -152,7 +139,6 @@ impl AlbumOfLink {
         let add = AddImage {
             album: Some(self.album_id().await?.hex()),
             paths: paths.clone(),
-            strip_gps: strips_gps(),
             ..AddImage::default()
         };
         let mut hashes = BTreeMap::new();

@@ -72,7 +72,6 @@ pub enum GalleryChange {
     },
     Add {
         paths: Vec<PathBuf>,
-        strip_gps: bool,
         /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
         #[serde(default)]
         from_folder: bool,
@@ -138,9 +137,9 @@ impl Command for GalleryAct {
             GalleryChange::Undo { commands, by_visitor } => {
                 return report.undo(node, progress_sender, id, commands, by_visitor).await;
             }
-            GalleryChange::Add { paths, strip_gps, from_folder } => {
+            GalleryChange::Add { paths, from_folder } => {
                 let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
-                let add = AddImage { album, paths, strip_gps, ..AddImage::default() };
+                let add = AddImage { album, paths, ..AddImage::default() };
                 let (added, command) = add.add_files(found_by, node, progress_sender).await?;
                 (added.into_result(), command)
             }

@@ -82,7 +82,10 @@ pub struct UnwantedFiles {
 }
 
 impl Import {
-    pub fn new(handle: &Handle, album: AlbumId, name: Option<String>, strip_gps: bool) -> Import {
+    /// Locations are removed if the caller asks for that, and in any case if the setting `strip_gps` is on.
+    pub async fn new(handle: &Handle, album: AlbumId, name: Option<String>, strip_gps: bool) -> Import {
+        let strip_gps = strip_gps || handle.strip_gps.is_on().await;
+
         let decoders = handle.decoder.series();
         let unwanted = UnwantedFiles::default();
         let (handle, films) = (handle.clone(), film::FilmCopier::default());
