@@ -6,7 +6,7 @@
 //!
 //! | | folder or file |
 //! |---|---|
-//! | start and end | `startup` ([`start`]), `config` |
+//! | start and end | `startup` ([`start`]), `config`; `background` runs the tasks of the features |
 //! | reading what is stored; loading only the album of one command | `loading` |
 //! | the loop that owns all state | [`run`] |
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
@@ -41,7 +41,7 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | basics | `common`, `strip_gps`, `config`, `news`, `health`, `stacks`, `timeline`, `overruled`, `carried` |
+//! | basics | `common`, `strip_gps`, `config`, `background`, `news`, `health`, `stacks`, `timeline`, `overruled`, `carried` |
 //! | the user and the disk | `access`, `account`, `household`, `storage`, `file_check` |
 //! | albums and their files | `verify`, `find`, `custody`, `keep`, `albums`, `images` |
 //! | other members | `discovery`, `swarm`, `stage`, `together`, `succession`, `code` |
@@ -62,6 +62,7 @@
 mod access;
 pub mod account;
 pub mod albums;
+mod background;
 pub mod backup;
 mod carried;
 pub mod code;
@@ -124,6 +125,7 @@ use store::HomeError;
 pub use access::blocked_devices::set_device_blocked;
 pub use account::{EMBEDDED, account_central, account_device_name, has_account};
 pub use albums::entering::{keep_album, note_seen};
+pub use background::BackgroundTask;
 pub use code::invite_words::normalize_code;
 pub use common::ProgressSender;
 pub use common::{RESTART_ADVICE, other_version_hint};

@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::account::Account;
+use crate::background::{self, BackgroundTask, keep_running};
 use crate::central_choice::settle_centrals;
 use crate::common::blocking;
 use crate::config::{Config, StartChoices};
@@ -51,20 +52,21 @@ pub async fn start<R: Requests>(config: Config) -> Result<RunningNode, Failure> 
 
 /// As [`start`], with what the user chose for this start.
 pub async fn start_with<R: Requests>(config: Config, choices: StartChoices) -> Result<RunningNode, Failure> {
-    start_for::<R>(config, choices, None).await
+    start_for::<R>(config, choices, None, Vec::new()).await
 }
 
-/// As [`start_with`]. With `need`, the other albums may be loaded only when something asks for them.
+/// As [`start_with`], with the background tasks of the features. With `need`, the other albums may be loaded only when something asks for them.
 pub async fn start_for<R: Requests>(
     config: Config,
     choices: StartChoices,
     need: Option<OneAlbum>,
+    tasks: Vec<BackgroundTask>,
 ) -> Result<RunningNode, Failure> {
     let serve: Serve = |sockets, listeners, handle, requests| {
         spawn(control::serve::<R>(sockets, listeners, handle, requests))
     };
     platform::process::return_large_blocks();
-    boxed_start(config, choices, need, serve).await
+    boxed_start(config, choices, need, tasks, serve).await
 }
 
 /// Starts the task that serves the control socket.
@@ -76,15 +78,17 @@ fn boxed_start(
     config: Config,
     choices: StartChoices,
     need: Option<OneAlbum>,
+    tasks: Vec<BackgroundTask>,
     serve: Serve,
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode, Failure>> + Send>> {
-    Box::pin(start_node(config, choices, need, serve))
+    Box::pin(start_node(config, choices, need, tasks, serve))
 }
 
 async fn start_node(
     mut config: Config,
     choices: StartChoices,
     need: Option<OneAlbum>,
+    tasks: Vec<BackgroundTask>,
     serve: Serve,
 ) -> Result<RunningNode, Failure> {
     // 1. Open what is on the disk.
@@ -155,6 +159,7 @@ async fn start_node(
     let stop_mapping = CancellationToken::new();
     let mapping_task = spawn(open_port::keep_mapping(handle.clone(), stop_mapping.clone()));
     let peer_address = handle.with(|node| node.net.as_ref().map(Net::local_addr)).await?;
+    let features = background::start(handle.clone(), tasks).await;
     Ok(RunningNode {
         home,
         control_socket,
@@ -167,7 +172,7 @@ async fn start_node(
         requests,
         node_task,
         needed_tasks: [central, beating],
-        input_tasks: [serving, lan, more_centrals, networks, chores],
+        input_tasks: [serving, lan, more_centrals, networks, chores, features],
         stop_mapping,
         mapping_task,
         loop_beat,
@@ -194,17 +199,11 @@ pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSe
     chores.spawn(boxed(crate::account::revoke_ops::run(handle.clone())));
     chores.spawn(boxed(crate::file_check::run(handle.clone())));
     chores.spawn(boxed(crate::find::run(handle.clone())));
-    chores.spawn(boxed(crate::overruled::run(handle.clone())));
     chores.spawn(boxed(crate::carried::run(handle.clone())));
     chores.spawn(boxed(crate::poster::run(handle.clone())));
     chores.spawn(boxed(code::hosting::run(handle.clone())));
     chores.spawn(boxed(crate::self_test::run_ahead(handle.clone())));
     Ok(chores)
-}
-
-/// Holds tasks until all have ended. Dropping the future stops them.
-pub(crate) async fn keep_running(mut tasks: JoinSet<()>) {
-    while tasks.join_next().await.is_some() {}
 }
 
 /// Makes the home folder if it is new, and refuses a folder that is no home. Unlike a node that was stopped, this has given up the
@@ -266,7 +265,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 5],
+    input_tasks: [JoinHandle<()>; 6],
     /// Tells `mapping_task` to give the router's port back, and to end.
     stop_mapping: CancellationToken,
     mapping_task: JoinHandle<()>,

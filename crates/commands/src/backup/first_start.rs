@@ -3,15 +3,18 @@
 //! The list of what a phone has sent may be out of date then, and a sync client would delete what the list lacks. So such a
 //! connection ends, and `status` names it until the phone is connected again.
 
+use node::BackgroundTask;
 use node::backup::RESTORED_RECORD;
 
 use crate::entrances::{DavConnection, Ending, GalleryFolder, Record, folder_of};
 use crate::prelude::*;
 
+pub(crate) const TASK: BackgroundTask = BackgroundTask::AtStart(|node| Box::pin(notice_new_place(node)));
+
 /// What fails is tried again at the next start.
-pub(crate) async fn notice_new_place(node: &Handle) {
+async fn notice_new_place(node: Handle) {
     let notice = async {
-        let folder = folder_of(node).await?;
+        let folder = folder_of(&node).await?;
         if folder.path(RESTORED_RECORD).exists() {
             crate::published::restored::mark_all(&folder).await?;
 

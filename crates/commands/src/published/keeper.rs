@@ -1,5 +1,6 @@
 //! Keeps the links of a home current while its node runs. `publish::Schedule` decides when each is updated.
 
+use node::BackgroundTask;
 use node::jobs::{Job, JobHealth, JobKind};
 use node::run::rest::sleep_or_rest_if;
 use node::run::sleep_to_beat;
@@ -24,8 +25,10 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(LOOK_INTERVAL_MS);
 /// How long a starting node waits for the deletion of a link whose time ran out while it was off.
 const START_WAIT: Duration = Duration::from_secs(3);
 
-/// Starts the keeper, which ends with the node.
-pub(crate) async fn start(node: Handle) {
+pub(crate) const START_TASK: BackgroundTask = BackgroundTask::AtStart(|node| Box::pin(end_expired(node)));
+pub(crate) const TASK: BackgroundTask = BackgroundTask::Chore(|node| Box::pin(follow_all(node)));
+
+async fn end_expired(node: Handle) {
     let Ok(folder) = folder_of(&node).await else { return };
 
     // The web space of an earlier release is known only by its links, so it is taken over before any of them can end.
@@ -36,27 +39,19 @@ pub(crate) async fn start(node: Handle) {
             let _ = timeout(START_WAIT, update_unwatched(&node, &files)).await;
         }
     }
-    platform::tasks::spawn(async move {
-        tokio::select! {
-            () = node.ended() => {}
-            () = follow_all(&node, &folder) => {}
-        }
-    });
 }
 
-async fn follow_all(node: &Handle, folder: &GalleryFolder) {
-    if node.wait_for_whole_home().await.is_err() {
-        return;
-    }
+async fn follow_all(node: Handle) {
+    let Ok(folder) = folder_of(&node).await else { return };
 
     let mut tasks: BTreeMap<String, AbortOnDropHandle<()>> = BTreeMap::new();
     loop {
         sleep_or_rest_if(tasks.is_empty(), LOOK_INTERVAL).await;
         // What fails is tried again at the next look.
-        let _ = Box::pin(guest_keeper::catch_up(node, folder)).await;
+        let _ = Box::pin(guest_keeper::catch_up(&node, &folder)).await;
 
         tasks.retain(|_, task| !task.is_finished());
-        for files in LinkFiles::all(folder).await {
+        for files in LinkFiles::all(&folder).await {
             tasks.entry(files.id.clone()).or_insert_with(|| {
                 AbortOnDropHandle::new(platform::tasks::spawn(follow(node.clone(), files)))
             });

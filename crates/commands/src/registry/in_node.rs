@@ -37,14 +37,16 @@ pub(crate) fn start_for(
     start_choices: node::StartChoices,
     need: Option<OneAlbum>,
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
-    Box::pin(async move {
-        let running = node::start_for::<Request>(config, start_choices, need).await?;
-        crate::backup::first_start::notice_new_place(running.handle()).await;
-        crate::published::keeper::start(running.handle().clone()).await;
-        crate::succession::keeper::start(running.handle().clone());
-        running.handle().enqueue(|node| node::overruled::Merging::start(node, merging::merge_in_background));
-        Ok(running)
-    })
+    // A restored home is noticed before any of its links is touched.
+    let tasks = vec![
+        crate::backup::first_start::TASK,
+        crate::published::keeper::START_TASK,
+        crate::published::keeper::TASK,
+        crate::succession::keeper::TASK,
+        crate::vaults::account_files::TASK,
+        merging::TASK,
+    ];
+    Box::pin(node::start_for::<Request>(config, start_choices, need, tasks))
 }
 
 impl Request {

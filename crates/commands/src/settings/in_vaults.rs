@@ -25,24 +25,22 @@ const DHT: &str = "dht";
 
 impl Settings {
     pub(crate) fn for_vaults(&self) -> HomeSettings {
-        // The other settings are the owner's, and `notify_url` may have a password in it.
-        let is_housemate = node::household::Household::person_of(&self.home.value).is_some();
-
         HomeSettings {
             file: self.file.clone(),
-            read: if is_housemate { read_protections } else { read_kept },
+            is_housemate: node::household::Household::person_of(&self.home.value).is_some(),
             is_central_chosen: self.central.origin != Origin::Default,
         }
     }
 }
 
-fn read_kept(file: &Path) -> Option<SettingValues> {
-    kept_of(&read_text(file).ok()?)
-}
+/// The settings that a vault is to keep. `None` if the file is not understood. Blocks.
+pub(crate) fn read_kept(settings: &HomeSettings) -> Option<SettingValues> {
+    let mut values = kept_of(&read_text(&settings.file).ok()?)?;
 
-fn read_protections(file: &Path) -> Option<SettingValues> {
-    let mut values = read_kept(file)?;
-    values.retain(|key, value| is_protection(key, value));
+    // The other settings are the owner's, and `notify_url` may have a password in it.
+    if settings.is_housemate {
+        values.retain(|key, value| is_protection(key, value));
+    }
     Some(values)
 }
 

@@ -1,6 +1,7 @@
 //! What a home does about successions without being asked: it follows a hand-over or the user's other computer, moves what is
 //! attached, and carries the user's late changes. All of it follows from the albums, so a crash leaves nothing half done for long.
 
+use node::BackgroundTask;
 use node::succession::{self, Moved};
 
 use super::{carrying, moves};
@@ -10,24 +11,13 @@ use crate::prelude::*;
 /// Most rounds of one turn. Following takes two, and a computer that was away for years may follow several times.
 const ROUNDS_MAX: usize = 16;
 
-/// Starts the task. It sleeps until an album with a succession changes, and ends with the node.
-pub(crate) fn start(node: Handle) {
-    platform::tasks::spawn(async move {
-        tokio::select! {
-            () = Box::pin(run(&node)) => {}
-            () = node.ended() => {}
-        }
-    });
-}
+/// It sleeps until an album with a succession changes.
+pub(crate) const TASK: BackgroundTask = BackgroundTask::Chore(|node| Box::pin(run(node)));
 
-async fn run(node: &Handle) {
-    if node.wait_for_whole_home().await.is_err() {
-        return;
-    }
-
+async fn run(node: Handle) {
     let mut warnings = BTreeSet::new();
     loop {
-        if let Err(failure) = settle(node).await {
+        if let Err(failure) = settle(&node).await {
             tracing::info!("a succession goes on later: {}", failure.message);
         }
 

@@ -1,5 +1,6 @@
 //! The commands about vaults, and what they share: how a place is typed, and how a vault's state reads.
 
+pub(crate) mod account_files;
 pub(crate) mod add_library;
 pub(crate) mod add_vault;
 pub(crate) mod continued;

@@ -118,6 +118,7 @@ async fn rehearse_vaults(
     }
 
     // Settings may have changed while no node ran, so the vaults get them as they get everything else.
+    super::account_files::read_settings(node).await;
     if !groups.is_empty() {
         update_account_files(node, Effort::IfDue, super::waiting::ACCOUNT_FILE_WAIT).await;
     }

@@ -203,7 +203,7 @@ impl RemoveVault {
 
         // A recovery must not miss an album that was taken out of a library.
         let wait = super::waiting::ACCOUNT_FILE_WAIT;
-        node::vaults::update_account_files(node, node::vaults::Effort::IfDue, wait).await;
+        super::account_files::update_account_files(node, node::vaults::Effort::IfDue, wait).await;
 
         let who = match &removals[..] {
             _ if all_albums => "no album uses",

@@ -1,9 +1,10 @@
 //! Waits until an album's vaults have all of this machine, and this machine all of theirs.
 
 use messages::Progress;
-use node::vaults::{Effort, VaultState, VaultStatus, patiently, search_for_own_albums, update_account_files};
+use node::vaults::{Effort, VaultState, VaultStatus, patiently, search_for_own_albums};
 use tokio::time::{Instant, sleep};
 
+use super::account_files::update_account_files;
 use crate::prelude::*;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(30);

@@ -6,7 +6,7 @@ use crdt::id::{AlbumId, BlobHash, VaultId};
 use crdt::shared::Shared;
 
 use super::named::Class;
-use crate::{Action, Engine};
+use crate::{Action, Engine, Event};
 
 /// What a vault has, by its log.
 #[derive(Debug, Default)]

@@ -8,9 +8,10 @@ use tokio::task::JoinSet;
 
 use super::Stubs;
 use super::stored_state::list_image_files;
+use crate::background::keep_running;
 use crate::common::{Stage, blocking};
 use crate::run::{Handle, Node, StoredAlbum, releasing_memory};
-use crate::startup::{keep_running, start_chores};
+use crate::startup::start_chores;
 
 /// A command that has taken so long hardly notices the loading, and the members of the other albums should not wait for its end.
 const PARTIAL_TIME_MAX: Duration = Duration::from_secs(5);

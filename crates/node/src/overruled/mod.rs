@@ -2,8 +2,8 @@
 //! were replaced while somebody worked on them. [`crdt::overruled`] finds all three. Edits that can be merged are merged
 //! first (`merging`), so that nobody is told of a conflict which ends by itself.
 //!
-//! An edit that has seen all others costs one quick test. Any other wakes a task, which waits for the end of the sync and then reads
-//! the album off the loop. `record` remembers what was found and told, also across a restart.
+//! An edit that has seen all others costs one quick test. Any other wakes the merging task of `commands`, which waits for the end of
+//! the sync and then reads the album off the loop. `record` remembers what was found and told, also across a restart.
 
 mod merging;
 mod record;
@@ -20,7 +20,7 @@ use engine::Standing;
 use messages::{Failure, News};
 use tokio::sync::Notify;
 
-pub use self::merging::{Merger, Merging};
+pub use self::merging::Merging;
 pub use self::record::{Channel, NotShown};
 use self::record::{Findings, Record};
 use crate::common::has_quit;
@@ -35,8 +35,6 @@ const QUIET: Duration = Duration::from_millis(700);
 const PAUSE_MAX: Duration = Duration::from_secs(8);
 /// A sync that does not end is reported after this time.
 const SYNC_MAX: Duration = Duration::from_secs(300);
-/// How often a merge is tried again that waits for its original.
-const MERGE_RETRY_PAUSE: Duration = Duration::from_secs(20);
 /// Most turns or restored edits that are written at once, so that the loop stays free.
 const REPAIRS_AT_ONCE: usize = 500;
 
@@ -127,30 +125,21 @@ fn may_have_collided(node: &mut Node, id: AlbumId) -> bool {
     false
 }
 
-/// Runs until the node ends. It begins with a look, since the last run may have ended before it had told the user.
-pub(crate) async fn run(handle: Handle) {
-    // It fails only when the node has ended.
-    let _ = follow_albums(handle).await;
+/// Waits until edits may have collided.
+pub async fn wait_for_change(handle: &Handle) -> Result<(), Failure> {
+    handle.with(|node| node.overruled.wake.clone()).await?.notified().await;
+    Ok(())
 }
 
-async fn follow_albums(handle: Handle) -> Result<(), Failure> {
+/// Writes the repairs that are due, and tells the user what has been overruled since the last call.
+pub async fn repair_and_announce(handle: &Handle) -> Result<(), Failure> {
+    refresh(handle).await?;
+    handle.with(announce).await
+}
+
+/// Waits until the albums are quiet, so that one sync brings one notice.
+pub async fn wait_for_end_of_sync(handle: &Handle) -> Result<(), Failure> {
     let wake = handle.with(|node| node.overruled.wake.clone()).await?;
-    loop {
-        wait_for_end_of_sync(&handle, &wake).await?;
-        let is_merge_waiting = merging::merge_edits(&handle).await?;
-        refresh(&handle).await?;
-        handle.with(announce).await?;
-
-        if is_merge_waiting {
-            // Either a change or the end of the pause is a reason to look again.
-            let _ = tokio::time::timeout(MERGE_RETRY_PAUSE, wake.notified()).await;
-        } else {
-            wake.notified().await;
-        }
-    }
-}
-
-async fn wait_for_end_of_sync(handle: &Handle, wake: &Notify) -> Result<(), Failure> {
     let is_syncing = |node: &mut Node| {
         let mut standings = album_ids(node).into_iter().flat_map(|album| node.engine.standing(&album));
         standings.any(|(_, standing)| standing != Standing::Equal)

@@ -1,6 +1,6 @@
 //! Keeps this computer's [`AccountFile`] up to date in each library.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use crdt::id::Digest;
@@ -12,23 +12,20 @@ use super::files::get;
 use super::sealed::{Sealed as _, split};
 use super::{Effort, Library, Place, Result, Vaults};
 use crate::account::Account;
-use crate::common::blocking;
-use crate::run::{Handle, Node, clock_ms, rest};
+use crate::run::{Handle, Node, clock_ms};
 
 /// The database's space of the [`LastTry`] of each library on a server.
 pub(super) const SPACE: &str = "vault-account-files";
-/// A running node looks this often whether the file should say something else.
-const LOOK_PAUSE: Duration = Duration::from_secs(30);
 /// How long a server is left alone after a try that has worked, and after one that has failed.
 const SERVER_PAUSE_MS: u64 = 24 * 60 * 60_000;
 const SERVER_RETRY_MS: u64 = 30 * 60_000;
 
-/// How the program that runs the node is set up. The node itself cannot read config.toml.
+/// How the program that runs the node is set up.
 #[derive(Clone)]
 pub struct HomeSettings {
     pub file: PathBuf,
-    /// Gives the settings in that file which a vault is to keep; `None` if the file is not understood. Blocks.
-    pub read: fn(&Path) -> Option<SettingValues>,
+    /// Whether the file is that of a household's owner, and this home another person's.
+    pub is_housemate: bool,
     pub is_central_chosen: bool,
 }
 
@@ -41,7 +38,6 @@ struct LastTry {
 }
 
 impl Vaults {
-    /// Until this is called, no account file is written.
     pub fn use_settings(&self, settings: HomeSettings) {
         self.0.lock().home_settings = Some(settings);
     }
@@ -49,12 +45,10 @@ impl Vaults {
     pub fn home_settings(&self) -> Option<HomeSettings> {
         self.0.lock().home_settings.clone()
     }
-}
 
-pub(super) async fn keep_updating(handle: Handle) {
-    loop {
-        rest::sleep_in_step(LOOK_PAUSE).await;
-        Box::pin(update_all(&handle, Effort::IfDue)).await;
+    /// Says which settings the account files are to have. While that is `None`, none is written.
+    pub fn keep_settings(&self, values: Option<SettingValues>) {
+        lock(&self.0).kept_settings = values;
     }
 }
 
@@ -84,8 +78,7 @@ async fn update_all(handle: &Handle, effort: Effort) {
 impl Library {
     /// What this computer's file should say now. `None` if this node cannot tell.
     async fn account_file(&self, handle: &Handle) -> Result<Option<(Account, AccountFile)>> {
-        let Some(HomeSettings { file, read, .. }) = handle.vaults.home_settings() else { return Ok(None) };
-        let Some(settings) = blocking(move || read(&file)).await else { return Ok(None) };
+        let Some(settings) = lock(&handle.vaults.0).kept_settings.clone() else { return Ok(None) };
 
         let library = self.clone();
         let describe = move |node: &mut Node| {

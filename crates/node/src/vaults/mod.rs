@@ -109,6 +109,7 @@ struct Shared {
     key_failures: BTreeMap<VaultId, Failure>,
     searches: own_albums::Searches,
     home_settings: Option<HomeSettings>,
+    kept_settings: Option<SettingValues>,
     /// Held while account files are written or deleted.
     account_turn: Arc<tokio::sync::Mutex<()>>,
     has_started: bool,
@@ -382,8 +383,6 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     Ok(async move {
         let rehearsing = rehearsal::keep_rehearsing(running.0.clone());
         let _rehearsing = AbortOnDropHandle::new(platform::tasks::spawn(rehearsing));
-        let updating = account_upkeep::keep_updating(running.0.clone());
-        let _updating = AbortOnDropHandle::new(platform::tasks::spawn(updating));
 
         while refresh(&running.0).await.is_ok() {
             crate::run::rest::sleep_or_rest(4 * TICK).await;

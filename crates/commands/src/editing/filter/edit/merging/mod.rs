@@ -1,7 +1,7 @@
 //! Merges the edits that members have made of one photo without knowing of each other. `rule.rs` decides what is merged. This file
 //! makes the pictures as `filter --show` does, and `writing.rs` adds them to the album as ordinary edits.
 //!
-//! The node calls [`merge_in_background`] after a sync, before it tells the user of conflicts. `sync` and `online` merge by
+//! [`TASK`] merges after a sync, before the user is told of conflicts. `sync` and `online` merge by
 //! themselves, since their node may end with them.
 
 mod rule;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use crdt::FactId;
 use crdt::fact::Image;
-use futures_util::future::BoxFuture;
+use node::BackgroundTask;
 use node::overruled::Merging;
 
 pub use self::rule::{DueMerge, due_merges};
@@ -25,6 +25,8 @@ use crate::prelude::*;
 
 /// Most photos that one command merges. Until it is written, members see the edits that have won.
 const MERGES_PER_COMMAND_MAX: usize = 100;
+/// How often a merge is tried again that waits for its original.
+const RETRY_PAUSE: Duration = Duration::from_secs(20);
 
 /// A merge that this computer can make.
 struct PlannedMerge {
@@ -49,13 +51,27 @@ struct Outcome {
     is_waiting: bool,
 }
 
-/// The node's [`node::overruled::Merger`].
-pub(crate) fn merge_in_background(node: Handle) -> BoxFuture<'static, Result<bool>> {
-    Box::pin(async move {
-        // The work goes on for as long as the receiver exists.
-        let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);
-        Ok(merge_all(&node, &progress_sender).await?.is_waiting)
-    })
+/// Merges after each sync, until the node ends. It begins with a look, since the last run may have ended before it had told the user.
+pub(crate) const TASK: BackgroundTask =
+    BackgroundTask::Chore(|node| Box::pin(async move { while merge_after_sync(&node).await.is_ok() {} }));
+
+/// Returns when there is a reason to look again. Fails only when the node has ended.
+async fn merge_after_sync(node: &Handle) -> Result<()> {
+    node::overruled::wait_for_end_of_sync(node).await?;
+
+    // The work goes on for as long as the receiver exists.
+    let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);
+    let is_waiting = match Box::pin(merge_all(node, &progress_sender)).await {
+        Ok(outcome) => outcome.is_waiting,
+        Err(failure) => {
+            tracing::info!("edits are merged later: {}", failure.message);
+            true
+        }
+    };
+    node::overruled::repair_and_announce(node).await?;
+
+    let change = node::overruled::wait_for_change(node);
+    if is_waiting { tokio::time::timeout(RETRY_PAUSE, change).await.unwrap_or(Ok(())) } else { change.await }
 }
 
 /// Writes all that the changes of a sync call for: merged edits, and the repairs of `node::overruled`. Returns whether there was
