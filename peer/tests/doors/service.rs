@@ -144,6 +144,31 @@ fn a_service_that_is_removed_and_installed_again_has_its_flags_and_variables() {
     assert_eq!(alice.json(&["service", "install"])["flags"], json!(["--no-lan", "--no-mdns"]));
 }
 
+#[test]
+fn a_damaged_file_is_named_and_not_taken_for_the_unit_of_a_package() {
+    let world = world_with_systemd();
+    let alice = world.home("alice");
+    let _removes = Removes(&alice);
+    alice.ok(&["service", "install"]);
+    let file = world.path("alice/service/launch.json");
+    std::fs::write(&file, "{").unwrap();
+
+    let is_named = |text: &str| text.contains("launch.json is damaged");
+    assert!(is_named(alice.json(&["service"])["problem"].as_str().unwrap()));
+    assert_eq!(alice.json(&["service", "stop"])["state"], "stopped");
+    for action in ["restart", "open"] {
+        let run = alice.run(&["service", action], "");
+        assert!(run.code != 0 && is_named(&run.err), "{run:?}");
+    }
+
+    // A package's unit has no such file.
+    std::fs::remove_file(&file).unwrap();
+    assert!(alice.run(&["service", "restart"], "").err.contains("the unit of a package"));
+
+    std::fs::write(&file, "{").unwrap();
+    assert_eq!(alice.json(&["service", "install"])["state"], "running");
+}
+
 /// A node of its own could still hold the home's lock when the service starts.
 #[test]
 fn installing_makes_the_home_without_a_node_and_refuses_another_folder() {

@@ -101,6 +101,10 @@ impl ServiceFolder {
         self.read_launch_from(LAUNCH_FILE)
     }
 
+    pub(super) fn launch_file(&self) -> PathBuf {
+        self.0.join(LAUNCH_FILE)
+    }
+
     /// `None` removes it.
     pub fn write_launch(&self, launch: Option<&Launch>) -> io::Result<()> {
         self.write_launch_to(LAUNCH_FILE, launch)

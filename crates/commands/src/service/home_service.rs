@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use launcher::{Launcher, Target};
 use platform::dirs::{UserFolders, canonical};
-use platform::service::{Service, Starts};
+use platform::service::{Installed, Service, Starts};
 
 use super::answer::{as_typed, install_line};
 use super::{Launch, ServiceAnswer, ServiceFolder, ServiceReport, ServiceStart, ServiceState};
@@ -28,8 +28,12 @@ pub async fn install(settings: &Settings, album: Option<&str>) -> Result<Service
 /// For a switch, by which nobody can give flags: a service that is installed already keeps those that it has.
 pub async fn switch_on(settings: &Settings) -> Result<ServiceAnswer> {
     let own = HomeService::of(settings);
-    let Ok((service, launch)) = own.service_and_launch() else {
-        return install_and_name_flags(settings, None).await;
+    let (service, launch) = match own.kind()? {
+        Kind::Own(service, launch) => (service, launch),
+        Kind::Damaged(failure) => return Err(failure),
+        Kind::None | Kind::Packaged | Kind::HomeMissing => {
+            return install_and_name_flags(settings, None).await;
+        }
     };
 
     let launch = Launch { program: own_program()?, ..launch };
@@ -93,6 +97,19 @@ pub async fn install_and_name_flags(settings: &Settings, album: Option<&str>) ->
     Err(failure)
 }
 
+/// What kind of service is installed for a home.
+enum Kind<'a> {
+    None,
+    /// The unit of a package. It runs `up` without a keeper, and has no settings of its own.
+    Packaged,
+    /// One that `service install` has made.
+    Own(&'a dyn Service, Launch),
+    /// The same, but the file with its flags cannot be read.
+    Damaged(Failure),
+    /// Only the home would tell which kind it is.
+    HomeMissing,
+}
+
 /// The service of one home, installed or not.
 pub struct HomeService {
     home: PathBuf,
@@ -116,24 +133,33 @@ impl HomeService {
         self.service.is_some() && matches!(self.installed(), Ok(None)) && self.folder.note_once(mark)
     }
 
-    fn installed(&self) -> Result<Option<platform::service::Installed>> {
+    fn installed(&self) -> Result<Option<Installed>> {
         self.service.as_ref().map_or(Ok(None), |service| service.installed()).map_err(failed)
     }
 
-    /// Fails unless the service was installed by `service install`.
-    fn service_and_launch(&self) -> Result<(&dyn Service, Launch)> {
-        let (Some(service), Some(_)) = (&self.service, self.installed()?) else {
-            let hint = "end the calotype that runs here and start it again, or install one: calotype service install";
-            return Err(Failure::new(Code::NotFound, "no service is installed for this home", hint));
-        };
+    fn kind(&self) -> Result<Kind<'_>> {
+        Ok(self.kind_of(self.installed()?.as_ref()))
+    }
 
-        let launch = self.folder.launch().map_err(|_| {
-            let message = "this service is the unit of a package, or its home is not there";
-            let hint =
-                "for the unit, use `systemctl --user restart calotype` or `systemctl --user stop calotype`";
-            Failure::new(Code::NotFound, message, hint)
-        })?;
-        Ok((&**service, launch))
+    fn kind_of(&self, installed: Option<&Installed>) -> Kind<'_> {
+        let (Some(service), Some(_)) = (&self.service, installed) else { return Kind::None };
+
+        match self.folder.launch() {
+            Ok(launch) => Kind::Own(&**service, launch),
+            Err(_) if !self.home.is_dir() => Kind::HomeMissing,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Kind::Packaged,
+            Err(error) => {
+                let message = format!("{} is damaged: {error}", self.folder.launch_file().display());
+                let hint =
+                    "install the service again, with the flags that it had: calotype service install FLAGS";
+                Kind::Damaged(Failure::new(Code::Damaged, message, hint))
+            }
+        }
+    }
+
+    fn missing_home(&self) -> Failure {
+        let message = format!("the home {} is not there", self.home.display());
+        Failure::new(Code::NotFound, message, "if it is on another disk, plug that in")
     }
 
     /// Stores how the node is to be started, and makes the service known to the system.
@@ -177,7 +203,13 @@ impl HomeService {
 
     /// Starts the service again, with the flags and variables that it has. `settings` are those of this command.
     pub async fn restart(&self, settings: &Settings) -> Result<ServiceAnswer> {
-        let (service, mut launch) = self.service_and_launch()?;
+        let (service, mut launch) = match self.kind()? {
+            Kind::Own(service, launch) => (service, launch),
+            Kind::None => return Err(not_installed()),
+            Kind::Packaged => return Err(belongs_to_package()),
+            Kind::Damaged(failure) => return Err(failure),
+            Kind::HomeMissing => return Err(self.missing_home()),
+        };
 
         // An upgrade may have put the program into another folder.
         let program = own_program()?;
@@ -200,11 +232,11 @@ impl HomeService {
 
     /// Ends the service's node. The system starts it again when it next starts its services.
     pub async fn stop(&self) -> Result<ServiceAnswer> {
-        // The unit of a package has no keeper to end.
-        if self.installed()?.is_some() {
-            self.service_and_launch()?;
+        match self.kind()? {
+            Kind::None | Kind::Own(..) | Kind::Damaged(_) => self.end_keeper().await?,
+            Kind::Packaged => return Err(belongs_to_package()),
+            Kind::HomeMissing => return Err(self.missing_home()),
         }
-        self.end_keeper().await?;
 
         let mut answer = self.status().await?;
         if Control::for_home(&self.home).is_reachable().await {
@@ -267,19 +299,15 @@ impl HomeService {
     /// Has the system start the service if it is installed and no node runs, and waits for its node. A node that was started
     /// in another way would lack the service's settings, such as `--no-internet`.
     pub async fn start_if_installed(&self) -> Result<()> {
-        let Some(service) = &self.service else { return Ok(()) };
-        if self.installed()?.is_none() || Control::for_home(&self.home).is_reachable().await {
+        if Control::for_home(&self.home).is_reachable().await {
             return Ok(());
         }
 
-        let launch = match self.folder.launch() {
-            Ok(launch) => launch,
-            // The unit of a package has no settings of its own.
-            Err(_) if self.home.exists() => return Ok(()),
-            Err(_) => {
-                let message = format!("the home {} is not there", self.home.display());
-                return Err(Failure::new(Code::NotFound, message, "if it is on another disk, plug that in"));
-            }
+        let (service, launch) = match self.kind()? {
+            Kind::Own(service, launch) => (service, launch),
+            Kind::None | Kind::Packaged => return Ok(()),
+            Kind::Damaged(failure) => return Err(failure),
+            Kind::HomeMissing => return Err(self.missing_home()),
         };
         if self.folder.keeper().is_none() {
             service.start(&self.keeper_words(&launch.program)?).map_err(failed)?;
@@ -305,6 +333,7 @@ impl HomeService {
             report.next = manager.map(|_| "to keep calotype running: calotype service install".to_owned());
             return Ok(report);
         };
+        let kind = self.kind_of(Some(&installed));
         (report.installed, report.place) = (true, Some(installed.place));
         report.launcher =
             self.launcher().and_then(|launcher| Some(launcher.installed_at()?.display().to_string()));
@@ -313,31 +342,33 @@ impl HomeService {
             Starts::AtLogin => ServiceStart::Login,
             Starts::Never => ServiceStart::Never,
         });
-        match self.folder.launch() {
-            Ok(launch) => {
-                (report.program, report.log) =
-                    (Some(launch.program), Some(self.folder.log().display().to_string()));
+        let is_damaged = matches!(kind, Kind::Damaged(_));
+        match kind {
+            Kind::Own(_, launch) => {
+                report.program = Some(launch.program);
+                report.log = Some(self.folder.log().display().to_string());
             }
-            // The unit of a package runs `up` without a keeper.
-            Err(_) if Control::for_home(&self.home).is_reachable().await => {
-                report.state = ServiceState::Running
+            Kind::Packaged if Control::for_home(&self.home).is_reachable().await => {
+                report.state = ServiceState::Running;
             }
-            Err(_) => {}
+            Kind::Damaged(failure) => report.problem = Some(failure.message),
+            Kind::None | Kind::Packaged | Kind::HomeMissing => {}
         }
         let is_moved = report.program.as_ref().is_some_and(|program| !Path::new(program).exists());
         if is_moved {
             report.problem = Some("its program was moved or deleted, so it cannot start again".to_owned());
         }
         let is_down = is_moved || report.state == ServiceState::Stopped;
-        report.next = if installed.starts == Starts::Never || (is_down && report.program.is_none()) {
-            Some(format!("to mend that: {}", install_line(&self.flags())))
-        } else if is_down {
-            Some("to start it again: calotype service restart".to_owned())
-        } else {
-            installed
-                .to_start_at_boot
-                .map(|command| format!("to keep it running while you are logged out: {command}"))
-        };
+        report.next =
+            if installed.starts == Starts::Never || is_damaged || (is_down && report.program.is_none()) {
+                Some(format!("to mend that: {}", install_line(&self.flags())))
+            } else if is_down {
+                Some("to start it again: calotype service restart".to_owned())
+            } else {
+                installed
+                    .to_start_at_boot
+                    .map(|command| format!("to keep it running while you are logged out: {command}"))
+            };
         Ok(report)
     }
 
@@ -415,6 +446,16 @@ async fn wait_until(is_true: impl Fn() -> bool) -> bool {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     false
+}
+
+fn not_installed() -> Failure {
+    let hint = "end the calotype that runs here and start it again, or install one: calotype service install";
+    Failure::new(Code::NotFound, "no service is installed for this home", hint)
+}
+
+fn belongs_to_package() -> Failure {
+    let hint = "use `systemctl --user restart calotype` or `systemctl --user stop calotype`";
+    Failure::new(Code::NotFound, "this service is the unit of a package", hint)
 }
 
 fn failed(error: io::Error) -> Failure {
