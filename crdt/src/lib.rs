@@ -70,6 +70,7 @@
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
 //! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `carry`, `overruled`, `held`, `since`, `inspect` |
+//! | writing the work of a revoked device again | [`revoked_work`] |
 //! | an album that goes on under another owner | `succession` |
 //! | comparing two copies | `sync`, [`tree`] |
 
@@ -96,6 +97,7 @@ pub mod op;
 pub mod overruled;
 mod packed;
 pub mod purge;
+pub mod revoked_work;
 mod rights;
 pub mod story;
 pub mod succession;

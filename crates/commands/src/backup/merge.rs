@@ -12,7 +12,7 @@ use crate::common::covering;
 use crate::common::held_work::HeldWork;
 use crate::common::holders::device_name;
 use crate::extension::AddedFlags;
-use crate::people::held::revoked_work::RevokedWork;
+use crate::people::held::revoked_work;
 use crate::prelude::*;
 use crate::settings::restoring;
 
@@ -229,7 +229,7 @@ impl Merged {
             commands.retain(|command| is_in_use && counts_in_backup(command));
 
             // A thief may have made the backup too, so nothing is named, and nobody is let in.
-            let work = RevokedWork::choose(node, ours, &commands, &BTreeSet::new());
+            let work = revoked_work::choose(node, ours, &commands, &BTreeSet::new());
             let still_shown = work.purged_files.iter().flat_map(|file| ours.images_of_blob(file));
             let still_shown: Vec<String> = still_shown.map(|view| view.name).collect();
             Ok::<_, Failure>((work, still_shown))
@@ -237,7 +237,7 @@ impl Merged {
         let (work, still_shown) = node.read_snapshot(choose).await??;
         self.not_purged.extend(still_shown);
 
-        let repeated = work.repeat(node).await?;
+        let repeated = revoked_work::repeat(node, id, work).await?;
         self.added_again += repeated.added;
         self.trashed_again += repeated.trashed;
         self.removed_again.extend(repeated.lowered.iter().map(|member| format!("{member} in {name}")));

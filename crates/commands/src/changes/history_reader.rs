@@ -6,6 +6,7 @@
 //! author had no right to it: it is kept, but has no effect.
 
 use crdt::history::{Command, Deed, Entry, Held, HeldReason};
+use crdt::revoked_work::open_commands;
 use crdt::story::HistoryNames;
 use crdt::undo::Removals;
 use crdt::{FactId, Found};
@@ -13,7 +14,6 @@ use node::view::ambiguous_name_failure;
 
 use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
 use crate::changes::notes::Notes;
-use crate::changes::open_held::open_commands;
 use crate::changes::summaries::{self, Summary};
 use crate::prelude::*;
 use crate::selection::image_choice::{files_ever_named, removed_image_named};

@@ -1,11 +1,9 @@
 //! What replies say about the work of the user's revoked computers that does not count yet.
 
-use crdt::HeldCommand;
-use crdt::history::HeldReason;
 use crdt::member_ops::{RoleChange, member_op_id};
+use crdt::revoked_work::{is_revoked_work_of, open_commands};
 
 use crate::arguments::offered_line::{flag_with_value, offered_line};
-use crate::changes::open_held::open_commands;
 use crate::prelude::*;
 
 /// Such work in one album.
@@ -17,11 +15,6 @@ pub(crate) struct HeldWork {
     pub images: u64,
 }
 
-/// Whether a command is this user's, and is on hold because its computer was revoked.
-pub(crate) fn is_own_revoked(node: &Snapshot, command: &HeldCommand) -> bool {
-    Some(command.user) == node.user() && command.reason == HeldReason::Revoked
-}
-
 impl HeldWork {
     pub(crate) fn all(node: &Snapshot) -> Vec<Self> {
         node::albums::Inventory::of(node).albums().filter_map(|album| Self::of(node, album)).collect()
@@ -29,8 +22,9 @@ impl HeldWork {
 
     /// `None` if the album has no such work.
     pub(crate) fn of(node: &Snapshot, album: &Album) -> Option<Self> {
+        let user = node.user()?;
         let mut commands = open_commands(album);
-        commands.retain(|command| is_own_revoked(node, command));
+        commands.retain(|command| is_revoked_work_of(user, command));
 
         (!commands.is_empty()).then(|| HeldWork {
             album: album.name().to_owned(),

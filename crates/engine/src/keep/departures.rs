@@ -4,17 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crdt::fact::{Fact, Role};
+use crdt::fact::{Fact, OWNERS_QUIT_LINE, QUIT_LINE, Role};
 use crdt::id::{ActorId, AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use crdt::op::Op;
 use crdt::{Album, ChatLine};
 
 use crate::Engine;
-
-/// The text of a quit line. It is a part of the protocol, and people with older programs read it as it is.
-pub const QUIT_LINE: &str = "I have quit this album. Please remove me from its members.";
-/// The owner's quit line. Older programs learn of a deletion only by this.
-pub const OWNERS_QUIT_LINE: &str = "I have deleted this album. Keep your copy if you like.";
 
 /// The live quit lines of present members.
 pub fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {

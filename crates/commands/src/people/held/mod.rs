@@ -11,12 +11,11 @@ use clap::Subcommand;
 use crdt::HeldCommand;
 use crdt::history::HeldReason;
 use crdt::id::HeaderHash;
+use crdt::revoked_work::{RevokedWork, gives_access, is_named, is_repeatable, open_commands};
 use store::Write;
 
-use self::revoked_work::{RevokedWork, gives_access, is_repeatable};
 use crate::changes::effects::Effect;
 use crate::changes::history_reader::HistoryReader;
-use crate::changes::open_held::open_commands;
 use crate::changes::overruled::OverruledWork;
 use crate::common::held_work::LostInvitation;
 use crate::prelude::*;
@@ -251,16 +250,17 @@ impl Acceptance {
 
         // Other members need not repeat anything, since the owner can release their work.
         let own_commands = if own_role == Role::Owner { chosen } else { &[] };
-        let own_work = RevokedWork::choose(node, album, own_commands, named);
+        let own_work = revoked_work::choose(node, album, own_commands, named);
         let mut only_by_id = own_work.only_by_id.clone();
 
+        let paused = revoked_work::paused_in(node, album.id());
         let mut released = Vec::new();
         for command in chosen.iter().filter(|command| command.accept.is_some_and(|needed| needed <= own_role))
         {
             let may_admit_a_thief = command.reason == HeldReason::Revoked
-                && album.held_changes(command).iter().any(|change| gives_access(node, album, change));
+                && album.held_changes(command).iter().any(|change| gives_access(album, &paused, change));
 
-            if may_admit_a_thief && !revoked_work::is_named(command, named) {
+            if may_admit_a_thief && !is_named(command, named) {
                 only_by_id.push(command.id);
             } else {
                 released.push(command);
@@ -300,7 +300,7 @@ impl Held {
         };
         let (id, mut list, chosen, Acceptance { accepts, own_work, .. }) = node.read_snapshot(plan).await??;
 
-        own_work.repeat(node).await?;
+        revoked_work::repeat(node, id, own_work).await?;
         let durable = node.with(move |node| edit_by(node, Origin::Person, id, accepts, Vec::new())).await??;
         wait_until_stored(durable).await?;
 

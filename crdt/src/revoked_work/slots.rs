@@ -3,13 +3,15 @@
 //! Facts that say something about the same thing, such as all captions of one photo, share a *slot*. A repeated fact keeps the time
 //! that it stated at first. So it is recognised later, and does not outrank what was decided in the meantime.
 
-use crdt::note::{Field, YES};
-use crdt::{FactId, HeldChange};
+use std::collections::BTreeMap;
 
-use crate::prelude::*;
+use crate::fact::{Fact, OWNERS_QUIT_LINE, QUIT_LINE};
+use crate::id::{BlobHash, UserId};
+use crate::note::{Field, YES};
+use crate::{Album, FactId, HeldChange};
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Slot {
+pub(super) enum Slot {
     Entry(BlobHash),
     Preview(BlobHash),
     Stars(BlobHash),
@@ -23,7 +25,7 @@ pub(crate) enum Slot {
 
 /// The slot of a fact, and the time that it states. `None` for what is never repeated, because a thief could destroy or leak an
 /// album with it: purges, the trash's expiry, deleting and quitting, vaults and links.
-pub(crate) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
+pub(super) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
     Some(match fact {
         Fact::Image(image) => (Slot::Entry(image.hash), image.at),
         Fact::Preview { image, at, .. } => (Slot::Preview(*image), *at),
@@ -33,7 +35,7 @@ pub(crate) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
             Field::Comment => (Slot::Remark(note.image, note.at, note.value.clone()?), note.at),
             field => (Slot::Note(note.image, field, note.key.clone()), note.at),
         },
-        Fact::Chat { text, .. } if text == engine::QUIT_LINE || text == engine::OWNERS_QUIT_LINE => {
+        Fact::Chat { text, .. } if text == QUIT_LINE || text == OWNERS_QUIT_LINE => {
             return None;
         }
         Fact::Chat { text, at } => (Slot::Remark(None, *at, text.clone()), *at),
@@ -45,7 +47,7 @@ pub(crate) fn slot_of(fact: &Fact) -> Option<(Slot, u64)> {
 }
 
 /// The photo whose shown picture a change chooses.
-pub(crate) fn edited_photo(change: &HeldChange) -> Option<BlobHash> {
+pub(super) fn edited_photo(change: &HeldChange) -> Option<BlobHash> {
     match &change.fact {
         Fact::Note(note) if note.field == Field::Top && !change.is_removal => note.image,
         _ => None,
@@ -53,7 +55,7 @@ pub(crate) fn edited_photo(change: &HeldChange) -> Option<BlobHash> {
 }
 
 /// Whether a fact only says how its own command came about, and so would be wrong in another one.
-pub(crate) fn is_about_its_command(fact: &Fact) -> bool {
+pub(super) fn is_about_its_command(fact: &Fact) -> bool {
     match fact {
         Fact::Note(note) => note.field == Field::Source && note.value.as_deref() == Some(YES),
         Fact::Accept { .. } | Fact::Opaque { .. } => true,
@@ -62,15 +64,16 @@ pub(crate) fn is_about_its_command(fact: &Fact) -> bool {
 }
 
 /// The facts that count in an album or once did, each with its time, for the slots of some held changes.
-pub(crate) struct Rivals<'a> {
+pub(super) struct Rivals<'a> {
     album: &'a Album,
     by_slot: BTreeMap<Slot, Vec<(FactId, u64)>>,
     purges: BTreeMap<BlobHash, Vec<FactId>>,
 }
 
 impl<'a> Rivals<'a> {
-    /// `user` is the author of the changes. It reads the whole album.
-    pub(crate) fn of(album: &'a Album, user: Option<UserId>, changes: &[HeldChange]) -> Self {
+    /// The changes have to be those of one user. It reads the whole album.
+    pub(super) fn of(album: &'a Album, changes: &[HeldChange]) -> Self {
+        let user = changes.first().and_then(|change| album.author_of(&change.op));
         let slots = changes.iter().filter_map(|change| slot_of(&change.fact));
         let mut by_slot: BTreeMap<Slot, Vec<_>> = slots.map(|(slot, _)| (slot, Vec::new())).collect();
 
@@ -94,7 +97,7 @@ impl<'a> Rivals<'a> {
     }
 
     /// Whether a held fact has been repeated already, or something else was decided without the revoked computer.
-    pub(crate) fn is_outdated(&self, change: &HeldChange) -> bool {
+    pub(super) fn is_outdated(&self, change: &HeldChange) -> bool {
         let album = self.album;
         let Some((slot, held_at)) = slot_of(&change.fact) else { return true };
         let is_unseen = |id: &FactId| !album.sees(&change.op, &id.header);
@@ -113,7 +116,7 @@ impl<'a> Rivals<'a> {
     }
 
     /// Whether this user has written a held fact again, knowing of it.
-    pub(crate) fn is_repeated_by(&self, user: UserId, change: &HeldChange) -> bool {
+    pub(super) fn is_repeated_by(&self, user: UserId, change: &HeldChange) -> bool {
         let album = self.album;
         let rivals = slot_of(&change.fact).and_then(|(slot, _)| self.by_slot.get(&slot));
 
@@ -126,7 +129,7 @@ impl<'a> Rivals<'a> {
 
     /// Whether a held edit of a photo would replace one that the revoked computer had not seen. A repeated choice of a picture has
     /// seen all others, so it would not merge with that edit, and could uncover what that has hidden.
-    pub(crate) fn is_edited_meanwhile(&self, change: &HeldChange) -> bool {
+    pub(super) fn is_edited_meanwhile(&self, change: &HeldChange) -> bool {
         let Some((slot, held_at)) = slot_of(&change.fact) else { return false };
         let rivals = self.by_slot.get(&slot).into_iter().flatten();
         let unseen: Vec<_> = rivals.filter(|(id, _)| !self.album.sees(&change.op, &id.header)).collect();
@@ -146,7 +149,7 @@ impl<'a> Rivals<'a> {
 
     /// The live fact that a held removal means: the one that it names, or the repetition of that. `None` if somebody has removed
     /// it already, so that what was restored since stays.
-    pub(crate) fn target_of(&self, removal: &HeldChange) -> Option<FactId> {
+    pub(super) fn target_of(&self, removal: &HeldChange) -> Option<FactId> {
         let album = self.album;
         if album.is_valid(&removal.id.header) == Some(true) {
             return Some(removal.id).filter(|id| album.is_fact_live(id));

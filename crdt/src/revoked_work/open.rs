@@ -1,17 +1,18 @@
 //! Tells the held commands that wait for an accept from those whose author has written them again.
 
-use crdt::history::HeldReason;
-use crdt::id::HeaderHash;
-use crdt::{HeldChange, HeldCommand};
+use std::collections::BTreeSet;
 
-use super::held_slots::{Rivals, is_about_its_command};
-use crate::prelude::*;
+use super::slots::{Rivals, is_about_its_command};
+use crate::fact::Fact;
+use crate::history::HeldReason;
+use crate::id::{HeaderHash, UserId};
+use crate::{Album, HeldChange, HeldCommand};
 
 /// The commands on hold that still have something to give, the newest first.
 ///
 /// A member who has merged a backup cannot mark their held ops as settled, as the owner does. Accepting those would double their
 /// comments, and bring back the photos that they have removed since.
-pub(crate) fn open_commands(album: &Album) -> Vec<HeldCommand> {
+pub fn open_commands(album: &Album) -> Vec<HeldCommand> {
     let mut commands = album.held();
 
     let revoked = commands.iter().filter(|command| command.reason == HeldReason::Revoked);
@@ -28,7 +29,7 @@ pub(crate) fn open_commands(album: &Album) -> Vec<HeldCommand> {
 fn repeated_commands(album: &Album, user: UserId, held: &[HeldCommand]) -> BTreeSet<HeaderHash> {
     let commands: Vec<&HeldCommand> = held.iter().filter(|command| command.user == user).collect();
     let changes: Vec<Vec<HeldChange>> = commands.iter().map(|command| album.held_changes(command)).collect();
-    let rivals = Rivals::of(album, Some(user), &changes.concat());
+    let rivals = Rivals::of(album, &changes.concat());
 
     let mut repeated = BTreeSet::new();
     let mut replaced_facts = BTreeSet::new();
