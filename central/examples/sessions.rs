@@ -237,8 +237,11 @@ fn main() -> Result<()> {
             no_mdns: true,
             ready_file: Some(ready.into()),
             verbose: 0,
+            allow: None,
+            allow_everybody: false,
         };
-        return Ok(runtime.block_on(cli::run(args))?);
+        let admission = central::admin::Admission::of(&args, Path::new(data))?;
+        return Ok(runtime.block_on(cli::run(args, admission))?);
     }
     let number = |index: usize, default: u64| args.get(index).map_or(Ok(default), |text| text.parse());
     let (sessions, seconds) = (number(0, 10_000)?, number(1, 5)?.max(1));

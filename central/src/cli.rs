@@ -8,7 +8,6 @@ use platform::signals::Signals;
 use serde::Serialize;
 
 use crate::admin::Admission;
-use crate::allow::AllowChoice;
 use crate::embedded::{JoinError, default_dir};
 use crate::folder::{FolderError, remove_if_there, write_whole};
 use crate::lan::{Announcement, Lan};
@@ -45,6 +44,13 @@ pub struct Args {
     /// Say more on stderr (-vv: everything); CALOTYPE_LOG takes precedence
     #[arg(short, long, action = clap::ArgAction::Count)]
     pub verbose: u8,
+    /// Admit only the account names in this file, one on each line. Changes to the file take effect within seconds, and
+    /// the data folder remembers its path
+    #[arg(long, value_name = "FILE")]
+    pub allow: Option<PathBuf>,
+    /// Forget the file of an earlier --allow, so that anybody can have an account again
+    #[arg(long, conflicts_with = "allow")]
+    pub allow_everybody: bool,
 }
 
 /// Why the command ended, if not by a signal.
@@ -85,12 +91,7 @@ struct Ready {
 }
 
 /// Serves until SIGTERM or SIGINT.
-pub async fn run(args: Args) -> Result<(), RunError> {
-    run_admitting(args, Admission(AllowChoice::AsBefore)).await
-}
-
-/// Like [`run`], with the flags that say who may have an account.
-pub async fn run_admitting(args: Args, admission: Admission) -> Result<(), RunError> {
+pub async fn run(args: Args, admission: Admission) -> Result<(), RunError> {
     // Signals are caught before anything else, so that none ends the process halfway through the start.
     let mut stop_signal = Signals::listen(Signals::STOP)?;
     if let Some(file) = &args.ready_file {

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use central::admin::{self, AdminError, Admission, ErrorCode, Report, Task};
-use central::cli::{Args, log_to_stderr, run_admitting};
-use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use central::cli::{self, Args, log_to_stderr};
+use clap::{Parser, Subcommand};
 use serde::Serialize;
 
 /// Run a central server: it introduces peers to each other and keeps no album
@@ -14,7 +14,6 @@ use serde::Serialize;
 #[command(
     name = "calotype-central",
     version,
-    args = admin::allow_flags(),
     args_conflicts_with_subcommands = true,
     after_help = "Example:
   calotype-central --listen 0.0.0.0:7440 --data ~/central --allow ~/members.txt
@@ -57,8 +56,7 @@ fn main() -> anyhow::Result<ExitCode> {
 }
 
 fn run() -> anyhow::Result<ExitCode> {
-    let line = Cli::command().get_matches();
-    let Cli { args, json, command } = Cli::from_arg_matches(&line)?;
+    let Cli { args, json, command } = Cli::parse();
     log_to_stderr(args.verbose);
     let runtime = tokio::runtime::Runtime::new()?;
 
@@ -67,9 +65,9 @@ fn run() -> anyhow::Result<ExitCode> {
         Some(Command::Words { data }) => data.map_or_else(default_folder, Ok).and_then(admin::key_words),
         None => {
             let folder = args.data.clone().map_or_else(central::embedded::default_dir, Ok)?;
-            match Admission::of_line(&line, &folder) {
+            match Admission::of(&args, &folder) {
                 Ok(admission) => {
-                    runtime.block_on(run_admitting(args, admission))?;
+                    runtime.block_on(cli::run(args, admission))?;
                     return Ok(ExitCode::SUCCESS);
                 }
                 Err(error) => Err(error),

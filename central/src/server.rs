@@ -192,7 +192,6 @@ fn open_folder(data_dir: PathBuf, allow_choice: AllowChoice) -> Result<OpenedFol
     let identity = Identity::load_or_create(&folder)?;
     let (store, password_secret, rows) = Store::open(&folder.file(DATABASE))?;
     let (mut registry, left_out) = Registry::load(rows);
-    registry.insert_member_ops(&store.member_ops()?);
     // Invitation codes expire by this clock. A time before 1970 counts as 1970: then the codes in the database stay valid.
     registry.set_clock(wall_clock_ms().unwrap_or_default());
     if left_out > 0 {

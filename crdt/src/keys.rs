@@ -33,6 +33,8 @@ pub enum Domain {
     VaultLog,
     /// A guest's wish to be let in, signed by the key of an invitation link.
     VaultClaim,
+    /// The naming of an album's heir, signed by the owner's root.
+    HandOver,
 }
 
 impl Domain {
@@ -49,6 +51,7 @@ impl Domain {
             Domain::Stage => "calotype 1 stage\n",
             Domain::VaultLog => "calotype 1 vault log\n",
             Domain::VaultClaim => "calotype 1 vault claim\n",
+            Domain::HandOver => "calotype 1 hand-over\n",
         }
     }
 
@@ -93,26 +96,16 @@ impl KeyPair {
 
     /// Signs `domain ‖ bytes`.
     pub fn sign(&self, domain: Domain, bytes: &[u8]) -> Signature {
-        self.sign_message(&domain.message(bytes))
-    }
-
-    /// Signs a message that begins with a domain of its own. [`Domain`] was released as it is, and cannot gain one.
-    pub(crate) fn sign_message(&self, message: &[u8]) -> Signature {
-        Signature(self.0.sign(message).to_bytes())
+        Signature(self.0.sign(&domain.message(bytes)).to_bytes())
     }
 }
 
 /// Whether `signature` over `domain ‖ bytes` is `key`'s. Always the strict rule (`verify_strict`: canonical
 /// encodings, no small-order keys), never a batch, so that all peers agree on every signature.
 pub fn verify(key: &PublicKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
-    verify_message(key, &domain.message(bytes), signature)
-}
-
-/// The same for what [`KeyPair::sign_message`] has signed.
-pub(crate) fn verify_message(key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
     let Ok(key) = VerifyingKey::from_bytes(&key.0) else { return false };
     let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
-    key.verify_strict(message, &signature).is_ok()
+    key.verify_strict(&domain.message(bytes), &signature).is_ok()
 }
 
 /// The X25519 form of an Ed25519 public key, by which others seal messages for its holder. `None` where the bytes are

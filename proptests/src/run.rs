@@ -44,21 +44,6 @@ pub fn run(scenario: &Scenario) -> Result<Report, String> {
     })
 }
 
-/// Runs a scenario like [`run`], and returns the world as it is at the end.
-///
-/// # Errors
-/// As [`run`].
-pub fn run_to_world(scenario: &Scenario) -> Result<(World, Vec<AlbumId>), String> {
-    catch_panic(|| {
-        let mut run = Run::new(scenario.seed);
-        for step in &scenario.steps {
-            run.run_step(step);
-        }
-        run.finish();
-        (run.world, run.albums)
-    })
-}
-
 /// Calls `body`. If it panics, returns the panic's message instead of printing it.
 fn catch_panic<T>(body: impl FnOnce() -> T) -> Result<T, String> {
     thread_local! {

@@ -1,23 +1,22 @@
-//! What an operator does besides serving: the subcommands `accounts`, `health` and `backup`, and the flags for the allow list.
+//! What an operator does besides serving: the subcommands `accounts`, `health` and `backup`, and the check of the allow list.
 //! `calotype-central` and `calotype central` both take them from here, so that the two programs agree.
 //!
 //! The subcommands only read the data folder, and work while the central runs. Nothing here prints: the program prints the
 //! [`Report`] or the [`AdminError`].
 
 mod accounts;
+mod admission;
 mod backup;
-mod flags;
 mod health;
 
 use std::path::{Path, PathBuf};
 
-use clap::{ArgMatches, FromArgMatches as _, Subcommand as _};
 use serde::Serialize;
 
 use crate::identity::read_fingerprint;
 use crate::tls::Fingerprint;
 
-pub use flags::{Admission, allow_flags};
+pub use admission::Admission;
 
 /// A subcommand for operators.
 #[derive(Debug, clap::Subcommand)]
@@ -56,16 +55,6 @@ pub enum Task {
 }
 
 impl Task {
-    /// The subcommands, to be added to a parser.
-    pub fn subcommands() -> Vec<clap::Command> {
-        Self::augment_subcommands(clap::Command::new("central")).get_subcommands().cloned().collect()
-    }
-
-    /// The task that a parsed line names, if it names one.
-    pub fn of_line(line: &ArgMatches) -> Option<Self> {
-        Self::from_arg_matches(line).ok()
-    }
-
     /// Does the task. `default_folder` is called if the task needs a data folder and none was named.
     pub async fn run(
         self,

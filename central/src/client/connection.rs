@@ -26,8 +26,7 @@ use crate::limits::{
     CLIENT_ANSWER_DEADLINE, CLIENT_KEEPALIVE, CLIENT_PUSHES_MAX, CLIENT_REQUESTS_MAX, FRAME_BYTES_MAX,
 };
 use crate::proto::{
-    Answer, Ask, Code, Failure, FromCentral, HelloOk, MemberOpsAsk, MemberOpsRequest, NO_HINT, Nonce, Push,
-    Request, VERSION, to_json,
+    Answer, Ask, Code, Failure, FromCentral, HelloOk, NO_HINT, Nonce, Push, Request, VERSION,
 };
 
 /// For each request without an answer yet, by its id: where to send the answer.
@@ -119,24 +118,7 @@ impl Inner {
 
     /// Like [`Inner::send_request`], for a caller that holds `turn`.
     pub(super) async fn send_request_in_turn<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, ClientError> {
-        self.exchange(|id| Request { id, ask }.encode()).await
-    }
-
-    /// Like [`Inner::send_request`], for a request that [`Ask`] has no variant for.
-    pub(super) async fn send_about_member_ops<T: DeserializeOwned>(
-        &self,
-        ask: MemberOpsAsk,
-    ) -> Result<T, ClientError> {
-        let _shared_turn = self.turn.read().await;
-        self.exchange(|id| to_json(&MemberOpsRequest { id, ask })).await
-    }
-
-    /// `encode` writes the request with the id that it is given.
-    async fn exchange<T: DeserializeOwned>(
-        &self,
-        encode: impl FnOnce(u64) -> Vec<u8>,
-    ) -> Result<T, ClientError> {
-        let answer = timeout(CLIENT_ANSWER_DEADLINE, self.send_and_wait(encode))
+        let answer = timeout(CLIENT_ANSWER_DEADLINE, self.send_and_wait(ask))
             .await
             .map_err(|_| ClientError::Timeout { address: self.address.clone() })??;
         // The outer error is an unreadable answer, the inner one a refusal.
@@ -146,10 +128,10 @@ impl Inner {
             .map_err(ClientError::Refused)
     }
 
-    async fn send_and_wait(&self, encode: impl FnOnce(u64) -> Vec<u8>) -> Result<Answer, ClientError> {
+    async fn send_and_wait(&self, ask: Ask) -> Result<Answer, ClientError> {
         let _permit = self.request_permits.acquire().await.map_err(|_| self.connection_lost())?;
         let id = self.next_request_id.fetch_add(1, Ordering::Relaxed);
-        let bytes = encode(id);
+        let bytes = Request { id, ask }.encode();
         if bytes.len() > FRAME_BYTES_MAX {
             let message = format!("a request of {} bytes is too long for the central", bytes.len());
             return Err(Failure::new(Code::Usage, message, NO_HINT).into());

@@ -32,7 +32,7 @@ impl Client {
     }
 
     /// Like [`Client::mailbox_open`], with the number that the mailbox should have. It gets another number if that one
-    /// is taken, or if the central is too old to know such wishes.
+    /// is taken.
     pub async fn mailbox_open_at(
         &self,
         number: Option<u32>,
@@ -45,20 +45,7 @@ impl Client {
         Ok(self.0.send_request::<MailboxOpenOk>(ask).await?.number)
     }
 
-    /// Like [`Client::mailbox_open`], for a code that invites several people to an album. An old central does not know
-    /// such codes, and says in its answer that the mailbox is for one person.
-    pub async fn mailbox_open_for(
-        &self,
-        uses: u32,
-        album: AlbumId,
-        boxes: Vec<SealedBox>,
-        ttl_ms: u64,
-    ) -> Result<MailboxOpenOk, ClientError> {
-        let any_number = None;
-        self.mailbox_open_for_at(any_number, uses, album, boxes, ttl_ms).await
-    }
-
-    /// As [`Client::mailbox_open_for`], with the number that the mailbox should have.
+    /// Like [`Client::mailbox_open_at`], for a code that invites several people to an album.
     pub async fn mailbox_open_for_at(
         &self,
         number: Option<u32>,

@@ -1,20 +1,19 @@
-//! The requests of [`Client`] by which members pass on the signed ops about an album's members. An older central refuses them, so
-//! they are only for one whose answer to `albums` has summaries.
+//! The requests of [`Client`] by which members pass on the signed ops about an album's members.
 
 use crdt::id::AlbumId;
 use crdt::member_ops::UncheckedOp;
 
 use super::{Client, ClientError};
 use crate::limits::CLIENT_PAGES_MAX;
-use crate::proto::{MemberOpsAsk, MemberOpsPage, MemberOpsPutOk, count_fitting};
+use crate::proto::{Ask, MemberOpsPage, MemberOpsPutOk, count_fitting};
 
 impl Client {
     /// The ops about an album's members, without the first `from` of them. Nothing of it is checked.
     pub async fn member_ops(&self, album: AlbumId, from: usize) -> Result<Vec<UncheckedOp>, ClientError> {
         let mut ops = Vec::new();
         for _ in 0..CLIENT_PAGES_MAX {
-            let ask = MemberOpsAsk::MemberOps { album, from: from.saturating_add(ops.len()) };
-            let page: MemberOpsPage = self.0.send_about_member_ops(ask).await?;
+            let ask = Ask::MemberOps { album, from: from.saturating_add(ops.len()) };
+            let page: MemberOpsPage = self.0.send_request(ask).await?;
 
             let is_last = !page.more || page.ops.is_empty();
             ops.extend(page.ops);
@@ -34,9 +33,9 @@ impl Client {
         let mut are_all_stored = true;
         while !ops.is_empty() {
             let count = count_fitting(ops.iter()).max(1);
-            let ask = MemberOpsAsk::MemberOpsPut { album, ops: ops.drain(..count).collect() };
+            let ask = Ask::MemberOpsPut { album, ops: ops.drain(..count).collect() };
 
-            are_all_stored &= self.0.send_about_member_ops::<MemberOpsPutOk>(ask).await?.stored;
+            are_all_stored &= self.0.send_request::<MemberOpsPutOk>(ask).await?.stored;
         }
         Ok(are_all_stored)
     }

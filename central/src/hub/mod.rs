@@ -22,7 +22,6 @@ use tokio::time::Instant;
 
 use self::state::State;
 use self::writer::PlannedChange;
-pub(crate) use self::writer::Write;
 use crate::account_log::AccountLog;
 use crate::password::Setup;
 use crate::registry::Registry;

@@ -10,7 +10,6 @@
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use crdt::member_ops::MemberOp;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{Core, Hub, RunState, stop_central};
@@ -23,15 +22,8 @@ use crate::store::{Store, StoreError};
 /// If another program has locked the database, after how many milliseconds a client should try its change again.
 const BUSY_RETRY_MS: u64 = 5_000;
 
-/// What the thread writes in one transaction.
-pub(crate) enum Write {
-    Change(Change),
-    /// [`Change`] was released without a variant for these.
-    MemberOps(Vec<Arc<MemberOp>>),
-}
-
 /// Decides by the current registry what to write, if anything.
-type Plan = Box<dyn FnOnce(&Registry) -> Result<Option<Write>, Failure> + Send>;
+type Plan = Box<dyn FnOnce(&Registry) -> Result<Option<Change>, Failure> + Send>;
 
 /// A change on its way to the writer thread.
 pub(super) struct PlannedChange {
@@ -64,13 +56,8 @@ impl Hub {
         by: SessionId,
         plan: impl FnOnce(&Registry) -> Result<Option<Change>, Failure> + Send + 'static,
     ) -> Result<usize, Failure> {
-        self.write(by, Box::new(|registry| Ok(plan(registry)?.map(Write::Change)))).await
-    }
-
-    /// As [`Hub::make_change`], for any kind of write.
-    pub(crate) async fn write(&self, by: SessionId, plan: Plan) -> Result<usize, Failure> {
         let (reply, reply_receiver) = oneshot::channel();
-        let planned_change = PlannedChange { by, plan, reply };
+        let planned_change = PlannedChange { by, plan: Box::new(plan), reply };
         self.planned_changes.try_send(planned_change).map_err(|_| Failure {
             retry_after_ms: Some(1_000),
             ..Failure::new(Code::Busy, "too many changes wait for the disk", "try again in 1 s")
@@ -96,19 +83,12 @@ fn write_changes(core: &Core, mut store: Store, mut queue: mpsc::Receiver<Planne
 /// Plans, commits and applies one change. Returns the number of pushes that it caused.
 fn write_change(core: &Core, store: &mut Store, by: SessionId, plan: Plan) -> Result<usize, Failure> {
     let planned = plan(&core.lock().registry)?;
-    let Some(write) = planned else { return Ok(0) };
+    let Some(change) = planned else { return Ok(0) };
 
-    let committed = match &write {
-        Write::Change(change) => store.commit(change),
-        Write::MemberOps(ops) => store.commit_member_ops(ops),
-    };
-    committed.map_err(|error| write_failure(&core.run_state, &error))?;
+    store.commit(&change).map_err(|error| write_failure(&core.run_state, &error))?;
 
     let mut state = core.lock();
-    let deliveries = match write {
-        Write::Change(change) => state.registry.apply(change, by, core.now_ms()),
-        Write::MemberOps(ops) => state.registry.apply_member_ops(&ops, by),
-    };
+    let deliveries = state.registry.apply(change, by, core.now_ms());
     Ok(state.deliver_pushes(&deliveries))
 }
 

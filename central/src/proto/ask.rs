@@ -9,6 +9,7 @@
 
 use crdt::id::{AlbumId, PublicKey, Signature};
 use crdt::keys::{Certificate, Revocation};
+use crdt::member_ops::UncheckedOp;
 use serde::{Deserialize, Serialize};
 
 use super::mailboxes::{is_one_person, one_person};
@@ -107,6 +108,20 @@ pub enum Ask {
         /// For the next page: the last device of the page before.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         after: Option<PublicKey>,
+    },
+    /// Asks for a page of the ops about an album's members, in the order in which they were stored.
+    MemberOps {
+        /// The album.
+        album: AlbumId,
+        /// How many ops to skip.
+        from: usize,
+    },
+    /// Gives the central further ops about an album's members.
+    MemberOpsPut {
+        /// The album.
+        album: AlbumId,
+        /// The ops, each with its signer's certificate.
+        ops: Vec<UncheckedOp>,
     },
     /// Asks for the devices of this session's user.
     Devices,

@@ -1,27 +1,10 @@
-//! The requests by which members pass on the signed ops about an album's members (docs/internals/protocol.md §8). They stand apart
-//! from [`super::Ask`], because that enum was released with all its variants.
+//! The answers to the requests by which members pass on the signed ops about an album's members (docs/internals/protocol.md §8).
 
-use crdt::id::{AlbumId, Digest};
+use crdt::id::Digest;
 use crdt::member_ops::UncheckedOp;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::PAGE_BYTES_MAX;
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct MemberOpsRequest {
-    pub(crate) id: u64,
-    #[serde(flatten)]
-    pub(crate) ask: MemberOpsAsk,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "do", rename_all = "kebab-case")]
-pub(crate) enum MemberOpsAsk {
-    /// Asks for a page of an album's ops, in the order in which they were stored, without the first `from` of them.
-    MemberOps { album: AlbumId, from: usize },
-    /// Gives the central further ops.
-    MemberOpsPut { album: AlbumId, ops: Vec<UncheckedOp> },
-}
 
 /// `ok` of `member-ops`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

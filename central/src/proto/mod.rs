@@ -35,7 +35,7 @@ pub use mailboxes::{
     SealedBox,
 };
 pub use member_ops::MemberOpsSummary;
-pub(crate) use member_ops::{MemberOpsAsk, MemberOpsPage, MemberOpsPutOk, MemberOpsRequest, count_fitting};
+pub(crate) use member_ops::{MemberOpsPage, MemberOpsPutOk, count_fitting};
 pub use push::Push;
 pub use values::{Bytes, ExchangeId, Nonce, Ticket};
 

@@ -5,8 +5,11 @@
 //! key for the user, encrypted under their password (*escrow*). A *mailbox* stands for an invitation code. It has a *box* for
 //! each device that may answer, with what that device needs for this. A *guess* is somebody's attempt to use the code.
 
+use std::sync::Arc;
+
 use crdt::id::PublicKey;
 use crdt::keys::{Certificate, Revocation};
+use crdt::member_ops::MemberOp;
 
 use super::{GuessId, MailboxRow, Taken};
 use crate::proto::{AlbumEntry, End};
@@ -55,6 +58,8 @@ pub enum Change {
     },
     /// The list of members of a new album, or a newer list of a known one.
     List(Box<AlbumEntry>),
+    /// Further signed ops about one album's members.
+    MemberOps(Vec<Arc<MemberOp>>),
     /// A new mailbox.
     MailboxOpen(Box<MailboxRow>),
     /// Somebody made a guess at a mailbox, which takes one of those that its code allows.
@@ -99,6 +104,8 @@ pub struct Rows {
     pub revoked: Vec<Revocation>,
     /// Album lists.
     pub albums: Vec<AlbumEntry>,
+    /// The signed ops about members, in the order in which they were stored.
+    pub member_ops: Vec<Arc<MemberOp>>,
     /// Mailboxes.
     pub mailboxes: Vec<MailboxRow>,
 }

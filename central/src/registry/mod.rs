@@ -140,6 +140,7 @@ impl Registry {
                 Err(_) => left_out += 1,
             }
         }
+        registry.insert_member_ops(&rows.member_ops);
         (registry, left_out)
     }
 
@@ -155,7 +156,8 @@ impl Registry {
     /// that asked for the change.
     pub fn apply(&mut self, change: Change, by: SessionId, now_ms: u64) -> Vec<Delivery> {
         match change {
-            // Only these four cause pushes.
+            // Only these five cause pushes.
+            Change::MemberOps(ops) => return self.apply_member_ops(&ops, by),
             Change::List(entry) => return self.apply_list(*entry, by, now_ms),
             Change::MailboxTake { number, taken } => return self.apply_take(number, taken),
             Change::MailboxEnd { guess_id, end } => return self.apply_end(guess_id, end),

@@ -4,27 +4,18 @@ use crdt::id::{AlbumId, Digest};
 use crdt::member_ops::{MemberOp, UncheckedOp};
 
 use super::{AnswerResult, RequestHandler, ok};
-use crate::hub::Write;
 use crate::limits::COST_DIVISOR;
-use crate::proto::{MemberOpsAsk, MemberOpsPutOk};
-use crate::registry::Registry;
+use crate::proto::MemberOpsPutOk;
+use crate::registry::{Change, Registry};
 
 impl RequestHandler {
-    pub(super) async fn on_member_ops(&mut self, ask: MemberOpsAsk) -> AnswerResult {
-        self.log_unfinished_login();
-        self.half_done = None;
-
-        match ask {
-            MemberOpsAsk::MemberOps { album, from } => {
-                let page = self.hub.core.lock().registry.member_ops_page(self.id, &album, from)?;
-                self.extra_cost = page.ops.len() as u64 / COST_DIVISOR;
-                ok(&page)
-            }
-            MemberOpsAsk::MemberOpsPut { album, ops } => self.on_member_ops_put(album, ops).await,
-        }
+    pub(super) fn on_member_ops(&mut self, album: &AlbumId, from: usize) -> AnswerResult {
+        let page = self.hub.core.lock().registry.member_ops_page(self.id, album, from)?;
+        self.extra_cost = page.ops.len() as u64 / COST_DIVISOR;
+        ok(&page)
     }
 
-    async fn on_member_ops_put(&mut self, album: AlbumId, ops: Vec<UncheckedOp>) -> AnswerResult {
+    pub(super) async fn on_member_ops_put(&mut self, album: AlbumId, ops: Vec<UncheckedOp>) -> AnswerResult {
         // Without a session, this fails before the costly check of the signatures.
         let (id, count) = (self.id, ops.len());
         self.hub.core.lock().registry.session_user(id)?;
@@ -34,9 +25,9 @@ impl RequestHandler {
 
         let plan = move |registry: &Registry| {
             let new_ops = registry.plan_member_ops(id, &album, ops)?;
-            Ok((!new_ops.is_empty()).then_some(Write::MemberOps(new_ops)))
+            Ok((!new_ops.is_empty()).then_some(Change::MemberOps(new_ops)))
         };
-        let pushes = self.hub.write(id, Box::new(plan)).await?;
+        let pushes = self.hub.make_change(id, plan).await?;
 
         self.extra_cost = (pushes + count) as u64 / COST_DIVISOR;
 

@@ -18,7 +18,7 @@ use serde_json::value::RawValue;
 
 use self::account::HalfDoneRequest;
 use crate::hub::Hub;
-use crate::proto::{Answer, Ask, Code, Failure, HelloOk, MemberOpsRequest, NO_HINT, Nonce, Request, VERSION};
+use crate::proto::{Answer, Ask, Code, Failure, HelloOk, NO_HINT, Nonce, Request, VERSION};
 use crate::registry::{Change, Registry, SessionId};
 
 /// Answers the requests of one connection.
@@ -50,10 +50,7 @@ impl RequestHandler {
         self.extra_cost = 0;
         let (id, result) = match decode_request(bytes) {
             Ok(request) => (request.id, self.on_ask(request.ask).await),
-            Err((id, failure)) => match decode_about_member_ops(bytes) {
-                Some(request) => (request.id, self.on_member_ops(request.ask).await),
-                None => (id?, Err(failure)),
-            },
+            Err((id, failure)) => (id?, Err(failure)),
         };
         Some((Answer::new(id, result), 1 + self.extra_cost))
     }
@@ -107,6 +104,10 @@ impl RequestHandler {
             Ask::AlbumPeers { album, after } => self.on_album_peers(&album, after),
             Ask::Relay { device } => self.on_relay(&device),
 
+            // `member_ops.rs`
+            Ask::MemberOps { album, from } => self.on_member_ops(&album, from),
+            Ask::MemberOpsPut { album, ops } => self.on_member_ops_put(album, ops).await,
+
             // `mailboxes.rs`
             Ask::MailboxOpen { kind, album, boxes, ttl_ms, uses, number } => {
                 self.on_mailbox_open(kind, album, boxes, ttl_ms, uses, number).await
@@ -139,12 +140,6 @@ fn decode_request(bytes: &[u8]) -> Result<Request, (Option<u64>, Failure)> {
         Ok(()) => Ok(request),
         Err(error) => Err((Some(request.id), usage(error))),
     }
-}
-
-fn decode_about_member_ops(bytes: &[u8]) -> Option<MemberOpsRequest> {
-    let text = std::str::from_utf8(bytes).ok()?;
-    crdt::text::check(text).ok()?;
-    serde_json::from_str(text).ok()
 }
 
 /// Answers `hello`, which must be the first request of a connection.

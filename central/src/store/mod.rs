@@ -7,17 +7,14 @@
 //! returned.
 
 mod copy;
-mod member_ops;
 mod read;
 mod schema;
 mod write;
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use ::store::{Trouble, open_database};
-use crdt::member_ops::MemberOp;
 use rusqlite::{Connection, OpenFlags};
 
 use self::read::{load_rows, load_setup};
@@ -114,26 +111,9 @@ impl Store {
         self.connection.pragma_update(None, "max_page_count", pages).expect("a limit above what is there");
     }
 
-    /// Reads the ops about members, which [`Rows`] has no field for.
-    pub(crate) fn member_ops(&self) -> Result<Vec<Arc<MemberOp>>, StoreError> {
-        member_ops::load(&self.connection).map_err(|error| classify(&self.connection, &self.path, error))
-    }
-
     /// Makes one change durable.
     pub fn commit(&mut self, change: &Change) -> Result<(), StoreError> {
-        let outcome = write_change(&mut self.connection, change);
-        self.note_outcome(outcome)
-    }
-
-    /// Makes ops about members durable.
-    pub(crate) fn commit_member_ops(&mut self, ops: &[Arc<MemberOp>]) -> Result<(), StoreError> {
-        let outcome = member_ops::write(&mut self.connection, ops);
-        self.note_outcome(outcome)
-    }
-
-    /// Names the cause of a failed write, and sets how long the next one waits for another program.
-    fn note_outcome(&mut self, outcome: rusqlite::Result<()>) -> Result<(), StoreError> {
-        let written = outcome.map_err(|error| {
+        let written = write_change(&mut self.connection, change).map_err(|error| {
             let path = self.path.clone();
             match Trouble::of(&self.connection, &error) {
                 Trouble::NoRoom => StoreError::Full { path },

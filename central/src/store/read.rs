@@ -3,9 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 
 use crdt::id::{AlbumId, PublicKey, Signature, UserId};
 use crdt::keys::{Certificate, Revocation};
+use crdt::member_ops::UncheckedOp;
 use rusqlite::{Connection, OptionalExtension as _, Row, params};
 use serde::de::DeserializeOwned;
 
@@ -55,7 +57,11 @@ pub(super) fn load_rows(connection: &Connection) -> rusqlite::Result<Rows> {
             cert: certificate_from_row(row, 5)?,
         })
     })?;
-    Ok(Rows { accounts, devices, revoked, albums, mailboxes: load_mailboxes(connection)? })
+    let ops = query_all(connection, "SELECT op, root, device, cert FROM member_op ORDER BY rowid", |row| {
+        Ok(UncheckedOp { op: row.get(0)?, by: certificate_from_row(row, 1)? })
+    })?;
+    let member_ops = ops.into_iter().filter_map(UncheckedOp::trust).map(Arc::new).collect();
+    Ok(Rows { accounts, devices, revoked, albums, member_ops, mailboxes: load_mailboxes(connection)? })
 }
 
 /// Reads the mailboxes, one for each invitation code, with the *guesses*: the attempts that people made to use the code.
@@ -95,7 +101,7 @@ fn guess_from_row(row: &Row<'_>) -> rusqlite::Result<Guess> {
 }
 
 /// Reads a certificate from three columns, from `first` on: the user's root key, the device's key, the root's signature.
-pub(super) fn certificate_from_row(row: &Row<'_>, first: usize) -> rusqlite::Result<Certificate> {
+fn certificate_from_row(row: &Row<'_>, first: usize) -> rusqlite::Result<Certificate> {
     Ok(Certificate {
         root: PublicKey(row.get(first)?),
         device: PublicKey(row.get(first + 1)?),
@@ -103,7 +109,7 @@ pub(super) fn certificate_from_row(row: &Row<'_>, first: usize) -> rusqlite::Res
     })
 }
 
-pub(super) fn query_all<T>(
+fn query_all<T>(
     connection: &Connection,
     query: &str,
     read: impl FnMut(&Row<'_>) -> rusqlite::Result<T>,

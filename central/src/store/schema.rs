@@ -8,7 +8,7 @@
 //! | `device` | device of a user, with the root's signature |
 //! | `revoked` | device that its user has revoked, with the root's signature |
 //! | `album` | album: the newest signed list of its members |
-//! | `member_op` | signed op about an album's members; `member_ops.rs` creates it |
+//! | `member_op` | signed op about an album's members. `root`, `device` and `cert` are the signer's certificate |
 //! | `mailbox` | invitation code. `boxes` has what each device needs to answer it, encrypted for that device |
 //! | `guess` | attempt to use a code. `body` is the hash of the attempt's first message |
 
@@ -20,7 +20,7 @@ use super::{StoreError, classify, unusable};
 
 /// The migrations of the schema, oldest first. A database's `user_version` is the number of migrations that it went
 /// through.
-pub(super) const MIGRATIONS: [&str; 5] = [
+pub(super) const MIGRATIONS: [&str; 6] = [
     // In `album`, `sig` is the signature of the list. `root`, `device` and `cert` are the signer's certificate: its two
     // keys and its own signature.
     "
@@ -43,7 +43,7 @@ pub(super) const MIGRATIONS: [&str; 5] = [
         PRIMARY KEY (root, device)
     ) STRICT, WITHOUT ROWID;
 ",
-    // `boxes` is the JSON that the client sent. `device` and `body` are the one guess at the code, until the last migration.
+    // `boxes` is the JSON that the client sent. `device` and `body` are the one guess at the code, until the fifth migration.
     "
     CREATE TABLE mailbox (
         number INTEGER PRIMARY KEY, opener BLOB NOT NULL, kind TEXT NOT NULL, album BLOB, boxes TEXT NOT NULL,
@@ -70,6 +70,12 @@ pub(super) const MIGRATIONS: [&str; 5] = [
     ALTER TABLE mailbox DROP COLUMN device;
     ALTER TABLE mailbox DROP COLUMN body;
     ALTER TABLE mailbox DROP COLUMN answered;
+",
+    // A database of version 5 may have this table already.
+    "
+    CREATE TABLE IF NOT EXISTS member_op (
+        album BLOB NOT NULL, op TEXT NOT NULL, root BLOB NOT NULL, device BLOB NOT NULL, cert BLOB NOT NULL
+    ) STRICT;
 ",
 ];
 

@@ -119,6 +119,29 @@ fn a_change_that_fails_halfway_leaves_nothing() {
     assert_eq!(Store::open(&path).unwrap().2.accounts.len(), 1);
 }
 
+/// A database of version 5 has the table only if it has stored an op.
+#[test]
+fn schema_version_5_opens_with_and_without_the_table_of_member_ops() {
+    for has_table in [false, true] {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("central.db");
+        let old = Connection::open(&path).unwrap();
+        old.execute_batch(&MIGRATIONS[..5].concat()).unwrap();
+        old.pragma_update(None, "user_version", 5).unwrap();
+        if has_table {
+            old.execute_batch(MIGRATIONS[5]).unwrap();
+            let insert =
+                "INSERT INTO member_op VALUES (zeroblob(32), '{}', zeroblob(32), zeroblob(32), zeroblob(64))";
+            old.execute(insert, []).unwrap();
+        }
+
+        drop(Store::open(&path).unwrap());
+
+        let count: i64 = old.query_row("SELECT count(*) FROM member_op", [], |row| row.get(0)).unwrap();
+        assert_eq!(count, i64::from(has_table));
+    }
+}
+
 /// Codes that a central with schema version 4 stored have the same state after the migration.
 #[test]
 fn codes_of_schema_version_4_keep_their_state() {

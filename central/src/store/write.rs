@@ -38,6 +38,13 @@ fn execute_change(transaction: &Transaction<'_>, change: &Change) -> rusqlite::R
             params![name, password],
         ),
         Change::Device { cert } => insert_device(cert),
+        Change::MemberOps(ops) => ops.iter().try_for_each(|op| {
+            let Certificate { root, device, sig } = &op.text.by;
+            execute(
+                "INSERT INTO member_op (album, op, root, device, cert) VALUES (?1, ?2, ?3, ?4, ?5)",
+                params![&op.album.0[..], op.text.op, &root.0[..], &device.0[..], &sig.0[..]],
+            )
+        }),
         Change::Label { cert, label } => execute(
             "UPDATE device SET label = ?3 WHERE root = ?1 AND device = ?2",
             params![&cert.root.0[..], &cert.device.0[..], label],

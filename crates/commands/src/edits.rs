@@ -158,34 +158,6 @@ pub(crate) fn edit_by(
     Ok(write_edit_by(node, origin, album, facts, removes)?.map(|edit| edit.durable))
 }
 
-/// Writes facts and removes others, as one command of this user; does nothing if there are none.
-#[deprecated(note = "it counts as a person's command; `Node::write_draft` takes the origin")]
-pub fn write_edit(
-    node: &mut Node,
-    album: AlbumId,
-    facts: Vec<Fact>,
-    removes: Vec<crdt::FactId>,
-) -> Result<Option<Edit>> {
-    write_edit_by(node, Origin::Person, album, facts, removes)
-}
-
-/// As `write_edit`, for callers who do not need the id.
-#[deprecated(note = "it counts as a person's command; `Node::write_draft` takes the origin")]
-pub fn edit(
-    node: &mut Node,
-    album: AlbumId,
-    facts: Vec<Fact>,
-    removes: Vec<crdt::FactId>,
-) -> Result<Option<Durable>> {
-    edit_by(node, Origin::Person, album, facts, removes)
-}
-
-/// Takes a command back, or brings images back from the trash, as one command of this user.
-#[deprecated(note = "it counts as a person's command; `Node::write_revision` takes the origin")]
-pub fn write_revision(node: &mut Node, album: AlbumId, revision: &crdt::Revision) -> Result<Edit> {
-    write_revision_by(node, Origin::Person, album, revision)
-}
-
 /// Waits until an edit is on disk, if there was one, and returns the id of its command.
 pub async fn stored_command(edit: impl Into<Option<Edit>>) -> Result<Option<CommandId>> {
     let Some(Edit { command, durable }) = edit.into() else { return Ok(None) };

@@ -34,7 +34,6 @@
 //! file belong to the top. `peer/tests/tidy/floors.rs` reads the table, and checks all code but the tests.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
-#![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub use page::languages;

@@ -3,4 +3,3 @@
 
 pub use crate::entrances::*;
 pub use crate::outsiders::{ChosenPhotos, Grant};
-pub use crate::published::{PageFiles, provide_page};

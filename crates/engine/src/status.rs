@@ -90,15 +90,10 @@ impl Engine {
         if self.copies(blob).any(is_online) { 0 } else { self.transfer.bytes_in_no_part(album, blob, size) }
     }
 
-    /// As [`Engine::pending_obtainable`], without previews.
+    /// Number of wanted originals that are on their way or that a linked peer is known to hold. [`Engine::obtainable`] also
+    /// counts previews, and blobs about which a peer has not answered yet.
     pub fn images_coming(&self) -> u64 {
         self.transfer.coming().filter(|want| want.is_original).count() as u64
-    }
-
-    /// Number of wanted blobs that are on their way or that a linked peer is known to hold. [`Engine::obtainable`] also
-    /// counts those about which a peer has not answered yet.
-    pub fn pending_obtainable(&self) -> u64 {
-        self.transfer.coming().count() as u64
     }
 
     /// Number of an album's wanted blobs that some linked member holds, or may hold as it has not answered yet.

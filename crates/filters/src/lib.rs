@@ -94,7 +94,7 @@ pub use recipe::{Progress, Recipe};
 pub use resize::Fit;
 pub use rotate::{Rotate, Turn};
 pub use rows::{Outline, PreparedRecipe};
-pub use step::{InnerFilter, Step};
+pub use step::Step;
 pub use stream::RowFilter;
 pub use style::Style;
 

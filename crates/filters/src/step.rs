@@ -7,7 +7,6 @@
 //! |---|---|
 //! | [`Step`] | an enum with a variant for each filter, such as `Oil(oil::Oil)` |
 //! | [`InnerStep`] | the filters that `backdrop` can hold. It is a `Step` itself, and so cannot hold one |
-//! | [`InnerFilter`] | the public part of these |
 //! | [`PreparedStep`] | the same as `Step`, with the filter's *tables*: what it computes once for a picture |
 //! | [`CATALOG`] | the names and help texts |
 //! | [`GOLDEN`], [`GOLDEN_LATE`] | the expected hashes for the self-test of the filters |
@@ -19,8 +18,8 @@ use std::fmt;
 use crate::filter::*;
 use crate::step_macro::filters;
 
-// `/filters` shows them in this order, after the everyday ones of `catalog.rs`. The first two groups can be the inner filter of
-// `backdrop`, as in `backdrop:blur:8`. The first group is the released enum `InnerFilter`, so it does not grow.
+// `/filters` shows them in this order, after the everyday ones of `catalog.rs`. Those before the + can be the inner filter of
+// `backdrop`, as in `backdrop:blur:8`.
 filters! {
     Grayscale(grayscale::Grayscale),
     Sepia(sepia::Sepia),
@@ -56,7 +55,6 @@ filters! {
     Rotate(rotate::Rotate),
     Crop(crop::Crop),
     Resize(resize::Fit),
-    +
     Enhance(enhance::Enhance),
     Balance(balance::Balance),
     Exposure(exposure::Exposure),

@@ -1,9 +1,9 @@
 //! The macro `filters!`, which `step.rs` calls once with the list of all filters. It writes the code that would otherwise need a
-//! line for each filter. For the list `Oil(oil::Oil), + + Backdrop(backdrop::Backdrop),` it writes, among others:
+//! line for each filter. For the list `Oil(oil::Oil), + Backdrop(backdrop::Backdrop),` it writes, among others:
 //!
 //! ```text
 //! pub enum Step { Oil(oil::Oil), Backdrop(backdrop::Backdrop) }      a filter with its parameters
-//! pub enum InnerFilter { Oil(oil::Oil) }                             only the filters before the first +
+//! enum InnerStep { Oil(oil::Oil) }                                   only the filters before the +
 //! enum PreparedStep { Oil(oil::Oil, its tables), Backdrop(…) }       with what the filter computes once for a picture
 //!
 //! pub fn radius(&self) -> u32 {
@@ -15,31 +15,17 @@
 //! macro are looked up in `step.rs`, so this file imports nothing.
 
 macro_rules! filters {
-    // The entry: makes the enums of the first two groups, and passes the whole list on to the second rule.
-    ($($Name:ident($Filter:ty),)* + $($More:ident($MoreFilter:ty),)* + $($Outer:ident($OuterFilter:ty),)*) => {
-        filters! { all $($Name($Filter),)* $($More($MoreFilter),)* $($Outer($OuterFilter),)* }
+    // The entry: makes the enum of the first group, and passes the whole list on to the second rule.
+    ($($Name:ident($Filter:ty),)* + $($Outer:ident($OuterFilter:ty),)*) => {
+        filters! { all $($Name($Filter),)* $($Outer($OuterFilter),)* }
 
         /// A filter that can be the inner one of another filter, as in `backdrop:blur:8`.
-        #[allow(missing_docs, reason = "each one's file says what it does")]
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum InnerFilter { $($Name($Filter),)* }
-
-        impl From<InnerFilter> for Step {
-            fn from(inner: InnerFilter) -> Step {
-                match inner { $(InnerFilter::$Name(filter) => Step::$Name(filter),)* }
-            }
-        }
-
-        /// Any filter that `backdrop` can hold.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub(crate) enum InnerStep { Public(InnerFilter), $($More($MoreFilter),)* }
+        pub(crate) enum InnerStep { $($Name($Filter),)* }
 
         impl From<InnerStep> for Step {
             fn from(inner: InnerStep) -> Step {
-                match inner {
-                    InnerStep::Public(filter) => filter.into(),
-                    $(InnerStep::$More(filter) => Step::$More(filter),)*
-                }
+                match inner { $(InnerStep::$Name(filter) => Step::$Name(filter),)* }
             }
         }
 
@@ -47,8 +33,7 @@ macro_rules! filters {
             /// This step as an inner filter. `None` if it cannot be one.
             pub(crate) fn to_inner_filter(self) -> Option<InnerStep> {
                 match self {
-                    $(Step::$Name(filter) => Some(InnerStep::Public(InnerFilter::$Name(filter))),)*
-                    $(Step::$More(filter) => Some(InnerStep::$More(filter)),)*
+                    $(Step::$Name(filter) => Some(InnerStep::$Name(filter)),)*
                     _ => None,
                 }
             }

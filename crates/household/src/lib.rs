@@ -5,7 +5,6 @@
 //! it ordinary requests. Whoever starts or changes a home holds its lock (`locks`), so that the [`Keeper`] does not start a home
 //! that is being removed.
 
-#![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod add;

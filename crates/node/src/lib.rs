@@ -56,7 +56,6 @@
 //! but the tests. It lists the remaining exceptions with their reasons. Do not add to that list.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
-#![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod access;

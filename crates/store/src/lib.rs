@@ -36,7 +36,7 @@ mod empty_folders;
 mod files;
 pub mod home;
 
-pub use blobs::{ASIDE_DAYS, Aside, AsideFile, AsideFolder, CheckPlace, CheckedSlice};
+pub use blobs::{Aside, AsideFile, AsideFolder, CheckPlace, CheckedSlice};
 pub use blobs::{
     BLOB_BYTES_MAX, Blob, BlobError, Blobs, CHUNK_BYTES, ChunkList, FILM_BYTES_MAX, FsckProgress, FsckReport,
     ListError, NewList, Part, PartError, PartInfo, Progress, Room, Siblings, StagedBlob, chunk_count,

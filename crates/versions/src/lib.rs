@@ -44,20 +44,9 @@ pub fn make(
     Ok(Version { damaged: original.damaged.is_some(), ..version })
 }
 
-/// Makes a version from pixels that are filtered already, perhaps by other peers, with the newest encoder. Only decoding finds
+/// Makes the same version as [`make`] from pixels that are filtered already, perhaps by other peers. Only decoding finds
 /// damage in an original, so the version does not say `damaged`; the original's entry in the album does.
 /// Fails also if the self-test found that this machine's encoder gives other results than it should.
-pub fn from_pixels(
-    self_test: &codec::SelfTest,
-    original: &codec::Description,
-    filtered: &filters::Raster,
-) -> Result<Version, VersionError> {
-    let newest_encoder = None;
-    let unknown_recipe = None;
-    encode(self_test, &original.probe, &original.metadata, filtered, unknown_recipe, newest_encoder)
-}
-
-/// As [`from_pixels`], for a caller who knows the recipe. Only then is the file that of [`make`] in every case.
 pub fn from_pixels_of_recipe(
     self_test: &codec::SelfTest,
     original: &codec::Description,

@@ -7,7 +7,6 @@
 //! `away` lets paired browsers in through the proxy of guests.
 //! `limits` says how much anybody may take. The page's own files are in the crate `page`.
 
-#![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 use std::sync::Arc;

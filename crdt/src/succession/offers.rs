@@ -7,7 +7,7 @@ use super::records::{GENESIS, Record, Statement, hand_over_bytes, intro_of};
 use crate::album::Album;
 use crate::fact::{Fact, Role};
 use crate::id::{AlbumId, PublicKey, UserId};
-use crate::keys::KeyPair;
+use crate::keys::{Domain, KeyPair};
 
 /// Most members whom an offer names as left out, so that it fits into a fact.
 const WITHOUT_MAX: usize = 64;
@@ -40,7 +40,7 @@ impl Album {
     /// Names an heir instead of any earlier one. It takes the root key, since with a device's key a stolen laptop could move
     /// the members for good.
     pub fn hand_over(&self, root: &KeyPair, heir: UserId, at: u64) -> Statement {
-        let sig = root.sign_message(&hand_over_bytes(self.id(), &heir, at));
+        let sig = root.sign(Domain::HandOver, &hand_over_bytes(self.id(), &heir, at));
         let name = self.name_of(&heir).unwrap_or_default();
         let text = format!("I hand this album over to {name}.");
 

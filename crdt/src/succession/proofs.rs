@@ -11,7 +11,7 @@ use super::records::{GENESIS, Record, Statement, continued_album, hand_over_byte
 use crate::album::Album;
 use crate::fact::{Fact, Role};
 use crate::id::{AlbumId, Signature, UserId};
-use crate::keys::{user_id, verify_message};
+use crate::keys::{Domain, user_id, verify};
 use crate::limits::FACT_BYTES_MAX;
 use crate::member_ops::MemberOp;
 use crate::op::Op;
@@ -123,7 +123,8 @@ impl Album {
             let heirs_key = genesis.header.intro.as_ref()?.root;
             let heir = user_id(&heirs_key);
 
-            let is_signed = verify_message(&owners_key, &hand_over_bytes(album, &heir, proof.at), &proof.sig);
+            let is_signed =
+                verify(&owners_key, Domain::HandOver, &hand_over_bytes(album, &heir, proof.at), &proof.sig);
             if !is_signed || continued_album(genesis.fact_text(0)?) != Some(album) {
                 return None;
             }

@@ -140,7 +140,7 @@ fn is_genuine(graph: &Graph, op: OpNumber, record: &Record) -> bool {
         Record::Offer { .. } | Record::Choice(_) | Record::Newcomer { .. } => true,
         Record::HandOver { heir, sig, at } => {
             let signed = hand_over_bytes(AlbumId(graph.node(GENESIS).hash.0), heir, *at);
-            is_by_owner && keys::verify_message(&intro_of(graph, GENESIS).root, &signed, sig)
+            is_by_owner && keys::verify(&intro_of(graph, GENESIS).root, Domain::HandOver, &signed, sig)
         }
         Record::Revoked { root, device, op } => is_by_owner && proves_revocation(root, device, op),
     }
@@ -154,9 +154,9 @@ fn proves_revocation(root: &PublicKey, device: &PublicKey, envelope: &str) -> bo
         && keys::verify(root, Domain::Op, op.header_text().as_bytes(), &op.sig)
 }
 
-/// What the owner's root key signs. The first line is a domain, like those of [`Domain`].
+/// What the owner's root key signs.
 pub(super) fn hand_over_bytes(album: AlbumId, heir: &UserId, at: u64) -> Vec<u8> {
-    [b"calotype 1 hand-over\n".as_slice(), &album.0, &heir.0, &at.to_be_bytes()].concat()
+    [album.0.as_slice(), &heir.0, &at.to_be_bytes()].concat()
 }
 
 pub(super) fn intro_of(graph: &Graph, op: OpNumber) -> &Intro {

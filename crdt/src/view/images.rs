@@ -78,13 +78,8 @@ impl Album {
         self.live.images.by_name.len()
     }
 
-    /// A page of the live entries, in the total order or with `reverse` in the opposite one. It skips the first
-    /// `offset` entries and has at most `limit`. Only the entries of the page are read.
-    pub fn images_page(&self, reverse: bool, offset: usize, limit: usize) -> Vec<ImageView> {
-        self.page_of(self.live.images.by_age.iter(), reverse, offset, limit)
-    }
-
-    /// As [`Album::images_page`], of the entries that are wanted. Also tells how many these are.
+    /// A page of the wanted live entries, in the total order or with `reverse` in the opposite one, and the number of all
+    /// wanted entries. It skips the first `offset` entries and has at most `limit`.
     pub fn images_where(
         &self,
         is_wanted: &dyn Fn(&Glance<'_>) -> bool,

@@ -8,6 +8,7 @@
 //! the two steps leaves no object behind.
 
 use jobs::{DbError, Row, Sql, Value};
+use platform::deleting::{Permit, Reason};
 
 use super::{Storage, UNNAMED_KEPT_MS};
 use crate::error::{Result, explained};
@@ -30,9 +31,10 @@ impl Lab {
             let hashes: Vec<_> =
                 deleted_rows.iter().filter_map(|row| store::unhex(&row.text(0).ok()?)).collect();
             let blobs = blobs.clone();
-            #[expect(deprecated, reason = "these are files of jobs, not of albums")]
-            let removed = blocking(move || hashes.iter().try_for_each(|hash| blobs.remove(hash).map(drop)));
-            removed.await?.map_err(|error| explained(&error))?;
+            let permit = Permit::because(Reason::NoOriginal);
+            let remove_all =
+                move || hashes.iter().try_for_each(|hash| blobs.remove_with(permit, hash).map(drop));
+            blocking(remove_all).await?.map_err(|error| explained(&error))?;
         }
         if let Storage::Objects(objects) = &self.storage {
             self.remove_loose_objects(objects).await?;

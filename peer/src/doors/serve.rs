@@ -2,7 +2,7 @@
 //! itself is in the crate `central`; this file fills in its arguments and explains its failures.
 //!
 //! The subcommand `words` shows the server's key as six words, which people can compare. `trust` has this user's peer accept a
-//! server's new key. The subcommands for operators, and the flags for the allow list, are defined in `central::admin`.
+//! server's new key. The subcommands for operators are defined in `central::admin`.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,6 @@ use central::cli::RunError;
 use central::folder::FolderError;
 use central::server::ServeError;
 use central::store::StoreError;
-use clap::ArgMatches;
 use data_encoding::HEXLOWER;
 
 use super::{Invocation, block_on, exit_code_of_output};
@@ -27,19 +26,15 @@ pub fn run(invocation: &Invocation, command: Central) -> Result<u8> {
         Some(CentralCommand::Trust(trust)) => {
             return super::oneshot::run_task(invocation, Ok(trust.into_task()));
         }
+        Some(CentralCommand::Task(task)) => return run_task(invocation, task),
         Some(CentralCommand::Words { data }) => {
             let key = LocalAnswer::CentralKey(read_key(&server_folder(invocation, data))?);
             return Ok(exit_code_of_output(invocation.ui().print_local_answer(&key)));
         }
     };
 
-    let line = parse_own_line()?;
-    if let Some(task) = Task::of_line(&line) {
-        return run_task(invocation, task);
-    }
-
-    let folder = server_folder(invocation, args.data);
-    let admission = Admission::of_line(&line, &folder).map_err(admin_failure)?;
+    let folder = server_folder(invocation, args.data.take());
+    let admission = Admission::of(&args, &folder).map_err(admin_failure)?;
     args.data = Some(folder);
     // `listen` is empty without `--listen`, and then the server chooses an address. But if the settings rule out the local network,
     // only this machine may reach the server.
@@ -48,20 +43,9 @@ pub fn run(invocation: &Invocation, command: Central) -> Result<u8> {
     }
     args.ready_file = args.ready_file.map(|file| invocation.cwd.join(file));
     block_on(async {
-        let served = central::cli::run_admitting(args, admission).await;
+        let served = central::cli::run(args, admission).await;
         served.map(|()| 0).map_err(|error| server_failure(&error))
     })
-}
-
-/// What follows `central` on this process's command line. It is parsed a second time, because the released struct [`Central`] has
-/// no fields for what `central::admin` adds.
-fn parse_own_line() -> Result<ArgMatches> {
-    let failure = |message: String| Failure::new(Code::Usage, message, "see calotype help central");
-
-    let parsed = commands::shell_parser().try_get_matches_from(std::env::args_os());
-    let subcommand = parsed.map_err(|error| failure(error.to_string()))?.remove_subcommand();
-    let (_, line) = subcommand.ok_or_else(|| failure("the command is missing".to_owned()))?;
-    Ok(line)
 }
 
 fn run_task(invocation: &Invocation, task: Task) -> Result<u8> {

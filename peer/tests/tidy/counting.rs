@@ -3,20 +3,16 @@
 use super::{root, sources};
 
 /// Calls that say where a file is, without the rule.
-const RAW_QUESTIONS: [&str; 9] = [
-    ".copies_in(", ".count_elsewhere(", "Computers::new(", ".hold(", ".hold_away(", ".hold_within_reach(",
-    ".holds(", ".may_be_in_vault(", ".is_vault_near(",
-];
+const RAW_QUESTIONS: [&str; 5] =
+    [".copies_in(", ".count_elsewhere(", ".holds(", ".may_be_in_vault(", ".is_vault_near("];
 
 /// The code that has a node at hand.
 const CHECKED: [&str; 5] =
     ["crates/node/src", "crates/commands/src", "crates/household/src", "crates/web/src", "peer/src"];
 
 /// Which files may make which call; an empty text stands for all.
-const ALLOWED: [(&str, &str); 3] = [
+const ALLOWED: [(&str, &str); 2] = [
     ("crates/node/src/custody", ""),
-    // It keeps deprecated functions for other programs.
-    ("crates/node/src/health/computers.rs", ""),
     // A vault has to know what is left to send.
     ("crates/node/src/vaults", ".holds("),
 ];

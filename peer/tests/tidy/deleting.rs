@@ -24,9 +24,7 @@ const MAKERS_OF_PERMITS: &[&str] = &[
     "node/src/vaults/deleting.rs",
     "node/src/vaults/unlogged.rs",
     "store/src/backup/comparing.rs",
-    "store/src/blobs/aside.rs",
     "store/src/blobs/lent.rs",
-    "store/src/blobs/mod.rs",
     "store/src/blobs/uploads.rs",
     "web/src/uploads/inbox.rs",
 ];

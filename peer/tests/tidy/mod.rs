@@ -310,7 +310,7 @@ fn every_command_is_written_with_its_origin() {
     assert_eq!(&paths - &without_commands.into(), ["run/origin.rs"].into());
 }
 
-/// The program's crates deny the lint, so `Blobs::remove` does not compile there. `Blobs::remove_with` has one caller among them.
+/// `Blobs::remove_with` has one caller among the program's crates.
 #[test]
 fn only_one_function_can_delete_an_original() {
     let code = shipped_code();
@@ -318,11 +318,6 @@ fn only_one_function_can_delete_an_original() {
         let files = code.iter().filter(|(path, code)| !path.starts_with("lab/") && code.contains(text));
         files.map(|(path, _)| path.as_str()).collect()
     };
-    let denying = files_with("#![deny(deprecated");
-    for folder in ["crates/node", "crates/commands", "crates/household", "crates/web", "peer"] {
-        assert!(denying.contains(&*format!("{folder}/src/lib.rs")), "{folder}");
-    }
-    assert_eq!(&files_with("(deprecated") - &denying, BTreeSet::new());
 
     let deleting = ["crates/node/src/keep/deleting.rs", "crates/store/src/blobs/mod.rs"];
     assert_eq!(files_with("remove_with("), deleting.into());

@@ -329,12 +329,6 @@ impl<'a> Mailbox<'a> {
     }
 
     /// Deletes the offer and all pieces, without taking them in.
-    #[deprecated = "senders were told that these files are stored: `close` sets them aside"]
-    pub fn discard(&mut self) -> BoxFuture<'_, Result<()>> {
-        self.discard_with(Permit::because(Reason::Chosen))
-    }
-
-    /// Deletes the offer and all pieces, without taking them in.
     pub fn discard_with(&mut self, permit: Permit) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move {
             self.withdraw_offer().await?;

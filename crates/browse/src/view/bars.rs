@@ -84,7 +84,7 @@ fn stars_line(stars: Stars) -> Line {
 fn coarseness_advice(coarseness: Coarseness) -> &'static str {
     match coarseness {
         Coarseness::Tmux => "For sharp photos: o, /gallery, or `set -g allow-passthrough on` in tmux",
-        _ => "Photos are coarse in this terminal; o or /gallery shows them sharp",
+        Coarseness::Terminal => "Photos are coarse in this terminal; o or /gallery shows them sharp",
     }
 }
 

@@ -54,9 +54,9 @@ pub struct SetAsideFolder {
 }
 
 impl From<store::AsideFolder> for SetAsideFolder {
-    fn from(store::AsideFolder { path, names, bytes, days_left }: store::AsideFolder) -> Self {
+    fn from(store::AsideFolder { path, names, bytes }: store::AsideFolder) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        Self { name, path: path.display().to_string(), files: names, bytes, days_left }
+        Self { name, path: path.display().to_string(), files: names, bytes, days_left: 30 }
     }
 }
 

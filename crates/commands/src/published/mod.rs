@@ -28,13 +28,7 @@ pub(crate) mod view_link;
 mod wanted;
 pub(crate) mod web_space;
 
-pub use ::publish::PageFiles;
-
 use crate::prelude::*;
-
-/// Programs that were written for an earlier release call this at their start. They no longer need to: the page that is
-/// published is always that of the crate `page`.
-pub fn provide_page(_page: fn() -> PageFiles) {}
 
 fn to_json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).expect("plain data has a JSON text")

@@ -22,8 +22,6 @@ use crate::prelude::*;
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,
-    args = ::central::admin::allow_flags(),
-    subcommands = ::central::admin::Task::subcommands(),
     after_help = "Example:
   calotype central --listen 127.0.0.1:7400 --data ~/central --ready-file central.json
   calotype central --listen 0.0.0.0:7440 --data ~/central --allow ~/members.txt
@@ -53,6 +51,8 @@ pub enum CentralCommand {
         #[arg(long, value_name = "DIR")]
         data: Option<PathBuf>,
     },
+    #[command(flatten)]
+    Task(::central::admin::Task),
 }
 
 /// The six words of a key, as typed.

@@ -7,7 +7,7 @@ use crate::error::FilterError;
 use crate::planes;
 use crate::raster::{Channels, Raster, Samples};
 use crate::sample::Sample;
-use crate::{autolevels, equalize, ycrcb};
+use crate::{equalize, ycrcb};
 
 /// One count per value of a sample: 256 for 8-bit pictures, 65,536 for 16-bit ones.
 ///
@@ -116,11 +116,6 @@ impl Histogram {
     /// The table of the step `equalize`: the new luma for each luma.
     pub fn equalize_table(&self) -> Vec<u16> {
         equalize::table(self)
-    }
-
-    /// The table of the step `autolevels`: the new sample for each sample. `clip` is in thousandths of a percent.
-    pub fn autolevels_table(&self, clip: u32) -> Vec<u16> {
-        autolevels::table(self, clip)
     }
 }
 

@@ -33,8 +33,6 @@ use child::{ARGUMENT, Input};
 use edition::Edition;
 pub use vector::{LOOSE_MATCH_MIN, MATCH_MIN, SAME_MIN, SIMILAR_MIN, Vector};
 
-/// The longest id of a model.
-pub const ID_BYTES_MAX: usize = 64;
 /// The number must rise with each change of the code that turns the vectors.
 const PUBLISHED_ID: &str = "siglip-base-patch16-224/1";
 

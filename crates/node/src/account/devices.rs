@@ -181,12 +181,6 @@ impl Node {
         is_own && !self.keep_revocations(vec![revocation.clone()]).is_empty()
     }
 
-    /// Refuses the device's connections from now on. Unlike [`Node::learn_revocation`], it neither checks nor stores anything.
-    pub fn enforce_revocation(&mut self, revocation: Revocation) {
-        self.add_to_revocations(revocation);
-        self.gate_changed();
-    }
-
     /// Notes that the central refuses this device and shows the root key's signature: nobody accepts what the device
     /// writes from now on.
     pub fn learn_own_revocation(&mut self, revocation: &Revocation) {

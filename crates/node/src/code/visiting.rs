@@ -21,10 +21,10 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
+use super::MessageError;
 use super::exchange::{AlbumOffer, CodeTarget, Joiner, OpenedOffer, Refusal};
 use super::hosting::{EXCHANGE_WAIT, INTERNET_NUMBERS, read_message, write_message};
 use super::nearby::{self, CodeHost};
-use super::{MessageError, locate};
 use crate::common::blocking;
 use crate::internet::meeting_points::{CodeMeetingPoints, CodeTag, Whereabouts};
 use crate::internet::{addresses_for_others, dht_silence};
@@ -72,28 +72,6 @@ pub async fn find_code_host(
 
     let as_host = |host| CodeHost::Internet(Box::new(host));
     with_internet_search(handle, number, is_named, near_search, found_in_dht.clone(), as_host).await
-}
-
-/// As [`find_code_host`], but without the local network, so that what it finds can go to [`join_host`].
-pub async fn find_host(
-    handle: &Handle,
-    number: u32,
-    central: Option<String>,
-    central_wait: Duration,
-) -> Result<Option<InviterHost>, Failure> {
-    let is_named = central.is_some();
-    let found_in_dht = CancellationToken::new();
-    let central_search = locate::find_central_beside_dht(
-        handle,
-        number,
-        central,
-        MailboxKind::Album,
-        central_wait,
-        &found_in_dht,
-    );
-
-    let central_search = async { central_search.await.map(|()| None) };
-    with_internet_search(handle, number, is_named, central_search, found_in_dht.clone(), |host| host).await
 }
 
 /// Runs `central_search`, and falls back on the internet unless the user has named a central. Cancels `found_in_dht` as soon as

@@ -4,12 +4,8 @@
 //! A device sends a *tag* of its computer in its hello: a keyed hash of the id that the system has for itself. Of a device that
 //! sends none, only the address tells that it is on this computer. Nothing is deleted because of a tag.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::LazyLock;
-
-use crdt::id::{BlobHash, PublicKey};
-use engine::Copies;
 
 use crate::common::KnownDevice;
 
@@ -76,7 +72,7 @@ pub(crate) fn tag_of_this_computer() -> &'static str {
 
 /// The tag of the computer on which a device was at its last link.
 pub(crate) fn tag_of_device(known: &KnownDevice) -> Option<&str> {
-    // An older program has stored no tags, but it has stored where it found the device.
+    // Without a tag, only the address at which the device was found tells.
     let was_found_here = known.last_address.is_some_and(|address| address.ip().is_loopback());
     known.computer.as_deref().or(was_found_here.then_some(tag_of_this_computer()))
 }
@@ -86,93 +82,8 @@ pub fn is_on_this_computer(known: &KnownDevice) -> bool {
     tag_of_device(known) == Some(tag_of_this_computer())
 }
 
-/// Which of the known devices share a computer, at one moment.
-pub struct Computers {
-    /// For each device that is on this computer or shares one with another device, a number for that computer.
-    shared: BTreeMap<PublicKey, usize>,
-}
-
-/// The number of this computer in [`Computers::shared`].
-const THIS_COMPUTER: usize = 0;
-
-/// Where the copies of one file are.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Spread {
-    /// Number of homes that have it, this one included.
-    pub homes: u32,
-    /// Number of computers on which those are.
-    pub computers: u32,
-    /// Whether this computer is one of them.
-    pub is_on_this_computer: bool,
-}
-
-impl Spread {
-    /// Whether this computer has the file, and no other is known to.
-    pub fn is_only_on_this_computer(&self) -> bool {
-        self.is_on_this_computer && self.computers == 1
-    }
-}
-
-impl Computers {
-    pub fn new(devices: &BTreeMap<PublicKey, KnownDevice>) -> Self {
-        let own = tag_of_this_computer();
-        let mut by_tag: BTreeMap<&str, Vec<PublicKey>> = BTreeMap::new();
-        for (device, known) in devices {
-            if let Some(tag) = tag_of_device(known) {
-                by_tag.entry(tag).or_default().push(*device);
-            }
-        }
-
-        let here = by_tag.remove(own).unwrap_or_default();
-        let elsewhere = by_tag.into_values().filter(|devices| devices.len() > 1);
-        let mut shared = BTreeMap::new();
-        for (number, devices) in (THIS_COMPUTER..).zip(std::iter::once(here).chain(elsewhere)) {
-            shared.extend(devices.into_iter().map(|device| (device, number)));
-        }
-        Computers { shared }
-    }
-
-    /// Whether a device is another home on this computer.
-    pub fn is_here(&self, device: &PublicKey) -> bool {
-        self.shared.get(device) == Some(&THIS_COMPUTER)
-    }
-
-    /// Where a file of the album of `copies` is.
-    #[deprecated(
-        note = "it also counts places that are silent or cut off; the requests `Holders` and `Health` do not"
-    )]
-    pub fn spread(&self, copies: &Copies<'_>, file: &BlobHash) -> Spread {
-        let homes = copies.count(file);
-        let is_in_this_home = homes > copies.count_elsewhere(file);
-
-        // This is asked for each photo of a library, and most libraries have one home on each computer.
-        if self.shared.is_empty() {
-            return Spread { homes, computers: homes, is_on_this_computer: is_in_this_home };
-        }
-        self.spread_over(is_in_this_home, copies.elsewhere(file).map(|holder| holder.device))
-    }
-
-    fn spread_over(&self, is_in_this_home: bool, others: impl Iterator<Item = PublicKey>) -> Spread {
-        let mut homes = u32::from(is_in_this_home);
-        let mut is_on_this_computer = is_in_this_home;
-        let mut other_computers = 0;
-        let mut counted = BTreeSet::new();
-        for device in others {
-            homes += 1;
-            match self.shared.get(&device) {
-                Some(&THIS_COMPUTER) => is_on_this_computer = true,
-                Some(number) => other_computers += u32::from(counted.insert(number)),
-                None => other_computers += 1,
-            }
-        }
-        Spread { homes, computers: other_computers + u32::from(is_on_this_computer), is_on_this_computer }
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use crdt::keys::{Certificate, KeyPair};
-
     use super::*;
 
     #[test]
@@ -185,8 +96,8 @@ mod tests {
             ("another home here", own, own, false, own),
             ("another computer", own, other, false, other),
             ("another computer through a tunnel", own, other, true, other),
-            ("an older program here", own, None, true, own),
-            ("an older program elsewhere", own, None, false, None),
+            ("no tag, and here", own, None, true, own),
+            ("no tag, and elsewhere", own, None, false, None),
             ("no id here, and a home here", None, other, true, Some(HERE_WITHOUT_ID)),
             ("no id here, and another computer", None, other, false, other),
             ("a text that is no tag", None, Some(HERE_WITHOUT_ID), false, None),
@@ -196,34 +107,5 @@ mod tests {
             assert_eq!(chosen.as_deref(), expected, "{story}");
         }
         assert_eq!(tag_of_id(""), None);
-    }
-
-    #[test]
-    fn homes_on_one_computer_count_once_wherever_that_is() {
-        let root = KeyPair::from_seed(&[1; 32]);
-        let device = |number: u8| PublicKey([number; 32]);
-        let known = |number: u8, tag: Option<&str>, address: &str| {
-            let mut known = KnownDevice::new(Certificate::issue(&root, &device(number)));
-            known.computer = tag.map(str::to_owned);
-            known.last_address = address.parse().ok();
-            (device(number), known)
-        };
-        let computers = Computers::new(&BTreeMap::from([
-            known(1, Some(own_tag().unwrap_or(HERE_WITHOUT_ID)), ""),
-            known(2, None, "127.0.0.1:7"),
-            known(3, Some("attic"), ""),
-            known(4, Some("attic"), ""),
-            known(5, None, "192.0.2.1:7"),
-        ]));
-        let count = |is_in_this_home, others: &[u8]| {
-            let spread = computers.spread_over(is_in_this_home, others.iter().copied().map(device));
-            (spread.computers, spread.is_on_this_computer)
-        };
-
-        assert_eq!(count(true, &[1, 2]), (1, true));
-        assert_eq!(count(false, &[1]), (1, true));
-        assert_eq!(count(false, &[3, 4]), (1, false));
-        assert_eq!(count(true, &[1, 2, 3, 4, 5, 6]), (4, true));
-        assert_eq!(count(false, &[]), (0, false));
     }
 }

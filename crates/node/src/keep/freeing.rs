@@ -25,15 +25,7 @@ pub struct Freed {
 }
 
 /// Frees those of the files that are spare, and keeps all from being downloaded by themselves. Stops when `progress` is closed.
-pub async fn free_now(
-    handle: &Handle,
-    blobs: BTreeSet<BlobHash>,
-    progress: &ProgressSender,
-) -> Result<Freed, Failure> {
-    free_with_reasons(handle, blobs, progress).await.map(|(freed, _)| freed)
-}
-
-/// As [`free_now`]. It also returns why vaults have given no proof, in sentences for the user.
+/// It also returns why vaults have given no proof, in sentences for the user.
 pub async fn free_with_reasons(
     handle: &Handle,
     blobs: BTreeSet<BlobHash>,

@@ -16,7 +16,6 @@ mod beat;
 mod clock;
 #[cfg(test)]
 pub(crate) mod disk_failure_tests;
-mod forwarded;
 mod handle;
 mod holding_back;
 mod large_edit;

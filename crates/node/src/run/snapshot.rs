@@ -4,9 +4,8 @@
 use std::time::{Duration, Instant};
 
 use messages::Failure;
-use tokio::sync::mpsc;
 
-use super::{Handle, Node, Snapshot};
+use super::{Handle, Snapshot};
 use crate::common::AnyResult;
 
 /// Work that takes longer has freed enough memory to be worth giving back.
@@ -52,23 +51,6 @@ impl Handle {
         Ok(self.take_snapshot().await?.call(read).await)
     }
 
-    /// Like [`Handle::read_snapshot`], but the closure gets a whole [`Node`], in which all that a snapshot lacks is empty.
-    /// It stays for programs that were written against it:
-    ///
-    /// ```no_run
-    /// # use node::run::{Handle, Node};
-    /// # async fn example(handle: Handle) {
-    /// let user = handle.read(|node: &Node| node.user()).await;
-    /// # }
-    /// ```
-    #[deprecated(note = "use `read_snapshot`, where reading an empty field does not compile")]
-    pub async fn read<T: Send + 'static>(
-        &self,
-        read: impl FnOnce(&Node) -> T + Send + 'static,
-    ) -> Result<T, Failure> {
-        Ok(self.take_snapshot().await?.read_as_node(read).await)
-    }
-
     async fn take_snapshot(&self) -> Result<Box<Snapshot>, Failure> {
         self.with(|node| Box::new(node.snapshot())).await
     }
@@ -86,21 +68,6 @@ impl Snapshot {
     /// A function of its own, because `read_off_loop` is compiled anew for each closure.
     async fn call(self: Box<Self>, read: Reader) -> AnyResult {
         crate::common::blocking(move || releasing_memory(move || read(&self))).await
-    }
-
-    /// As [`Handle::read`].
-    #[deprecated(note = "use `read_off_loop`, where reading an empty field does not compile")]
-    pub async fn read<T: Send + 'static>(self, read: impl FnOnce(&Node) -> T + Send + 'static) -> T {
-        self.read_as_node(read).await
-    }
-
-    async fn read_as_node<T: Send + 'static>(self, read: impl FnOnce(&Node) -> T + Send + 'static) -> T {
-        // This node has no loop, so nobody receives from its queues.
-        let (net_events, _) = mpsc::channel(1);
-        let (peer_inputs, _) = mpsc::channel(1);
-        let node = Node::with_idle_loop(self, net_events, peer_inputs);
-
-        crate::common::blocking(move || releasing_memory(move || read(&node))).await
     }
 }
 

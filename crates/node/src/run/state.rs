@@ -296,7 +296,7 @@ impl Node {
     }
 
     /// A node in which the fields that only the loop uses are empty.
-    pub(super) fn with_idle_loop(
+    fn with_idle_loop(
         readable: Snapshot,
         net_events: mpsc::Sender<net::Event>,
         peer_inputs: mpsc::Sender<Input>,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::id::{BlobHash, VaultId};
+use crdt::id::VaultId;
 use engine::Engine;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
@@ -124,31 +124,6 @@ impl Vaults {
         }
         all.sort_by(|one, other| one.1.name.cmp(&other.1.name));
         all
-    }
-
-    /// Whether the log of some vault says that it has a file.
-    #[deprecated(
-        note = "it also counts places that are silent or cut off; the requests `Holders` and `Health` do not"
-    )]
-    pub fn hold(&self, blob: &BlobHash) -> bool {
-        self.all().iter().any(|vault| vault.holds(blob))
-    }
-
-    /// The same, without the vaults that could not be read at the last try.
-    #[deprecated(
-        note = "it also counts places that are silent or cut off; the requests `Holders` and `Health` do not"
-    )]
-    pub fn hold_within_reach(&self, blob: &BlobHash) -> bool {
-        self.all().iter().any(|vault| vault.holds(blob) && !vault.state().progress.is_away)
-    }
-
-    /// The same as [`Vaults::hold`], without folders that the user does not trust: those may never leave this machine.
-    #[deprecated(
-        note = "it also counts places that are silent or cut off; the requests `Holders` and `Health` do not"
-    )]
-    pub fn hold_away(&self, blob: &BlobHash) -> bool {
-        let is_away = |state: &State| state.settings.is_trusted || !state.settings.place.is_folder();
-        self.all().iter().any(|vault| vault.holds(blob) && is_away(&vault.state()))
     }
 }
 

@@ -5,20 +5,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
-use platform::deleting::{Permit, Reason};
+use platform::deleting::Permit;
 use platform::disk::{self, Synced};
 use platform::names::Style;
 
 use crate::files::{hex, private_dir, sync_dir, unhex};
 use crate::{Blobs, Hash};
 
-/// For how many days files stay set aside, at least. They have no end, but earlier releases delete them after this time.
-pub const ASIDE_DAYS: u64 = 30;
-/// Earlier releases count a folder's age up in this file.
-const AGE_FILE: &str = ".age";
 /// A cache with a line `HASH NAME` for each file of its folder. The last line about a name counts.
 const HASHES_FILE: &str = ".hashes";
 const SIDECAR_ENDING: &str = "xmp";
@@ -38,8 +33,6 @@ pub struct AsideFolder {
     pub names: Vec<String>,
     /// Their size.
     pub bytes: u64,
-    /// Always [`ASIDE_DAYS`].
-    pub days_left: u64,
 }
 
 /// One file that is set aside, in this home or in another of its household.
@@ -224,15 +217,9 @@ impl Aside {
         let read = |path: PathBuf| {
             let bytes =
                 visible_entries(&path).map(|file| file.metadata().map_or(0, |about| about.len())).sum();
-            AsideFolder { names: names_in(&path), path, bytes, days_left: ASIDE_DAYS }
+            AsideFolder { names: names_in(&path), path, bytes }
         };
         self.paths().into_iter().map(read).filter(|folder| !folder.names.is_empty()).collect()
-    }
-
-    /// Deletes a folder, because the user has said so.
-    #[deprecated = "these may be last copies: calotype deletes them only with a permit"]
-    pub fn delete(&self, folder: &Path) -> io::Result<()> {
-        self.delete_with(Permit::because(Reason::Chosen), folder)
     }
 
     /// Deletes one of the [`Aside::folders`].
@@ -243,22 +230,10 @@ impl Aside {
         }
     }
 
-    /// Deletes nothing, and so returns no folder.
-    #[deprecated = "what is set aside does not expire"]
-    pub fn expire(&self, _now: SystemTime, _ran: Duration) -> Vec<PathBuf> {
-        self.tend();
-        Vec::new()
-    }
-
     /// To be called at each start, and now and then.
     pub fn tend(&self) {
         // A crash or a full disk may have kept `sync` from doing this.
         self.unshare();
-
-        // If an earlier release is started in this home, it has to count its days from the beginning.
-        for folder in self.paths() {
-            let _ = platform::scratch::remove_file(folder.join(AGE_FILE));
-        }
     }
 }
 

@@ -46,7 +46,7 @@ impl Blobs {
         self.lend_file(hash, name, None)
     }
 
-    /// As [`Blobs::lend`], for a file that was made of the blob. [`Blobs::remove_copies`] counts it as a copy of that blob.
+    /// As [`Blobs::lend`], for a file that was made of the blob. [`Blobs::remove_copies_with`] counts it as a copy of that blob.
     pub fn lend_made(&self, hash: &Hash, name: &str, bytes: &[u8]) -> Result<PathBuf, BlobError> {
         self.lend_file(hash, name, Some(bytes))
     }
@@ -94,11 +94,6 @@ impl Blobs {
     /// Removes what the home has of these blobs besides the blobs themselves and their downloads: copies for other programs and
     /// for playing, damaged files that were set aside, and broken-off uploads. A copy that somebody has changed is their work, and
     /// stays. Call this before the blobs are removed, as uploads are compared with them.
-    pub fn remove_copies(&self, hashes: &BTreeSet<Hash>) -> io::Result<()> {
-        self.remove_copies_with(Permit::because(Reason::Chosen), hashes)
-    }
-
-    /// As [`Blobs::remove_copies`], with the permit for the blobs themselves.
     pub fn remove_copies_with(&self, permit: Permit, hashes: &BTreeSet<Hash>) -> io::Result<()> {
         let _lending = self.lending.lock();
         for copy in self.unchanged_copies().filter(|copy| hashes.iter().any(|hash| is_copy_of(copy, hash))) {

@@ -35,10 +35,10 @@ use crate::{Hash, Home, files};
 
 use parts::OpenParts;
 use paths::{BlobPaths, read_error};
-use platform::deleting::{Permit, Reason};
+use platform::deleting::Permit;
 use serve::ListCache;
 
-pub use aside::{ASIDE_DAYS, Aside, AsideFile, AsideFolder};
+pub use aside::{Aside, AsideFile, AsideFolder};
 pub use check::{CheckPlace, CheckedSlice};
 pub use chunk_list::ChunkList;
 pub use error::{BlobError, ListError, PartError};
@@ -203,13 +203,8 @@ impl Blobs {
         Ok(pages.iter().flat_map(|page| page.as_chunks::<32>().0).copied().collect())
     }
 
-    /// Removes a blob. Returns false if it was not here. The caller must know that nothing names it any more.
-    #[deprecated = "this may be the last copy of a photo: the node deletes only by `keep::delete`, with a permit"]
-    pub fn remove(&self, hash: &Hash) -> Result<bool, BlobError> {
-        self.remove_with(Permit::because(Reason::Chosen), hash)
-    }
-
-    /// Removes a blob. Returns false if it was not here.
+    /// Removes a blob. Returns false if it was not here. It may be the last copy of a photo, so the node deletes only by
+    /// `keep::delete`.
     pub fn remove_with(&self, permit: Permit, hash: &Hash) -> Result<bool, BlobError> {
         self.lists.forget(hash);
         let list = self.paths.list(hash);

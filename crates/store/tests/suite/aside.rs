@@ -1,13 +1,9 @@
 //! Files that are set aside: their names, and when they go.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use platform::deleting::{Permit, Reason};
 use store::{Blobs, Home};
-
-fn day(number: u64) -> SystemTime {
-    SystemTime::UNIX_EPOCH + Duration::from_secs((20_000 + number) * 86_400)
-}
 
 fn open(folder: &tempfile::TempDir) -> Blobs {
     Blobs::open(&Home::open(&folder.path().join("home"), Duration::ZERO).unwrap())
@@ -32,19 +28,6 @@ fn no_name_leaves_the_folder_hides_a_file_or_replaces_another() {
         assert_eq!((path.parent().unwrap(), std::fs::read(&path).unwrap()), (&*only.path, vec![number]));
     }
     assert!(blobs.aside().delete_with(Permit::because(Reason::Chosen), &only.path.join("..")).is_err());
-}
-
-#[test]
-#[allow(deprecated)]
-fn a_folder_stays_however_old_an_earlier_release_has_found_it() {
-    let folder = tempfile::tempdir().unwrap();
-    let blobs = open(&folder);
-    let aside = blobs.aside();
-    let path = aside.move_in(&blobs.import(b"a").unwrap().hash, "trip", "a.jpg").unwrap();
-    std::fs::write(path.with_file_name(".age"), "2591999 0\n").unwrap();
-
-    assert!(aside.expire(day(400), Duration::from_secs(400 * 86_400)).is_empty());
-    assert!(path.exists() && !path.with_file_name(".age").exists());
 }
 
 #[test]

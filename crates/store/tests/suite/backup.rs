@@ -16,7 +16,8 @@ fn blobs_may_be_deleted_while_they_are_copied() {
     let mut backup = NewBackup::begin(&home, &path, "1").unwrap();
     backup.add_home_database().unwrap();
     // The first is being read, and the second is yet to come.
-    let mut delete_two = |_, _| listed[..2].iter().all(|(hash, _)| blobs.remove(hash).is_ok());
+    let mut delete_two =
+        |_, _| listed[..2].iter().all(|(hash, _)| blobs.remove_with(crate::common::PERMIT, hash).is_ok());
     let copied = backup.add_blobs(&listed, &mut delete_two).unwrap();
     assert_eq!((copied.files, copied.flawed), (2, vec![(listed[1].0, Flaw::Gone)]));
     assert!(matches!(NewBackup::begin(&home, &path, "1"), Err(BackupError::Busy { .. })));

@@ -102,7 +102,7 @@ fn the_longest_blob_is_imported_and_one_byte_more_is_not() {
     let blob = blobs.import_file(&path).unwrap();
     assert_eq!(blob.size, BLOB_BYTES_MAX);
     assert_eq!(blobs.chunk_list(&blob.hash).unwrap().len(), 1024);
-    assert!(blobs.remove(&blob.hash).unwrap());
+    assert!(blobs.remove_with(crate::common::PERMIT, &blob.hash).unwrap());
     assert!(matches!(
         blobs.import(&vec![0; BLOB_BYTES_MAX as usize + 1]),
         Err(BlobError::TooLarge { bytes, .. }) if bytes == BLOB_BYTES_MAX + 1
@@ -491,8 +491,8 @@ fn a_removed_blob_is_gone() {
     let bytes = noise(1, 2 * CHUNK_BYTES);
     let hash = blobs.import(&bytes).unwrap().hash;
     blobs.chunk_list(&hash).unwrap();
-    assert!(blobs.remove(&hash).unwrap());
-    assert!(!blobs.remove(&hash).unwrap());
+    assert!(blobs.remove_with(crate::common::PERMIT, &hash).unwrap());
+    assert!(!blobs.remove_with(crate::common::PERMIT, &hash).unwrap());
     assert!(!blobs.has(&hash) && blobs.path(&hash).is_none() && blobs.size(&hash).is_none());
     assert!(matches!(blobs.chunk_list(&hash), Err(BlobError::Missing { .. })));
     assert_eq!(blobs.total_bytes().unwrap(), 0);

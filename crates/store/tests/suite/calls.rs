@@ -117,7 +117,7 @@ fn make_call(n: u64, home: &Home, db: &Db, blobs: &Blobs) {
             Some(Err(e)) => panic!("{e}"),
         },
         Call::GiveUp(blob) => drop(blobs.remove_part(&id_of(blob)).unwrap()),
-        Call::Remove(blob) => drop(blobs.remove(&id_of(blob)).unwrap()),
+        Call::Remove(blob) => drop(blobs.remove_with(crate::common::PERMIT, &id_of(blob)).unwrap()),
         Call::Private => home.write_private("calls", &noise(n, 3000)).unwrap(),
     }
 }

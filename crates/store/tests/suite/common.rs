@@ -9,8 +9,11 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
+use platform::deleting::{Permit, Reason};
 use store::{Hash, Home};
 
+/// Tests delete only the blobs that they have made.
+pub const PERMIT: Permit = Permit::because(Reason::Chosen);
 /// How long to wait for the lock of a process that was just killed.
 pub const LOCK_WAIT: Duration = Duration::from_secs(10);
 /// Environment variable with the home that a child process works on. A test that is meant as a child returns at once

@@ -29,7 +29,7 @@ fn a_film_is_served_by_a_stored_list_that_heals_and_goes_with_it() {
     platform::disk::write_all_at(&film.unwrap(), b"x", 5).unwrap();
     assert!(matches!(blobs.read_chunk(&hash, 0), Err(BlobError::Corrupt { .. })));
     assert!(blobs.read_chunk(&hash, 1).is_ok(), "the film is not read as a whole");
-    assert!(blobs.remove(&hash).unwrap() && !list_path.exists());
+    assert!(blobs.remove_with(crate::common::PERMIT, &hash).unwrap() && !list_path.exists());
 }
 
 #[test]

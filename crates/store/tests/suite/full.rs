@@ -141,7 +141,7 @@ fn a_full_disk_refuses_new_blobs_and_keeps_the_old_ones() {
 
     // Reading and removing work, and so does storing once there is room.
     assert_eq!(blobs.read(&kept).unwrap(), small);
-    assert!(blobs.remove(&kept).unwrap());
+    assert!(blobs.remove_with(crate::common::PERMIT, &kept).unwrap());
     fs::remove_file(source).unwrap();
     assert!(blobs.import(&large).is_ok());
     assert!(blobs.fsck(&mut |_| true).unwrap().bad.is_empty());

@@ -2,7 +2,6 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 #![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
-#![expect(deprecated, reason = "`Blobs::remove` is tested here")]
 
 mod aside;
 mod backup;

@@ -6,6 +6,7 @@
 use std::cell::RefCell;
 use std::time::Duration;
 
+use platform::deleting::{Permit, Reason};
 use store::{
     BLOB_BYTES_MAX, Blobs, CHUNK_BYTES, FILM_BYTES_MAX, Hash, Home, Part, PartError, chunk_count,
     chunk_list_of, verify_list,
@@ -147,8 +148,7 @@ fn receive_blob(blobs: &Blobs, bytes: &[u8], size: u64, steps: &[u8]) {
         }
     }
     blobs.remove_part(&hash).unwrap();
-    #[expect(deprecated, reason = "no album names it")]
-    blobs.remove(&hash).unwrap();
+    blobs.remove_with(Permit::because(Reason::NoOriginal), &hash).unwrap();
     assert!(blobs.list().unwrap().is_empty() && blobs.parts().unwrap().is_empty());
 }
 

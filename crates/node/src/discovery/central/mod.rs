@@ -105,7 +105,7 @@ pub struct CentralState {
     /// The known devices that a central has called online since the node started.
     devices_called_online: BTreeSet<PublicKey>,
     /// Albums from which this user was removed according to the central, with who did it. Nothing but the central's
-    /// word confirms that: see [`Node::uninvited`].
+    /// word confirms that: see [`crate::run::Snapshot::uninvited`].
     uninvited: BTreeMap<AlbumId, String>,
     /// Makes the task (see [`run`]) exchange member lists and addresses with the central now.
     update_request: Arc<Notify>,
