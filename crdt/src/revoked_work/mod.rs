@@ -10,8 +10,8 @@
 //!    gives access too. Nobody is let in whom a later command removes, and the owner's role is never touched.
 //! 4. A member's removal or lower role is repeated, unless the owner or the user has decided about that member since, knowing of
 //!    the revocation.
-//! 5. A photo that the revoked computer has purged is added only by a named command. One that somebody else has removed or purged
-//!    is not added.
+//! 5. A photo that the revoked computer has purged is added only by a named command. One that somebody else has purged, or has put
+//!    into the trash, is not added. An entry on hold gets into no trash, so removing that one does not keep its photo out.
 //! 6. A photo that somebody else has edited meanwhile keeps their edit.
 //! 7. A repeated fact keeps its time. It is left out if it is there already, or if a later one says something about the same thing.
 //!    So work that was cut short is finished by running it again.

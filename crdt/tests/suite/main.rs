@@ -20,6 +20,7 @@ mod notes;
 mod passes;
 mod people;
 mod replica;
+mod revoked_work;
 #[allow(dead_code, reason = "the slow tests use the rest")]
 mod story;
 mod succession;
