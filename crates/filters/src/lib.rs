@@ -65,8 +65,7 @@ pub mod vocabulary;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use filter::{
-    autolevels, backdrop, background, blur, crop, equalize, flip, grayscale, invert, levels, resize, rotate,
-    style,
+    backdrop, background, blur, crop, equalize, flip, grayscale, invert, levels, resize, rotate, style,
 };
 use kernels::{
     bicubic, blur_sample, boxes, clahe_tiles, convolve, gaussian, histogram, lanczos, median_8_bits,
