@@ -8,7 +8,7 @@ use crate::baseline_encoder::JpegWriter;
 use crate::decode::Metadata;
 use crate::encode::{self, ENCODER_PNG_QUICK};
 use crate::media::Media;
-use crate::quick_png::Compressor;
+use crate::quick_png::QuickPng;
 
 /// Takes the rows of a picture with 8 bits from the top, and writes them at once.
 pub struct RowEncoder<'a> {
@@ -21,7 +21,7 @@ type Out<'a> = &'a mut (dyn Write + Send);
 
 enum Format<'a> {
     Jpeg(Box<JpegWriter>, Out<'a>),
-    Png(Compressor, png::Writer<Out<'a>>),
+    Png(Box<QuickPng>, Out<'a>),
 }
 
 impl<'a> RowEncoder<'a> {
@@ -33,10 +33,8 @@ impl<'a> RowEncoder<'a> {
                 .ok()
                 .map(|(writer, id)| RowEncoder { format: Format::Jpeg(Box::new(writer), out), id }),
             Media::Png => {
-                let encoder = png::Encoder::with_info(out, encode::png_file_info(shape, metadata));
-                let writer = encoder.and_then(png::Encoder::write_header).map_err(to_io_error)?;
-                let compressor = Compressor::new(shape.row_len(), shape.channels.count(), shape.height);
-                Some(RowEncoder { format: Format::Png(compressor, writer), id: ENCODER_PNG_QUICK })
+                let writer = QuickPng::new(encode::png_file_info(shape, metadata))?;
+                Some(RowEncoder { format: Format::Png(Box::new(writer), out), id: ENCODER_PNG_QUICK })
             }
             _ => None,
         })
@@ -47,15 +45,18 @@ impl<'a> RowEncoder<'a> {
         self.id
     }
 
-    /// Writes the next rows, with all threads of the current rayon pool. Their number must be a multiple of 8, unless they are
-    /// the last.
+    /// Writes the next rows. Their number must be a multiple of 8, unless they are the last. A JPEG is encoded with all threads of
+    /// the current rayon pool.
     pub fn add_rows(&mut self, samples: &[u8]) -> io::Result<()> {
         match &mut self.format {
             Format::Jpeg(writer, out) => {
                 writer.add_rows(samples);
                 writer.move_bytes_to(out)
             }
-            Format::Png(compressor, writer) => compressor.write_rows(samples, writer).map_err(to_io_error),
+            Format::Png(writer, out) => {
+                writer.add_rows(samples)?;
+                out.write_all(&writer.take_bytes())
+            }
         }
     }
 
@@ -63,16 +64,8 @@ impl<'a> RowEncoder<'a> {
     pub fn finish(self) -> io::Result<()> {
         match self.format {
             Format::Jpeg(writer, out) => out.write_all(&writer.finish()),
-            Format::Png(_, writer) => writer.finish().map_err(to_io_error),
+            Format::Png(writer, out) => out.write_all(&writer.finish()?),
         }
-    }
-}
-
-/// Keeps the kind of an error of the disk, by which callers know a full one. The conversion of the crate `png` loses it.
-fn to_io_error(error: png::EncodingError) -> io::Error {
-    match error {
-        png::EncodingError::IoError(error) => error,
-        other => io::Error::other(other),
     }
 }
 

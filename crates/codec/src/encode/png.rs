@@ -1,7 +1,7 @@
-//! Writes a picture as a PNG. The crate `png` writes the header with the metadata; who compresses the pixels depends on the
-//! [`Compression`]. A *version* is a filtered picture in an album, which other peers make again to check it.
+//! Writes a picture as a PNG. A *version* is a filtered picture in an album, which other peers make again to check it.
 
 use std::borrow::Cow;
+use std::io;
 
 use filters::{Raster, Samples, Shape};
 
@@ -10,15 +10,15 @@ use super::metadata::metadata_for_shape;
 use super::{EncodeError, Encoded};
 use crate::decode::Metadata;
 use crate::media::Media;
-use crate::quick_png::Compressor;
+use crate::quick_png::QuickPng;
 use crate::version_metadata::XmpRules;
 
 /// How a PNG is compressed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Compression {
-    /// By the crate, with the settings that the encoder's ids stand for, so that every peer writes the same bytes.
+    /// With the settings that the encoder's ids stand for, so that every peer writes the same bytes.
     ForVersions,
-    /// By our own [`Compressor`]. It is faster, and for files that leave the album.
+    /// Several times as fast, for files that leave the album.
     Quick,
 }
 
@@ -27,7 +27,6 @@ pub(super) fn write_png(
     metadata: Metadata,
     compression: Compression,
 ) -> Result<Encoded, EncodeError> {
-    let to_error = |error: png::EncodingError| EncodeError::from_encoder(ENCODER_PNG)(&error);
     let (depth, samples): (_, Cow<[u8]>) = match &raster.samples {
         Samples::U8(samples) => (png::BitDepth::Eight, Cow::Borrowed(samples)),
         Samples::U16(samples) => {
@@ -36,27 +35,30 @@ pub(super) fn write_png(
     };
     let info = png_info(raster.shape(), depth, metadata);
     let has_xmp = !info.utf8_text.is_empty();
-    let mut bytes = Vec::new();
-    let mut encoder = png::Encoder::with_info(&mut bytes, info).map_err(to_error)?;
-    if compression == Compression::ForVersions {
-        encoder.set_compression(png::Compression::Balanced);
-    }
-    let mut writer = encoder.write_header().map_err(to_error)?;
-    match compression {
-        Compression::ForVersions => writer.write_image_data(&samples).map_err(to_error)?,
-        Compression::Quick => {
-            let pixel_bytes = samples.len() / (raster.width as usize * raster.height as usize);
-            let mut compressor =
-                Compressor::new(pixel_bytes * raster.width as usize, pixel_bytes, raster.height);
-            compressor.write_rows(&samples, &mut writer).map_err(to_error)?;
-        }
-    }
-    writer.finish().map_err(to_error)?;
-    let encoder = match compression {
-        Compression::ForVersions => encoder_id(ENCODER_PNG, has_xmp),
-        Compression::Quick => ENCODER_PNG_QUICK,
+
+    let (bytes, encoder) = match compression {
+        Compression::ForVersions => (compress_for_version(info, &samples), encoder_id(ENCODER_PNG, has_xmp)),
+        Compression::Quick => (compress_quickly(info, &samples), ENCODER_PNG_QUICK),
     };
+    let bytes = bytes.map_err(|error| EncodeError::from_encoder(ENCODER_PNG)(&error))?;
     Ok(Encoded { bytes, media: Media::Png, encoder })
+}
+
+fn compress_for_version(info: png::Info<'static>, samples: &[u8]) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    let mut encoder = png::Encoder::with_info(&mut bytes, info)?;
+    encoder.set_compression(png::Compression::Balanced);
+
+    let mut writer = encoder.write_header()?;
+    writer.write_image_data(samples)?;
+    writer.finish()?;
+    Ok(bytes)
+}
+
+fn compress_quickly(info: png::Info<'static>, samples: &[u8]) -> io::Result<Vec<u8>> {
+    let mut file = QuickPng::new(info)?;
+    file.add_rows(samples)?;
+    file.finish()
 }
 
 /// The header of the PNG that [`encode_file`](super::encode_file) writes of a picture with 8 bits. For a caller that writes the

@@ -100,10 +100,9 @@ fn png_is_read_back() {
     }
 }
 
-/// A large PNG is compressed in bands. A white sky that widens from band to band moves their ends through the compressor's blocks,
-/// and the grain of a photo makes them compress to a little more than half.
+/// A large PNG has many chunks. A white sky that widens from row to row mixes runs of every length with the grain of a photo.
 #[test]
-fn png_of_many_bands_is_read_back() {
+fn png_of_many_chunks_is_read_back() {
     if !are_installed(&["pngtopam"]) {
         return;
     }
