@@ -32,7 +32,9 @@ pub type Id = [u8; 20];
 /// A DHT node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Contact {
+    /// Its place among the targets.
     pub id: Id,
+    /// Where it answers, by UDP.
     pub address: SocketAddr,
 }
 
@@ -54,6 +56,7 @@ pub struct Answer {
     pub nodes: Vec<Contact>,
     /// What the node requires of those who want to store a value there.
     pub token: Option<Vec<u8>>,
+    /// The item at the target, if the node has one with a good signature.
     pub item: Option<Item>,
     /// The address from which our query reached the node (BEP 42).
     pub seen_address: Option<SocketAddr>,

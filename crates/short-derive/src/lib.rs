@@ -22,23 +22,10 @@ pub fn derive_deserialize(input: proc_macro::TokenStream) -> proc_macro::TokenSt
         return syn::Error::new_spanned(&item.generics, message).into_compile_error().into();
     }
 
-    let bound = default_bound(&item);
     match PlainStruct::of(&item) {
-        Some(plain_struct) => plain_struct.implementation(&bound).into(),
-        None => implementation_by_serde(item, &bound).into(),
+        Some(plain_struct) => plain_struct.implementation().into(),
+        None => implementation_by_serde(item).into(),
     }
-}
-
-/// The `where` clause that serde writes for a type with `#[serde(default)]`. It is part of the released signatures.
-fn default_bound(item: &DeriveInput) -> TokenStream {
-    let attributes = item.attrs.iter().filter(|attribute| is_for_serde(attribute));
-    let lists =
-        attributes.filter_map(|it| it.parse_args_with(Punctuated::<Meta, Comma>::parse_terminated).ok());
-    let has_default =
-        lists.flatten().any(|option| matches!(option, Meta::Path(path) if path.is_ident("default")));
-
-    let name = &item.ident;
-    if has_default { quote!(where #name: ::core::default::Default) } else { TokenStream::new() }
 }
 
 /// What the `#[serde(…)]` attributes of a struct or a field say about reading it.
@@ -98,7 +85,7 @@ impl<'a> PlainStruct<'a> {
     }
 
     /// Each field that is read gets a variable, its slot, which `fill_slots` fills. The struct is then made of the slots.
-    fn implementation(&self, bound: &TokenStream) -> TokenStream {
+    fn implementation(&self) -> TokenStream {
         let mut keys = Vec::new();
         let mut are_required = Vec::new();
         let mut slots = Vec::new();
@@ -130,7 +117,7 @@ impl<'a> PlainStruct<'a> {
 
         quote! {
             #[automatically_derived]
-            impl<'de> ::serde::Deserialize<'de> for #name #bound {
+            impl<'de> ::serde::Deserialize<'de> for #name {
                 fn deserialize<D: ::serde::Deserializer<'de>>(source: D) -> ::core::result::Result<Self, D::Error> {
                     source.deserialize_struct(#name_text, <Self as crate::struct_fields::FromFields>::KEYS, crate::struct_fields::StructVisitor::NEW)
                 }
@@ -158,7 +145,7 @@ impl<'a> PlainStruct<'a> {
 
 /// One derive cannot call another. But serde can derive the code for a type from a copy of its definition
 /// (<https://serde.rs/remote-derive.html>).
-fn implementation_by_serde(mut copy: DeriveInput, bound: &TokenStream) -> TokenStream {
+fn implementation_by_serde(mut copy: DeriveInput) -> TokenStream {
     let name = std::mem::replace(&mut copy.ident, format_ident!("CopyForSerde"));
     let name_text = name.to_string();
 
@@ -186,7 +173,7 @@ fn implementation_by_serde(mut copy: DeriveInput, bound: &TokenStream) -> TokenS
             #copy
 
             #[automatically_derived]
-            impl<'de> ::serde::Deserialize<'de> for #name #bound {
+            impl<'de> ::serde::Deserialize<'de> for #name {
                 fn deserialize<D: ::serde::Deserializer<'de>>(source: D) -> ::core::result::Result<Self, D::Error> {
                     CopyForSerde::deserialize(source)
                 }

@@ -53,7 +53,7 @@ impl Relays for Calls {
     fn call(&self, peer: PublicKey) -> Pin<Box<dyn Future<Output = Option<Meeting>> + Send + '_>> {
         Box::pin(async move {
             assert_eq!(peer, self.peer.shared.own_key);
-            let relay = (*self.relay.lock().unwrap())?.to_string();
+            let relay = (*self.relay.lock())?.to_string();
             let meeting = Meeting { relay, ticket: rand::random() };
             self.peer.answer_call(meeting.clone());
             Some(meeting)
@@ -113,7 +113,7 @@ async fn when_a_relay_ends_another_takes_over() {
     a.linked(b.key()).await;
     b.linked(a.key()).await;
     let second = relay().await;
-    *at.lock().unwrap() = Some(second.address);
+    *at.lock() = Some(second.address);
     drop(first);
     let moved = |node: &Node| matches!(&node.net.links()[..], [link] if link.address == second.address);
     until("the other relay", || moved(&a) && moved(&b)).await;

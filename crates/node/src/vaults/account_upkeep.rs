@@ -48,7 +48,7 @@ impl Vaults {
 
     /// Says which settings the account files are to have. While that is `None`, none is written.
     pub fn keep_settings(&self, values: Option<SettingValues>) {
-        lock(&self.0).kept_settings = values;
+        self.0.lock().kept_settings = values;
     }
 }
 
@@ -78,7 +78,7 @@ async fn update_all(handle: &Handle, effort: Effort) {
 impl Library {
     /// What this computer's file should say now. `None` if this node cannot tell.
     async fn account_file(&self, handle: &Handle) -> Result<Option<(Account, AccountFile)>> {
-        let Some(settings) = lock(&handle.vaults.0).kept_settings.clone() else { return Ok(None) };
+        let Some(settings) = handle.vaults.0.lock().kept_settings.clone() else { return Ok(None) };
 
         let library = self.clone();
         let describe = move |node: &mut Node| {

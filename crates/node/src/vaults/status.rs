@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::id::VaultId;
+use crdt::id::{BlobHash, VaultId};
 use engine::Engine;
 use messages::Failure;
 use serde::{Deserialize, Serialize};

@@ -115,7 +115,6 @@ impl Home {
             match step {
                 Step::Fetch { album, .. } => self.fetch(album),
                 Step::Write { album, statement } => has_written |= self.state(album, &statement).is_some(),
-                other => panic!("the simulation does not know {other:?}"),
             }
         }
         has_written

@@ -1,6 +1,7 @@
 //! Adds the answers of a link to its album, by the rules for the uploads and comments of guests.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use answers::{Outcome, Recipient, Sender, Words};
 use crdt::note::Guest;
