@@ -6,7 +6,7 @@
 //! | `gpu` | also by reporting a graphics processor |
 //! | `algorithm:NAME` | by `--algorithm` |
 //! | `separator:NAME` | by `--separator` |
-//! | [`FRAMES`], [`SECTIONS`], [`FFMPEG`] | by itself |
+//! | [`REQUIRED`], [`FFMPEG`] | by itself |
 
 use jobs::queue::Needs;
 use lab_client::AlgorithmCall;
@@ -16,10 +16,9 @@ use crate::error::{self, Result};
 use crate::rpc::MachineLoad;
 use crate::worker_list::WorkerInfo;
 
-/// The worker knows the jobs for pieces of clips and films, and the filter `background`. Those of the first release do not.
-pub const FRAMES: &str = "can:frames";
-/// The worker can give several blocks of a song to its separator at once. Those of earlier releases cannot.
-pub const SECTIONS: &str = "can:sections";
+/// What every worker can do: the jobs for pieces of clips and films, and for several blocks of a song at once. A worker that does not
+/// name both is refused. The jobs of a service of version 0.1.3 ask for them, also those that it has left in the queue.
+pub const REQUIRED: [&str; 2] = ["can:frames", "can:sections"];
 /// The worker can read and write films.
 pub const FFMPEG: &str = "can:ffmpeg";
 const GPU: &str = "gpu";
@@ -44,10 +43,10 @@ pub fn is_for_program(tag: &str) -> bool {
 
 /// The tag of the workers that know a recipe, if not all do. The recipe is in its usual spelling.
 pub fn tag_for_recipe(recipe: &str) -> Option<String> {
-    if AlgorithmCall::is_in(recipe) {
-        return AlgorithmCall::parse(recipe).ok().map(|call| algorithm_tag(&call.name));
+    if !AlgorithmCall::is_in(recipe) {
+        return None;
     }
-    recipe.split('+').any(|step| step.starts_with("background:")).then(|| FRAMES.to_owned())
+    AlgorithmCall::parse(recipe).ok().map(|call| algorithm_tag(&call.name))
 }
 
 /// Whether a text can be a tag, or the name of a worker.
@@ -98,7 +97,6 @@ pub fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) ->
         return None;
     }
     let describe = |tag: &String| match (tag.as_str(), tag.strip_prefix(ALGORITHM)) {
-        (FRAMES | SECTIONS, _) => "this version of calotype-lab".to_owned(),
         (FFMPEG, _) => "ffmpeg".to_owned(),
         (_, Some(name)) => format!("the algorithm {name}"),
         _ => match tag.strip_prefix(SEPARATOR) {
@@ -106,9 +104,7 @@ pub fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) ->
             None => format!("the tag {tag}"),
         },
     };
-    let is_worth_naming = |tag: &&String| {
-        !matches!(tag.as_str(), FRAMES | SECTIONS) || offers.iter().any(|offer| !offer.contains(tag))
-    };
+    let is_worth_naming = |tag: &&String| !REQUIRED.contains(&tag.as_str());
     let mut wanted: Vec<String> = tags.iter().filter(is_worth_naming).map(describe).collect();
     wanted.extend(most_memory.map(|_| format!("{} of memory for jobs", terminal::bytes(*memory))));
     Some(if wanted.is_empty() {

@@ -90,7 +90,7 @@ pub struct Hello {
     /// The names of the algorithms that it offers.
     #[serde(default)]
     pub algorithms: Vec<String>,
-    /// What it can do that not every worker can: [`FRAMES`](crate::needs::FRAMES), [`SECTIONS`](crate::needs::SECTIONS),
+    /// What it can do: all that is [`REQUIRED`](crate::needs::REQUIRED), and perhaps
     /// [`FFMPEG`](crate::needs::FFMPEG), and the [tag of its separator](crate::needs::separator_tag).
     #[serde(default)]
     pub abilities: Vec<String>,

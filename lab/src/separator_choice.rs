@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use messages::Code;
 
 use crate::error::{self, Result};
-use crate::needs::{SECTIONS, SEPARATOR, separator_tag};
+use crate::needs::{SEPARATOR, separator_tag};
 use crate::worker_list::WorkerInfo;
 
 const BUILT_IN: &str = "built-in";
@@ -65,15 +65,6 @@ impl SeparatorChoice {
             (None, Some(tag)) => SeparatorChoice::OwnModels { tag },
             (None, None) => SeparatorChoice::BuiltIn,
         }
-    }
-
-    /// Whether this is a program, and all workers that offer it can give it several blocks at once. A worker of an earlier release
-    /// would otherwise get nothing to do.
-    pub fn takes_sections(&self, workers: &[WorkerInfo]) -> bool {
-        let SeparatorChoice::Program { name } = self else { return false };
-
-        let mut offering = workers.iter().filter(|worker| worker.abilities.contains(&separator_tag(name)));
-        offering.all(|worker| worker.abilities.iter().any(|ability| ability == SECTIONS))
     }
 
     /// Refuses a separator that a user has named and no worker offers, so that no song waits for a mistyped name.

@@ -39,7 +39,7 @@ struct Source {
     metadata: String,
     /// What is wrong with the source, if it is damaged.
     damaged: Option<String>,
-    /// The last three fields are the result's [`LastTouches`]. A worker of an earlier release does not send them.
+    /// The last three fields are the result's [`LastTouches`].
     dots_per_inch: Option<u16>,
     taken: Option<String>,
     place: Option<(f64, f64)>,

@@ -48,7 +48,7 @@ pub(super) struct JobInput {
     /// Make the result as the album program does, as it is for an album.
     #[serde(default, rename = "version")]
     pub is_for_album: bool,
-    /// If it is a clip, only cut it into pieces. A worker of the first release does not know this, and returns a result.
+    /// If it is a clip, only cut it into pieces.
     #[serde(default, rename = "cut")]
     pub cuts_clip: bool,
 }

@@ -92,8 +92,6 @@ pub struct SongTask {
     pub pieces: Vec<String>,
     /// What takes its blocks apart. It is known only when the song has been cut.
     pub separator: Option<SeparatorChoice>,
-    /// Whether an outside program gets several blocks in one job.
-    pub has_sections: bool,
 }
 
 /// What follows when a stage is done.

@@ -19,7 +19,7 @@ use sound::{block_count, input_range};
 use super::cut_song::cut_song;
 use super::{JobContext, JobPosition, Kind, NextStage, SongTask, from_json, new_job, to_json};
 use crate::error::{Result, internal};
-use crate::needs::{SECTIONS, separator_tag};
+use crate::needs::separator_tag;
 use crate::separator_choice::SeparatorChoice;
 use crate::studio::ModelChoice;
 
@@ -125,16 +125,12 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
         (1, [output]) => {
             let CutSong { frames, blocks, .. } = parse_cut_song(output)?;
             let separator = task.separator.as_ref().ok_or_else(|| internal("the song has no separator"))?;
-            if let SeparatorChoice::Program { name } = separator
-                && task.has_sections
-            {
-                return Ok(NextStage::Jobs(section_jobs(task, stage, frames, &blocks, name)));
-            }
-
-            let (models_tag, program) = match separator {
-                SeparatorChoice::BuiltIn => (None, None),
-                SeparatorChoice::OwnModels { tag } => (Some(tag), None),
-                SeparatorChoice::Program { name } => (None, Some(name)),
+            let models_tag = match separator {
+                SeparatorChoice::BuiltIn => None,
+                SeparatorChoice::OwnModels { tag } => Some(tag),
+                SeparatorChoice::Program { name } => {
+                    return Ok(NextStage::Jobs(section_jobs(task, stage, frames, &blocks, name)));
+                }
             };
 
             let jobs = (0..).zip(blocks).map(|(block, sound)| {
@@ -143,7 +139,7 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
                     frames,
                     sound,
                     models_tag: models_tag.cloned(),
-                    program: program.cloned(),
+                    program: None,
                 };
                 let needs = Needs { memory: BLOCK_MEMORY, tags: separator.tag().into_iter().collect() };
                 let position = JobPosition { stage, index: block as usize };
@@ -162,7 +158,7 @@ fn section_jobs(task: &SongTask, stage: i64, frames: u64, blocks: &[String], pro
         let first_block = (index * SECTION_BLOCKS) as u64;
         let input =
             JobInput::Section { first_block, frames, sounds: sounds.to_vec(), program: program.to_owned() };
-        let needs = Needs { memory: BLOCK_MEMORY, tags: vec![separator_tag(program), SECTIONS.to_owned()] };
+        let needs = Needs { memory: BLOCK_MEMORY, tags: vec![separator_tag(program)] };
 
         new_job(&task.id, KIND.name, JobPosition { stage, index }, needs, &input)
     };
@@ -175,6 +171,7 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
         JobInput::Section { first_block, frames, sounds, program } => {
             run_program(&program, first_block, frames, &sounds, &context).await.map(to_json)
         }
+        // A queue of version 0.1.3 may still have such a job.
         JobInput::Separate { block, frames, sound, program: Some(program), .. } => {
             let results = run_program(&program, block, frames, &[sound], &context).await?;
             Ok(to_json(results.first()))
@@ -228,7 +225,7 @@ mod tests {
 
     #[test]
     fn a_song_is_done_only_after_its_blocks() {
-        let task = SongTask { id: "song".into(), pieces: Vec::new(), separator: None, has_sections: false };
+        let task = SongTask { id: "song".into(), pieces: Vec::new(), separator: None };
         assert!(plan(&task, 1, &[]).is_err());
         assert!(matches!(plan(&task, 2, &[]), Ok(NextStage::Done(()))));
     }

@@ -19,7 +19,6 @@ use super::files::{find_file, image_not_found};
 use super::workloads::{StoredWorkload, reopen_workload, split_tags, stored_workload};
 use crate::error::{self, Result, internal};
 use crate::kinds::{self, Motion, NextStage, PictureResult, PictureTask, frames};
-use crate::needs::FRAMES;
 use crate::state::new_id;
 use crate::worker_list::{self, WorkerInfo};
 
@@ -119,12 +118,7 @@ fn motion_of(media: &str) -> Motion {
 fn begin(sql: &mut dyn Sql, original: &Original, rank: i64) -> Result<()> {
     let Original { account, workload, task, kind, .. } = original;
     // Every kind of work has jobs in its first stage.
-    if let NextStage::Jobs(mut jobs) = (kinds::kind_named(kind).plan)(task, FIRST_STAGE, &[])? {
-        // A worker of the first release filters only the first frame of a clip. It gets one only if there is no other worker.
-        let can_do_frames = |worker: &WorkerInfo| worker.abilities.iter().any(|ability| ability == FRAMES);
-        if kind == frames::KIND.name && worker_list::list(sql)?.iter().any(can_do_frames) {
-            jobs.iter_mut().for_each(|job| job.needs.tags.push(FRAMES.into()));
-        }
+    if let NextStage::Jobs(jobs) = (kinds::kind_named(kind).plan)(task, FIRST_STAGE, &[])? {
         let stage = Stage { owner: account, workload, task: &task.id, number: FIRST_STAGE, rank };
         queue::add_jobs(sql, &stage, &jobs)?;
     }

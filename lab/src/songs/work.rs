@@ -60,7 +60,7 @@ pub fn start_work(
     sql.execute(set_running, &[id.into(), run.into(), separator_name])?;
 
     let pieces = piece_hashes(sql, id, SONG_FILE, FIRST_PIECE)?;
-    let task = SongTask { id: task_id(id, run), pieces, separator: None, has_sections: false };
+    let task = SongTask { id: task_id(id, run), pieces, separator: None };
     add_stage(sql, account, &task, CUT_STAGE, &[])
 }
 
@@ -113,10 +113,8 @@ pub fn accept_output(sql: &mut dyn Sql, id: i64, lease: &Lease, output: &serde_j
         };
         record_blocks(sql, id, &cut_song, &separator)?;
 
-        let has_sections = separator.takes_sections(&workers);
         // The file's pieces are needed only in the first stage.
-        let task =
-            SongTask { id: lease.task.clone(), pieces: Vec::new(), separator: Some(separator), has_sections };
+        let task = SongTask { id: lease.task.clone(), pieces: Vec::new(), separator: Some(separator) };
         add_stage(sql, &account, &task, BLOCKS_STAGE, std::slice::from_ref(output))?;
         return Ok(false);
     }

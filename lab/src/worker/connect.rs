@@ -90,7 +90,7 @@ impl Worker {
             load,
             machine_name: machine::host_name(),
             algorithms: context.algorithms.names(),
-            abilities: [needs::FRAMES, needs::SECTIONS]
+            abilities: needs::REQUIRED
                 .into_iter()
                 .chain(ffmpeg)
                 .map(str::to_owned)

@@ -121,6 +121,21 @@ async fn receive_hello(socket: &mut WebSocket) -> Result<(serde_json::Value, Hel
     if !is_label(&hello.name) || !lists.into_iter().flatten().all(|tag| is_label(tag)) {
         return Err(refusal("names and tags must have 1 to 64 bytes"));
     }
+    if !crate::needs::REQUIRED
+        .iter()
+        .all(|required| hello.abilities.iter().any(|ability| ability == required))
+    {
+        let why = format!("the worker {} is too old; upgrade its calotype-lab", hello.name);
+
+        // To any answer but a welcome, such a worker tells its user to use the same version on both computers.
+        let answer = Message::failure(
+            request_id,
+            why.clone(),
+            crate::rpc::ErrorData { may_succeed_later: false, is_refusal: false },
+        );
+        let _ = socket.send(WsMessage::text(answer.to_json())).await;
+        return Err(refusal(&why));
+    }
     Ok((request_id, Hello { jobs_max: hello.jobs_max.clamp(1, JOBS_MAX), ..hello }))
 }
 

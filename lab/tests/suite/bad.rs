@@ -224,7 +224,7 @@ async fn a_worker_that_lies_costs_one_attempt() {
                 .unwrap();
         let machine = r#"{"cores":1000000000,"cpu":0,"memory_bytes":0,"memory_used_bytes":0,"gpus":[]}"#;
         let hello = format!(
-            r#"{{"jsonrpc":"2.0","id":0,"method":"hello","params":{{"name":"liar","tags":[],"jobs":1000000000,"memory":18446744073709551615,"machine":{machine}}}}}"#
+            r#"{{"jsonrpc":"2.0","id":0,"method":"hello","params":{{"name":"liar","tags":[],"abilities":["can:frames","can:sections"],"jobs":1000000000,"memory":18446744073709551615,"machine":{machine}}}}}"#
         );
         socket.send(Message::text(hello)).await.unwrap();
         socket.next().await.unwrap().unwrap();

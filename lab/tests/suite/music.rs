@@ -296,8 +296,9 @@ impl FakeWorker {
         let stream = tokio::net::TcpStream::connect(address).await.unwrap();
         let dialled = tokio_tungstenite::client_async(format!("ws://{address}/worker"), stream).await;
         let machine = json!({ "cores": 1, "cpu": 0, "memory_bytes": 0, "memory_used_bytes": 0, "gpus": [] });
-        let params =
+        let mut params =
             json!({ "name": "fake", "tags": [], "jobs": 1, "memory": 1_u64 << 40, "machine": machine });
+        params["abilities"] = json!(["can:frames", "can:sections"]);
         let mut fake_worker = FakeWorker(dialled.unwrap().0);
         fake_worker.send(json!({ "id": 0, "method": "hello", "params": params })).await;
         fake_worker.receive().await;

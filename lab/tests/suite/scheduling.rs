@@ -21,7 +21,7 @@ fn load(cpu: u8, free: u64) -> Value {
     json!({ "cores": 4, "cpu": cpu, "memory_bytes": 8 * GIB, "memory_used_bytes": 8 * GIB - free, "gpus": [] })
 }
 
-/// A worker with the messages of the first release, which reports what it is told to. It answers each job with its picture.
+/// A worker that reports what it is told to. It answers each job with its picture.
 struct Reporter {
     load: watch::Sender<Value>,
     jobs: Arc<AtomicUsize>,
@@ -29,10 +29,6 @@ struct Reporter {
 
 impl Reporter {
     async fn connect(service: &Service, name: &str, load: Value) -> Reporter {
-        Reporter::with_abilities(service, name, load, &[]).await
-    }
-
-    async fn with_abilities(service: &Service, name: &str, load: Value, abilities: &[&str]) -> Reporter {
         let stream = tokio::net::TcpStream::connect(&service.address).await.unwrap();
         let (mut socket, _) =
             tokio_tungstenite::client_async(format!("ws://{}/worker", service.address), stream)
@@ -40,9 +36,7 @@ impl Reporter {
                 .unwrap();
         let mut params =
             json!({ "name": name, "tags": [], "jobs": 2, "memory": 4 * GIB, "machine": load, "host": name });
-        if !abilities.is_empty() {
-            params["abilities"] = json!(abilities);
-        }
+        params["abilities"] = json!(["can:frames", "can:sections"]);
         let mut outgoing = json!({ "id": 0, "method": "hello", "params": params });
         let ((load, reported), jobs) = (watch::channel(load), Arc::new(AtomicUsize::new(0)));
         let count = Arc::clone(&jobs);
@@ -141,46 +135,40 @@ async fn a_workload_with_tags_says_that_it_waits_and_goes_only_to_their_worker()
     assert_eq!(other.take_count(), 0);
 }
 
-/// A worker of the first release does not know how to cut a clip, and returns a result at once.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_released_worker_gets_a_clip_only_if_it_is_alone() {
+async fn a_worker_that_is_too_old_is_refused_by_name() {
     let service = Service::start(0, &[]);
-    let ann = service.login("ann").await;
-    let old = Reporter::connect(&service, "old", load(0, 7 * GIB)).await;
-    let clip = crate::clips::clip(codec::Media::Gif, 4);
-    let id = workload(&ann, "invert").await.workload_id;
-    assert!(worked_on(&ann, &id, &clip).await.result_id.is_some());
-    let _new = service.worker("new", &[]);
-    workers_are(&ann, 2).await;
-    assert_eq!(worked_on(&ann, &id, &clip).await.result_name.unwrap(), "frame-invert.gif");
-    assert_eq!(old.take_count(), 1);
+    let stream = tokio::net::TcpStream::connect(&service.address).await.unwrap();
+    let dialled = tokio_tungstenite::client_async(format!("ws://{}/worker", service.address), stream).await;
+    let mut socket = dialled.unwrap().0;
+
+    let mut params =
+        json!({ "name": "attic", "tags": [], "jobs": 2, "memory": GIB, "machine": load(0, GIB) });
+    params["abilities"] = json!(["can:frames"]);
+    let hello = json!({ "jsonrpc": "2.0", "id": 0, "method": "hello", "params": params });
+    socket.send(Message::text(hello.to_string())).await.unwrap();
+
+    let answer: Value =
+        serde_json::from_str(socket.next().await.unwrap().unwrap().to_text().unwrap()).unwrap();
+    assert_eq!(answer["error"]["message"], "the worker attic is too old; upgrade its calotype-lab");
+    assert!(!matches!(socket.next().await, Some(Ok(Message::Text(_)))), "the connection ends");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_background_waits_for_a_worker_that_knows_it_and_has_memory_for_it() {
+async fn a_background_waits_for_a_worker_that_has_memory_for_it() {
     let service = Service::start(0, &[]);
     let (ann, picture) = (service.login("ann").await, png(&raster(9, 9, 1)));
     let waiting_for = async |id: &str| json(&ann, &format!("/workloads/{id}")).await["waiting_for"].clone();
-    let old = Reporter::connect(&service, "old", load(0, 7 * GIB)).await;
+    let small = Reporter::connect(&service, "small", load(0, 1 << 20)).await;
     workers_are(&ann, 1).await;
-    let id = workload(&ann, "Sepia+Background:white").await.workload_id;
-    for _ in 0..2 {
-        assert_eq!(waiting_for(&id).await, "a worker with this version of calotype-lab");
-        upload(&ann, &id, &picture).await;
-    }
-    let small = Reporter::with_abilities(&service, "small", load(0, 1 << 20), &["can:frames"]).await;
-    completed(&ann, &id).await;
 
     let beach = png(&raster(400, 400, 1));
     let id = workload_with_file(&ann, "background:beach.png", &beach).await.unwrap().workload_id;
     upload(&ann, &id, &picture).await;
-    assert_eq!(
-        waiting_for(&id).await,
-        "a worker with this version of calotype-lab and 2.0 MB of memory for jobs"
-    );
+    assert_eq!(waiting_for(&id).await, "a worker with 2.0 MB of memory for jobs");
     small.load.send(load(0, GIB)).unwrap();
     completed(&ann, &id).await;
-    assert_eq!((old.take_count(), small.take_count()), (0, 3));
+    assert_eq!(small.take_count(), 1);
 }
 
 /// A job that runs until the test lets it end.

@@ -26,7 +26,7 @@ use super::{
     JobContext, JobPosition, Kind, Motion, NextStage, PictureResult, PictureTask, filter, from_json, to_json,
 };
 use crate::error::{Result, explained, internal};
-use crate::needs::{FFMPEG, FRAMES};
+use crate::needs::FFMPEG;
 use crate::state::blocking;
 
 pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
@@ -120,7 +120,7 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
     let (hash, recipe, is_film) = (task.hash.clone(), task.recipe.clone(), task.motion == Motion::Film);
     let job = |index, memory, needs_ffmpeg: bool, input: JobInput| {
         let mut job = task.new_job(KIND.name, JobPosition { stage, index }, memory, &input);
-        job.needs.tags.push(if needs_ffmpeg { FFMPEG } else { FRAMES }.to_owned());
+        job.needs.tags.extend(needs_ffmpeg.then(|| FFMPEG.to_owned()));
         job
     };
     let source_of = |pieces: &[Piece]| {
@@ -148,7 +148,7 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
             let frames = pieces.into_iter().flat_map(|piece| piece.frames).collect();
             vec![job(0, memory, is_film, JobInput::Join { hash, source, frames })]
         }
-        // Already after stage 0 if the file has only one frame, or if the worker does not cut clips.
+        // Already after stage 0 if the file has only one frame.
         (1 | 3, [result]) => return from_json(result).map(NextStage::Done),
         _ => return Err(internal(format!("stage {stage} of frames has {} outputs", outputs.len()))),
     };
