@@ -204,7 +204,6 @@ def main() -> None:
     parser.add_argument("--rows", nargs="+", choices=ROWS, default=list(ROWS))
     flags = parser.parse_args()
 
-    # The earlier one goes first, so that it makes the homes, and both can open them.
     programs = {"earlier": flags.earlier} if flags.earlier else {}
     programs["measured"] = flags.program
     print(f"| | {' | '.join(programs)} |\n{'|---' * (len(programs) + 1)}|", flush=True)
@@ -212,7 +211,8 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as temporary:
         homes = (flags.homes or Path(temporary)).resolve()
         for row in flags.rows:
-            columns = [ROWS[row](program.resolve(), homes) for program in programs.values()]
+            # Each has its own homes, since a program cannot open one that a newer one has opened.
+            columns = [ROWS[row](program.resolve(), homes / name) for name, program in programs.items()]
             for title in columns[0]:
                 print(f"| {title} | {' | '.join(column[title] for column in columns)} |", flush=True)
 

@@ -1,29 +1,21 @@
 #!/usr/bin/env bash
-# An owner's computer is gone. Bob continues the album, Carol follows, and so does Dave
-# with a released program. They invite Erin, and exiftool reads authors, words and stars from what she exports.
+# An owner's computer is gone. Bob continues the album, Carol and Dave follow. They invite Erin, and exiftool reads authors, words
+# and stars from what she exports.
 #
-#   scripts/e2e/owner_gone.sh [PROGRAM]
+#   scripts/e2e/owner_gone.sh
 #
-# PROGRAM is the calotype of b0b019bd, the last release that knows no heirs. Without it, that release is built in target/released.
 # With SERVER=gone the family's central server ran on the owner's computer.
 set -euo pipefail
 SERVER="${SERVER:-stays}"
 cd "$(dirname "$0")/../.."
 
-# Inside the namespaces nothing could be downloaded for a build.
-CALOTYPE_RELEASED="$(realpath -e "${1:-$(bash scripts/lib/build_release.sh b0b019bd)}")"
-export CALOTYPE_RELEASED
 source scripts/lib/machines.sh
 for tool in exiftool jq; do
   command -v "$tool" >/dev/null || skip "no $tool here"
 done
 
-# own FUNCTION NAME …: a function of lib/machines.sh with that person's program.
-own() {
-  if [ "$2" = dave ]; then CALOTYPE="$CALOTYPE_RELEASED" "$@"; else "$@"; fi
-}
 # types NAME COMMAND…: it has to work.
-types() { own on "$@" >"$WORLD/answer.json" || fail "$*: $(cat "$WORLD/answer.json")"; }
+types() { on "$@" >"$WORLD/answer.json" || fail "$*: $(cat "$WORLD/answer.json")"; }
 # reads FILTER NAME COMMAND…: a part of the reply, by jq.
 reads() { types "${@:2}" && jq -cr "$1" "$WORLD/answer.json"; }
 # expect WHAT EXPECTED FOUND
@@ -53,7 +45,7 @@ lets_in() {
   local code
   code="$(reads .code "$1" invite)"
   types "$2" join "$code" --user "$2" --password-file "$WORLD/password"
-  own stays "$2"
+  stays "$2"
 }
 
 python3 scripts/lib/small_jpegs.py "$WORLD/photos" 8
@@ -112,14 +104,7 @@ expect "Carol's albums before her yes" alice "$(reads "$owners" carol list)"
 types carol enter-album trip@bob --yes
 expect "Carol's albums after it" bob "$(reads "$owners" carol list)"
 
-line="$(reads '.. | strings | select(contains("/enterAlbum "))' dave chat)"
-say "Dave reads: $line"
-if [ "$SERVER" = stays ]; then
-  types dave enter-album "${line##*/enterAlbum }"
-else
-  # A released program learns of albums only from the central server or from an invitation.
-  types dave join "$(reads .code bob invite)"
-fi
+types dave enter-album trip@bob --yes
 meet "$new" bob carol dave
 expect "Dave's role" contributor "$(reads .role dave status)"
 
@@ -143,7 +128,7 @@ for album in "$old" "$new"; do
   until_true "equal digests" agree "$album" bob carol dave
   expect "what Dave holds" "[]" "$(reads .held dave --album "$album" held)"
 done
-held "the released program has the same digests in both albums, and holds nothing"
+held "all have the same digests in both albums, and Dave holds nothing"
 
 # Carol has the old album too, and Erin has never had it.
 for name in carol erin; do

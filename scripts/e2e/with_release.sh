@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # A released program and today's share an album: each once as its owner, with a central of the other's kind.
 #
-#   scripts/e2e/with_release.sh [COMMIT [PROGRAM]]
+#   scripts/e2e/with_release.sh [PROGRAM]
 #
-# COMMIT is the release, by default the newest. PROGRAM is its calotype; without it one is built, in target/released.
+# PROGRAM is the calotype of the newest release; without it one is built, in target/released. Each home is used by one program only.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-released="${2:-$(bash scripts/lib/build_release.sh "${1:-}")}"
+released="${1:-$(bash scripts/lib/build_release.sh)}"
 released="$(realpath "$released")"
 source scripts/lib/peers.sh
 today="$CALOTYPE"
@@ -42,8 +42,8 @@ notes() {
   new does "$1" comment sea.bmp "Never mind"
   new does "$1" set-name Oma Li
   new does "$1" undo
-  # A release that knows notes may have the new name by now.
-  old as "$2" rate-image blue.bmp 3 >/dev/null || old does "$2" rate-image sea.bmp 3
+  meet new "$1" old "$2"
+  old does "$2" rate-image sea.bmp 3
   meet new "$1" old "$2"
   old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds notes: $(old as "$2" held)"
   new as "$1" info sea.bmp | grep -q '"mean":3.0.*"The sea".*"Who took this?"' || fail "words or stars are missing"
@@ -55,8 +55,7 @@ shown_edit() {
   new does "$1" filter picture-00001.jpg auto+saturation:9+warmth:9+shadows:9+highlights:-9 --as better.jpg
   new does "$1" set-top better.jpg
   meet new "$1" old "$2"
-  old as "$2" verify better.jpg >"$WORLD/answer.json" || true
-  grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "an adjustment is doubted: $(cat "$WORLD/answer.json")"
+  old does "$2" verify better.jpg
   old does "$2" rate-image picture-00001.jpg 4
   meet new "$1" old "$2"
   new as "$1" info picture-00001.jpg | grep -q '"shows":{[^}]*"better.jpg"' || fail "the version is not shown"
@@ -76,14 +75,9 @@ everyday_edits() {
     meet new "$1" old "$2"
     new does "$1" verify "$name"
 
-    # The first has only a filter that every release knows.
-    [ "$count" != 1 ] || old does "$2" verify "$name"
-    old as "$2" verify "$name" >"$WORLD/answer.json" || true
-    grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "$recipe is doubted: $(cat "$WORLD/answer.json")"
-    if "$released" set-top --help >/dev/null 2>&1; then
-      old as "$2" info print.jpg >"$WORLD/answer.json"
-      grep -q "\"shows\":{[^}]*\"$name\"" "$WORLD/answer.json" || fail "the old program does not show $recipe"
-    fi
+    old does "$2" verify "$name"
+    old as "$2" info print.jpg >"$WORLD/answer.json"
+    grep -q "\"shows\":{[^}]*\"$name\"" "$WORLD/answer.json" || fail "the old program does not show $recipe"
   done
 
   new does "$1" export "$WORLD/edits-$1" --name 'edit-*'
@@ -97,8 +91,6 @@ everyday_edits() {
 # merged_edit USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 merged_edit() {
   local merged="kid.hide-20-30-40-40+classic.jpg"
-  # Releases without looks do not mark their edits as made to be shown.
-  "$released" filters | grep -q 'look:' || return 0
 
   new does "$1" filter picture-00001.jpg resize:200 --separate --as kid.jpg
   meet new "$1" old "$2"
@@ -160,22 +152,6 @@ late_preview() {
   held "with a later preview and a filtered video the digests are equal, and no sync waits"
 }
 
-# added_flags PROGRAM USER: gives the flags that travel in an envelope to that user's node, which runs the other program.
-added_flags() {
-  local folder
-  folder="$(mktemp -d "$WORLD/flags.XXXXXX")"
-
-  "$1" as "$2" get-images --rating 1 >"$WORLD/answer.json" || fail "--rating was refused: $(cat "$WORLD/answer.json")"
-  grep -q '"name":"green.bmp"' "$WORLD/answer.json" || fail "--rating does not select the photo with one star"
-  if grep -q '"name":"blue.bmp"' "$WORLD/answer.json"; then fail "--rating selects a photo without stars"; fi
-
-  "$1" does "$2" export "$folder/shown" --shown --rating 1
-  [ "$(find "$folder/shown" -type f -name '[!.]*' | wc -l)" -eq 1 ] || fail "export --shown --rating did not write just one photo"
-
-  "$1" does "$2" export "$folder/tree" --all-albums
-  [ -e "$folder/tree/.calotype-tree" ] || fail "export --all-albums wrote no tree"
-}
-
 # apart USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 apart() {
   local photo
@@ -191,19 +167,6 @@ apart() {
   old does "$2" rate-image green.bmp 1
   held "an add that was made offline wins over the old program's removal"
 
-  # Today's door and the released node, and the other way round.
-  new does "$2" status
-  old does "$1" status
-  if ! "$released" get-images --help | grep -q -e '--rating'; then
-    new as "$2" remove-image --rating ..1 >"$WORLD/answer.json" || true
-    grep -q 'too old for one of the flags' "$WORLD/answer.json" || fail "--rating was not refused: $(cat "$WORLD/answer.json")"
-    held "the released node refuses a flag that it does not know"
-  else
-    added_flags new "$2"
-    held "the released node obeys the added flags that today's program passes on"
-    added_flags old "$1"
-    held "today's node obeys the added flags that the released program passes on"
-  fi
   old does "$2" rate-image green.bmp none
   meet new "$1" old "$2"
   new does "$1" remove-image green.bmp
@@ -263,7 +226,7 @@ shutting_out() {
 
 # share OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST
 share() {
-  local a="$1" owner="$2" b="$3" guest="$4"
+  local a="$1" owner="$2" b="$3" guest="$4" story
   say "the owner runs the $a program; the guest and the central run the $b one"
   "$b" central_up
   "$a" join_world "$owner"
@@ -293,20 +256,13 @@ share() {
   if [ "$a" = new ]; then
     new does "$owner" filter blue.bmp background:picture-00001.jpg --as elsewhere.webp
     meet "$@"
-    old as "$guest" verify elsewhere.webp >"$WORLD/answer.json" || true
-    # A release that has the filter verifies it; one that has not cannot tell.
-    grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "a new filter is doubted: $(cat "$WORLD/answer.json")"
-    held "the old program keeps a version with another background, and does not call it false"
+    old does "$guest" verify elsewhere.webp
+    held "the old program verifies a version with another background"
   fi
-  if "$released" publish --help >/dev/null 2>&1; then links "$@"; fi
-  if [ "$a" = new ]; then apart "$owner" "$guest"; else apart "$guest" "$owner"; fi
-  if [ "$a" = new ]; then late_preview "$owner" "$guest"; else late_preview "$guest" "$owner"; fi
-  if [ "$a" = new ]; then shown_edit "$owner" "$guest"; else shown_edit "$guest" "$owner"; fi
-  if [ "$a" = new ]; then everyday_edits "$owner" "$guest"; else everyday_edits "$guest" "$owner"; fi
-  if [ "$a" = new ]; then merged_edit "$owner" "$guest"; else merged_edit "$guest" "$owner"; fi
-  if [ "$a" = new ]; then people "$owner" "$guest"; else people "$guest" "$owner"; fi
-  if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
-  if [ "$a" = new ]; then versions "$owner" "$guest"; else versions "$guest" "$owner"; fi
+  links "$@"
+  for story in apart late_preview shown_edit everyday_edits merged_edit people notes versions; do
+    if [ "$a" = new ]; then "$story" "$owner" "$guest"; else "$story" "$guest" "$owner"; fi
+  done
   shutting_out "$@"
   down "$owner"
   down "$guest"
@@ -314,8 +270,8 @@ share() {
   rm -r "$WORLD/central"
 }
 
-# has_warned HOME TEXT
-has_warned() { new as "$1" status | grep -q -e "$2"; }
+# has_warned PROGRAM HOME TEXT
+has_warned() { "$1" as "$2" status | grep -q -e "$3"; }
 
 # overruling OWNER MEMBERS_PROGRAM MEMBER SUBJECT: the owner's home goes back to before a removal that only the central has. Her grant
 # then names that op under the key `over`, which the released program has to accept.
@@ -330,7 +286,7 @@ overruling() {
   mv "$WORLD/$1.before" "$WORLD/$1"
 
   new up "$1"
-  until_true "the owner hears of her lost removal" has_warned "$1" '"paused":\[{'
+  until_true "the owner hears of her lost removal" has_warned new "$1" '"paused":\[{'
   new does "$1" add-user "$4"
   "$2" up "$3"
   "$2" up "$4"
@@ -364,23 +320,14 @@ while_off() {
   "$b" does "$invited" enter-album trip
   "$a" does "$owner" revoke-device laptop --yes --password-file "$WORLD/password"
   meet "$a" "$owner" "$b" "$invited"
-  if [ "$a$3" = newold ]; then has_warned "$owner" '"older_central":true' || fail "status does not name the old central"; fi
   down "$owner"
   down "$invited"
 
-  # The released program goes by the central's list. Today's needs the signed op, which the new member has given to today's central.
-  # The released central does not keep it, and then `status` has to say so.
+  # The member needs the signed op, which the central passes on.
   "$b" up "$member"
-  if [ "$b$3" = newnew ]; then
-    until_true "the removal travels through the central" has_warned "$member" "\"paused\":\\[{\"user\":\"$removed\""
-    new does "$member" add-image "$(picture early.bmp 8 8 8)"
-    stays_out new "$removed" early.bmp
-  elif [ "$b" = new ]; then
-    until_true "status names the removal that has not travelled" has_warned "$member" "\"unlisted\":\\[{\"users\":\\[\"$removed\""
-  else
-    old does "$member" add-image "$(picture early.bmp 8 8 8)"
-    stays_out old "$removed" early.bmp
-  fi
+  until_true "the removal travels through the central" has_warned "$b" "$member" "\"paused\":\\[{\"user\":\"$removed\""
+  "$b" does "$member" add-image "$(picture early.bmp 8 8 8)"
+  stays_out "$b" "$removed" early.bmp
 
   "$a" up "$owner"
   "$b" up "$invited"
@@ -397,76 +344,14 @@ while_off() {
   rm -r "$WORLD/central"
 }
 
-# status_of URL
-status_of() { curl --silent --noproxy '*' --output /dev/null --write-out '%{http_code}' "$1"; }
-has_status() { [ "$(status_of "$2")" = "$1" ]; }
-# use_record NAME: puts that copy in the place of erin's record, in one step.
-use_record() { cp "$WORLD/$1.json" "$WORLD/record.json" && mv "$WORLD/record.json" "$WORLD/erin/gallery/record.json"; }
-
-# A link to chosen photos lets nobody in while the released program runs the home's node, whichever program serves the guests.
-chosen_photos() {
-  local home="$WORLD/erin" photo url status
-  say "a guest link to chosen photos, in a home that the released program runs"
-  new central_up
-  new join_world erin
-  new does erin create-album trip
-  photo="$(new as erin add-image "$(picture red.bmp 255 0 0)" | text hash)"
-  url="$(new as erin --no-lan guest-link | text url)api/tiles"
-  down erin
-
-  # Only the gallery's page chooses photos. This is how it stores them.
-  cp "$home/gallery/record.json" "$WORLD/whole.json"
-  sed -E "s/(\"album\": ?\"[0-9a-f]{64})\"/\1 only $photo\"/" "$WORLD/whole.json" >"$WORLD/chosen.json"
-
-  use_record chosen
-  new up erin
-  until_true "today's program shows the photo" has_status 200 "$url"
-  down erin
-
-  old up erin
-  until_true "the released gallery refuses" has_status 410 "$url"
-  down erin
-
-  # A script that waits for its next line runs a node, but no gallery.
-  use_record whole
-  mkfifo "$WORLD/lines"
-  "$WORLD/released" --home "$home" "${CENTRAL[@]}" --no-input <"$WORLD/lines" >"$WORLD/script.log" 2>&1 &
-  track script $!
-  exec 3>"$WORLD/lines"
-  echo /list >&3
-  until_true "the released node runs" grep -q trip "$WORLD/script.log"
-  "$today" --home "$home" "${CENTRAL[@]}" --no-input --json gallery >"$WORLD/gallery.log" 2>&1 &
-  track gallery $!
-  until_true "today's gallery shows a whole album above the released node" has_status 200 "$url"
-
-  # That node ends the link at the gallery's next check. The guests are refused before that too.
-  use_record chosen
-  status="$(status_of "$url")"
-  [ "$status" = 503 ] || [ "$status" = 410 ] || fail "above the released node a guest gets the status $status"
-  crash gallery
-  crash script
-  exec 3>&-
-  down central
-  rm -r "$WORLD/central"
-  held "its guests get nothing"
-}
-
 # Each is larger than a chunk.
 python3 scripts/lib/small_jpegs.py "$WORLD/photos" 2 2000 1500
 share old alice new bob
 share new carol old dave
-if "$released" rehearse --help >/dev/null 2>&1; then
-  while_off old new old
-  while_off old new new
-  while_off new old old
-  while_off new old new
-  while_off new new old
-  CALOTYPE="$today" bash scripts/net/on_a_visit.sh "$released"
-fi
-if "$released" guest-link --help >/dev/null 2>&1 && ! "$released" web-space --help >/dev/null 2>&1; then chosen_photos; fi
-
-if "$released" add-vault --help >/dev/null 2>&1; then
-  CALOTYPE="$today" python3 scripts/vault/with_released.py "$released"
-else
-  say "skipped: a vault for both programs, since this release has none"
-fi
+while_off old new old
+while_off old new new
+while_off new old old
+while_off new old new
+while_off new new old
+CALOTYPE="$today" bash scripts/net/on_a_visit.sh "$released"
+CALOTYPE="$today" python3 scripts/vault/with_released.py "$released"

@@ -6,7 +6,6 @@ CALOTYPE names today's program. scripts/e2e/with_release.sh calls this.
 """
 
 import shutil
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -43,7 +42,7 @@ class Story:
         return machine
 
     def update(self) -> None:
-        """a released program's vault gets second copies of its log files, and no pack is sent again"""
+        """after an upgrade no pack is sent again, and each log file has its second copy"""
         (self.world / "words").write_text(self.desk.register())
         self.desk("create-album", "trip")
         self.desk("add-image", *self.photos[:2])
@@ -136,10 +135,7 @@ def main() -> None:
     world = Path(tempfile.mkdtemp(prefix="calotype-released."))
     print(f"- one vault for both programs, in {world}, which stays after a failure", flush=True)
     story = Story(world, Path(sys.argv[1]).resolve())
-    steps = [story.update, story.flip, story.go_back, story.merge, story.all_albums]
-    # An early release has no place for all albums.
-    if "--all-albums" in subprocess.run([story.released, "add-vault", "--help"], capture_output=True, text=True, check=True).stdout:
-        steps.append(story.account_file)
+    steps = [story.update, story.flip, story.go_back, story.merge, story.all_albums, story.account_file]
 
     for step in steps:
         step()

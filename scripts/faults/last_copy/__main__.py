@@ -1,8 +1,8 @@
 """No photo goes without a word: random commands on real processes, held against a plain model.
 
 After each step every photo that was not purged is on a member's machine, or was named to a person. Whenever all have met, nobody
-counts more copies than there are. In most seeds one machine runs the released program: what its own quit loses is excused, and its
-counts are not checked. A seed fixes the draws but not the timing, so a failed one leaves its steps, homes and logs.
+counts more copies than there are. In most seeds one machine runs the released program.
+A seed fixes the draws but not the timing, so a failed one leaves its steps, homes and logs.
 """
 
 import argparse
@@ -58,7 +58,7 @@ def inside(given: argparse.Namespace, folder: Path) -> None:
     shutil.copytree(folder.parent / HOMES, folder)
     chance = random.Random(int(folder.name))
     released = chance.choice([*USER_OF, None])
-    world = World(folder, {name: (given.released if name == released else given.program).resolve() for name in names}, released)
+    world = World(folder, {name: (given.released if name == released else given.program).resolve() for name in names})
     world.log(f"the released program runs on {released or 'no machine'}")
     Steps(world, chance).play(given.steps)
     for machine in *world.machines.values(), world.central:

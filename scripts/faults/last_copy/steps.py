@@ -230,8 +230,7 @@ class Steps:
 
     def shut_out(self, call: Call, machines: list[Machine], albums: list[Album]) -> bool:
         """All meet before and after: nobody can name a photo, or distrust a machine, without having heard of it."""
-        # The released program promises no warning here.
-        if call.machine is self.world.released or call.machine not in call.album.members:
+        if call.machine not in call.album.members:
             return False
         self.world.meet()
         if self.chance.random() < 0.5:

@@ -38,11 +38,10 @@ class Call:
 
 
 class World:
-    def __init__(self, folder: Path, programs: dict[str, Path], released: str | None = None) -> None:
+    def __init__(self, folder: Path, programs: dict[str, Path]) -> None:
         self.folder = folder
         self.central = Machine(folder, "central", programs["central"], CENTRAL)
         self.machines = {name: Machine(folder, name, programs[name], f"127.0.0.1:{port}") for port, name in enumerate(USER_OF, 7441)}
-        self.released = self.machines[released] if released else None
         self.albums = [Album(name, self.machines[owner], list(self.machines.values())) for name, owner in OWNER_OF.items()]
         self.promises = Promises(list(self.machines.values()), self.albums)
         self.revoked: list[Machine] = []
@@ -122,9 +121,6 @@ class World:
         return self.finish(call, self.begin(call))
 
     def begin(self, call: Call) -> Popen[bytes]:
-        if call.words[0] == "quit-album" and call.machine is self.released:
-            # That program deletes without a proof, and no other can keep it from doing so.
-            self.promises.excuse(self.held_by(call.machine) & call.album.photos, "lost by the released program's quit")
         return call.machine.begin(*call.words, "--album", call.album.name)
 
     def finish(self, call: Call, process: Popen[bytes]) -> Json:
@@ -173,7 +169,7 @@ class World:
                 machine.start()
         for album in (it for it in self.albums if it.members):
             until_none(partial(self.disagreement, album))
-            for machine in (it for it in album.members if it is not self.released):
+            for machine in album.members:
                 until_none(partial(self.promises.count_too_high, album, machine), SETTLE_S)
             # What a call back, an undo or a killed command has brought into the album must stay from now on.
             listed = self.promises.named(self.names(album.members[0], album, "get-images", "trash"))
