@@ -140,7 +140,7 @@ async fn send_logins(address: String, key: [u8; 32], connection: usize, end: Ins
     let mut logins = 0;
     while Instant::now() < end {
         let mut stream = connect_tls(&address, key).await?;
-        let hello = Request { id: 0, ask: Ask::Hello { v: 1 } };
+        let hello = Request { id: 0, ask: Ask::Hello { v: 1, version: None } };
         frame::write(&mut stream, &hello.encode()).await?;
         let answer: central::proto::Answer = serde_json::from_slice(&frame::read(&mut stream).await?)?;
         let hello: HelloOk = answer.into_result()??;

@@ -149,7 +149,7 @@ async fn do_handshake(
     let tls = acceptor.accept(tcp).await.map_err(EndReason::Handshake)?;
     let (mut read, mut write) = tokio::io::split(tls);
     let first_frame = frame::read(&mut read).await?;
-    let Ok(Request { id, ask: Ask::Hello { v } }) = Request::decode(&first_frame) else {
+    let Ok(Request { id, ask: Ask::Hello { v, .. } }) = Request::decode(&first_frame) else {
         return Err(EndReason::NotHello);
     };
     let answer = Answer::new(id, answer_hello(v, nonce, hub.relay.is_some()));

@@ -107,7 +107,7 @@ pub const CHANGES_WAITING_MAX: usize = 256;
 // How often something may happen: a number at once, and then one more after each interval (`bucket`).
 
 /// Requests that a connection may send at once. A costly request counts as several. A session begins with two for each
-/// album, and earlier programs repeat these every 20 s.
+/// album.
 pub const REQUESTS_BURST: u64 = 4 * ALBUMS_PER_OWNER_MAX as u64;
 /// After this many milliseconds a connection may send one more request. If it sends more, it is read more slowly.
 pub const REQUESTS_INTERVAL_MS: u64 = 20;
@@ -176,8 +176,7 @@ pub const RELAY_WAIT: Duration = Duration::from_secs(10);
 /// How long one side of a relayed pair may fail to acknowledge what was sent to it, in milliseconds (TCP_USER_TIMEOUT).
 /// After that it counts as gone.
 pub const RELAY_GONE_MS: u32 = 7_000;
-/// A relayed pair is closed if one direction carries nothing for this long. Links send something every 3 s, those of
-/// earlier programs every 10 s.
+/// A relayed pair is closed if one direction carries nothing for this long. Links send something every 3 s.
 pub const RELAY_IDLE: Duration = Duration::from_secs(60);
 
 // Guesses at codes: `registry/mailboxes/knocks.rs`.

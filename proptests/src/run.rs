@@ -138,8 +138,7 @@ impl Run {
         let all = [Strategy::Op, Strategy::Delta, Strategy::State];
         for _ in 0..count.min(PEERS_MAX.saturating_sub(self.world.peers.len())) {
             let strategy = strategy.unwrap_or(all[self.world.peers.len() % 3]);
-            let at = self.world.add_peer(Config { strategy, anti_entropy: true });
-            self.world.peers[at].is_older = self.world.seed.wrapping_add(at as u64).is_multiple_of(4);
+            self.world.add_peer(Config { strategy, anti_entropy: true });
         }
         // In big worlds the engines' tables are checked less often, as they grow with the number of links.
         let peers = self.world.peers.len() as u64;

@@ -25,9 +25,7 @@ use crate::frame;
 use crate::limits::{
     CLIENT_ANSWER_DEADLINE, CLIENT_KEEPALIVE, CLIENT_PUSHES_MAX, CLIENT_REQUESTS_MAX, FRAME_BYTES_MAX,
 };
-use crate::proto::{
-    Answer, Ask, Code, Failure, FromCentral, HelloOk, NO_HINT, Nonce, Push, Request, VERSION,
-};
+use crate::proto::{Answer, Ask, Code, Failure, FromCentral, HelloOk, NO_HINT, Nonce, Push, Request};
 
 /// For each request without an answer yet, by its id: where to send the answer.
 type AnswerSenders = BTreeMap<u64, oneshot::Sender<Answer>>;
@@ -232,7 +230,7 @@ pub(super) async fn keep_alive(inner: std::sync::Weak<Inner>) {
     loop {
         tokio::time::sleep(CLIENT_KEEPALIVE).await;
         let Some(inner) = inner.upgrade() else { return };
-        if let Err(error) = inner.send_request::<HelloOk>(Ask::Hello { v: VERSION }).await {
+        if let Err(error) = inner.send_request::<HelloOk>(Ask::own_hello()).await {
             inner.shared.close(error.to_string());
         }
         if inner.shared.close_reason.borrow().is_some() {

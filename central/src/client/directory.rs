@@ -24,8 +24,8 @@ pub struct Listing {
     pub albums: Vec<AlbumEntry>,
     /// The revocations of the users whom these lists name.
     pub revocations: Vec<Revocation>,
-    /// The summary of each of these albums that has ops about members at the central. `None` from a central that keeps none.
-    pub member_ops: Option<BTreeMap<AlbumId, MemberOpsSummary>>,
+    /// The summary of each of these albums that has ops about members at the central.
+    pub member_ops: BTreeMap<AlbumId, MemberOpsSummary>,
 }
 
 impl Client {
@@ -87,9 +87,7 @@ impl Client {
             let last = page.lists.albums.last().map(|entry| entry.album);
             listing.albums.extend(page.lists.albums);
             listing.revocations.extend(page.revocations);
-            if let Some(summaries) = page.member_ops {
-                listing.member_ops.get_or_insert_default().extend(summaries);
-            }
+            listing.member_ops.extend(page.member_ops);
 
             // A page that does not go on after the one before counts as the last.
             match (page.lists.more, last) {

@@ -39,6 +39,10 @@ use tokio_rustls::client::TlsStream;
 use self::connection::{Inner, keep_alive};
 use crate::limits::{CLIENT_CONNECT_DEADLINE, INTEGER_MAX};
 use crate::proto::{Ask, Code, Failure, HelloOk, Push, VERSION};
+
+/// What the servers that keep no ops about members call themselves in their answer to `hello`.
+const TOO_OLD_SERVERS: [&str; 3] =
+    ["calotype-central 0.1.0", "calotype-central 0.1.1", "calotype-central 0.1.2"];
 use crate::requests::wall_clock_ms;
 
 pub use self::directory::Listing;
@@ -83,10 +87,13 @@ impl Client {
     {
         let mut inner = Inner::start(address, stream);
         let asked_at_ms = wall_clock_ms();
-        let hello: HelloOk = inner.send_request(Ask::Hello { v: VERSION }).await?;
+        let hello: HelloOk = inner.send_request(Ask::own_hello()).await?;
         inner.clock_ahead_ms = ahead_ms(hello.now_ms, asked_at_ms, wall_clock_ms());
         if hello.v != VERSION {
             return Err(inner.protocol_error(format!("version {}, not {VERSION}", hello.v)));
+        }
+        if TOO_OLD_SERVERS.contains(&hello.server.as_str()) {
+            return Err(ClientError::TooOld { address: address.to_owned(), server: hello.server });
         }
         (inner.server, inner.relays, inner.nonce) = (hello.server, hello.relay, hello.nonce);
         let inner = Arc::new(inner);
@@ -167,6 +174,16 @@ pub enum ClientError {
         expected: Fingerprint,
         /// The key it showed.
         found: Fingerprint,
+    },
+    /// The central does not pass removals and invitations on: whoever runs it must upgrade it.
+    #[error(
+        "the central at {address} runs {server}, which is too old; upgrade the central server to 0.1.3 or newer"
+    )]
+    TooOld {
+        /// As given to `connect`.
+        address: String,
+        /// Its program and version.
+        server: String,
     },
     /// The central refused the request. The failure has a hint for the person who asked.
     #[error(transparent)]

@@ -58,6 +58,21 @@ async fn connected() -> (Client, Central) {
     (client.unwrap(), central)
 }
 
+#[tokio::test]
+async fn a_central_before_0_1_3_is_refused_with_the_advice_to_upgrade() {
+    for (version, is_refused) in [("0.1.0", true), ("0.1.2", true), ("0.1.3", false), ("0.1.20", false)] {
+        let (near, far) = duplex(1024 * 1024);
+        let mut central = Central(far);
+        let ok = hello_ok().replace("central 0", &format!("central {version}"));
+        let (client, _) = tokio::join!(Client::start("test", near), central.answer(&ok));
+
+        let expected = format!(
+            "the central at test runs calotype-central {version}, which is too old; upgrade the central server to 0.1.3 or newer"
+        );
+        assert_eq!(client.err().map(|error| error.to_string()), is_refused.then_some(expected));
+    }
+}
+
 fn lookup_ok() -> String {
     let ok = LookupOk { name: "alice".to_owned(), root: PublicKey([1; 32]), user: UserId([2; 32]) };
     serde_json::to_string(&ok).unwrap()
@@ -100,7 +115,7 @@ async fn a_client_keeps_its_connection_alive_and_notices_when_it_is_dead() {
     let (client, mut central) = connected().await;
     let start = Instant::now();
     for beat in 1..=3 {
-        assert_eq!(central.answer(&hello_ok()).await.ask, Ask::Hello { v: VERSION });
+        assert_eq!(central.answer(&hello_ok()).await.ask, Ask::own_hello());
         assert_eq!(start.elapsed().as_secs(), (beat * CLIENT_KEEPALIVE).as_secs());
     }
     assert!(!client.is_closed());

@@ -82,15 +82,16 @@ pub struct AlbumsOk {
 }
 
 /// The whole `ok` of `albums`: a page of lists, the revocations of the users whom these name, and a summary for each of these albums
-/// that has ops about members here. Older centrals send neither.
+/// that has ops about members here.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct AlbumsPage {
     #[serde(flatten)]
     pub(crate) lists: AlbumsOk,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) revocations: Vec<Revocation>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) member_ops: Option<BTreeMap<AlbumId, MemberOpsSummary>>,
+    /// It is sent even if it is empty: by this key a client of 0.1.3 knows that the central keeps such ops.
+    #[serde(default)]
+    pub(crate) member_ops: BTreeMap<AlbumId, MemberOpsSummary>,
 }
 
 /// An album list as the central has it. Check it with [`crate::lists::verify`] before use.

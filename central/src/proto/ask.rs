@@ -23,6 +23,9 @@ pub enum Ask {
     Hello {
         /// [`VERSION`](super::VERSION).
         v: u64,
+        /// The version of the client's program, by which a newer central can refuse it. Clients before 0.2.0 tell none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        version: Option<String>,
     },
     /// First half of creating an account.
     RegisterStart {
@@ -214,4 +217,11 @@ pub enum Ask {
         /// The device.
         device: PublicKey,
     },
+}
+
+impl Ask {
+    /// The `hello` of this program.
+    pub(crate) fn own_hello() -> Ask {
+        Ask::Hello { v: super::VERSION, version: Some(env!("CARGO_PKG_VERSION").to_owned()) }
+    }
 }

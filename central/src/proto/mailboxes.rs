@@ -62,8 +62,7 @@ pub struct SealedBox {
 pub struct MailboxOpenOk {
     /// The mailbox's number, which is the first part of the code.
     pub number: u32,
-    /// How many people the code is for. Old centrals do not know codes for several people, and always make them for
-    /// one.
+    /// How many people the code is for.
     #[serde(default = "one_person", skip_serializing_if = "is_one_person")]
     pub uses: u32,
 }

@@ -74,7 +74,7 @@ impl RequestHandler {
         // first.
         let half_done = self.half_done.take();
         match ask {
-            Ask::Hello { v } => answer_hello(v, self.nonce, self.hub.relay.is_some()),
+            Ask::Hello { v, .. } => answer_hello(v, self.nonce, self.hub.relay.is_some()),
 
             // `account.rs`
             Ask::RegisterStart { name, request } => self.on_register_start(name, &request),

@@ -151,7 +151,8 @@ impl RawConnection {
     pub async fn connect(server: &Server) -> Self {
         let stream = Self::tls(server.local_addr(), server.fingerprint()).await;
         let mut raw = Self { stream, nonce: Nonce([0; 32]), next_id: 1 };
-        let hello: HelloOk = raw.ask(Ask::Hello { v: 1 }).await.into_result().unwrap().unwrap();
+        let hello: HelloOk =
+            raw.ask(Ask::Hello { v: 1, version: None }).await.into_result().unwrap().unwrap();
         raw.nonce = hello.nonce;
         raw
     }

@@ -51,7 +51,7 @@ fn each_request_has_this_text() {
         crdt::text::check(&text).unwrap();
     };
     let name = || "alice".to_owned();
-    check(Ask::Hello { v: 1 }, r#"{"id":7,"do":"hello","v":1}"#);
+    check(Ask::Hello { v: 1, version: None }, r#"{"id":7,"do":"hello","v":1}"#);
     check(
         Ask::RegisterStart { name: name(), request: bytes() },
         r#"{"id":7,"do":"register-start","name":"alice","request":"_wD_AA"}"#,

@@ -62,7 +62,7 @@ async fn members_bring_and_read_the_ops_of_the_owner_and_her_curators_also_after
     for op in refused {
         assert!(!at_bobs.member_ops_put(album, vec![op]).await.unwrap());
     }
-    assert!(at_bobs.listing().await.unwrap().member_ops.unwrap().is_empty());
+    assert!(at_bobs.listing().await.unwrap().member_ops.is_empty());
 
     // Carol certifies Alice's key as her own. That must not take the place of Alice's op.
     let stolen =
@@ -85,7 +85,7 @@ async fn members_bring_and_read_the_ops_of_the_owner_and_her_curators_also_after
     assert_eq!(at_bobs.member_ops(album, 0).await.unwrap(), ops);
     assert_eq!(at_bobs.member_ops(album, 1).await.unwrap(), ops[1..]);
     assert_eq!(at_bobs.member_ops(album, usize::from(u16::MAX)).await.unwrap(), []);
-    assert_eq!(at_bobs.listing().await.unwrap().member_ops.unwrap()[&album].count, 2);
+    assert_eq!(at_bobs.listing().await.unwrap().member_ops[&album].count, 2);
 }
 
 #[tokio::test]

@@ -241,7 +241,8 @@ async fn the_log_names_accounts_and_refusals_and_nothing_else() {
     // Our client would not send such a name.
     let name = format!("x\n\u{1b}[2Jforged{}", "y".repeat(10_000));
     let mut raw = RawConnection::tls(central.address.parse().unwrap(), central.key).await;
-    for ask in [Ask::Hello { v: 1 }, Ask::RegisterStart { name, request: Bytes(vec![0; 32]) }] {
+    for ask in [Ask::Hello { v: 1, version: None }, Ask::RegisterStart { name, request: Bytes(vec![0; 32]) }]
+    {
         frame::write(&mut raw, &Request { id: 1, ask }.encode()).await.unwrap();
         frame::read(&mut raw).await.unwrap();
     }

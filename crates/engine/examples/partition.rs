@@ -55,7 +55,8 @@ impl Network {
 
             if is_up {
                 self.links.insert((from, to));
-                self.engines[from].handle(self.now, Event::LinkUp { peer, certificate });
+                self.engines[from]
+                    .handle(self.now, Event::LinkUp { peer, certificate, is_dialled: from == one });
             } else {
                 self.links.remove(&(from, to));
                 self.engines[from].handle(self.now, Event::LinkDown { peer });

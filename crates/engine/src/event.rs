@@ -44,15 +44,6 @@ pub struct FetchId(pub u64);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Token(pub u64);
 
-/// What the shell knows of a link besides its peer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct LinkTraits {
-    /// Whether this device dialled it.
-    pub is_dialled: bool,
-    /// Whether the peer knows the requests `stock` and `tell`, and keeps few links in a large album. Older programs do not.
-    pub is_swarming: bool,
-}
-
 /// How much of a blob is on the disk.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Held {
@@ -84,15 +75,8 @@ pub enum Event {
         peer: PublicKey,
         /// Its certificate, checked.
         certificate: Certificate,
-    },
-    /// As `LinkUp`, from a shell that also does [`Action::FetchChunks`].
-    Linked {
-        /// The device.
-        peer: PublicKey,
-        /// Its certificate, checked.
-        certificate: Certificate,
-        /// What else is known.
-        traits: LinkTraits,
+        /// Whether this device dialled the link.
+        is_dialled: bool,
     },
     /// That link ended.
     LinkDown {
@@ -176,13 +160,6 @@ pub enum Event {
         blob: BlobHash,
         /// The chunks.
         chunks: Bits,
-    },
-    /// A peer took the last chunk of a blob from us.
-    Served {
-        /// The device.
-        peer: PublicKey,
-        /// The blob, which the peer has now.
-        blob: BlobHash,
     },
     /// Time passed.
     Tick,

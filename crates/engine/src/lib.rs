@@ -71,7 +71,7 @@ use rand::{Rng as _, SeedableRng as _};
 
 pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
-pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
+pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, Me, Outcome, Token};
 pub use exclusions::Exclusions;
 pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, Room, Spare};
 pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven, quit_lines};
@@ -209,9 +209,8 @@ impl Engine {
         match event {
             Event::Loaded { album, ops } => self.on_loaded(now, Album::empty(album), ops),
             Event::Resumed { start, ops } => self.on_loaded(now, *start, ops),
-            Event::LinkUp { peer, certificate } => self.on_link_up(now, peer, &certificate, None),
-            Event::Linked { peer, certificate, traits } => {
-                self.on_link_up(now, peer, &certificate, Some(traits))
+            Event::LinkUp { peer, certificate, is_dialled } => {
+                self.on_link_up(now, peer, &certificate, is_dialled)
             }
             Event::LinkDown { peer } => self.on_link_down(now, peer),
             Event::Gossip { album, from, payload } => self.on_gossip(now, album, from, &payload),
@@ -227,7 +226,6 @@ impl Engine {
                 self.on_chunks_fetched(now, fetch, outcome, here)
             }
             Event::ChunksHere { blob, chunks } => self.transfer.note_chunks(blob, chunks),
-            Event::Served { peer, blob } => self.on_served(now, peer, blob),
             Event::Tick => {}
         }
         // Any event may have made something due, or be the tick for it.

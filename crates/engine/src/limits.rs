@@ -57,9 +57,6 @@ pub const FREE_ROUNDS: u32 = 3;
 pub const SMALL_BYTES: u64 = 256 * 1024;
 /// Most larger blobs that are fetched from one peer at once.
 pub const FETCHES_PER_PEER: usize = 4;
-/// Bytes per second that a peer must have delivered for each larger blob that is fetched from it at once. On a narrower
-/// line they come one by one: each is then whole sooner, and other members can take it from here.
-pub(crate) const FETCH_BYTES_PER_S: u64 = 256 * 1024;
 /// Milliseconds after which a fetch that waits for a frame makes way for another peer that holds the blob. They double
 /// with each failed fetch of that blob, so that it arrives even if all its holders are slow.
 pub const SLOW_FRAME_MS: u64 = 20_000;
@@ -83,8 +80,8 @@ pub const CHUNK_BYTES: u64 = 256 * 1024;
 pub const CHUNKS_MAX: u32 = 262_144;
 /// Most pieces of a blob. A piece is as many chunks as this needs, a power of two.
 pub const PIECES_MAX: u32 = 1_024;
-/// Longest blob that older programs take, in bytes. They take a longer one for wrong bytes, and blame its sender.
-pub const OLDER_BLOB_BYTES_MAX: u64 = 256 * 1024 * 1024;
+/// Longest blob whose pieces are single chunks, in bytes (256 MiB). Only films are longer.
+pub(crate) const PHOTO_BYTES_MAX: u64 = PIECES_MAX as u64 * CHUNK_BYTES;
 /// Most chunks that one fetch asks for. Each may be a run of its own.
 pub const CHUNKS_PER_FETCH_MAX: u64 = CHUNK_RUNS_MAX as u64;
 /// The rarest pieces are chosen among about this many, those of the next blobs in the queue.
@@ -159,8 +156,6 @@ pub const STAGE_DEVICES_MAX: usize = 100;
 pub const HEARD_MAX: usize = 1024;
 /// Most peers whose messages and bytes are counted one by one. All others share one count.
 pub const TRAFFIC_PEERS_MAX: usize = 256;
-/// How many of their user's chat lines earlier releases leave in an album. This one removes none.
-pub const CHAT_KEPT: usize = 500;
 /// Most bytes of a chat line.
 pub const CHAT_BYTES_MAX: usize = crdt::limits::CHAT_BYTES_MAX;
 /// Milliseconds for which an original that is not kept stays after its last use.

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 
-use crate::event::{AskId, LinkTraits};
+use crate::event::AskId;
 use crate::replica::Replica;
 use crate::sync::Round;
 use crate::traffic::Kind;
@@ -27,7 +27,8 @@ pub(crate) struct Link {
     user: UserId,
     /// When it began.
     pub(crate) since: u64,
-    pub(crate) traits: Option<LinkTraits>,
+    /// Whether this device dialled it.
+    pub(crate) is_dialled: bool,
     rounds: BTreeMap<AlbumId, Round>,
 }
 
@@ -58,10 +59,6 @@ impl Links {
         self.by_device.get(peer)
     }
 
-    pub(crate) fn is_swarming(&self, peer: &PublicKey) -> bool {
-        self.link(peer).and_then(|link| link.traits).is_some_and(|traits| traits.is_swarming)
-    }
-
     pub(crate) fn user(&self, peer: &PublicKey) -> Option<UserId> {
         self.by_device.get(peer).map(|link| link.user)
     }
@@ -85,8 +82,8 @@ impl Links {
         self.by_device.iter().map(|(peer, link)| (*peer, link.user))
     }
 
-    pub(crate) fn insert(&mut self, now: u64, peer: PublicKey, user: UserId, traits: Option<LinkTraits>) {
-        self.by_device.insert(peer, Link { user, since: now, traits, rounds: BTreeMap::new() });
+    pub(crate) fn insert(&mut self, now: u64, peer: PublicKey, user: UserId, is_dialled: bool) {
+        self.by_device.insert(peer, Link { user, since: now, is_dialled, rounds: BTreeMap::new() });
     }
 
     pub(crate) fn remove(&mut self, peer: &PublicKey) {

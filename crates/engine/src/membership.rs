@@ -10,9 +10,8 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 
-use crate::transfer::blobs_of_album;
+use crate::Engine;
 use crate::transfer::passes::Job;
-use crate::{Engine, LinkTraits};
 
 /// What a linked device is to an album.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,11 +48,11 @@ impl Engine {
         now: u64,
         peer: PublicKey,
         certificate: &Certificate,
-        traits: Option<LinkTraits>,
+        is_dialled: bool,
     ) {
         // The new link may replace an old one. Requests sent over the old link will not be answered.
         self.on_link_down(now, peer);
-        self.links.insert(now, peer, certificate.user(), traits);
+        self.links.insert(now, peer, certificate.user(), is_dialled);
         let albums: Vec<AlbumId> = self.albums.keys().copied().collect();
         for album in albums {
             if self.is_carrier(&album, &certificate.user()) {
@@ -151,18 +150,12 @@ impl Engine {
     /// Starts to ask a linked member for the album's files that are missing here, and which of those that are here it
     /// has too. Returns false if that was started before.
     pub(crate) fn start_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) -> bool {
-        let traits = self.links.link(&peer).and_then(|link| link.traits);
         if let Some(user) = self.links.user(&peer) {
             self.transfer.receipts.meet(peer, user, |device| self.links.user(device).is_some());
         }
-        let is_new = self.transfer.start_sharing(peer, album, traits);
+        let is_new = self.transfer.start_sharing(peer, album);
         if is_new {
             self.begin_pass(now, Job::List(peer, album));
-        }
-        let has_stock = traits.is_some_and(|traits| traits.is_swarming);
-        if let Some(replica) = self.albums.get(&album).filter(|_| is_new && !has_stock) {
-            let named_blobs = blobs_of_album(&replica.album);
-            self.transfer.check_copies(peer, album, named_blobs);
         }
         is_new
     }

@@ -86,10 +86,7 @@ impl Engine {
             Call::Have { blobs, .. } => {
                 let is_declined = |blob| album.names_blob(blob) && self.is_left_out(blob);
                 let declined: Vec<bool> = blobs.iter().map(is_declined).collect();
-                let are_here: Vec<bool> = blobs
-                    .iter()
-                    .map(|blob| self.serves(album, blob) && self.takes_blob(&peer, album, blob))
-                    .collect();
+                let are_here: Vec<bool> = blobs.iter().map(|blob| self.serves(album, blob)).collect();
                 let more = blobs
                     .into_iter()
                     .filter(|it| album.names_blob(it) && self.transfer.has_chunks_to_tell(it));
@@ -112,9 +109,7 @@ impl Engine {
             }
             // A large blob takes two requests: `Chunks` for the list of its chunks, then `Blob` for some of them.
             Call::Chunks { blob, .. } | Call::Blob { blob, .. }
-                if !self.serves_chunks(album, &blob)
-                    || self.is_being_freed(&blob)
-                    || !self.takes_blob(&peer, album, &blob) =>
+                if !self.serves_chunks(album, &blob) || self.is_being_freed(&blob) =>
             {
                 self.refuse(call, peer, RefusalCode::NotFound, "those bytes are not here");
             }

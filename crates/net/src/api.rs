@@ -39,6 +39,12 @@ pub trait Policy: Send + Sync + 'static {
     /// hello and at every recheck; `false` closes the link with a goodbye.
     fn may_link(&self, device: &PublicKey, certificate: &Certificate) -> bool;
 
+    /// Why the program of a device that may have a link is too old for one, judged by its [`Config::hello`]. The device gets
+    /// that reason in a goodbye. `None` accepts it.
+    fn refuse_program(&self, _certificate: &Certificate, _hello: &[u8]) -> Option<String> {
+        None
+    }
+
     /// Whether gossip about this album may pass between us and that device, in either direction.
     fn may_read(&self, device: &PublicKey, topic: &AlbumId) -> bool;
 

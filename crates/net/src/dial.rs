@@ -208,7 +208,9 @@ pub(crate) fn hello_error(error: HelloError) -> DialError {
         // The peer refuses us.
         HelloError::Bye(reason) => DialError::Unwelcome(reason),
         // We refuse the peer.
-        HelloError::Refused(_) | HelloError::Policy(_) => DialError::Unwanted(error.kind()),
+        HelloError::Refused(_) | HelloError::Policy(_) | HelloError::TooOld(_) => {
+            DialError::Unwanted(error.kind())
+        }
         // The peer proved its key, but sent no usable hello. The text is for its own reason, and it gave none.
         HelloError::Certificate | HelloError::Frame(_) | HelloError::Form | HelloError::Ended => {
             DialError::Unwelcome(String::new())

@@ -24,7 +24,7 @@ pub(crate) struct Hello {
     /// even if TCP has not noticed that yet.
     #[serde(rename = "run")]
     pub(crate) run_id: u32,
-    /// To how many albums each side may subscribe, if both say so. Older programs do not.
+    /// To how many albums each side may subscribe, if both say so. The hello of a program that is refused may lack it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) topics: Option<usize>,
 }

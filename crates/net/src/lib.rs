@@ -103,9 +103,9 @@ pub const REFUSED_KINDS: [&str; 20] = [
 ];
 
 /// The counters of events in which nobody broke a rule.
-pub const ORDINARY_KINDS: [&str; 8] = [
+pub const ORDINARY_KINDS: [&str; 9] = [
     "duplicate", "myself", "refused_by_peer", "dial_failed", "gossip_unwanted", "gossip_withheld",
-    "subscriptions_over", "control_unknown",
+    "subscriptions_over", "control_unknown", "too_old",
 ];
 
 /// The handle of a running net. Clones share one net. It stops at [`Net::shutdown`], or when the last clone is dropped.

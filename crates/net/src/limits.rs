@@ -40,7 +40,7 @@ pub const GOSSIP_MESSAGES_PER_S: u32 = 5_000;
 pub const GOSSIP_DROPPED_BURST: u32 = 20_000;
 /// Topics to which a peer may subscribe at our PUB, and we at a peer's, if its hello allows as many.
 pub const TOPICS_MAX: usize = 1024;
-/// The same with older programs.
+/// The same if its hello allows fewer.
 pub const SUBSCRIPTIONS_MAX: usize = 64;
 /// Subscription frames a peer may send at once, for each [`SUBSCRIPTIONS_MAX`] topics that it may have; see [`SUBSCRIPTION_FRAMES_PER_S`].
 pub const SUBSCRIPTION_FRAMES_BURST: u32 = 256;

@@ -131,7 +131,8 @@ impl<'a> Copies<'a> {
 }
 
 impl Album {
-    /// The removals by which this user's device lets older programs know of withdrawals. They change nothing that people see here.
+    /// The removals that repeat withdrawals, as far as this user may write them. They change nothing that people see. An heir's plan
+    /// has them, and a computer with 0.1.3 writes them by itself.
     pub fn confirmations(&self, user: &UserId) -> Draft {
         let may_remove = |fact: &FactPosition| {
             let is_writer = self.graph.author(fact.op) == *user;

@@ -14,7 +14,7 @@ use crate::note::{Field, Note};
 pub(crate) use json::{checked_image, is_camera_time};
 use json::{read_fact, write_fact};
 
-/// The line of chat by which a member quits an album. It is a part of the protocol, and people with older programs read it as it is.
+/// The line of chat by which a member quits an album. It is a part of the protocol.
 pub const QUIT_LINE: &str = "I have quit this album. Please remove me from its members.";
 /// The owner's quit line. Older programs learn of a deletion only by this.
 pub const OWNERS_QUIT_LINE: &str = "I have deleted this album. Keep your copy if you like.";

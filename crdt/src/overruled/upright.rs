@@ -17,7 +17,7 @@ const CHAIN_MAX: usize = 16;
 
 impl Album {
     /// The facts by which a device sets such versions upright. It does so if it has made the version or the turn, since the other
-    /// device may be away or run an older program.
+    /// device may be away.
     pub fn missed_turns(&self, device: &PublicKey, at: u64) -> Vec<Fact> {
         if self.live.notes.totals[Field::Turn as usize].count == 0 {
             return Vec::new();

@@ -45,7 +45,7 @@ impl HandOverProof {
     }
 }
 
-/// The optional key of a grant, which older programs ignore.
+/// The optional key of a grant.
 #[derive(Serialize, Deserialize)]
 struct ProofsKey {
     hand_overs: Vec<HandOverProof>,

@@ -53,6 +53,11 @@ pub fn device_of(world: &World, home: &str) -> PublicKey {
 impl Liar {
     /// Takes the keys of a home whose own process has ended. `events` it takes notice of before it lets them lie.
     pub fn with_keys_of(world: &World, home: &str, events: usize) -> Self {
+        Self::with_hello(world, home, events, br#"{"shares":true,"member-ops":true}"#)
+    }
+
+    /// The same, with what it says of itself when a link begins.
+    pub fn with_hello(world: &World, home: &str, events: usize, hello: &[u8]) -> Self {
         let account = account(world, home);
         let hex = account["device_seed"].as_str().unwrap();
         let seed: Vec<u8> =
@@ -65,7 +70,7 @@ impl Liar {
             ipc_dir: dir.path().join("bus"),
             keys: keys.clone(),
             certificate: serde_json::from_value(account["certificate"].clone()).unwrap(),
-            hello: br#"{"shares":true}"#.to_vec(),
+            hello: hello.to_vec(),
         };
         let (sender, events) = mpsc::channel(events);
         let net = runtime.block_on(Net::start(config, Arc::new(Everyone), sender)).unwrap();
@@ -102,7 +107,8 @@ impl Liar {
         };
         wait_eagerly("the lie to be noticed", || {
             if let Ok(Event::Request { body, mut reply, .. }) = self.events.try_recv() {
-                let frames = answers(decode_call(&body).unwrap());
+                // The node's own requests are none of the engine's, and get no frames.
+                let frames = decode_call(&body).map(answers).unwrap_or_default();
                 // Whoever hangs up has heard enough.
                 let _: Result<(), net::ReplyError> = self.runtime.block_on(async {
                     for frame in frames {

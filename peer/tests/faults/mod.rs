@@ -17,4 +17,5 @@ mod rest;
 mod shared_disk;
 mod stage;
 mod together;
+mod too_old;
 mod watchdog;

@@ -58,15 +58,10 @@ impl Crowd {
     }
 
     pub(super) fn begin_upload(&mut self, number: u64) {
-        let Some(Fetch { from, to, blob, size, chunks, left, .. }) = self.fetches.get_mut(&number) else {
+        let Some(Fetch { from, blob, size, chunks, left, .. }) = self.fetches.get_mut(&number) else {
             return;
         };
-        let (source, count) = (&self.members[*from], size.div_ceil(CHUNK_BYTES) as u32);
-        if source.manner == Manner::Older && chunks.as_ref().is_some_and(|it| it.contains(count - 1)) {
-            let asker = &self.members[*to];
-            let part = asker.parts.get(blob).map_or(0, |part| part.iter().count() as u32);
-            assert!(part >= count - 1, "member {from} would count a copy that is none");
-        }
+        let source = &self.members[*from];
         let has_chunk = |chunk| source.parts.get(blob).is_some_and(|part| part.contains(chunk));
         let has_all =
             source.blobs.contains(blob) || chunks.as_ref().is_some_and(|it| it.iter().all(has_chunk));
@@ -106,7 +101,7 @@ impl Crowd {
     }
 
     pub(super) fn end_fetch(&mut self, number: u64, outcome: Outcome) {
-        let Some(Fetch { from, to, id: fetch, blob, size, chunks, .. }) = self.fetches.remove(&number) else {
+        let Some(Fetch { to, id: fetch, blob, size, chunks, .. }) = self.fetches.remove(&number) else {
             return;
         };
         let (member, is_done) = (&mut self.members[to], outcome == Outcome::Done);
@@ -126,10 +121,7 @@ impl Crowd {
                 Event::Fetched { fetch, outcome }
             }
         };
-        let (life, is_whole) = (member.life, member.blobs.contains(&blob));
+        let life = member.life;
         self.schedule(LATENCY_MS, Input::Event(to, life, None, event));
-        if is_done && is_whole {
-            self.feed(from, Event::Served { peer: self.key(to), blob });
-        }
     }
 }

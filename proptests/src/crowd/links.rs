@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use engine::{Event, LinkTraits, Outcome};
+use engine::{Event, Outcome};
 
-use super::{Crowd, Input, LATENCY_MS, Manner};
+use super::{Crowd, Input, LATENCY_MS};
 use crate::world::people;
 
 /// TCP, TLS and the hellos.
@@ -30,18 +30,13 @@ impl Crowd {
     }
 
     pub(super) fn plan(&mut self, at: usize) {
-        let (now, count) = (self.now, self.members.len());
+        let now = self.now;
         let member = &mut self.members[at];
         let Some(engine) = &mut member.engine else { return };
-        let (mut wanted, mut close): (BTreeSet<usize>, Vec<usize>) = Default::default();
-        if member.manner == Manner::Older {
-            wanted.extend((0..count).filter(|other| *other != at));
-        } else {
-            // The clocks differ by up to a minute.
-            let plan = engine.plan_links(now, people::AT + now + (at as u64 * 7_919) % 60_000);
-            wanted.extend(plan.dial.iter().map(|key| self.by_key[key]));
-            close.extend(plan.close.iter().map(|key| self.by_key[key]));
-        }
+        // The clocks differ by up to a minute.
+        let plan = engine.plan_links(now, people::AT + now + (at as u64 * 7_919) % 60_000);
+        let wanted: BTreeSet<usize> = plan.dial.iter().map(|key| self.by_key[key]).collect();
+        let close: Vec<usize> = plan.close.iter().map(|key| self.by_key[key]).collect();
         member.dials.retain(|other, _| wanted.contains(other));
         let mut due = Vec::new();
         for other in wanted {
@@ -59,15 +54,12 @@ impl Crowd {
             self.schedule(HANDSHAKE_MS, Input::Connect(at, other));
         }
         close.into_iter().for_each(|other| self.unlink(at, other));
-        if self.members[at].manner != Manner::Older {
-            self.counts.links_max = self.counts.links_max.max(self.members[at].links.len());
-        }
+        self.counts.links_max = self.counts.links_max.max(self.members[at].links.len());
     }
 
     pub(super) fn connect(&mut self, from: usize, to: usize) {
         let (dialler, answerer) = (&self.members[from], &self.members[to]);
-        let has_room =
-            |it: &super::Member| it.links.len() < if it.manner == Manner::Older { 100 } else { 250 };
+        let has_room = |it: &super::Member| it.links.len() < 250;
         let is_possible = answerer.engine.is_some()
             && self.apart.contains(&from) == self.apart.contains(&to)
             && (!self.needs_both_sides || answerer.dials.contains_key(&from))
@@ -81,12 +73,7 @@ impl Crowd {
         self.members[to].links.insert(from, link);
         for (at, other) in [(from, to), (to, from)] {
             let (peer, certificate) = (self.key(other), self.members[other].author.certificate.clone());
-            let is_swarming = self.members[other].manner != Manner::Older;
-            let traits = LinkTraits { is_dialled: at == from, is_swarming };
-            match self.members[at].manner {
-                Manner::Older => self.feed(at, Event::LinkUp { peer, certificate }),
-                _ => self.feed(at, Event::Linked { peer, certificate, traits }),
-            }
+            self.feed(at, Event::LinkUp { peer, certificate, is_dialled: at == from });
         }
     }
 

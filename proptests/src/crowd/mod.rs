@@ -30,8 +30,6 @@ const STALL_MS: u64 = 30_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Manner {
     Honest,
-    /// It dials everybody, fetches whole blobs and tells nothing by itself.
-    Older,
     /// Its uplink is a hundredth of the others'.
     Slow,
     /// Its disk has room for edits only.
@@ -73,7 +71,7 @@ pub struct Counts {
     /// Bytes of gossip, requests and answers, without images.
     pub bytes: u64,
     pub dials: u64,
-    /// The most links that a device had at once, older programs aside.
+    /// The most links that a device had at once.
     pub links_max: usize,
 }
 

@@ -401,8 +401,6 @@ impl World {
         }
         if outcome == Outcome::Done {
             self.peers[at].disk.blobs.insert(blob);
-            let peer = self.peers[at].key();
-            self.feed(from, Event::Served { peer, blob });
         }
         self.feed(at, Event::Fetched { fetch, outcome });
     }

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use engine::wire::{Answer, decode_answer};
-use engine::{AskId, CallId, Event, LinkTraits};
+use engine::{AskId, CallId, Event};
 use rand::Rng as _;
 use rand_chacha::ChaCha12Rng;
 
@@ -246,12 +246,7 @@ impl World {
         for (at, other) in [(a, b), (b, a)] {
             let certificate = self.peers[other].certificate.clone();
             let peer = certificate.device;
-            let traits = LinkTraits { is_dialled: at == a, is_swarming: !self.peers[other].is_older };
-            let event = match self.peers[at].is_older {
-                true => Event::LinkUp { peer, certificate },
-                false => Event::Linked { peer, certificate, traits },
-            };
-            self.feed(at, event);
+            self.feed(at, Event::LinkUp { peer, certificate, is_dialled: at == a });
         }
 
         if self.telling.is_some() {

@@ -33,8 +33,6 @@ pub struct Peer {
     pub crash_in: Option<u32>,
     /// It has gone for good.
     pub has_left: bool,
-    /// Whether it runs an older program, which fetches whole blobs and tells nothing by itself.
-    pub is_older: bool,
     pub(super) certificate: Certificate,
     pub(super) user: UserId,
     pub(super) access: Access,
@@ -111,7 +109,6 @@ impl World {
             villain: None,
             crash_in: None,
             has_left: false,
-            is_older: false,
             user: certificate.user(),
             certificate,
             access: Access::default(),

@@ -1,5 +1,5 @@
 //! A world whose peers delete purged images, as the node does: each gives a [`Purger`] its turns, stores its timers, asks linked
-//! peers for their clocks and deletes what it is told to. Older programs do none of that.
+//! peers for their clocks and deletes what it is told to.
 //!
 //! Each deletion is checked against what the test says was purged, and against the world's true time.
 
@@ -136,15 +136,14 @@ impl Purging {
                 machine.lacked_until.insert(*op, world.now);
             }
         }
-        let is_witness =
-            |other: &PeerIndex| world.net.link(at, *other).is_some() && !world.peers[*other].is_older;
+        let is_witness = |other: &PeerIndex| world.net.link(at, *other).is_some();
         let witnesses = (0..world.peers.len()).filter(is_witness);
         let witnesses: Vec<_> =
             witnesses.map(|other| (world.peers[other].key(), world.clock(other))).collect();
         let clock = world.clock(at);
         let peer = &mut world.peers[at];
         let (now, key, life) = (world.now + peer.base, peer.key(), peer.life);
-        let Some(engine) = peer.engine.as_mut().filter(|_| !peer.is_older) else { return };
+        let Some(engine) = peer.engine.as_mut() else { return };
         machine.purger.take_if(|(of_life, _)| *of_life != life);
         let (_, purger) =
             machine.purger.get_or_insert_with(|| (life, Purger::new(now, machine.stored.clone())));

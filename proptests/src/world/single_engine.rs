@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crdt::fact::Role;
 use crdt::id::{AlbumId, Incarnation, PublicKey};
-use engine::wire::{Call, Epoch, decode_call, encode_answer, encode_call, encode_message};
+use engine::wire::{BucketStock, Call, Epoch, decode_call, encode_answer, encode_call, encode_message};
 use engine::{Action, AskId, CallId, Config, Engine, Event, FetchId, Me, Strategy};
 
 use super::people;
@@ -38,19 +38,23 @@ impl SingleEngine {
         let (album, _) = engine.create("trip", people::AT).unwrap();
         let mut alice = SingleEngine { engine, now: 0, album, calls: 0, seq: 0 };
         alice.engine.edit(0, album, vec![people::grant(b'b', Role::Curator)], vec![]).unwrap();
-        // Answer the first round of anti-entropy: both have the same.
+        // Answer the first round of anti-entropy, and the question which files Bob holds: both have the same.
         let actions = alice.link(b'b');
         let here = alice.engine.album(&album).unwrap();
         let roots = encode_answer::roots(here.heads_root(), here.facts_root());
-        for (ask, _) in asks(&actions) {
-            alice.answer(ask, vec![roots.clone()], true);
+        for (ask, call) in asks(&actions) {
+            let frame = match call {
+                Call::Stock { .. } => encode_answer::stock(&[Some(BucketStock::Each(false))]),
+                _ => roots.clone(),
+            };
+            alice.answer(ask, vec![frame], true);
         }
         alice
     }
 
     pub fn link(&mut self, person: u8) -> Vec<Action> {
         let certificate = people::certificate(person);
-        self.feed(Event::LinkUp { peer: certificate.device, certificate })
+        self.feed(Event::LinkUp { peer: certificate.device, certificate, is_dialled: true })
     }
 
     /// Passes an event to the engine and returns its actions. Its writes succeed at once.

@@ -82,13 +82,9 @@ fn the_author_switches_off_when_a_copy_is_out_in_parts() {
 #[test]
 fn a_copy_is_out_only_when_it_is_stored_at_members_who_are_online() {
     let mut crowd = crowd(3);
-    crowd.members[1].manner = Manner::Older;
     crowd.start_all();
     crowd.stop(2);
     let photos = crowd.add_photos(0, 1, PHOTO_BYTES);
-    let (peer, blob) = (crowd.key(1), photos[0].hash);
-    crowd.run(2_000);
-    crowd.with_engine(0, |engine, now| engine.handle(now, Event::Served { peer, blob }));
     crowd.run_until(MINUTE, |crowd| is_out(crowd, 0, &photos));
     assert!(crowd.has_converged(), "what was sent may still be on its way");
     crowd.stop(1);
@@ -272,17 +268,6 @@ fn a_cut_heals() {
     crowd.cut([]);
     converges(&mut crowd, 2 * MINUTE);
     assert!(crowd.counts.links_max <= LINKS_GOAL);
-}
-
-#[test]
-fn a_third_of_the_members_run_the_older_program() {
-    let mut crowd = crowd(30);
-    (0..10).for_each(|at| crowd.members[at].manner = Manner::Older);
-    crowd.start_all();
-    crowd.add_photos(0, 2, PHOTO_BYTES);
-    crowd.add_photos(29, 2, PHOTO_BYTES);
-    converges(&mut crowd, 4 * MINUTE);
-    assert!((10..30).all(|at| online(&crowd, at) == 29));
 }
 
 #[test]

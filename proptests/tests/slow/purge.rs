@@ -1,6 +1,6 @@
 //! Deleting for good in the simulated world. `Purging` panics whenever a peer deletes what was not purged, or too early.
 //!
-//! Peer 0 owns the album, peer 1 is a curator, and the others are contributors. Peer 4 runs an older program.
+//! Peer 0 owns the album, peer 1 is a curator, and the others are contributors.
 
 use crdt::fact::{Fact, Image, Preview, Role};
 use crdt::id::{AlbumId, HeaderHash};
@@ -13,13 +13,12 @@ use proptests::world::purging::{DELAY_MS, Purging, blobs_of};
 use proptests::world::{PeerIndex, World};
 use rand::Rng as _;
 
-const OLDER: PeerIndex = 4;
+const PEERS: PeerIndex = 4;
 /// An image of peer 2, and a version of it by peer 3.
 const PHOTO: [&str; 2] = ["a.jpg", "a-sepia.jpg"];
 
 fn start(seed: u64) -> (Purging, AlbumId) {
-    let mut world = World::of(seed, 5, Strategy::Op);
-    world.peers[OLDER].is_older = true;
+    let mut world = World::of(seed, PEERS, Strategy::Op);
     let album = world.shared_album(Role::Contributor);
     world.write(0, album, people::grant(world.peers[1].person, Role::Curator));
     add_with_version(&mut world, album, PHOTO);
@@ -43,14 +42,14 @@ fn entry(world: &World, at: PeerIndex, album: AlbumId, name: &str) -> FactId {
     world.album(at, album).images().find(|view| view.name == name).unwrap().id
 }
 
-/// The peers with today's program whose disks have these images.
+/// The peers whose disks have these images.
 fn holders(it: &Purging, names: &[&str]) -> Vec<PeerIndex> {
-    (0..OLDER).filter(|at| it.holds(*at, names)).collect()
+    (0..PEERS).filter(|at| it.holds(*at, names)).collect()
 }
 
 /// The peers that have deleted any of these images at some time.
 fn deleters(it: &Purging, names: &[&str]) -> Vec<PeerIndex> {
-    (0..=OLDER).filter(|at| blobs_of(names).iter().any(|blob| it.deleted.contains(&(*at, *blob)))).collect()
+    (0..PEERS).filter(|at| blobs_of(names).iter().any(|blob| it.deleted.contains(&(*at, *blob)))).collect()
 }
 
 /// Lets all delays pass, and checks that all have the same album, also if they read it from a checkpoint.
@@ -75,12 +74,11 @@ fn a_purge_deletes_here_at_once_and_elsewhere_after_the_delay() {
     it.run(DELAY_MS - 2_000);
     assert_eq!(holders(&it, &PHOTO), [0, 1, 3]);
     assert!(
-        (0..OLDER).all(|at| shown(&it, at, album).is_empty() && it.world.album(at, album).gone().is_empty())
+        (0..PEERS).all(|at| shown(&it, at, album).is_empty() && it.world.album(at, album).gone().is_empty())
     );
     assert_eq!((it.progress(2, op), it.progress(3, op)), (Progress::Deleted, Progress::Hidden));
     it.run(6_000);
     assert_eq!((holders(&it, &PHOTO), it.progress(3, op)), (vec![], Progress::Deleted));
-    assert!(it.holds(OLDER, &PHOTO));
     finish(&mut it, album);
 }
 
@@ -274,7 +272,7 @@ fn who_first_added_a_photo_purges_it_after_a_restore_and_no_later_restore_shows(
     let first = entry(&it.world, 2, album, PHOTO[0]);
     it.world.edit(2, album, vec![], vec![first]).unwrap();
     it.world.settle(album);
-    for restorer in [0, OLDER] {
+    for restorer in [0, 1] {
         let (now, engine) = (it.world.now, it.world.peers[restorer].engine.as_mut().unwrap());
         let revision = engine.album(&album).unwrap().restore(&[first]).unwrap();
         engine.revise(now, album, &revision).unwrap();
@@ -344,7 +342,7 @@ fn on_bad_days_only_what_stays_purged_is_deleted_and_all_agree() {
         let mut call_backs: [Vec<HeaderHash>; 4] = Default::default();
         for _ in 0..DELAY_MS / 2_000 {
             let rng = it.world.rng();
-            let (at, photo, count) = (rng.gen_range(0..=OLDER), rng.gen_range(0..4), rng.gen_range(0..3));
+            let (at, photo, count) = (rng.gen_range(0..PEERS), rng.gen_range(0..4), rng.gen_range(0..3));
             let choice = rng.gen_range(0..12);
             let peer = &mut it.world.peers[at];
             let has_album = peer.engine.as_ref().is_some_and(|engine| engine.album(&album).is_some());
@@ -368,7 +366,7 @@ fn on_bad_days_only_what_stays_purged_is_deleted_and_all_agree() {
         }
         it.world.end_faults();
         (it.crash_in, it.world.net.loss) = (None, 0.0);
-        for at in 0..=OLDER {
+        for at in 0..PEERS {
             it.world.crash(at);
             it.world.start(at);
         }
@@ -411,7 +409,7 @@ fn late_previews_reach_all_and_go_with_a_purge() {
                 }
                 choice => {
                     let (at, preview) =
-                        (random.gen_range(1..OLDER), Preview { hash: blob(&step.to_string()), size: 9_000 });
+                        (random.gen_range(1..PEERS), Preview { hash: blob(&step.to_string()), size: 9_000 });
                     it.world.add_bytes(at, &Fact::Image(Image { preview: Some(preview), ..film.clone() }));
                     it.world.write(at, album, Fact::Preview { image: film.hash, preview, at: AT });
                     previews.push(preview);
@@ -425,7 +423,7 @@ fn late_previews_reach_all_and_go_with_a_purge() {
                 }
             }
             it.world.settle(album);
-            for at in 0..OLDER {
+            for at in 0..PEERS {
                 let (here, disk) = (it.world.album(at, album), &it.world.peers[at].disk.blobs);
                 let again = Album::from_checkpoint(album, here.to_checkpoint().unwrap()).unwrap();
                 let shown = [here, &again]

@@ -1,4 +1,4 @@
-//! Members free the same originals at once, amid crashes, cuts, full disks, older programs and cheats. No honest last copy may go.
+//! Members free the same originals at once, amid crashes, cuts, full disks and cheats. No honest last copy may go.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +9,7 @@ use proptests::world::{PeerIndex, World, people};
 use rand::Rng as _;
 
 /// It says that it has all files, and cannot prove that. Its disk does not count.
-const CHEAT: PeerIndex = 4;
-const OLDER: PeerIndex = 3;
+const CHEAT: PeerIndex = 3;
 
 /// How far a peer is with freeing. Anything may happen between two steps.
 enum Step {
@@ -25,11 +24,6 @@ enum Step {
 
 fn world_with_photos(seed: u64, people: usize, count: usize) -> (World, AlbumId, Vec<BlobHash>) {
     let mut world = World::of(seed, people, Strategy::Op);
-    if let Some(older) = world.peers.get_mut(OLDER) {
-        older.is_older = true;
-        world.crash(OLDER);
-        world.start(OLDER);
-    }
     let album = world.shared_album(Role::Contributor);
     let names: Vec<String> = (0..count).map(|number| format!("{number}.jpg")).collect();
     names.iter().for_each(|name| world.add_image(0, album, name));
@@ -52,7 +46,6 @@ fn advance(world: &mut World, at: PeerIndex, mut freeing: Freeing, step: Step) -
         },
         Step::Sent(question) => {
             let prover = world.peers.iter().position(|peer| peer.key() == question.peer).unwrap();
-            assert_ne!(prover, OLDER, "an older program is asked");
             let peer = &world.peers[prover];
             let proves = |blob: &&BlobHash| {
                 let vouches =
@@ -81,7 +74,7 @@ fn advance(world: &mut World, at: PeerIndex, mut freeing: Freeing, step: Step) -
 
 /// Returns how many copies the three peers that free have deleted in the end.
 fn free_at_random(seed: u64) -> usize {
-    let (mut world, album, blobs) = world_with_photos(seed, 5, 3);
+    let (mut world, album, blobs) = world_with_photos(seed, 4, 3);
     let copies = 1 + seed as usize % 2;
     let mut work: [Option<(Freeing, Step)>; 3] = Default::default();
     let copies_of =
@@ -163,8 +156,6 @@ fn receipts_follow_the_holders_and_outlast_a_restart() {
     keep_previews(&mut world, 1, album);
     world.add_image(0, album, "a");
     world.run(10_000);
-    world.with_engine(1, |engine, now| engine.ask_older_programs(now));
-    world.run(2_000);
     let blob = people::blob("a");
     let count = |world: &World| world.engine(1).copies_in(world.album(1, album)).count(&blob);
     assert_eq!(count(&world), 3);

@@ -216,8 +216,8 @@ impl Registry {
         self.pushes_to_read_lists(albums.into_iter().flatten(), by, PUSHES_PER_REQUEST_MAX)
     }
 
-    /// The pushes that make the members of these albums ask for their lists again, one for each session but `by`. They have a form
-    /// that older clients know, and that means nothing to them.
+    /// The pushes that make the members of these albums ask for their lists again, one for each session but `by`. Each is a push
+    /// `peer` without addresses.
     fn pushes_to_read_lists<'a>(
         &self,
         albums: impl IntoIterator<Item = &'a AlbumId>,

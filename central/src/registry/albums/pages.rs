@@ -58,7 +58,7 @@ impl Registry {
             revocations.extend(of_members);
             summaries.extend(summary.map(|summary| (*id, summary)));
         }
-        Ok(AlbumsPage { lists, revocations, member_ops: Some(summaries) })
+        Ok(AlbumsPage { lists, revocations, member_ops: summaries })
     }
 
     /// The revocations of these users, as many as a page could hold. Those of the users who have the fewest come first, so that

@@ -319,7 +319,7 @@ fn no_code(number: u32) -> Failure {
 }
 
 /// Checks the length of a message of an exchange. Only the answering device may send up to `MAIL_BYTES_MAX`. Anybody can
-/// knock, and older clients end their connection to the central when a message has more than `OPAQUE_BYTES_MAX`.
+/// knock, so that side gets only `OPAQUE_BYTES_MAX`.
 fn check_mail(body: &Bytes, bytes_max: usize) -> Result<()> {
     match body.0.len() <= bytes_max {
         true => Ok(()),

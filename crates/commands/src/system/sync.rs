@@ -93,9 +93,6 @@ pub struct SyncReport {
     /// While members lack files: what has to go until a whole copy of this user's images is out among them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to_send: Option<Amount>,
-    /// Names of the members who are online and lack films, because their program is too old for them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub outdated: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub vaults: Vec<VaultStatus>,
     /// Ids of the album's published links that could not be brought up to date.
@@ -429,7 +426,6 @@ impl SyncReport {
         let member =
             |Arrived { user, images, of, missing_bytes }| MemberBehind { user, images, of, missing_bytes };
         self.behind = delivery.behind().into_iter().map(member).collect();
-        self.outdated = delivery.outdated().into_iter().collect();
     }
 }
 
@@ -542,7 +538,6 @@ fn read_state(node: &Snapshot, id: AlbumId) -> SyncState {
         pending_images,
         behind: Vec::new(),
         to_send: None,
-        outdated: Vec::new(),
         vaults: Vec::new(),
     };
     let is_anybody_online = !standing.is_empty();
@@ -591,16 +586,9 @@ impl Show for SyncReport {
             }
             None => String::new(),
         };
-        let outdated = match &self.outdated[..] {
-            [] => String::new(),
-            names => format!(
-                "videos over 256 MiB reach {} only after an update of calotype there\n",
-                list_names(names)
-            ),
-        };
         let vaults: String =
             self.vaults.iter().map(|it| format!("vault {}\n", crate::vaults::state_line(it))).collect();
-        let out = format!("{out}{images}\n{behind}{to_send}{outdated}{vaults}{}", self.stale_links_note());
+        let out = format!("{out}{images}\n{behind}{to_send}{vaults}{}", self.stale_links_note());
         let notes = jobs::needing_attention(&self.jobs).iter().map(|group| group.line() + "\n").collect();
         Page { out, notes, next: None }
     }

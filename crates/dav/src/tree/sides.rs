@@ -1,7 +1,6 @@
 //! The width and height of a tree's pictures, in a file beside the ledger. Each line is JSON: a hash in the album, and two numbers.
 //!
-//! They are no changes in the ledger, because an older calotype takes a ledger with an unknown change for damaged, and ends its
-//! connection. The file is not synced: what a crash takes from it is asked of the album again.
+//! They have a file of their own, beside the ledger. That file is not synced: what a crash takes from it is asked of the album again.
 
 use std::collections::HashMap;
 use std::fs::File;

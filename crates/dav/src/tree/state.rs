@@ -66,7 +66,6 @@ pub(super) struct Upload {
     pub sides: Option<(u32, u32)>,
 }
 
-/// A new kind would make an older calotype take the ledger for damaged. New fields it passes over.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Change {
     Folder {

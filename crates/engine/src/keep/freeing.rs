@@ -121,8 +121,7 @@ impl Engine {
 
     fn able_to_prove(&self, id: AlbumId) -> impl Iterator<Item = PublicKey> {
         let able = self.links.devices().filter(move |(peer, user)| {
-            self.links.is_swarming(peer)
-                && !self.housemates.contains(peer)
+            !self.housemates.contains(peer)
                 && self.transfer.shares(peer, &id)
                 && self.album(&id).is_some_and(|album| self.stays_in(album, user, peer))
         });

@@ -16,7 +16,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::Engine;
 use crate::membership::{Membership, membership};
-use crate::transfer::blobs_of_album;
 
 /// Most devices whose receipts are remembered. The one that was not heard for the longest time makes room.
 const HOLDERS_MAX: usize = u128::BITS as usize;
@@ -40,7 +39,7 @@ pub struct KnownHolder {
     /// Whether it has an album, as far as that was heard. Its copies count only there, whatever it holds for another.
     #[serde(default)]
     albums: BTreeMap<AlbumId, bool>,
-    /// False if an older program stored it, which did not note the albums: then it counts in each until it is heard of.
+    /// False if it was stored without its albums: then it counts in each until it is heard of.
     #[serde(default)]
     lists_all_albums: bool,
     /// Its suspended receipts, each with the album in which it ended.
@@ -356,24 +355,5 @@ impl Engine {
     pub fn store_receipts_again(&mut self) {
         let receipts = &mut self.transfer.receipts;
         receipts.changed_pages = receipts.bits.keys().map(|short| page_of(*short)).collect();
-    }
-
-    /// Asks the linked older programs, which tell nothing by themselves, for the originals that they did not have so far. Returns how
-    /// many are asked for.
-    pub fn ask_older_programs(&mut self, now: u64) -> usize {
-        let mut count = 0;
-        for (id, replica) in &self.albums {
-            let is_older = |peer: &PublicKey| !self.links.is_swarming(peer) && self.transfer.shares(peer, id);
-            let peers: Vec<PublicKey> = self.links.devices().map(|(peer, _)| peer).filter(is_older).collect();
-            let named = if peers.is_empty() { Vec::new() } else { blobs_of_album(&replica.album) };
-            for peer in peers {
-                let mut unknown = named.clone();
-                unknown.retain(|it| !it.is_preview && !self.transfer.receipts.has(&peer, &it.blob));
-                count += unknown.len();
-                self.transfer.check_copies(peer, *id, unknown);
-            }
-        }
-        self.fetch_due(now);
-        count
     }
 }

@@ -225,11 +225,6 @@ impl Engine {
         if self.albums.contains_key(&album) {
             presence.forget(|peer| !members.contains(peer));
         }
-        // Older programs do not tell that they are online.
-        let is_older = |peer: &PublicKey| members.contains(peer) && !self.links.is_swarming(peer);
-        for (peer, user) in self.links.devices().filter(|(peer, _)| is_older(peer)) {
-            presence.hear(peer, [MarkNews(Mark::new(MarkKind::Online, &peer, Some(&user.0)), Some(0))]);
-        }
         let (heard, in_order) = (&*presence, rings.in_order());
         let marked = |kind| in_order.iter().filter(move |it| heard.of_device(kind, it).is_some());
         let mut sought: Vec<(PublicKey, u64)> = visits.current.into_iter().collect();
@@ -272,12 +267,11 @@ impl Engine {
         let circles = || self.neighbours.circles.values();
         let (mut wanted_count, mut spare) = (0, Vec::new());
         for (peer, user) in self.links.devices() {
-            // An older program would dial again at once.
-            let link = self.links.link(&peer).filter(|_| self.links.is_swarming(&peer));
+            let link = self.links.link(&peer);
             let is_own = self.me.as_ref().is_some_and(|me| me.author.user() == user);
             match link.filter(|_| !is_own && circles().any(|circle| circle.rations(&peer))) {
                 Some(_) if dial.contains(&peer) => wanted_count += 1,
-                Some(link) => spare.push((link.since, peer, link.traits.is_some_and(|it| it.is_dialled))),
+                Some(link) => spare.push((link.since, peer, link.is_dialled)),
                 None => {}
             }
         }

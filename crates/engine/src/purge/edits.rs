@@ -7,7 +7,8 @@ use crdt::id::{BlobHash, UserId};
 use crdt::purge::PurgePlan;
 use crdt::{Album, Draft};
 
-/// The edit that carries out these plans. It also removes the entries that the user may remove, for older programs.
+/// The edit that carries out these plans. It also removes the entries that the user may remove, since a member who lacks
+/// purges would go on showing them.
 pub fn draft(album: &Album, user: &UserId, plans: &[PurgePlan], at_ms: u64, is_expiry: bool) -> Draft {
     let facts = plans.iter().map(|plan| Fact::Purge { image: plan.file, at: at_ms, expired: is_expiry });
     let live =

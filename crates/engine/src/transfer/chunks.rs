@@ -15,11 +15,11 @@ use rand::Rng;
 use super::holder::{Holder, State};
 use super::named::Class;
 use super::pieces::Pieces;
-use super::window::{Share, Window};
+use super::window::Share;
 use super::{Transfer, WantedBlob};
 use crate::event::{FetchId, Held, Outcome};
 use crate::limits::{
-    FETCH_RETRY_MS, OLDER_BLOB_BYTES_MAX, PARTS_MAX, READ_AHEAD_CHUNKS, READ_PLACES_MAX, SLOW_FRAME_MS,
+    FETCH_RETRY_MS, PARTS_MAX, PHOTO_BYTES_MAX, READ_AHEAD_CHUNKS, READ_PLACES_MAX, SLOW_FRAME_MS,
 };
 use crate::wire::{Bits, Holding};
 use crate::{Action, Engine};
@@ -49,8 +49,7 @@ impl ChunkFetch {
     }
 }
 
-/// The least size that an album's images state for a blob, so that a false entry cannot keep a photo from older programs. 0 for a
-/// preview.
+/// The least size that an album's images state for a blob. 0 for a preview.
 fn stated_size(album: &Album, blob: &BlobHash) -> u64 {
     let images = album.entries_from(blob).map(|(_, image, _)| image).take_while(|image| image.hash == *blob);
     images.map(|image| image.size).min().unwrap_or(0)
@@ -85,14 +84,13 @@ struct OpenChunks<'a> {
     want: &'a WantedBlob,
     /// The running fetches of the blob.
     fetches: Vec<&'a ChunkFetch>,
-    held_back: Option<u32>,
 }
 
 impl OpenChunks<'_> {
     /// The chunks of a piece that are missing and not on their way in good time, each with whether it is overdue.
     fn of_piece(&self, piece: u32) -> impl Iterator<Item = (u32, bool)> {
         let missing = self.want.chunks.absent(self.want.pieces().chunks(piece));
-        missing.filter(|chunk| Some(*chunk) != self.held_back).filter_map(|chunk| {
+        missing.filter_map(|chunk| {
             let coming = || self.fetches.iter().filter(|fetch| fetch.chunks.contains(chunk));
             let is_taken = coming().any(|fetch| !fetch.is_overdue || fetch.peer == self.peer);
             (!is_taken).then(|| (chunk, coming().next().is_some()))
@@ -120,16 +118,6 @@ impl Engine {
         })
     }
 
-    /// Whether a linked peer takes a blob of this size. Older programs take no film of more than 256 MiB.
-    pub fn takes_size(&self, peer: &PublicKey, size: u64) -> bool {
-        size <= OLDER_BLOB_BYTES_MAX || self.links.is_swarming(peer)
-    }
-
-    /// As [`Engine::takes_size`], by what an album states.
-    pub(crate) fn takes_blob(&self, peer: &PublicKey, album: &Album, blob: &BlobHash) -> bool {
-        self.links.is_swarming(peer) || self.takes_size(peer, stated_size(album, blob))
-    }
-
     pub(crate) fn on_chunks_fetched(&mut self, now: u64, id: FetchId, outcome: Outcome, here: Held) {
         let Some(blob) = self.transfer.end_chunk_fetch(now, id, outcome) else { return };
         match here {
@@ -141,19 +129,16 @@ impl Engine {
 
 impl Transfer {
     fn open_chunks(&self, peer: &PublicKey, blob: &BlobHash) -> Option<OpenChunks<'_>> {
-        let (holder, want) = (self.holders.get(peer)?, self.wants.get(blob)?);
+        let want = self.wants.get(blob)?;
         let fetches =
             self.chunk_fetches.values().filter(|fetch| fetch.blob == *blob && fetch.share.is_some());
-        // An older program takes it that whoever was sent the last chunk has the blob.
-        let waits_for_others = !holder.is_swarming && want.missing_chunks().nth(1).is_some();
-        let held_back = waits_for_others.then(|| want.pieces().chunk_count() - 1);
-        Some(OpenChunks { peer: *peer, want, fetches: fetches.collect(), held_back })
+        Some(OpenChunks { peer: *peer, want, fetches: fetches.collect() })
     }
 
     /// The next chunks that a reader will need and that a peer can be asked for now, as many as one fetch takes.
     pub(super) fn chunks_to_read(&self, peer: &PublicKey) -> Option<(BlobHash, Bits)> {
         let holder = self.holders.get(peer)?;
-        let count = holder.window.as_ref()?.chunks_per_fetch();
+        let count = holder.window.chunks_per_fetch();
         self.read_places.iter().find_map(|(blob, first)| {
             let (offered, open) = (holder.offer(blob)?, self.open_chunks(peer, blob)?);
             let ahead = *first..first.saturating_add(READ_AHEAD_CHUNKS);
@@ -197,7 +182,7 @@ impl Transfer {
 
     /// Whether the other peers that are sending chunks are together at least as quick as this one.
     fn is_outdone(&self, peer: &PublicKey) -> bool {
-        let window = |holder: &Holder| holder.window.as_ref().map_or(0, Window::bytes);
+        let window = |holder: &Holder| holder.window.bytes();
         let others =
             self.holders.iter().filter(|(other, _)| *other != peer && self.sent_by(other).next().is_some());
         others.map(|(_, other)| window(other)).sum::<u64>() >= self.holders.get(peer).map_or(0, window)
@@ -236,7 +221,7 @@ impl Transfer {
         first: usize,
     ) -> Option<Action> {
         let (blob, _) = *pieces.get(first)?;
-        let count = self.holders.get(&peer)?.window.as_ref()?.chunks_per_fetch();
+        let count = self.holders.get(&peer)?.window.chunks_per_fetch();
         pieces.rotate_left(first);
         let open = self.open_chunks(&peer, &blob)?;
         let of_blob = pieces.into_iter().filter(|(of, _)| *of == blob);
@@ -255,7 +240,7 @@ impl Transfer {
     ) -> Option<Action> {
         let (holder, want) = (self.holders.get_mut(&peer)?, self.wants.get(&blob)?);
         let (album, size) = (holder.common_album(want)?, want.size);
-        let share = Some(holder.window.as_mut()?.take(want.pieces().bytes_of_chunks(&chunks)));
+        let share = Some(holder.window.take(want.pieces().bytes_of_chunks(&chunks)));
         holder.fetches.large += 1;
         self.fetch_counts.large += 1;
         self.last_fetch += 1;
@@ -271,13 +256,13 @@ impl Transfer {
         let ChunkFetch { peer, blob, started_at, share, .. } = self.chunk_fetches.remove(&id)?;
         self.fetch_counts.large -= 1;
         // A disk without room for a film may have enough for all else.
-        let is_film = self.wants.get(&blob).is_some_and(|want| want.size > OLDER_BLOB_BYTES_MAX);
+        let is_film = self.wants.get(&blob).is_some_and(|want| want.size > PHOTO_BYTES_MAX);
         if !(is_film && outcome == Outcome::NoRoom) {
             self.note_outcome(now, outcome);
         }
         let Some((holder, share)) = self.holders.get_mut(&peer).zip(share) else { return Some(blob) };
         holder.fetches.large -= 1;
-        holder.give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
+        holder.window.give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
         // A fetch of the whole blob may have begun meanwhile, or another fetch may have shown that the peer lies.
         if let Some(want) = self.wants.get(&blob).filter(|_| !holder.is_fetched_or_banned(&blob)) {
             match outcome {
@@ -327,7 +312,7 @@ impl Transfer {
         if self.given.len() >= PARTS_MAX && !self.given.contains_key(&blob) {
             self.given.pop_first();
         }
-        let pieces = Pieces::of(stated_size(album, &blob).max(OLDER_BLOB_BYTES_MAX));
+        let pieces = Pieces::of(stated_size(album, &blob).max(PHOTO_BYTES_MAX));
         let given = self.given.entry(blob).or_default();
         for (first, count) in runs {
             given.insert_range(pieces.around(*first..first.saturating_add(*count)));

@@ -12,12 +12,11 @@ use crdt::id::{BlobHash, PublicKey};
 use super::chunks::ChunkFetch;
 use super::holder::{Holder, State};
 use super::named::Class;
-use super::window::Window;
 use super::{Fetch, Transfer, WantedBlob};
 use crate::event::{FetchId, Outcome};
 use crate::limits::{
-    CHOICE_CHUNKS, CHOICE_CHUNKS_PER_RIVAL, FETCH_RETRY_MS, FETCHES_MAX, SLOW_FRAME_MS, SMALL_BYTES,
-    SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER, WINDOW_MS,
+    CHOICE_CHUNKS, CHOICE_CHUNKS_PER_RIVAL, FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, SLOW_FRAME_MS,
+    SMALL_BYTES, SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER, WINDOW_MS,
 };
 use crate::wire::Bits;
 use crate::{Action, Engine};
@@ -116,9 +115,8 @@ impl Transfer {
     /// What to fetch next from a peer.
     fn choose(&self, peer: &PublicKey) -> Option<Choice> {
         let holder = self.holders.get(peer)?;
-        let is_full = holder.window.as_ref().is_some_and(Window::is_full) || self.is_at_limit();
-        let has_room =
-            holder.fetches.large < holder.large_fetches_max() && self.fetch_counts.large < FETCHES_MAX;
+        let is_full = holder.window.is_full() || self.is_at_limit();
+        let has_room = holder.fetches.large < FETCHES_PER_PEER && self.fetch_counts.large < FETCHES_MAX;
         if has_room && let Some((blob, chunks)) = self.chunks_to_read(peer) {
             return Some(Choice::Read(blob, chunks));
         }
@@ -130,7 +128,7 @@ impl Transfer {
             if must_wait || least.is_some_and(|(class, _)| class != rank.class) {
                 break;
             }
-            let is_by_chunks = holder.window.is_some() && want.pieces().chunk_count() > 0;
+            let is_by_chunks = want.pieces().chunk_count() > 0;
             if holder.offers(&blob) && (!is_by_chunks || holder.is_by_itself(&blob)) {
                 if least.is_none() {
                     return Some(Choice::Whole(blob));
@@ -164,7 +162,7 @@ impl Transfer {
     /// silent.
     fn is_at_limit(&self) -> bool {
         self.download_limit.is_some_and(|rate| {
-            let asked = self.holders.values().filter_map(|holder| holder.window.as_ref()).map(Window::asked);
+            let asked = self.holders.values().map(|holder| holder.window.asked());
             let allowed = rate.get().saturating_mul(WINDOW_MS) / 1000;
             asked.map(|bytes| bytes.min(allowed.div_ceil(2))).sum::<u64>() >= allowed
         })
@@ -180,7 +178,7 @@ impl Transfer {
         let size = holder.size_to_fetch(&blob, want.size);
         let (max_from_peer, max_in_all) = match size <= SMALL_BYTES {
             true => (SMALL_FETCHES_PER_PEER, SMALL_FETCHES_MAX),
-            false => (holder.large_fetches_max(), FETCHES_MAX),
+            false => (FETCHES_PER_PEER, FETCHES_MAX),
         };
         let from_peer = holder.fetches.counter_for_size(size);
         let in_all = self.fetch_counts.counter_for_size(size);
@@ -191,7 +189,7 @@ impl Transfer {
         *from_peer += 1;
         *in_all += 1;
         holder.set_state(blob, want, State::Fetching);
-        let share = holder.window.as_mut().map(|window| window.take(size));
+        let share = holder.window.take(size);
         self.last_fetch += 1;
         let fetch = FetchId(self.last_fetch);
         want.fetch = Some(fetch);
@@ -212,15 +210,10 @@ impl Transfer {
         self.note_outcome(now, outcome);
         // If the link was lost and the peer is back, its new holder knows nothing of this fetch.
         if !is_link_lost && let Some(holder) = self.holders.get_mut(&peer) {
-            if outcome == Outcome::Done && size > SMALL_BYTES {
-                // The fetches from one peer share its line.
-                let bytes = size.saturating_mul(holder.fetches.large as u64);
-                holder.bytes_per_s = bytes.saturating_mul(1000) / now.saturating_sub(started_at).max(1);
-            }
             *holder.fetches.counter_for_size(size) -= 1;
-            if let Some(share) = share {
-                holder.give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
-            }
+            holder
+                .window
+                .give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
             if let Some(want) = self.wants.get(&blob) {
                 plan_after_fetch(holder, now, blob, size, want, outcome);
             }

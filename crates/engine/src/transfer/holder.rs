@@ -7,7 +7,7 @@
 //!   +----- "no", no answer ---+------------- the fetch failed -----------+
 //! ```
 //!
-//! After each "no" the next question waits twice as long. But a peer that tells what it gets (`stock`) is not asked again: its
+//! After each "no" the next question waits twice as long. But a peer that has answered `stock` is not asked again: its
 //! "no" leads to `Lacks`, and its news to `HoldsPart` or `Holds`. The blob's record is dropped when the blob is here or no
 //! longer wanted. A question (a `have` request) is about many blobs of one album, and each album has one under way at
 //! most.
@@ -18,13 +18,10 @@ use crdt::id::{AlbumId, BlobHash};
 use crdt::shared::{SharedMap, SharedSet};
 
 use super::named::Rank;
-use super::sent::Sent;
 use super::stock::OpenStock;
-use super::window::{Share, Window};
+use super::window::Window;
 use super::{FetchCounts, WantedBlob};
-use crate::limits::{
-    FETCH_BYTES_PER_S, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES,
-};
+use crate::limits::{HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES};
 use crate::wire::Holding;
 
 /// What is known of one peer.
@@ -44,18 +41,13 @@ pub(crate) struct Holder {
     /// Blobs that are here and that the peer may hold too. It is asked about them when there is no question about a
     /// wanted blob. From the answers people learn of which images theirs is the only copy (`status`).
     pub(crate) to_check: BTreeMap<AlbumId, SharedSet<BlobHash>>,
-    pub(super) sent: Sent,
     /// The blobs of the `have` request under way, by album.
     pub(crate) asking: BTreeMap<AlbumId, Vec<BlobHash>>,
     /// Number of transfers from it that are under way.
     pub(crate) fetches: FetchCounts,
-    /// Bytes per second at which larger blobs came from it last; 0 before the first.
-    pub(crate) bytes_per_s: u64,
-    /// `None` if the shell fetches only whole blobs.
-    pub(super) window: Option<Window>,
-    /// Whether it answers `stock`, and then tells what it gets.
-    pub(super) is_swarming: bool,
-    /// The albums about which it has not answered that yet.
+    /// How many bytes may be asked of it at a time.
+    pub(super) window: Window,
+    /// The albums about which it has not answered the request `stock` yet. Once it has, it tells what it gets.
     pub(super) open_stocks: BTreeMap<AlbumId, OpenStock>,
     /// What it has told of single chunks, of blobs that are wanted or here.
     pub(super) parts: BTreeMap<BlobHash, Holding>,
@@ -143,17 +135,11 @@ impl Holder {
 
     /// Whether it tells of an album's blobs when it gets or loses them.
     pub(super) fn tells_of(&self, album: &AlbumId) -> bool {
-        self.is_swarming && self.albums.contains(album) && !self.open_stocks.contains_key(album)
+        self.albums.contains(album) && !self.open_stocks.contains_key(album)
     }
 
     pub(super) fn awaits_stock(&self, album: &AlbumId) -> bool {
         self.open_stocks.get(album).is_some_and(|stock| stock.retry_ms == 0)
-    }
-
-    pub(super) fn give_back(&mut self, share: Share, took_ms: Option<u64>) {
-        if let Some(window) = &mut self.window {
-            window.give_back(share, took_ms);
-        }
     }
 
     /// Drops a blob's record, and its entry in an index.
@@ -287,14 +273,6 @@ impl Holder {
         self.state(blob) == Some(State::Holds)
     }
 
-    /// How many larger blobs may be fetched from it at once.
-    pub(crate) fn large_fetches_max(&self) -> usize {
-        match self.window {
-            Some(_) => FETCHES_PER_PEER,
-            None => (self.bytes_per_s / FETCH_BYTES_PER_S).clamp(1, FETCHES_PER_PEER as u64) as usize,
-        }
-    }
-
     /// Whether it holds the blob or has not said yet.
     pub(crate) fn may_hold(&self, blob: &BlobHash) -> bool {
         self.records.get(blob).is_some_and(|record| match record.state {
@@ -316,7 +294,7 @@ impl Holder {
     pub(crate) fn next_due(&self) -> Option<u64> {
         let questions = self.queues_without_question().filter_map(|(_, queue)| Some(queue.first()?.0));
         let stocks = self.open_stocks.values().filter_map(|stock| stock.due_at);
-        questions.chain(stocks).chain(self.sent.next_due()).min()
+        questions.chain(stocks).min()
     }
 
     /// The queues of albums about which no question is under way.

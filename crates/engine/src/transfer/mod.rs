@@ -18,7 +18,6 @@ pub(crate) mod passes;
 mod pieces;
 mod questions;
 mod selection;
-mod sent;
 mod stock;
 pub(crate) mod vaults;
 mod window;
@@ -120,8 +119,8 @@ struct Fetch {
     started_at: u64,
     /// The link over which it was started is gone. The shell has still to report how it ended.
     is_link_lost: bool,
-    /// Its part of the peer's window, if that has one.
-    share: Option<Share>,
+    /// Its part of the peer's window.
+    share: Share,
 }
 
 /// How many transfers there are, small blobs counted apart.
@@ -290,7 +289,6 @@ impl Transfer {
             return;
         }
         self.given.remove(&blob);
-        self.holders.get_mut(&peer).into_iter().for_each(|holder| holder.sent.confirm(&blob));
         let copies = self.copies.get_or_default(blob);
         // In a large album, links with ever other devices come and go.
         let unlinked = copies.iter().filter(|device| !self.holders.contains_key(device));

@@ -9,52 +9,25 @@
 //! Each peer's `Holder` keeps the planned questions and the answers. This file plans the questions for a whole album,
 //! sends those that are due, and takes in the answers.
 
-use std::collections::BTreeSet;
-
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 
 use super::Transfer;
 use super::holder::{Holder, State};
-use super::named::NamedBlob;
 use super::passes::Job;
 use super::stock::OpenStock;
-use super::window::Window;
+use crate::Engine;
 use crate::links::Purpose;
 use crate::wire::{Answer, Call, decode_answer};
-use crate::{Engine, LinkTraits};
 
 impl Transfer {
     /// Notes that a linked device is a member's. Returns false if that was known.
-    pub(crate) fn start_sharing(
-        &mut self,
-        peer: PublicKey,
-        album: AlbumId,
-        traits: Option<LinkTraits>,
-    ) -> bool {
-        let holder = self.holders.entry(peer).or_insert_with(|| {
-            let mut holder = Holder::default();
-            holder.window = traits.map(|_| Window::default());
-            holder.is_swarming = traits.is_some_and(|traits| traits.is_swarming);
-            holder
-        });
+    pub(crate) fn start_sharing(&mut self, peer: PublicKey, album: AlbumId) -> bool {
+        let holder = self.holders.entry(peer).or_default();
         if !holder.albums.insert(album) {
             return false;
         }
-        if holder.is_swarming {
-            holder.open_stocks.insert(album, OpenStock::due_now());
-        }
+        holder.open_stocks.insert(album, OpenStock::due_now());
         true
-    }
-
-    /// Plans to ask a linked member which originals of an album it holds as well. Questions about wanted blobs go
-    /// first.
-    pub(crate) fn check_copies(&mut self, peer: PublicKey, album: AlbumId, named_blobs: Vec<NamedBlob>) {
-        let Some(holder) = self.holders.get_mut(&peer) else { return };
-        let originals = named_blobs.into_iter().filter(|named| !named.is_preview).map(|named| named.blob);
-        let unwanted: BTreeSet<BlobHash> = originals.filter(|blob| !self.wants.contains_key(blob)).collect();
-        if !unwanted.is_empty() {
-            holder.to_check.entry(album).or_default().extend(unwanted);
-        }
     }
 
     /// Plans to ask a device whether it holds one blob, if it is linked.
@@ -121,7 +94,6 @@ impl Engine {
     pub(super) fn ask_holdings(&mut self, now: u64, peer: PublicKey) {
         self.ask_stocks(now, peer);
         let Some(holder) = self.transfer.holders.get_mut(&peer) else { return };
-        holder.check_sent(now);
         let mut questions = holder.take_questions(now, &self.transfer.wants);
         questions.extend(holder.take_copy_checks());
         for (album, blobs) in questions {
@@ -131,14 +103,14 @@ impl Engine {
 
     /// Takes in that a linked peer holds these blobs, by its answer to a `have` request that the shell has sent.
     pub fn note_confirmed(&mut self, now: u64, peer: PublicKey, album: AlbumId, blobs: &[BlobHash]) {
-        let holder = self.transfer.holders.get(&peer);
-        let Some(holder) = holder.filter(|holder| holder.albums.contains(&album)) else { return };
-        let tells_changes = holder.is_swarming;
+        if !self.transfer.shares(&peer, &album) {
+            return;
+        }
 
         self.transfer.receipts.note_album(&peer, album, true);
         for blob in blobs {
             // While the answer was on its way, the peer may have told that it has lost the blob. So the engine asks once more.
-            if tells_changes && !self.transfer.receipts.has(&peer, blob) {
+            if !self.transfer.receipts.has(&peer, blob) {
                 self.transfer.check_copy(&peer, album, *blob);
             }
             self.transfer.add_copy(*blob, peer);

@@ -101,9 +101,7 @@ impl Transfer {
 
     /// Plans to ask a device anew, if it is linked.
     pub(crate) fn ask_stock_again(&mut self, peer: &PublicKey, album: AlbumId) {
-        if let Some(holder) =
-            self.holders.get_mut(peer).filter(|it| it.is_swarming && it.albums.contains(&album))
-        {
+        if let Some(holder) = self.holders.get_mut(peer).filter(|it| it.albums.contains(&album)) {
             holder.open_stocks.insert(album, OpenStock::due_now());
         }
     }

@@ -1,49 +1,29 @@
-//! Films of more than 256 MiB: fetched by pieces, told of in few bytes, and kept from older programs.
+//! Films of more than 256 MiB: fetched by pieces, and told of in few bytes.
 
 use crdt::fact::{Fact, Image};
 use crdt::id::BlobHash;
-use engine::limits::{CHUNK_BYTES, CHUNKS_MAX, OLDER_BLOB_BYTES_MAX, READ_AHEAD_CHUNKS, TELL_MS};
+use engine::limits::{CHUNK_BYTES, CHUNKS_MAX, READ_AHEAD_CHUNKS, TELL_MS};
 use engine::wire::{Bits, BucketStock, Call, decode_call, encode_answer, encode_call};
-use engine::{Action, CallId, Event, Held, LinkTraits, Outcome};
+use engine::{Action, Event, Held, Outcome};
 use proptests::world::people;
 use proptests::world::single_engine::{SingleEngine, asks, bob};
 
 /// Alice, whose album has a film of this size, and the actions that follow her link with Bob.
-fn with_film(size: u64, is_swarming: bool) -> (SingleEngine, BlobHash, Vec<Action>) {
+fn with_film(size: u64) -> (SingleEngine, BlobHash, Vec<Action>) {
     let mut alice = SingleEngine::new();
     alice.feed(Event::LinkDown { peer: bob() });
     let Fact::Image(image) = people::image("film.mp4") else { unreachable!() };
     let (blob, film) = (image.hash, Fact::Image(Image { size, preview: None, ..image }));
     alice.engine.edit(alice.now, alice.album, vec![film], vec![]).unwrap();
     alice.drain();
-    let traits = LinkTraits { is_dialled: true, is_swarming };
-    let actions = alice.feed(Event::Linked { peer: bob(), certificate: people::certificate(b'b'), traits });
+    let actions = alice.link(b'b');
     (alice, blob, actions)
-}
-
-#[test]
-fn an_older_program_is_neither_offered_nor_served_a_film() {
-    let limit = OLDER_BLOB_BYTES_MAX;
-    for (size, is_swarming, is_served) in
-        [(limit, false, true), (limit + 1, false, false), (limit + 1, true, true)]
-    {
-        let (mut alice, blob, _) = with_film(size, is_swarming);
-        let album = alice.album;
-        alice.feed(Event::BlobsHere { blobs: vec![blob] });
-        assert_eq!(alice.call(&Call::Have { album, blobs: vec![blob] }), [encode_answer::have(&[is_served])]);
-        for call in [Call::Chunks { album, blob }, Call::Blob { album, blob, chunks: vec![(0, u32::MAX)] }] {
-            let actions =
-                alice.feed(Event::Called { call: CallId(99), peer: bob(), body: encode_call(&call) });
-            let serves = |it: &Action| matches!(it, Action::ServeList { .. } | Action::ServeChunks { .. });
-            assert_eq!(actions.iter().any(serves), is_served, "{size} {call:?}");
-        }
-    }
 }
 
 #[test]
 fn the_longest_film_is_fetched_once_and_told_of_in_few_bytes() {
     let size = u64::from(CHUNKS_MAX) * CHUNK_BYTES - 1;
-    let (mut alice, blob, linked) = with_film(size, true);
+    let (mut alice, blob, linked) = with_film(size);
     let stock = asks(&linked).into_iter().find(|(_, call)| matches!(call, Call::Stock { .. })).unwrap().0;
     let mut actions = alice.answer(stock, vec![encode_answer::stock(&[Some(BucketStock::Each(true))])], true);
     alice.call(&Call::Stock { album: alice.album, buckets: vec![0] });
@@ -74,7 +54,7 @@ fn the_longest_film_is_fetched_once_and_told_of_in_few_bytes() {
 #[test]
 fn a_film_is_fetched_in_order_from_where_somebody_reads() {
     const PLACE: u32 = 100_003;
-    let (mut alice, blob, linked) = with_film(u64::from(CHUNKS_MAX) * CHUNK_BYTES, true);
+    let (mut alice, blob, linked) = with_film(u64::from(CHUNKS_MAX) * CHUNK_BYTES);
     alice.engine.note_read(blob, PLACE);
     let stock = asks(&linked).into_iter().find(|(_, call)| matches!(call, Call::Stock { .. })).unwrap().0;
     let mut actions = alice.answer(stock, vec![encode_answer::stock(&[Some(BucketStock::Each(true))])], true);

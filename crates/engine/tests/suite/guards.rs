@@ -71,6 +71,11 @@ fn bytes_are_told_of_behind_the_op_that_names_them() {
                 _ => None,
             },
             Action::Fetch { fetch, .. } => Some(Event::Fetched { fetch: *fetch, outcome: Outcome::Done }),
+            Action::FetchChunks { fetch, .. } => Some(Event::ChunksFetched {
+                fetch: *fetch,
+                outcome: Outcome::Done,
+                here: engine::Held::Whole,
+            }),
             _ => None,
         };
         event.into_iter().for_each(|event| alice.engine.handle(now, event));
@@ -135,7 +140,8 @@ fn what_was_asked_over_an_old_link_ends_with_it() {
     let mut actions = alice.gossip(OTHER, &[]);
     actions.extend(alice.wait(400));
     let (old, _) = asks(&actions).pop().unwrap();
-    let (new, _) = asks(&alice.link(b'b')).pop().unwrap();
+    let is_round = |(_, call): &(_, Call)| matches!(call, Call::Hello { .. });
+    let (new, _) = asks(&alice.link(b'b')).into_iter().find(is_round).unwrap();
     let differs = || vec![encode_answer::roots(OTHER, OTHER)];
     assert!(alice.answer(old, differs(), true).is_empty());
     assert!(!asks(&alice.answer(new, differs(), true)).is_empty(), "the round goes on");

@@ -298,7 +298,7 @@ fn a_forged_op_of_mine_does_not_start_a_new_life() {
         engine.sign_in(Some(engine::Me { author: me.clone(), name: "alice".to_owned() }));
         engine.open(0, album);
         let certificate = people::certificate(b'b');
-        engine.handle(0, Event::LinkUp { peer: bob(), certificate });
+        engine.handle(0, Event::LinkUp { peer: bob(), certificate, is_dialled: true });
         let heads = serde_json::to_string(&OTHER).unwrap();
         let payload =
             format!(r#"{{"v":1,"kind":"ops","epoch":"AQEBAQEBAQE","seq":1,"heads":{heads},"ops":[{text}]}}"#);

@@ -109,7 +109,7 @@ fn chunks_of_ops() {
 #[test]
 fn chat_lines_of_one_member() {
     let mut alice = SingleEngine::new();
-    for number in 0..=CHAT_KEPT {
+    for number in 0..=500 {
         alice.engine.say(0, alice.album, number.to_string(), 0).unwrap();
         let lines = alice.engine.album(&alice.album).unwrap().chat().count();
         assert_eq!(lines, number + 1);

@@ -53,7 +53,8 @@ fn records_to_store(peer: &mut SingleEngine) -> usize {
         engine::Action::Persist { news, .. } | engine::Action::Access { news } => news.len(),
         _ => 0,
     };
-    peer.drain().iter().map(count).sum()
+    // The news makes questions to Bob due, for which a shell gives the engine a turn at once.
+    peer.feed(engine::Event::Tick).iter().map(count).sum()
 }
 
 #[test]

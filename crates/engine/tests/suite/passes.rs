@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crdt::id::BlobHash;
 use engine::wire::{BucketStock, Call, Holding, encode_answer, encode_call};
-use engine::{Action, CallId, Event, LinkTraits, Policy};
+use engine::{Action, CallId, Event, Policy};
 use proptests::world::people;
 use proptests::world::single_engine::{SingleEngine, asks, bob};
 
@@ -23,11 +23,6 @@ fn alice(step: usize) -> (SingleEngine, Vec<BlobHash>) {
     alice.feed(Event::BlobsHere { blobs: blobs.iter().step_by(3).copied().collect() });
     alice.engine.set_pass_step(step);
     (alice, blobs)
-}
-
-fn link(alice: &mut SingleEngine) -> Vec<Action> {
-    let traits = LinkTraits { is_dialled: true, is_swarming: true };
-    alice.feed(Event::Linked { peer: bob(), certificate: people::certificate(b'b'), traits })
 }
 
 /// The buckets with their checksums, as docs/internals/protocol.md §19 defines them.
@@ -66,7 +61,7 @@ fn the_stock_is_answered_alike_in_any_steps_and_only_the_last_request_is_kept() 
             })
         };
         let whole = vec![encode_answer::stock(&Vec::from_iter(buckets.iter().map(stock_of)))];
-        link(&mut alice);
+        alice.link(b'b');
         let mut actions = call_stock(&mut alice, 1, checksums.clone());
         actions.extend(call_stock(&mut alice, 2, checksums));
         actions.extend(alice.wait(PASS_MS));
@@ -78,7 +73,7 @@ fn the_stock_is_answered_alike_in_any_steps_and_only_the_last_request_is_kept() 
 #[test]
 fn news_wait_for_the_stock_that_they_would_overtake() {
     let (mut alice, blobs) = alice(1);
-    link(&mut alice);
+    alice.link(b'b');
     alice.wait(PASS_MS);
     let mut actions = call_stock(&mut alice, 1, buckets(&blobs, 1).1);
     actions.extend(alice.wait(10));
@@ -93,7 +88,7 @@ fn news_wait_for_the_stock_that_they_would_overtake() {
 fn a_stock_is_taken_in_alike_in_any_steps_and_newer_news_stay() {
     for step in STEPS {
         let (mut alice, blobs) = alice(step);
-        let mut actions = link(&mut alice);
+        let mut actions = alice.link(b'b');
         assert!(blobs.iter().all(|blob| alice.engine.is_here(blob) || alice.engine.may_come(blob)), "{step}");
         actions.extend(alice.wait(PASS_MS));
         let mut stocks = asks(&actions).into_iter().filter_map(|(ask, call)| match call {

@@ -6,30 +6,61 @@ use crdt::id::{AlbumId, BlobHash, Incarnation};
 use engine::limits::{
     FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MS, SLOW_FRAME_MS, SMALL_BYTES,
 };
-use engine::wire::{Call, encode_answer};
-use engine::{Action, Event, FetchId, Outcome, Strategy};
+use engine::wire::{BucketStock, Call, encode_answer};
+use engine::{Action, Event, FetchId, Held, Outcome, Strategy};
 
 use proptests::world::single_engine::{SingleEngine, asks, bob, fetches};
 use proptests::world::{World, people};
 
-/// Bob adds images, and his op arrives here. Returns the actions that follow.
+/// With its preview, such an image fills the first window of a link.
+const SMALL_IMAGE_BYTES: u64 = 50_000;
+
+fn image_of_size(name: &str, size: u64) -> Fact {
+    let Fact::Image(image) = people::image(name) else { unreachable!() };
+    Fact::Image(Image { size, ..image })
+}
+
+/// Bob adds images that are small enough to be fetched whole, and his op arrives here. Returns the actions that follow.
 fn bob_adds(alice: &mut SingleEngine, names: &[&str]) -> Vec<Action> {
+    bob_adds_of_size(alice, names, SMALL_IMAGE_BYTES)
+}
+
+fn bob_adds_of_size(alice: &mut SingleEngine, names: &[&str], size: u64) -> Vec<Action> {
     let mut copy = alice.engine.album(&alice.album).unwrap().clone();
     let author = people::device(b'b', Incarnation([2; 16]));
-    let facts = names.iter().map(|name| people::image(name)).collect();
+    let facts = names.iter().map(|name| image_of_size(name, size)).collect();
     let ops = copy.author(&author, Draft { facts, removes: vec![] }).unwrap();
     alice.gossip(copy.heads_root(), &ops)
 }
 
-/// Answers the `have` requests among these actions with `has`. Returns the actions that follow.
+/// Answers the requests `have` and `stock` among these actions with `has`. Returns the actions that follow.
 fn have(alice: &mut SingleEngine, actions: &[Action], has: bool) -> Vec<Action> {
     let mut next = Vec::new();
     for (ask, call) in asks(actions) {
-        if let Call::Have { blobs, .. } = call {
-            next.extend(alice.answer(ask, vec![encode_answer::have(&vec![has; blobs.len()])], true));
-        }
+        let frame = match call {
+            Call::Have { blobs, .. } => encode_answer::have(&vec![has; blobs.len()]),
+            Call::Stock { buckets, .. } => {
+                encode_answer::stock(&vec![Some(BucketStock::Each(has)); buckets.len()])
+            }
+            _ => continue,
+        };
+        next.extend(alice.answer(ask, vec![frame], true));
     }
     next
+}
+
+/// The fetches of chunks among these actions, each with its blob.
+fn chunk_fetches(actions: &[Action]) -> Vec<(FetchId, BlobHash)> {
+    let fetches = actions.iter().filter_map(|action| match action {
+        Action::FetchChunks { fetch, blob, .. } => Some((*fetch, *blob)),
+        _ => None,
+    });
+    fetches.collect()
+}
+
+/// Ends a fetch of chunks with the arrival of its whole blob.
+fn end_chunks(alice: &mut SingleEngine, fetch: FetchId) -> Vec<Action> {
+    alice.feed(Event::ChunksFetched { fetch, outcome: Outcome::Done, here: Held::Whole })
 }
 
 fn questions(actions: &[Action]) -> usize {
@@ -40,57 +71,58 @@ fn end(alice: &mut SingleEngine, fetch: FetchId, outcome: Outcome) -> Vec<Action
     alice.feed(Event::Fetched { fetch, outcome })
 }
 
+/// Bob holds so many large images, and all their previews are here. Returns the actions that follow his answer.
+fn bob_offers_originals(alice: &mut SingleEngine, count: usize) -> Vec<Action> {
+    let names: Vec<String> = (0..count).map(|number| format!("{number}.jpg")).collect();
+    let previews = names.iter().map(|name| people::blob(&format!("{name} small"))).collect();
+    alice.feed(Event::BlobsHere { blobs: previews });
+
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    let actions = bob_adds_of_size(alice, &names, 4 * SMALL_BYTES);
+    have(alice, &actions, true)
+}
+
 #[test]
-fn previews_come_first_and_few_at_once() {
+fn previews_come_first() {
     let mut alice = SingleEngine::new();
     let names: Vec<String> = (0..10).map(|number| format!("{number}.jpg")).collect();
     let actions = bob_adds(&mut alice, &names.iter().map(String::as_str).collect::<Vec<_>>());
-    let mut actions = have(&mut alice, &actions, true);
+    let mut under_way = fetches(&have(&mut alice, &actions, true));
     let previews: Vec<BlobHash> = names.iter().map(|name| people::blob(&format!("{name} small"))).collect();
     let mut order = Vec::new();
-    while let Some((fetch, _, blob, _)) = fetches(&actions).first().copied() {
-        let large = fetches(&actions).iter().filter(|(_, _, blob, _)| !previews.contains(blob)).count();
-        assert!(large <= FETCHES_PER_PEER);
+    while !under_way.is_empty() {
+        let (fetch, _, blob, _) = under_way.remove(0);
         order.push(blob);
-        actions.remove(0);
-        actions.retain(|action| matches!(action, Action::Fetch { .. }));
-        actions.retain(|action| !matches!(action, Action::Fetch { fetch: other, .. } if *other == fetch));
-        actions.extend(end(&mut alice, fetch, Outcome::Done));
+        under_way.extend(fetches(&end(&mut alice, fetch, Outcome::Done)));
     }
     assert_eq!(order.len(), 20);
     assert!(order[..10].iter().all(|blob| previews.contains(blob)));
     assert_eq!(alice.engine.pending(), (0, 0));
 }
 
-/// Five members hold everything. No more large blobs than the limit are fetched at once.
+/// Six members hold everything. No more fetches of large blobs than the limit run at once.
 #[test]
 fn many_holders_do_not_raise_the_limit() {
     let mut alice = SingleEngine::new();
-    let names: Vec<String> = (0..30).map(|number| format!("{number}.jpg")).collect();
-    let mut all = bob_adds(&mut alice, &names.iter().map(String::as_str).collect::<Vec<_>>());
+    let mut first = chunk_fetches(&bob_offers_originals(&mut alice, 60));
     for person in b'c'..=b'g' {
         alice.engine.edit(alice.now, alice.album, vec![people::grant(person, Role::Viewer)], vec![]).unwrap();
-        all.extend(alice.drain());
-        all.extend(alice.link(person));
+        alice.drain();
+        let linked = alice.link(person);
+        first.extend(chunk_fetches(&have(&mut alice, &linked, true)));
     }
-    let coming = fetches(&have(&mut alice, &all, true));
-    let previews: Vec<BlobHash> = names.iter().map(|name| people::blob(&format!("{name} small"))).collect();
-    let (small, large): (Vec<_>, Vec<_>) =
-        coming.into_iter().partition(|(_, _, blob, _)| previews.contains(blob));
-    assert_eq!((small.len(), large.len()), (names.len(), 6), "one from each, until its speed is known");
-    let next = large.iter().map(|(fetch, ..)| fetches(&end(&mut alice, *fetch, Outcome::Done)).len());
+    assert_eq!(first.len(), 6, "one from each, until its speed is known");
+    let next = first.iter().map(|(fetch, _)| chunk_fetches(&end_chunks(&mut alice, *fetch)).len());
     assert_eq!(next.sum::<usize>(), FETCHES_MAX);
 }
 
 #[test]
 fn originals_come_one_by_one_over_a_narrow_line() {
-    for (ms_for_300_kb, at_once) in [(8_000, 1), (500, 2), (10, FETCHES_PER_PEER)] {
+    for (ms_for_a_chunk, at_once) in [(8_000, 1), (1_000, 2), (10, FETCHES_PER_PEER)] {
         let mut alice = SingleEngine::new();
-        let actions = bob_adds(&mut alice, &["a.jpg", "b.jpg", "c.jpg", "d.jpg", "e.jpg", "f.jpg"]);
-        let coming = fetches(&have(&mut alice, &actions, true));
-        assert_eq!(coming.len(), 6 + 1, "all previews and one original");
-        alice.wait(ms_for_300_kb);
-        assert_eq!(fetches(&end(&mut alice, coming[6].0, Outcome::Done)).len(), at_once);
+        let [(fetch, _)] = chunk_fetches(&bob_offers_originals(&mut alice, 6))[..] else { panic!() };
+        alice.wait(ms_for_a_chunk);
+        assert_eq!(chunk_fetches(&end_chunks(&mut alice, fetch)).len(), at_once);
     }
 }
 
@@ -160,7 +192,7 @@ fn a_blob_of_two_albums_is_asked_under_the_shared_one() {
             break album;
         }
     };
-    alice.engine.edit(0, private, vec![people::image("both.jpg")], vec![]).unwrap();
+    alice.engine.edit(0, private, vec![image_of_size("both.jpg", SMALL_IMAGE_BYTES)], vec![]).unwrap();
     alice.drain();
     let actions = bob_adds(&mut alice, &["both.jpg"]);
     let actions = have(&mut alice, &actions, true);
@@ -182,7 +214,7 @@ fn an_image_removed_and_added_again_comes_once() {
     alice.drain();
     assert_eq!(alice.engine.pending(), (0, 0), "nobody names it");
     let mut actions = {
-        alice.engine.edit(0, album, vec![people::image("a.jpg")], vec![]).unwrap();
+        alice.engine.edit(0, album, vec![image_of_size("a.jpg", SMALL_IMAGE_BYTES)], vec![]).unwrap();
         alice.drain()
     };
     actions.extend(alice.wait(5_000));
@@ -233,10 +265,9 @@ fn each_end_has_its_wait() {
 #[test]
 fn a_full_disk_pauses_all_transfers_and_then_goes_on() {
     let mut alice = SingleEngine::new();
-    let names: Vec<String> = (0..=FETCHES_PER_PEER).map(|number| format!("{number}.jpg")).collect();
-    let actions = bob_adds(&mut alice, &names.iter().map(String::as_str).collect::<Vec<_>>());
+    let actions = bob_adds(&mut alice, &["a.jpg", "b.jpg", "c.jpg", "d.jpg", "e.jpg"]);
     let actions = have(&mut alice, &actions, true);
-    // Previews come first, so the last one is an image.
+    // Four previews fill the window, so the fifth waits for the end of one.
     let (last, ..) = *fetches(&actions).last().unwrap();
     assert!(fetches(&end(&mut alice, last, Outcome::NoRoom)).is_empty());
     assert!(fetches(&alice.wait(FETCH_RETRY_MS - 1)).is_empty());
@@ -258,7 +289,7 @@ fn a_liar_is_banned_for_that_blob() {
     assert_eq!(questions(&later), 0);
     assert_eq!(alice.engine.obtainable(&alice.album), 0);
     let again = alice.link(b'b');
-    assert_eq!(questions(&again), 1, "a new link is a new chance");
+    assert_eq!(fetches(&have(&mut alice, &again, true)).len(), 2, "a new link is a new chance");
 }
 
 /// The album states a size that is too small, so Bob leaves the image out of his answer with small ones. It is fetched
@@ -349,21 +380,20 @@ fn what_rots_is_fetched_again() {
     alice.engine.edit(0, alice.album, vec![Fact::Image(image.clone())], vec![]).unwrap();
     alice.drain();
     let actions = alice.feed(Event::BlobGone { blob: image.hash });
-    let coming = fetches(&have(&mut alice, &actions, true));
+    let coming = chunk_fetches(&have(&mut alice, &actions, true));
     assert_eq!(coming.len(), 1);
-    assert_eq!(coming[0].2, image.hash);
+    assert_eq!(coming[0].1, image.hash);
     assert!(alice.feed(Event::BlobGone { blob: people::blob("nobody's") }).is_empty());
 }
 
-/// A peer that took a blob is remembered as long as the blob is here, even if its image is removed and brought back.
+/// A peer that holds a blob is remembered as long as the blob is here, even if its image is removed and brought back.
 #[test]
 fn copies_are_known_while_they_matter() {
     let mut alice = SingleEngine::new();
     let Fact::Image(image) = people::image("a.jpg") else { unreachable!() };
     alice.feed(Event::BlobsHere { blobs: vec![image.hash] });
     alice.engine.edit(0, alice.album, vec![Fact::Image(image.clone())], vec![]).unwrap();
-    alice.feed(Event::Served { peer: bob(), blob: image.hash });
-    alice.feed(Event::Served { peer: bob(), blob: people::blob("not here") });
+    alice.engine.note_confirmed(0, bob(), alice.album, &[image.hash, people::blob("not here")]);
     assert!(alice.engine.held_elsewhere(&image.hash));
     assert!(!alice.engine.held_elsewhere(&people::blob("not here")));
     let id = alice.engine.album(&alice.album).unwrap().images().next().unwrap().id;

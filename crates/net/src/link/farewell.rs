@@ -1,7 +1,6 @@
 //! Tells a device why the [`crate::Policy`] refuses it, and takes in what a peer tells this one (docs/internals/protocol.md §10).
 //!
-//! The *farewell* is one frame that follows the goodbye on the control stream. Its bytes are the caller's. An older program stops
-//! reading at the goodbye, so it never sees the frame.
+//! The *farewell* is one frame that follows the goodbye on the control stream. Its bytes are the caller's.
 
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;

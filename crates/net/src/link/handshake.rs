@@ -132,6 +132,9 @@ fn accept_peer(
     if !shared.policy.may_link(&peer, &hello.cert) {
         return Err(HelloError::Policy(Box::new(hello.cert)));
     }
+    if let Some(reason) = shared.policy.refuse_program(&hello.cert, &extra) {
+        return Err(HelloError::TooOld(reason));
+    }
     let details = LinkDetails {
         peer,
         route,
@@ -168,6 +171,8 @@ pub(crate) enum HelloError {
     Refused(Refusal),
     #[error("{NOT_PERMITTED}")]
     Policy(Box<Certificate>),
+    #[error("{0}")]
+    TooOld(String),
     #[error("the certificate is not one for the device")]
     Certificate,
     #[error("hello: {0}")]
@@ -195,6 +200,7 @@ impl HelloError {
             HelloError::Transport(_) => "handshake",
             HelloError::Refused(refusal) => refusal.kind(),
             HelloError::Policy(_) => "unknown_key",
+            HelloError::TooOld(_) => "too_old",
             HelloError::Certificate => "certificate",
             HelloError::Frame(_) | HelloError::Form => "hello",
             HelloError::Bye(_) => "refused_by_peer",

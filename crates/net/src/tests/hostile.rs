@@ -52,6 +52,21 @@ async fn a_hello_must_be_the_devices_own() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_program_that_is_too_old_is_told_so_if_its_device_may_link() {
+    let node = Node::start(1).await;
+    let hello = |n: u8| encode(&Hello::new(certificate(n), b"too old", 7));
+    let goodbye = |reason: &str| Some(FirstMessage::Other(crate::hello::goodbye(reason)));
+
+    assert_eq!(greet(2, &node, &hello(2)).await.1, goodbye("please upgrade"));
+    until("the refusal is counted", || node.counter("too_old") == 1).await;
+    assert!(node.net.links().is_empty());
+
+    // A stranger learns nothing about this program.
+    node.rules.forbid_link(certificate(3).device);
+    assert_eq!(greet(3, &node, &hello(3)).await.1, goodbye("the device may not be here"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_policy_decides_who_may_link() {
     let (mut a, mut b) = (Node::start(1).await, Node::start(2).await);
     b.rules.forbid_link(a.key());
@@ -59,7 +74,7 @@ async fn the_policy_decides_who_may_link() {
     assert_eq!(b.refused("unknown_key").await.0, Some(a.key()));
     until("a failed dial", || a.counter("dial_failed") > 0).await;
     assert!(a.net.links().is_empty() && b.net.links().is_empty());
-    b.rules.no_link.lock().unwrap().clear();
+    b.rules.no_link.lock().clear();
     a.linked(b.key()).await;
     b.linked(a.key()).await;
     // The policy also decides whether a link may stay.

@@ -45,6 +45,10 @@ impl Policy for Rules {
         !self.no_link.lock().contains(device)
     }
 
+    fn refuse_program(&self, _certificate: &Certificate, hello: &[u8]) -> Option<String> {
+        (hello == b"too old").then(|| "please upgrade".to_owned())
+    }
+
     fn may_read(&self, device: &PublicKey, topic: &AlbumId) -> bool {
         !self.no_read.lock().contains(&(*device, *topic))
     }

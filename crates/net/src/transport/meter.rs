@@ -37,7 +37,7 @@ pub(crate) struct Meter {
     /// When the last bytes came, in milliseconds since `start`.
     last_read_ms: AtomicU64,
     bytes_came: Notify,
-    /// `None` until the peer's first report. Older programs send none.
+    /// `None` until the peer's first report.
     pacer: Mutex<Option<Pacer>>,
     report_came: Notify,
     has_ended: AtomicBool,

@@ -9,105 +9,55 @@ use crdt::id::{PublicKey, UserId};
 use crdt::keys::Revocation;
 use serde::{Deserialize, Serialize};
 
-use super::program_versions;
+use super::{program_versions, too_old};
 use crate::common::KnownDevice;
 use crate::run::{Node, Snapshot};
 
+/// The keys by which a hello says which requests its program answers. Every program that is accepted answers them all. But 0.1.3
+/// still goes by these keys, and would tell this one of no removal without them.
+const ABILITIES: [&str; 8] =
+    ["albums", "swarm", "purges", "index", "own-albums", "vaults", "shut-out", "member-ops"];
+
 /// What devices say about themselves when a link begins (docs/internals/protocol.md §10).
-#[derive(Serialize, Deserialize)]
-struct Hello {
-    #[serde(default)]
-    label: Option<String>,
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Hello {
+    pub(crate) label: Option<String>,
     /// Whether other members may have work done there.
-    #[serde(default, rename = "shares", skip_serializing_if = "std::ops::Not::not")]
+    #[serde(rename = "shares", skip_serializing_if = "std::ops::Not::not")]
     shares_work: bool,
-    /// Whether it answers the request `albums`.
-    #[serde(default, rename = "albums")]
-    lists_albums: bool,
-    /// Whether it answers the requests `stock` and `tell`.
-    #[serde(default)]
-    swarm: bool,
-    /// Whether it answers the request `purged`.
-    #[serde(default)]
-    purges: bool,
-    /// Whether it answers the request `index`.
-    #[serde(default)]
-    index: bool,
-    /// Whether it takes the request `own-albums`.
-    #[serde(default, rename = "own-albums")]
-    takes_own_albums: bool,
-    /// Whether it answers the request `vaults`.
-    #[serde(default)]
-    vaults: bool,
-    /// Whether it answers the request `shut-out`.
-    #[serde(default, rename = "shut-out")]
-    takes_proofs: bool,
-    /// Whether it takes ops about members in that request.
-    #[serde(default, rename = "member-ops")]
-    takes_member_ops: bool,
+    /// The newest of the [`ABILITIES`]. A program without it is refused (`too_old`).
+    #[serde(rename = "member-ops")]
+    pub(crate) takes_member_ops: bool,
     /// The same for all homes on one computer (`computers`).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    computer: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) computer: Option<String>,
     /// The version of its program.
-    #[serde(default)]
-    version: Option<String>,
+    pub(crate) version: Option<String>,
 }
 
+impl Hello {
+    /// A hello that cannot be read says nothing.
+    pub(crate) fn decode(bytes: &[u8]) -> Hello {
+        serde_json::from_slice(bytes).unwrap_or_default()
+    }
+}
+
+/// The hello of this program, for a device with this label.
 pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
-    let label = Some(label.to_owned());
-    let computer = crate::computers::own_tag().map(str::to_owned);
-    let version = Some(program_versions::OWN.to_owned());
     let hello = Hello {
-        label,
+        label: Some(label.to_owned()),
         shares_work,
-        lists_albums: true,
-        swarm: true,
-        purges: true,
-        index: true,
-        takes_own_albums: true,
-        vaults: true,
-        takes_proofs: true,
         takes_member_ops: true,
-        computer,
-        version,
+        computer: crate::computers::own_tag().map(str::to_owned),
+        version: Some(program_versions::OWN.to_owned()),
     };
-    serde_json::to_vec(&hello).expect("plain data has a JSON text")
-}
 
-pub(crate) fn lists_albums(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.lists_albums)
-}
-
-pub(crate) fn takes_own_albums(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.takes_own_albums)
-}
-
-pub(crate) fn is_swarming(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.swarm)
-}
-
-pub(crate) fn knows_purges(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.purges)
-}
-
-pub(crate) fn shares_index(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.index)
-}
-
-pub(crate) fn tells_vaults(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.vaults)
-}
-
-pub(crate) fn takes_proofs(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.takes_proofs)
-}
-
-pub(crate) fn takes_member_ops(hello: &[u8]) -> bool {
-    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.takes_member_ops)
-}
-
-pub(crate) fn stated_computer(hello: &[u8]) -> Option<String> {
-    serde_json::from_slice::<Hello>(hello).ok()?.computer
+    let mut json = serde_json::to_value(hello).expect("plain data has a JSON text");
+    for ability in ABILITIES {
+        json[ability] = true.into();
+    }
+    json.to_string().into_bytes()
 }
 
 impl Snapshot {
@@ -117,6 +67,16 @@ impl Snapshot {
         self.known_devices.iter().filter(move |(device, known)| {
             Some(known.certificate.user()) == own_user && Some(**device) != own_device
         })
+    }
+
+    /// The device's own name for itself, if it helps to tell devices apart: when its user has several, or is this user.
+    pub fn label_of(&self, device: &PublicKey) -> Option<String> {
+        let known = self.known_devices.get(device)?;
+        let user = known.certificate.user();
+        let is_another_of_user =
+            |(other, known): (&PublicKey, &KnownDevice)| other != device && known.certificate.user() == user;
+        let has_several = self.user() == Some(user) || self.known_devices.iter().any(is_another_of_user);
+        known.label.clone().filter(|_| has_several)
     }
 
     /// This device's own key; `None` without an account.
@@ -136,17 +96,15 @@ impl Snapshot {
 
 impl Node {
     /// Takes in what a device says about itself when a link begins.
-    pub fn learn_hello(&mut self, device: PublicKey, hello: &[u8]) {
-        // An older program says nothing here.
-        let hello: Option<Hello> = serde_json::from_slice(hello).ok();
-        program_versions::learn(self, device, hello.as_ref().and_then(|hello| hello.version.as_deref()));
+    pub(crate) fn learn_hello(&mut self, device: PublicKey, hello: &Hello) {
+        program_versions::learn(self, device, hello.version.as_deref());
+        too_old::forget(self, &device);
 
-        let Some(Hello { label, shares_work, .. }) = hello else { return };
-        if shares_work {
+        if hello.shares_work {
             self.known_helpers.add_linked(device);
         }
-        if let Some(label) = label {
-            self.learn_label(device, &label);
+        if let Some(label) = &hello.label {
+            self.learn_label(device, label);
         }
     }
 
@@ -160,16 +118,6 @@ impl Node {
         known.label = label;
         let known = known.clone();
         self.put_json("devices", &device.0, &known);
-    }
-
-    /// The device's own name for itself, if it helps to tell devices apart: when its user has several, or is this user.
-    pub fn label_of(&self, device: &PublicKey) -> Option<String> {
-        let known = self.known_devices.get(device)?;
-        let user = known.certificate.user();
-        let is_another_of_user =
-            |(other, known): (&PublicKey, &KnownDevice)| other != device && known.certificate.user() == user;
-        let has_several = self.user() == Some(user) || self.known_devices.iter().any(is_another_of_user);
-        known.label.clone().filter(|_| has_several)
     }
 
     /// Takes in the message by which this user's root key revokes a device. The device can no longer connect, whoever
@@ -197,5 +145,23 @@ impl Node {
                 && !album.device_revoked(user, device)
         });
         unaware.map(crdt::Album::id).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_hello_has_all_keys_that_0_1_3_goes_by() {
+        let mut hello: serde_json::Value = serde_json::from_slice(&encode_hello("desk", false)).unwrap();
+        hello.as_object_mut().unwrap().remove("computer");
+
+        let expected = serde_json::json!({
+            "label": "desk", "version": program_versions::OWN,
+            "albums": true, "swarm": true, "purges": true, "index": true,
+            "own-albums": true, "vaults": true, "shut-out": true, "member-ops": true,
+        });
+        assert_eq!(hello, expected);
     }
 }

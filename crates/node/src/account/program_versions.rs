@@ -1,7 +1,7 @@
 //! Which version of calotype each device runs, for `peers` and `doctor`.
 //!
-//! A device tells it in its hello. But for `is_untold` and `passes_on_member_ops` it is only shown to people:
-//! what a device can do follows from the hello's other keys.
+//! A device tells it in its hello, also one that is refused (`too_old`). The ops of such a device still arrive through others, so
+//! its version says what to expect of it.
 
 use std::collections::BTreeMap;
 
@@ -59,11 +59,13 @@ pub fn of_devices(node: &Snapshot) -> BTreeMap<PublicKey, String> {
 
 /// The same without waiting for the database's queue, which the node's loop must not do.
 pub(crate) fn stored(node: &Snapshot) -> BTreeMap<PublicKey, String> {
-    let read = |device: &PublicKey| {
-        let bytes = node.db().get(SPACE, &device.0).ok()??;
-        Some((*device, String::from_utf8(bytes).ok()?))
-    };
-    node.known_devices.keys().filter_map(read).collect()
+    node.known_devices.keys().filter_map(|device| Some((*device, of_device(node, device)?))).collect()
+}
+
+/// The version that a device told last.
+pub(crate) fn of_device(node: &Snapshot, device: &PublicKey) -> Option<String> {
+    let bytes = node.db().get(SPACE, &device.0).ok()??;
+    String::from_utf8(bytes).ok()
 }
 
 #[cfg(test)]

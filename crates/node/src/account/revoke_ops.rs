@@ -1,7 +1,7 @@
 //! Writes the `revoke` op into the albums that lack it (docs/internals/protocol.md §12).
 //!
-//! Computers with this version refuse a revoked device without the op. But only the op puts that device's later edits on hold, and
-//! older programs obey nothing else. It has to be signed by the root key, so it can be written only while that is unsealed: when
+//! Computers refuse a revoked device without the op. But only the op puts that device's later edits on hold.
+//! It has to be signed by the root key, so it can be written only while that is unsealed: when
 //! the user types the password, or at any time in a home that keeps its first password.
 
 use std::time::Duration;

@@ -68,7 +68,8 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     }
     let offered = node.db().scan(OFFERED, b"")?.into_iter();
     node.album_states.offered = offered.filter_map(|(key, _)| key.try_into().ok().map(AlbumId)).collect();
-    // An older program may have entered it meanwhile.
+    // A home that version 0.1.0 has had last may have entered an album without ending its quit. Ending it takes the loaded album,
+    // which the migration does not have.
     for id in node.entered_albums.clone() {
         on_entering(node, id);
     }

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 use super::own::{self, Note};
 use crate::common::{has_quit, is_own_computer};
-use crate::devices;
 use crate::run::Node;
 
 /// How every such request begins.
@@ -49,9 +48,8 @@ fn decode(body: &[u8]) -> Option<Vec<Entry>> {
     is_valid.then_some(albums)
 }
 
-/// An older program is not told, since its `doctor` would report the unknown request.
-pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, hello: &[u8]) {
-    if devices::takes_own_albums(hello) && is_own_computer(node, peer) {
+pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey) {
+    if is_own_computer(node, peer) {
         node.own_computers.0.insert(peer, BTreeMap::new());
         tell_changes(node);
     }

@@ -2,8 +2,7 @@
 //! place). A seat allows one guess at the code's words, and lets one person in. Seats are tracked in two places:
 //!
 //! * Guesses: this node keeps a [`SeatNote`] for each seat at which it has answered a guess ([`take_seat`]).
-//! * People: each membership in the album names the id of the seat that it used ([`find_free_seat`]). To older releases, which
-//!   know only codes for one person, a seat's id looks like the id of such a code.
+//! * People: each membership in the album names the id of the seat that it used ([`find_free_seat`]).
 //!
 //! `uses` is the number of people that a code is for.
 

@@ -109,6 +109,7 @@ impl Node {
                 self.known_devices.remove(&device);
                 self.delete("devices", &device.0);
                 self.delete(crate::program_versions::SPACE, &device.0);
+                crate::account::too_old::forget(self, &device);
                 // `unblock` does not find a forgotten device. As long as its user is blocked, the gate refuses it.
                 if let Some(net) = &self.net {
                     net.unblock(device);

@@ -5,8 +5,7 @@
 //! `deleting` deletes, also for purges and quits. `aside` looks after what may not be deleted, and `housemates` knows who proves nothing.
 //! `awaited` remembers the freed originals that are to come back, and `fetched` those that have arrived.
 //!
-//! The trash is never freed, only purged. An original stays if the only other copies are at older programs, which give no proof. If
-//! the members have several values of `/storage copies`, the lowest decides in the end.
+//! The trash is never freed, only purged. If the members have several values of `/storage copies`, the lowest decides in the end.
 
 pub mod aside;
 pub(crate) mod awaited;

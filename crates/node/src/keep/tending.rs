@@ -32,8 +32,6 @@ const IN_USE_MS: u64 = 60_000;
 const PAUSE_MAX: Duration = Duration::from_secs(600);
 /// Work that looks at all files takes at most a twentieth of the time.
 const PAUSE_PER_WORK: u32 = 20;
-/// The pause after a question to an older program, for each file. A question has 67 bytes a file.
-const PAUSE_PER_QUESTION: Duration = Duration::from_millis(50);
 /// The pause after storing receipts, for each page of them.
 const PAUSE_PER_PAGE: Duration = Duration::from_millis(20);
 /// After this time a round begins no further group, so that commands get their turn.
@@ -48,7 +46,6 @@ pub(super) struct Tending {
     usage: (u64, u64),
     counting: Pace,
     freeing: Pace,
-    asking: Pace,
     /// Originals whose holders gave no proof. They wait until all others have had their turn.
     refused: BTreeSet<BlobHash>,
     /// Whether the last plan had originals to free, or the home was above its limit then.
@@ -229,7 +226,7 @@ fn is_settled(node: &Node) -> bool {
 
     let stamp = Look::at(&node.engine, node.keep.limits).stamp;
     let Ok(tending) = node.keep.tending.try_lock() else { return false };
-    !tending.wants_to_free && tending.freeing.stamp == stamp && tending.asking.stamp == stamp
+    !tending.wants_to_free && tending.freeing.stamp == stamp
 }
 
 /// Takes set-aside files back, at the start and whenever an album may have come to show one.
@@ -312,7 +309,6 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
     let excess = look.limit.filter(is_too_much).map_or(0, |limit| will_use - share(limit, FILL_PERCENT));
     let mut has_room = look.limit.is_none_or(|limit| will_use <= limit);
     if asked_for.is_empty() {
-        let is_asking_due = tending.asking.is_due(stamp);
         let tend = move |node: &mut Node| {
             let now = node.now();
             node.readable.keep.set_room(&mut node.readable.engine, now, &look, used, on_disk);
@@ -327,11 +323,8 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
                 }
                 None => {}
             }
-            is_asking_due.then(|| node.engine.ask_older_programs(now))
         };
-        if let Some(count) = handle.with(tend).await? {
-            tending.asking.note_run(stamp, (PAUSE_PER_QUESTION * count as u32).min(PAUSE_MAX));
-        }
+        handle.with(tend).await?;
     }
     let is_disk_short = on_disk <= coming;
     let is_urgent = needed > 0 && (excess > 0 || is_disk_short);

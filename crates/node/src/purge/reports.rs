@@ -3,7 +3,7 @@
 //!
 //! In a large album, only the devices that were linked with this one are asked.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crdt::id::{AlbumId, HeaderHash, PublicKey};
@@ -57,7 +57,7 @@ struct Reply {
 /// What a device has said about a purge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// `None`: its program knows no purges.
+    /// `None` only in a report that was stored about a program which knew no purges.
     pub progress: Option<Progress>,
     /// When it first said so, by this machine's clock, in milliseconds since 1970.
     pub at_ms: u64,
@@ -68,8 +68,6 @@ pub(super) struct Reports {
     by_op: Shared<BTreeMap<(HeaderHash, PublicKey), Report>>,
     /// When a linked device was last asked about an album, in the node's time.
     asked_at: BTreeMap<(PublicKey, AlbumId), u64>,
-    /// Devices whose programs know no purges. They are not asked, as their `/doctor` would report each request as a fault.
-    older: BTreeSet<PublicKey>,
 }
 
 impl Reports {
@@ -91,11 +89,7 @@ pub fn report_of(node: &Snapshot, op: HeaderHash, device: PublicKey) -> Option<R
 }
 
 impl Purging {
-    pub(crate) fn on_link_up(&mut self, peer: PublicKey, hello: &[u8]) {
-        match crate::devices::knows_purges(hello) {
-            true => self.reports.older.remove(&peer),
-            false => self.reports.older.insert(peer),
-        };
+    pub(crate) fn on_link_up(&mut self, peer: PublicKey) {
         self.reports.asked_at.retain(|(device, _), _| *device != peer);
         self.wake.notify_one();
     }
@@ -127,9 +121,7 @@ impl Purging {
             ops.sort_by_cached_key(progress);
             ops.truncate(OPS_MAX);
             let photos = self.photos_to_confirm(engine, album, peer);
-            if self.reports.older.contains(&peer) {
-                self.note_progress(peer, ops.into_iter().map(|op| (op, None)));
-            } else if !ops.is_empty() || !photos.is_empty() || self.purger.timers().is_any_running() {
+            if !ops.is_empty() || !photos.is_empty() || self.purger.timers().is_any_running() {
                 questions.push((peer, Question { album, ops, photos }));
             }
         }
@@ -143,7 +135,7 @@ impl Purging {
                 self.purger.meet(now, peer, clock_ms(), reply.now);
                 self.store_timers(now);
             }
-            self.note_progress(peer, ops.into_iter().zip(reply.purged.into_iter().map(Some)));
+            self.note_progress(peer, ops.into_iter().zip(reply.purged));
 
             let lacked = photos.iter().zip(reply.lacks).filter(|(_, is_lacked)| *is_lacked);
             self.note_lacked(engine, peer, lacked.map(|(photo, _)| *photo));
@@ -153,10 +145,10 @@ impl Purging {
         }
     }
 
-    fn note_progress(&mut self, peer: PublicKey, ops: impl Iterator<Item = (HeaderHash, Option<Progress>)>) {
+    fn note_progress(&mut self, peer: PublicKey, ops: impl Iterator<Item = (HeaderHash, Progress)>) {
         for (op, progress) in ops {
-            if self.reports.by_op.get(&(op, peer)).is_none_or(|known| known.progress != progress) {
-                let report = Report { progress, at_ms: clock_ms() };
+            if self.reports.by_op.get(&(op, peer)).is_none_or(|known| known.progress != Some(progress)) {
+                let report = Report { progress: Some(progress), at_ms: clock_ms() };
                 self.reports.by_op.insert((op, peer), report);
                 self.effects.store(SPACE, &[op.0, peer.0].concat(), &report);
             }

@@ -1,5 +1,5 @@
 //! Stores the timers of purges and of the trash. Some 10,000 of them fill a value of the database, so their text is cut into parts.
-//! A part that is full is followed by another, which may be empty. Older programs read only the first.
+//! A part that is full is followed by another, which may be empty.
 
 use store::{VALUE_BYTES_MAX, Write};
 

@@ -6,13 +6,12 @@
 //! the node that it concerns. Live messages of this node leave through [`Node::publish`].
 //!
 //! A link that cannot carry a burst of 1 MiB/s is closed once 8 MiB wait for it, and is dialled again. A transfer needs about 5
-//! kbit/s, since only a whole TLS record of 16 KiB counts as progress. Pacing needs the receiver's reports, so an upload to an
-//! older program can fill a router's queue.
+//! kbit/s, since only a whole TLS record of 16 KiB counts as progress.
 
 use std::collections::BTreeSet;
 
 use crdt::id::{AlbumId, PublicKey};
-use engine::{CallId, Event, LinkTraits};
+use engine::{CallId, Event};
 use net::Net;
 use net::Policy as _;
 use tokio::sync::mpsc;
@@ -70,14 +69,14 @@ impl Node {
                 }
 
                 self.refusals.reset_faults(peer);
-                self.small_blobs.on_link_up(&peer);
+                let hello = devices::Hello::decode(&hello);
                 self.learn_device(peer, certificate.clone(), None, Vec::new());
                 self.learn_hello(peer, &hello);
                 self.housemates.on_link_up(self, &peer);
                 let is_direct = self.is_direct(&peer, address);
                 if let Some(known) = self.known_devices.get_mut(&peer) {
                     let own_address = is_direct.then_some(address.ip());
-                    known.computer = computers::tag_of_peer(devices::stated_computer(&hello), own_address);
+                    known.computer = computers::tag_of_peer(hello.computer, own_address);
                 }
                 let is_found_there = dialled && is_direct;
                 self.note_link(peer, is_found_there.then_some(address));
@@ -85,18 +84,15 @@ impl Node {
                 if self.copied_homes.is_link_news(&peer) && is_news {
                     news::report_link_up(self, peer, &certificate);
                 }
-                let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
                 crate::keep::housemates::look_up(self);
-                if devices::takes_proofs(&hello) {
-                    exchange::on_link_up(self, peer, certificate.user(), devices::takes_member_ops(&hello));
-                }
-                self.feed(Event::Linked { peer, certificate, traits });
+                exchange::on_link_up(self, peer, certificate.user());
+                self.feed(Event::LinkUp { peer, certificate, is_dialled: dialled });
                 self.access_changes.notify_one();
-                telling::on_link_up(self, peer, &hello);
-                returning::on_link_up(self, peer, &hello);
-                self.purging.on_link_up(peer, &hello);
-                sharing::on_link_up(self, peer, &hello);
-                told_vaults::on_link_up(self, peer, &hello);
+                telling::on_link_up(self, peer);
+                returning::on_link_up(self, peer);
+                self.purging.on_link_up(peer);
+                sharing::on_link_up(self, peer);
+                told_vaults::on_link_up(self, peer);
             }
             net::Event::LinkDown { peer, reason } => {
                 let end = self.copied_homes.note_link_end(peer, &reason, self.now());

@@ -59,7 +59,7 @@ const LONG_TURN: Duration = Duration::from_millis(5);
 /// Whether background work may follow from an event, even if the engine does nothing about it.
 fn ends_rest(event: &Event) -> bool {
     match event {
-        Event::Linked { .. } | Event::LinkDown { .. } => true,
+        Event::LinkUp { .. } | Event::LinkDown { .. } => true,
         // A peer tells which files it has. A busy node saves itself the decoding.
         Event::Called { body, .. } => {
             rest::is_resting() && matches!(decode_call(body), Ok(Call::Tell { .. }))

@@ -70,35 +70,25 @@ impl Node {
     /// Sends a part of a blob (an image's bytes) to a peer that asked for it.
     pub(super) fn serve_blob(&mut self, call: CallId, peer: PublicKey, blob: BlobHash, part: BlobPart) {
         let Some(reply) = self.pending_calls.remove(&call) else { return };
-        let (handle, takes_films) = (self.handle.clone(), self.engine.takes_size(&peer, u64::MAX));
+        let handle = self.handle.clone();
         platform::tasks::spawn(async move {
             let count_bytes = |bytes| handle.blob_traffic.sent(peer, bytes);
             let blobs = handle.blobs.clone();
-            // The engine goes by the size that the album states, which may be false.
-            if !takes_films && blobs.size(&blob.0).is_some_and(|size| size > store::BLOB_BYTES_MAX) {
-                return;
-            }
             if !blobs.has(&blob.0)
                 && let Some(download) = handle.parts.find(&blobs, blob).await
             {
                 let sent = blobs::serve_part(download, part, reply, count_bytes).await;
                 return sent.unwrap_or_else(|error| tracing::debug!("part: {error}"));
             }
-            let is_last_chunk_sent = match part {
+            let served = match part {
                 BlobPart::Chunks(chunks) => {
                     blobs::serve_chunks(blobs, blob, chunks, reply, count_bytes).await
                 }
-                BlobPart::ChunkList => {
-                    blobs::serve_chunk_list(blobs, blob, reply, count_bytes).await.map(|()| false)
-                }
+                BlobPart::ChunkList => blobs::serve_chunk_list(blobs, blob, reply, count_bytes).await,
             };
-            match is_last_chunk_sent {
-                Ok(true) => handle.send(Input::Event(Event::Served { peer, blob })),
-                Ok(false) => {}
-                Err(error) => {
-                    tracing::warn!("serving {}: {error}", blob.hex());
-                    blobs::discard_if_damaged(&handle, blob).await;
-                }
+            if let Err(error) = served {
+                tracing::warn!("serving {}: {error}", blob.hex());
+                blobs::discard_if_damaged(&handle, blob).await;
             }
         });
     }
@@ -109,10 +99,7 @@ impl Node {
         let handle = self.handle.clone();
         platform::tasks::spawn(async move {
             let count_bytes = |bytes| handle.blob_traffic.sent(peer, bytes);
-            let sent_blobs = small_blobs::serve(&handle, blobs, reply, count_bytes).await;
-            handle.enqueue(move |node| {
-                sent_blobs.into_iter().for_each(|blob| node.feed(Event::Served { peer, blob }));
-            });
+            small_blobs::serve(&handle, blobs, reply, count_bytes).await;
         });
     }
 }

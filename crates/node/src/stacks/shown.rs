@@ -1,5 +1,5 @@
 //! The version that a stack shows. Only the picture changes: stars, comments and the place stay with the top, and its name still
-//! means the stack. So nothing seems lost after an edit, and members with older programs speak of the same image.
+//! means the stack. So nothing seems lost after an edit.
 
 use crdt::id::BlobHash;
 use crdt::note::Field;

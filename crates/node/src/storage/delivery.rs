@@ -1,7 +1,7 @@
 //! Finds out which images of this machine the linked members of an album have, for commands that wait until they do.
 //!
 //! That a file was sent says little: it may lie in a buffer, or find a full disk. So a task for each member's device asks it
-//! by `have` requests, which older programs answer too, until it has all or the [`Delivery`] is dropped. It leaves out what the
+//! by `have` requests, until it has all or the [`Delivery`] is dropped. It leaves out what the
 //! device has told by itself.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crdt::ImageView;
 use crdt::id::{AlbumId, BlobHash, Digest, PublicKey};
-use engine::limits::{HAVE_MAX, OLDER_BLOB_BYTES_MAX};
+use engine::limits::HAVE_MAX;
 use engine::wire::{Answer, Call, decode_answer, decode_declined, encode_call};
 use messages::Failure;
 use net::Net;
@@ -47,11 +47,9 @@ struct Answers {
     asked_about: Arc<[Image]>,
     /// Positions in `asked_about`, in order.
     lacking: Vec<usize>,
-    /// How many of these the device means to fetch, and their bytes. It may keep only previews, and an older program takes no
-    /// film of more than 256 MiB.
+    /// How many of these the device means to fetch, and their bytes. It may keep only previews.
     awaited_count: u64,
     lacking_bytes: u64,
-    takes_films: bool,
 }
 
 /// A linked device of a member.
@@ -151,15 +149,6 @@ impl Delivery {
         self.devices.values().filter(is_awaited).map(|device| device.user.clone()).collect()
     }
 
-    /// The members with a linked device that lacks nothing but films which its program does not take.
-    pub fn outdated(&self) -> BTreeSet<String> {
-        let lacks_films = |answers: &Answers| {
-            answers.awaited_count == 0 && !answers.lacking.is_empty() && !answers.takes_films
-        };
-        let is_outdated = |device: &&Device| device.answers.borrow().as_ref().is_some_and(lacks_films);
-        self.devices.values().filter(is_outdated).map(|device| device.user.clone()).collect()
-    }
-
     /// The linked devices that have said that they lack images.
     pub fn behind(&self) -> Vec<Arrived> {
         let arrived = |device: &Device| {
@@ -200,8 +189,6 @@ fn images_here(node: &Snapshot, album: AlbumId, filter: ImageFilter) -> Arc<[Ima
         .filter_map(|entry| names.view(entry));
     let image = |view: ImageView| {
         let preview = view.image.preview.filter(|preview| node.engine.is_here(&preview.hash));
-        // An older program never fetches a late preview, and does not say so.
-        let preview = preview.filter(|preview| !album.is_late_preview(&preview.hash));
         let blobs =
             [(view.image.hash, view.image.size)].into_iter().chain(preview.map(|it| (it.hash, it.size)));
         Image { blobs: blobs.collect(), is_new: is_new(node, &view) }
@@ -236,11 +223,10 @@ impl Asker {
             let sort = move |node: &Snapshot| {
                 let is_told = |blob: &BlobHash| node.engine.has_confirmed(&peer, &album, blob);
                 let is_answered = !node.engine.awaits_stock(&peer, &album);
-                let takes_films = node.engine.takes_size(&peer, u64::MAX);
-                is_answered.then(|| (open.into_iter().partition::<Vec<_>, _>(is_told), takes_films))
+                is_answered.then(|| open.into_iter().partition::<Vec<_>, _>(is_told))
             };
             let Ok(sorted) = self.node.read_snapshot(sort).await else { return };
-            let Some(((told, open), takes_films)) = sorted else {
+            let Some((told, open)) = sorted else {
                 tokio::time::sleep(PAUSE_MIN).await;
                 continue;
             };
@@ -264,7 +250,7 @@ impl Asker {
                 let blobs_before = lacking_blobs;
                 for (blob, size) in image.blobs.iter().filter(|(blob, _)| !confirmed.contains(blob)) {
                     lacking.push(position);
-                    if !declined.contains(blob) && (takes_films || *size <= OLDER_BLOB_BYTES_MAX) {
+                    if !declined.contains(blob) {
                         lacking_bytes = lacking_bytes.saturating_add(*size);
                         lacking_blobs += 1;
                     }
@@ -272,13 +258,7 @@ impl Asker {
                 awaited_count += u64::from(lacking_blobs > blobs_before);
             }
             lacking.dedup();
-            report.send_replace(Some(Answers {
-                asked_about,
-                lacking,
-                awaited_count,
-                lacking_bytes,
-                takes_films,
-            }));
+            report.send_replace(Some(Answers { asked_about, lacking, awaited_count, lacking_bytes }));
             if lacking_blobs > 0 {
                 let pause = (start.elapsed() * PAUSE_PER_ROUND).min(PAUSE_PER_BLOB * lacking_blobs);
                 tokio::time::sleep(pause.max(PAUSE_MIN)).await;

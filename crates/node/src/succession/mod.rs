@@ -67,7 +67,7 @@ pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
         }
     }
 
-    // An older program knows no shelves, and may have entered an archive.
+    // The shelves and the current album are stored one after the other, so after a crash that may be an archive.
     node.current_album = node.current_album.map(|album| node.followed(album));
     Ok(())
 }

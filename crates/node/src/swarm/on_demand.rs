@@ -26,8 +26,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 #[derive(Default)]
 pub(super) struct Demand {
     on_stage_until: u64,
-    /// Until when a stage counts as open at an older program. That has no marks, but a link with everybody.
-    stage_heard_until: u64,
     /// From when to when helpers are wanted.
     helpers: Option<(u64, u64)>,
 }
@@ -75,27 +73,18 @@ pub(crate) fn on_stage_message(node: &mut Node, album: AlbumId) -> bool {
     if !is_large(node, album) {
         return true;
     }
-    node.swarm.demands.entry(album).or_default().stage_heard_until = node.now() + ::stage::limits::SILENT_MS;
     is_on_stage(node, album) || (node.handle.has_watchers() && enter_stage(node, album))
 }
 
 /// Takes part in an album's stage. If one is open elsewhere, waits a while for it to be here too.
 /// Fails: `too_large` if the stage is full.
 pub async fn join_stage(handle: &Handle, album: AlbumId) -> Result<(), Failure> {
-    let is_heard = move |node: &mut Node| {
-        let demand = node.swarm.demands.get(&album);
-        !is_on_stage(node, album) && demand.is_some_and(|demand| node.now() < demand.stage_heard_until)
-    };
-    let is_heard = handle.with(is_heard).await?;
-    let heard_until =
-        Instant::now() + Duration::from_millis(if is_heard { ::stage::limits::SILENT_MS } else { 0 });
     // `None` if the stage is full.
     let has_joined = move |node: &mut Node| {
         if !is_large(node, album) {
             return Some(true);
         }
-        let is_marked = node.engine.count_marks(&album, MarkKind::StageOpen) > 0;
-        let is_open_elsewhere = is_marked || Instant::now() < heard_until;
+        let is_open_elsewhere = node.engine.count_marks(&album, MarkKind::StageOpen) > 0;
         enter_stage(node, album).then(|| is_stage_open(node, album) || !is_open_elsewhere)
     };
     let deadline = Instant::now() + LINK_WAIT;

@@ -116,7 +116,7 @@ mod tests {
         let left = handle.with(|node| {
             let (root, device) = (KeyPair::from_seed(&[1; 32]), KeyPair::from_seed(&[2; 32]).public());
             let certificate = Certificate::issue(&root, &device);
-            node.feed(engine::Event::LinkUp { peer: device, certificate });
+            node.feed(engine::Event::LinkUp { peer: device, certificate, is_dialled: true });
             node.known_helpers.add_linked(device);
             node.response_times.entry(device).or_default();
             assert!(node.disconnect_bus().is_none());

@@ -26,21 +26,3 @@ pub use helper::HelperService;
 pub use known_helpers::KnownHelpers;
 pub use stage_result::{ResultProgress, StageResult, Strip};
 pub use stage_results::StageResults;
-
-#[cfg(test)]
-mod tests {
-    use ::together::{AnswerFrame, Refusal, RefusalCode, RowsRequest};
-    use crdt::id::{AlbumId, BlobHash};
-
-    /// A released program refuses requests that it does not know, and goes on.
-    #[test]
-    fn an_older_release_refuses_a_request_for_rows() {
-        let (album, image) = (AlbumId([1; 32]), BlobHash([2; 32]));
-        let request = RowsRequest::new(album, image, "sepia".into(), "png/1".into(), (0, 9));
-        let refusal = engine::wire::decode_call(&request.encode()).unwrap_err();
-        assert_eq!(refusal.code, engine::wire::RefusalCode::Unknown);
-        let answer = engine::wire::encode_answer::refused(refusal.code, &refusal.message);
-        let read = AnswerFrame::read(&answer);
-        assert!(matches!(read, Some(AnswerFrame::Refused(Refusal { code: RefusalCode::Denied, .. }))));
-    }
-}

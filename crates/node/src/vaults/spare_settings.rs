@@ -80,8 +80,7 @@ pub(super) async fn update(handle: &Handle, removed_library: Option<VaultId>) {
         let old_json = old.to_json();
         old.libraries.retain(|library| Some(library.id) != removed_library);
 
-        // A database that may have lost values must not empty the copy. A sound one replaces it, since an older program may have
-        // removed a vault.
+        // A database that may have lost values must not empty the copy. A sound one replaces it.
         let base = if crate::unlisted::may_have_lost_edits(&db) { old } else { SpareSettings::default() };
         let Some(new_json) = base.updated_from(&db).map(|new| new.to_json()) else { return };
 

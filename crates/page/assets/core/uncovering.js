@@ -24,7 +24,7 @@ function canUncover(command, fields, images) {
 
 /** @type {(api: Api, question: object, images: ImageId[] | null) => Promise<UncoveredPhotos>} */
 async function findUncovered(api, question, images) {
-  // An older node does not know this question, and the command itself reports what else is wrong with it.
+  // The command itself reports what is wrong with its fields.
   const answer = await api.run("uncovers", question, images).catch((error) => (error.code === "usage" ? null : Promise.reject(error)));
   return answer?.uncovered ?? [];
 }

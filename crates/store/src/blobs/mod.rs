@@ -52,7 +52,7 @@ pub use stream::StagedBlob;
 /// Bytes of one chunk. The last one of a blob may be shorter. This is a power of two of BLAKE3's own 1 KiB chunks, so
 /// every chunk is one subtree of the hash.
 pub const CHUNK_BYTES: usize = 256 * 1024;
-/// Longest blob that is read or written as a whole, in bytes (256 MiB). Older programs take no longer one.
+/// Longest blob that is read or written as a whole, in bytes (256 MiB).
 pub const BLOB_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// Longest blob that is read and written in pieces, in bytes (64 GiB).
 pub const FILM_BYTES_MAX: u64 = 64 * 1024 * 1024 * 1024;

@@ -95,7 +95,7 @@ impl Newcomer {
             ipc_dir: dir.join("run").join("mallory"),
             keys: author.device.clone(),
             certificate: author.certificate.clone(),
-            hello: Vec::new(),
+            hello: node::devices::encode_hello("mallory", false),
         };
         let net = Net::start(config, Arc::new(AllowAll), sender).await.map_err(failure)?;
         net.subscribe(album);

@@ -207,7 +207,10 @@ pub fn seeds() -> Vec<Seed> {
     let bytes = |parts: &[&[u8]]| central::proto::Bytes(parts.concat());
     let certificate = author(ALICE).certificate;
     let server = vec![
-        ("hello", vec![(b'1', Ask::Hello { v: 1 }), (b'1', Ask::Hello { v: 2 })]),
+        (
+            "hello",
+            vec![(b'1', Ask::Hello { v: 1, version: None }), (b'1', Ask::Hello { v: 2, version: None })],
+        ),
         ("session", vec![alice(), (b'1', Ask::Lookup { name: "alice".to_owned() }), (b'1', Ask::Logout)]),
         ("announce", vec![alice(), announce(b'1', &["192.0.2.1:7440", "[2001:db8::1]:1"])]),
         (

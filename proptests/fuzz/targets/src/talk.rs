@@ -42,8 +42,7 @@ impl Talk {
         let (album, ops) = (scene().album.id(), scene().ops.clone());
         talk.pass_event(Event::Loaded { album, ops });
         let certificate = author(BOB).certificate;
-        let traits = engine::LinkTraits { is_dialled: true, is_swarming: true };
-        talk.pass_event(Event::Linked { peer: certificate.device, certificate, traits });
+        talk.pass_event(Event::LinkUp { peer: certificate.device, certificate, is_dialled: true });
         talk
     }
 

@@ -225,11 +225,6 @@ async fn open_code_for_several(
 ) -> Result<u32> {
     let opened = client.mailbox_open_for_at(number, uses, album, boxes, CODE_TTL_MS).await;
     let opened = opened.map_err(central::client_failure)?;
-    if opened.uses != uses {
-        client.mailbox_close(opened.number).await.map_err(central::client_failure)?;
-        let message = "the central server is an older version, whose codes are for one person each";
-        return Err(Failure::new(Code::Usage, message, "make a code for each person"));
-    }
     Ok(opened.number)
 }
 

@@ -52,6 +52,7 @@ fn first_facts(node: &Node) -> Facts {
     // Lists and devices from the central that were refused, as a signature was missing or wrong.
     let unsigned_counts = ["central_list", "central_peer"].iter().filter_map(|kind| totals.get(*kind));
     Facts {
+        too_old: node.too_old_computers(),
         account: match (name, node.signed_in) {
             (None, _) => AccountState::NoAccount,
             (Some(name), false) => AccountState::LoggedOut(name),

@@ -2,6 +2,7 @@
 
 use engine::PauseCause;
 use messages::Elsewhere;
+use node::account::too_old::{self, TooOldComputer};
 use node::shut_out::{PausedMember, Recipients, Subject};
 
 use super::jobs::album_flag;
@@ -31,7 +32,10 @@ pub(crate) struct AccessReport {
     pub(crate) waiting: Vec<PausedEntry>,
     /// The members who get photos although they may have been removed, by a change that an older calotype does not pass on.
     pub(crate) unlisted: Vec<UnlistedEntry>,
-    /// Whether the central server is too old to pass on a removal that some computer has not heard of.
+    /// The members' computers that are refused because their calotype is too old.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) too_old: Vec<TooOldComputer>,
+    /// Whether the central server is refused for that reason. Its row is among the central's problems.
     pub(crate) older_central: bool,
     pub(crate) unrecorded: Vec<UnrecordedRevocation>,
     /// Who gets new photos only because a restored backup names them.
@@ -109,9 +113,8 @@ impl AccessReport {
                 .extend(node.engine.albums().flat_map(|album| LostInvitation::all_in(node, album)));
         }
 
-        let is_unheard_removal = |it: &ShutOutReceipt| it.album.is_some() && !it.not_heard.is_empty();
-        report.older_central =
-            node.is_central_without_member_ops() && report.receipts.iter().any(is_unheard_removal);
+        report.too_old = node.too_old_computers();
+        report.older_central = node.central.is_too_old();
 
         for PausedMember { album, user, pause, .. } in node.paused_members() {
             let Some(album) = node.engine.albums().find(|it| it.id() == album) else { continue };
@@ -242,18 +245,13 @@ impl AccessReport {
                 human::list_names(users, ALBUMS_NAMED)
             );
             let advice = format!(
-                "a calotype before 0.1.3, on {by}'s computer or as the central server, does not pass a removal on; /sync with {by} settles it; to send nothing until then, type /offline"
+                "a calotype before 0.1.3, on {by}'s computer, does not pass a removal on; /sync with {by} settles it; to send nothing until then, type /offline"
             );
             add("warning", text, advice);
         }
 
-        if self.older_central {
-            let text = "the central server runs an older calotype, and does not pass a removal on".to_owned();
-            add(
-                "warning",
-                text,
-                "upgrade it; until then a computer hears of a removal only from a member".to_owned(),
-            );
+        for computer in &self.too_old {
+            add("warning", shorten(&computer.text(), 2 * REASON_COLUMNS), too_old::advice(&computer.user));
         }
 
         for UnrecordedRevocation { computer, device, albums } in &self.unrecorded {

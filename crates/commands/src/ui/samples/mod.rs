@@ -265,7 +265,6 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             behind: awaited.iter().map(behind).collect(),
             to_send: (!awaited.is_empty())
                 .then_some(crate::common::transfers::Amount { images: 2, bytes: 4_100_000 }),
-            outdated: Vec::new(),
         })
     };
     let list = |images, offset, total, in_album| {

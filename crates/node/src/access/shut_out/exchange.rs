@@ -17,9 +17,11 @@ use tokio::sync::{mpsc, oneshot};
 use super::Subject;
 use super::proofs::{OPENING, PROOFS_MAX, Proof, Removal, Verdict, decode_proofs, encode_proofs};
 use crate::access::gate::Gate;
+use crate::account::devices::Hello;
+use crate::account::too_old;
 use crate::run::{Input, Node, Snapshot};
 
-/// The linked devices that know the request.
+/// The linked devices.
 #[derive(Default)]
 pub(crate) struct Partners(BTreeMap<PublicKey, Partner>);
 
@@ -27,8 +29,8 @@ struct Partner {
     user: UserId,
     /// What it was told on this link.
     told: BTreeSet<Subject>,
-    /// The ids of the ops about members that it was sent on this link. `None` if its program does not know them.
-    told_ops: Option<BTreeSet<Digest>>,
+    /// The ids of the ops about members that it was sent on this link.
+    told_ops: BTreeSet<Digest>,
     /// Those of them that it could not use yet, each with its album.
     postponed: BTreeSet<(AlbumId, Digest)>,
     /// Each request that waits for its answer holds a clone.
@@ -192,12 +194,11 @@ enum Topic {
     Op(AlbumId, Digest),
 }
 
-/// Called for a device whose program knows the request.
-pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, user: UserId, takes_member_ops: bool) {
+pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, user: UserId) {
     let partner = Partner {
         user,
         told: BTreeSet::new(),
-        told_ops: takes_member_ops.then(BTreeSet::new),
+        told_ops: BTreeSet::new(),
         postponed: BTreeSet::new(),
         requests: Arc::new(()),
     };
@@ -218,19 +219,10 @@ pub(crate) fn on_request(node: &mut Node, peer: PublicKey, body: &[u8]) {
     let Ok(album) = engine::wire::decode_call(body).map(|call| call.album()) else { return };
     let is_out = node.engine.is_excluded_from(album);
 
-    let Some(partner) = node.shut_out_partners.0.get_mut(&peer) else {
-        // An older program cannot be told of a removal, so the member list decides whether to fetch from it.
-        let is_listed = node.central.listed_albums.iter().any(|listed| listed.album == album);
-        if is_out && (is_listed || node.central.client.is_none()) {
-            node.go_on_fetching_from(peer);
-        }
-        return;
-    };
+    let Some(partner) = node.shut_out_partners.0.get_mut(&peer) else { return };
 
     let due: Vec<_> = partner.postponed.extract_if(.., |(of_album, _)| *of_album == album).collect();
-    if let Some(told_ops) = &mut partner.told_ops {
-        told_ops.retain(|op| !due.contains(&(album, *op)));
-    }
+    partner.told_ops.retain(|op| !due.contains(&(album, *op)));
     if is_out || !due.is_empty() {
         tell(node, peer);
     }
@@ -294,7 +286,7 @@ impl Partners {
     fn forget_what_was_told(&mut self, peer: &PublicKey) {
         if let Some(partner) = self.0.get_mut(peer) {
             partner.told.clear();
-            partner.told_ops.iter_mut().for_each(BTreeSet::clear);
+            partner.told_ops.clear();
         }
     }
 }
@@ -304,14 +296,12 @@ impl Partner {
     fn take_untold(&mut self, node: &Snapshot, peer: &PublicKey) -> Vec<(Topic, Proof)> {
         // The ops come first, since they may appoint whoever has signed a removal.
         let mut untold = Vec::new();
-        if let Some(told_ops) = &mut self.told_ops {
-            for album in node.engine.all_albums().map(crdt::Album::id) {
-                let mut ids = node.engine.member_ops_for_peer(&album, peer, &self.user);
-                ids.retain(|id, _| told_ops.insert(*id));
+        for album in node.engine.all_albums().map(crdt::Album::id) {
+            let mut ids = node.engine.member_ops_for_peer(&album, peer, &self.user);
+            ids.retain(|id, _| self.told_ops.insert(*id));
 
-                let ops = node.engine.member_ops(&album, &ids).into_iter();
-                untold.extend(ops.map(|op| (Topic::Op(album, op.id), Proof::MemberOp(op.text.clone()))));
-            }
+            let ops = node.engine.member_ops(&album, &ids).into_iter();
+            untold.extend(ops.map(|op| (Topic::Op(album, op.id), Proof::MemberOp(op.text.clone()))));
         }
 
         // A member who was let in again is no subject any more, so a second removal is told as news.
@@ -383,6 +373,20 @@ impl GateWithFarewells {
 impl net::Policy for GateWithFarewells {
     fn may_link(&self, device: &PublicKey, certificate: &Certificate) -> bool {
         self.gate.may_link(device, certificate)
+    }
+
+    fn refuse_program(&self, certificate: &Certificate, hello: &[u8]) -> Option<String> {
+        let hello = Hello::decode(hello);
+        if !too_old::is_too_old(&hello) {
+            return None;
+        }
+
+        // If the queue is full, the device's next attempt is noted.
+        let certificate = certificate.clone();
+        let note = move |node: &mut Node| too_old::note_refused(node, certificate, &hello);
+        let _ = self.peer_inputs.try_send(Input::Closure(Box::new(note)));
+
+        Some(too_old::GOODBYE.to_owned())
     }
 
     fn may_read(&self, device: &PublicKey, topic: &AlbumId) -> bool {

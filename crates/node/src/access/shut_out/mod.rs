@@ -33,7 +33,7 @@ use serde::{Deserialize, Serialize};
 use store::Db;
 
 pub use self::pauses::PausedMember;
-pub(crate) use self::pauses::member_news_writes;
+pub(crate) use self::pauses::{member_news_write, member_news_writes};
 pub use self::proofs::{Proof, Removal, decode_proofs, encode_proofs};
 pub use self::receipts::Progress;
 pub use self::restored::Recipients;

@@ -9,13 +9,10 @@ use crdt::id::{AlbumId, UserId};
 use engine::{NewsRecord, NewsToStore, Pause, PauseCause};
 use store::Write;
 
-use super::proofs::Removal;
 use crate::run::{Node, Snapshot};
 
 /// The database's space of the engine's [`NewsRecord`]s, by album and key.
 const SPACE: &str = "member-news";
-/// The space in which version 0.1.2 keeps the removals that their albums lack.
-const OLDER_SPACE: &str = "told-removals";
 
 /// A member who gets nothing although the album here has them.
 #[derive(Debug, Clone, Copy)]
@@ -57,20 +54,6 @@ impl Node {
                 self.engine.restore_news(AlbumId(*album), record);
             }
         }
-
-        let mut moves = Vec::new();
-        for (key, json) in self.db().scan(OLDER_SPACE, b"")? {
-            if let Some(op) = serde_json::from_slice::<Removal>(&json).ok().and_then(|it| it.check()) {
-                let record = NewsRecord::Detached(op.text);
-                moves.push(write_of(op.album, &op.id.0, Some(&record)));
-                self.engine.restore_news(op.album, record);
-            }
-            moves.push(Write::Delete { space: OLDER_SPACE, key });
-        }
-
-        if !moves.is_empty() {
-            self.write_later("move the news about members", moves);
-        }
         Ok(())
     }
 
@@ -108,10 +91,11 @@ impl Node {
 }
 
 pub(crate) fn member_news_writes(news: &[NewsToStore]) -> impl Iterator<Item = Write> {
-    news.iter().map(|change| write_of(change.album, &change.key.0, change.record.as_ref()))
+    news.iter().map(|change| member_news_write(change.album, &change.key.0, change.record.as_ref()))
 }
 
-fn write_of(album: AlbumId, key: &[u8], record: Option<&NewsRecord>) -> Write {
+/// The write that stores a record, or with `None` deletes it.
+pub(crate) fn member_news_write(album: AlbumId, key: &[u8], record: Option<&NewsRecord>) -> Write {
     let key = [&album.0[..], key].concat();
 
     match record {

@@ -19,14 +19,9 @@ const OP_BYTES_MAX: usize = 4 * 1024;
 pub enum Proof {
     Revocation(Revocation),
     Removal(Removal),
-    /// Any op about members. It is sent only to devices whose hello says that they know it.
+    /// Any op about members.
     #[serde(rename = "member-op")]
     MemberOp(UncheckedOp),
-    /// The word of version 0.1.2 that the central's member list has dropped the receiver. It has no signature, and is ignored.
-    Unlisted {
-        album: AlbumId,
-        by: UserId,
-    },
 }
 
 /// The op that removed a member, with the certificate of the device that signed it.
@@ -67,7 +62,7 @@ impl Proof {
         match self {
             Proof::Removal(removal) => removal.check(),
             Proof::MemberOp(op) => op.clone().check(),
-            Proof::Revocation(_) | Proof::Unlisted { .. } => None,
+            Proof::Revocation(_) => None,
         }
     }
 
@@ -99,7 +94,7 @@ impl Removal {
     }
 
     /// `None` unless the op is signed by that device, belongs to that album, and removes that user.
-    pub(super) fn check(&self) -> Option<MemberOp> {
+    pub(crate) fn check(&self) -> Option<MemberOp> {
         let op = UncheckedOp { op: self.op.clone(), by: self.by.clone() }.check()?;
 
         let removes_user = op.changes.iter().any(|change| change.user == self.user && change.is_removal());

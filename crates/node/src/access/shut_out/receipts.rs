@@ -1,7 +1,7 @@
 //! Keeps track of the computers on which a removal or a revocation has taken effect, for the computer on which it was typed.
 //!
 //! A computer counts once it has said so (`exchange`), or has shown that it has the album's op: by a comparison of the album, by an
-//! op of its own that builds on it, or by a visit in a vault. Older programs can only do the latter.
+//! op of its own that builds on it, or by a visit in a vault.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

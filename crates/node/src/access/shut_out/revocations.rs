@@ -13,7 +13,7 @@ use store::Db;
 use crate::news;
 use crate::run::{Node, clock_ms};
 
-/// The database's space of the user's own revocations, by device. Earlier releases read it, and refuse each key in it.
+/// The database's space of the user's own revocations, by device.
 pub(crate) const OWN_SPACE: &str = "revoked";
 /// The space of the times at which this computer first knew of the user's own revocations, by device.
 const OWN_TIMES_SPACE: &str = "revoked-since";

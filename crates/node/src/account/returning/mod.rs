@@ -25,7 +25,6 @@ use messages::Failure;
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::devices;
 use crate::run::{Handle, Node, clock_ms};
 
 /// How long a search lasts: 30 days, in milliseconds. It has an end because albums come unasked while it runs.
@@ -78,13 +77,10 @@ pub fn is_fetching(node: &Node) -> bool {
     node.album_sources.0.values().flatten().any(|task| !task.is_finished())
 }
 
-/// Asks a device that was just linked for this user's albums, if a search runs. Only devices that say in their `hello` that they
-/// know the request are asked: an older program's `doctor` would report it.
-pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, hello: &[u8]) {
-    if devices::lists_albums(hello) {
-        let task = is_searching(node).then(|| start_fetching(&node.handle, peer));
-        node.album_sources.0.insert(peer, task);
-    }
+/// Asks a device that was just linked for this user's albums, if a search runs.
+pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey) {
+    let task = is_searching(node).then(|| start_fetching(&node.handle, peer));
+    node.album_sources.0.insert(peer, task);
 }
 
 pub(crate) fn on_link_down(node: &mut Node, peer: &PublicKey) {

@@ -33,7 +33,7 @@ impl OfferedAlbums {
     }
 }
 
-/// The answer to the request `albums`. Older programs neither write nor read the labels.
+/// The answer to the request `albums`.
 #[derive(Serialize, Deserialize)]
 struct Answer {
     #[serde(flatten)]

@@ -78,11 +78,11 @@ pub(super) fn is_other_own_computer(node: &Snapshot, device: &PublicKey) -> bool
         && !node.is_device_revoked(&user, device)
 }
 
-/// Begins to ask a device, if it is one of the user's and its program knows the request.
-pub(crate) fn on_link_up(node: &Node, peer: PublicKey, hello: &[u8]) {
+/// Begins to ask a device, if it is one of the user's.
+pub(crate) fn on_link_up(node: &Node, peer: PublicKey) {
     let mut links = node.handle.further.partners.links();
     links.remove(&peer);
-    if !crate::devices::tells_vaults(hello) || !is_other_own_computer(node, &peer) {
+    if !is_other_own_computer(node, &peer) {
         return;
     }
 

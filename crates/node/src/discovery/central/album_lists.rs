@@ -193,7 +193,7 @@ pub(super) async fn read_lists(
     member_ops.note_listing(&answer);
 
     // These calls can fail only if the node is ending.
-    let (revocations, keeps_ops) = (answer.revocations, answer.member_ops.is_some());
+    let revocations = answer.revocations;
     let _ = handle.with(move |node| take_central_revocations(node, revocations)).await;
     member_ops.exchange(handle, client, only).await?;
 
@@ -201,7 +201,7 @@ pub(super) async fn read_lists(
     let listed = lists.keys().copied().collect();
 
     let take_in = move |node: &mut Node| {
-        node.take_member_lists(lists, keeps_ops);
+        node.take_member_lists(lists);
         note_listed_albums(node, albums, unsigned_count);
 
         // Albums that were loaded meanwhile have not had their turn.

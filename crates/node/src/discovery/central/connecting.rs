@@ -131,7 +131,10 @@ pub(super) async fn note_central_fault(handle: &Handle, error: &ClientError) {
     let kind = match error {
         ClientError::KeyChanged { .. } => "central_key",
         ClientError::Protocol { .. } => "central_protocol",
-        ClientError::Unreachable { .. } | ClientError::Timeout { .. } | ClientError::Refused(_) => return,
+        ClientError::Unreachable { .. }
+        | ClientError::Timeout { .. }
+        | ClientError::TooOld { .. }
+        | ClientError::Refused(_) => return,
     };
     let (detail, has_other_key) = (error.to_string(), kind == "central_key");
     let count_fault = move |node: &mut Node| {

@@ -39,8 +39,11 @@ pub async fn wait_for_client(handle: &Handle, timeout: Duration) -> Result<Clien
     }
 }
 
+const UPGRADE_HINT: &str = "ask whoever runs it to upgrade and restart it; your albums work without it";
+
 fn hint_without_connection(node: &Node) -> String {
     match &node.config.central {
+        _ if node.central.is_too_old() => UPGRADE_HINT.to_owned(),
         // Nobody has to start the built-in central, so the usual cause is its folder.
         CentralChoice::Embedded { dir } => format!(
             "the built-in central server has to write to {}; if it cannot, set CALOTYPE_CENTRAL_DIR to another folder",
@@ -54,8 +57,18 @@ fn hint_without_connection(node: &Node) -> String {
 
 /// The failure to show to the user if the central has refused something, or cannot be reached.
 pub fn client_failure(error: ClientError) -> Failure {
-    let ClientError::Refused(refusal) = error else {
-        return Failure::new(Code::Unreachable, error.to_string(), "try again; your albums work without it");
+    let refusal = match error {
+        ClientError::Refused(refusal) => refusal,
+        ClientError::TooOld { .. } => {
+            return Failure::new(Code::Unreachable, error.to_string(), UPGRADE_HINT);
+        }
+        _ => {
+            return Failure::new(
+                Code::Unreachable,
+                error.to_string(),
+                "try again; your albums work without it",
+            );
+        }
     };
     let code = match refusal.code {
         central::proto::Code::Auth => Code::Auth,

@@ -1,7 +1,7 @@
 //! Decides what this device puts into the member list that it sends the central server.
 //!
 //! A list says nothing to this program about who is a member: only signed ops do. But the central gives addresses and ops only to the
-//! users whom it names, and version 0.1.2 pauses those whom it lacks. So a device that may be behind must not undo what the list at
+//! users whom it names. So a device that may be behind must not undo what the list at
 //! the central says. It keeps that list's entries where it is in doubt, and sends nothing unless it has changed a role itself.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,17 +16,13 @@ use crate::program_versions;
 use crate::run::{Node, Snapshot};
 
 /// The database's space of the albums in which this device has changed a role that the central has not heard of.
-const UNANNOUNCED_SPACE: &str = "unannounced-members";
-/// The space in which version 0.1.2 keeps that, beside the lists by which it pauses members.
-const OLDER_SPACE: &str = "member-lists";
+pub(crate) const UNANNOUNCED_SPACE: &str = "unannounced-members";
 
 /// What this device knows of the lists at its central.
 #[derive(Clone, Default)]
 pub(crate) struct MemberLists {
     /// The lists of the albums here, each with the device that has signed it.
     at_central: BTreeMap<AlbumId, (Certificate, AlbumList)>,
-    /// Whether the central keeps the ops about members. `None` until it has been asked.
-    keeps_ops: Option<bool>,
     /// The albums with an unannounced change, each with a number that every further change raises.
     unannounced: BTreeMap<AlbumId, u64>,
 }
@@ -56,11 +52,6 @@ fn names(list: &AlbumList, user: &UserId) -> bool {
 }
 
 impl Snapshot {
-    /// Whether the central runs a version that keeps no ops about members.
-    pub fn is_central_without_member_ops(&self) -> bool {
-        self.central.lists.keeps_ops == Some(false)
-    }
-
     /// The list at the central, if a curator's device has signed it that is not revoked.
     fn credible_list(&self, album: &Album) -> Option<&(Certificate, AlbumList)> {
         self.central.lists.at_central.get(&album.id()).filter(|(signer, _)| {
@@ -77,8 +68,7 @@ impl Snapshot {
         if Some(signer.device) == self.device() {
             return !self.may_be_behind_own_past(album);
         }
-        self.central.lists.keeps_ops == Some(true)
-            && program_versions::passes_on_member_ops(self, &signer.device)
+        program_versions::passes_on_member_ops(self, &signer.device)
     }
 
     pub fn unlisted_members(&self, album: &Album) -> Option<Unlisted> {
@@ -156,14 +146,6 @@ impl Snapshot {
 
 impl Node {
     pub(crate) fn load_unannounced_changes(&mut self) -> Result<(), store::ReadError> {
-        for (key, json) in self.db().scan(OLDER_SPACE, b"")? {
-            let record: serde_json::Value = serde_json::from_slice(&json).unwrap_or_default();
-            if let (Ok(album), true) = (key[..].try_into(), record["unannounced_since_ms"].is_u64()) {
-                self.note_own_role_change(AlbumId(album));
-            }
-            self.delete(OLDER_SPACE, &key);
-        }
-
         for (key, _) in self.db().scan(UNANNOUNCED_SPACE, b"")? {
             if let Ok(album) = key.try_into() {
                 self.central.lists.unannounced.entry(AlbumId(album)).or_default();
@@ -173,14 +155,9 @@ impl Node {
     }
 
     /// Takes in the lists that the central has for this user.
-    pub(super) fn take_member_lists(
-        &mut self,
-        mut lists: BTreeMap<AlbumId, (Certificate, AlbumList)>,
-        keeps_ops: bool,
-    ) {
+    pub(super) fn take_member_lists(&mut self, mut lists: BTreeMap<AlbumId, (Certificate, AlbumList)>) {
         lists.retain(|id, _| self.engine.album(id).is_some() || self.left_out.contains(id));
         self.central.lists.at_central = lists;
-        self.central.lists.keeps_ops = Some(keeps_ops);
     }
 
     /// Notes that this device has just changed a role.

@@ -19,7 +19,7 @@ use crate::run::{Handle, Node};
 /// What was exchanged in one session at a central.
 #[derive(Default)]
 pub(super) struct MemberOpExchange {
-    /// The albums that the central lists for this user. `None` if it keeps no ops, or was not asked yet.
+    /// The albums that the central lists for this user. `None` until it has been asked.
     albums: Option<BTreeMap<AlbumId, Progress>>,
 }
 
@@ -67,12 +67,10 @@ impl Version {
 impl MemberOpExchange {
     /// Takes in the central's answer to `albums`.
     pub(super) fn note_listing(&mut self, listing: &central::client::Listing) {
-        let Some(summaries) = &listing.member_ops else { return };
-
         let mut before = self.albums.take().unwrap_or_default();
         let with_progress = listing.albums.iter().map(|entry| {
             let progress = before.remove(&entry.album).unwrap_or_default();
-            let summary = summaries.get(&entry.album).copied();
+            let summary = listing.member_ops.get(&entry.album).copied();
             (entry.album, Progress { owner: Some(entry.owner), summary, ..progress })
         });
         self.albums = Some(with_progress.collect());

@@ -55,6 +55,7 @@ pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};
 pub use for_commands::{client_failure, wait_for_client};
 pub use joining::{JoinUnderWay, Joins};
+pub(crate) use list_to_send::UNANNOUNCED_SPACE;
 pub use machine::way_home_hint;
 pub use machine::{central_machine, machine_off_message};
 pub(crate) use member_devices::has_arrived;

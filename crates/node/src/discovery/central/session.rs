@@ -62,7 +62,7 @@ pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String
             () = update_request.notified() => (None, true),
             Some(push) = pushes.recv() => (Some(push), false),
         };
-        // All pushes that wait share one update. An older central sends one for each album of a member who comes online.
+        // All pushes that wait share one update.
         let waiting_pushes = std::iter::from_fn(|| pushes.try_recv().ok()).take(CLIENT_PUSHES_MAX);
         for push in first_push.into_iter().chain(waiting_pushes) {
             is_due |= albums.note_push(&push);

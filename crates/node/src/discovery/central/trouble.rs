@@ -17,6 +17,11 @@ impl CentralState {
         }
     }
 
+    /// Whether the central was refused at the last attempt because its program is too old.
+    pub fn is_too_old(&self) -> bool {
+        matches!(self.failed_check, CentralCheck::TooOld { .. })
+    }
+
     /// What is wrong with the central and will not end by itself, in the words of `doctor`. This does not ask the central.
     pub fn problems(&self) -> Vec<Finding> {
         let check = match &self.client {
@@ -39,6 +44,7 @@ pub fn check_of_error(address: String, error: &ClientError) -> CentralCheck {
         ClientError::KeyChanged { .. } => CentralCheck::KeyChanged { address },
         ClientError::Unreachable { reason, .. } => CentralCheck::Unreachable { address, why: reason.clone() },
         ClientError::Timeout { .. } => CentralCheck::Unreachable { address, why: error.to_string() },
+        ClientError::TooOld { server, .. } => CentralCheck::TooOld { address, server: server.clone() },
         ClientError::Protocol { .. } | ClientError::Refused(_) => {
             CentralCheck::NotUnderstood { address, why: error.to_string() }
         }

@@ -37,7 +37,7 @@ use open_port::OpenPort;
 const NODES_KEPT: usize = 32;
 /// The database key of the remembered DHT nodes.
 const NODES_KEY: &[u8] = b"dht";
-/// The same for IPv6. Older programs could not read these under the first key.
+/// The same for IPv6.
 const IPV6_NODES_KEY: &[u8] = b"dht6";
 /// The database key that exists once the user has invited somebody or typed a code.
 const INTERNET_ALLOWED_KEY: &[u8] = b"internet";

@@ -40,10 +40,9 @@ pub(super) struct Partner {
 
 pub(super) type AskedBuckets = BTreeMap<u8, (u32, u32)>;
 
-/// An older program would count the request as unreadable and advise its user to update, so only those who offer it are asked.
-pub(crate) fn on_link_up(node: &Node, device: PublicKey, hello: &[u8]) {
+pub(crate) fn on_link_up(node: &Node, device: PublicKey) {
     on_link_down(node, &device);
-    let is_partner = crate::devices::shares_index(hello) && !sample::has_cheated(node, &device);
+    let is_partner = !sample::has_cheated(node, &device);
     let Some(net) = node.net.clone().filter(|_| is_partner) else { return };
     let partner = Partner {
         device,

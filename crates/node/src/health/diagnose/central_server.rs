@@ -48,6 +48,11 @@ fn judge_connection(check: &CentralCheck, report: &mut Diagnosis) {
             "it was set up again, or somebody else answers at its address",
             "ask whoever runs it for the six words of its key, then type /central trust WORDS",
         ),
+        CentralCheck::TooOld { address, server } => report.find("version", "central", Some(address)).explain(
+            format!("the central server at {address} runs {server}, which is too old"),
+            "it does not pass removals and invitations on, so it is not used",
+            "ask whoever runs it to upgrade the central server to 0.1.3 or newer; your albums work without it",
+        ),
         CentralCheck::NotUnderstood { address, why } => {
             report.find("version", "central", Some(address)).explain(
                 format!("the central server at {address} is not understood"),

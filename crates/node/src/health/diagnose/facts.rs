@@ -11,6 +11,7 @@ use std::net::SocketAddr;
 use net::DialError;
 
 use super::InternetCheck;
+use crate::account::too_old::TooOldComputer;
 use crate::firewall::Firewall;
 
 /// What `doctor` has found out.
@@ -36,6 +37,8 @@ pub struct Facts {
     /// How many lists and addresses from the central had no valid signature.
     pub unsigned_count: u64,
     pub members: Vec<Member>,
+    /// The computers, also of this user, that were refused before `doctor` began.
+    pub too_old: Vec<TooOldComputer>,
     pub missing_albums: Vec<MissingAlbum>,
     /// Whether people with a valid code can connect; `None` if no code is open, or if the central is on another machine.
     pub guest_check: Option<GuestCheck>,
@@ -85,6 +88,8 @@ pub enum CentralCheck {
     Unreachable { address: String, why: String },
     /// The central has another key than before.
     KeyChanged { address: String },
+    /// The central's program is refused. `server` is its name and version.
+    TooOld { address: String, server: String },
     /// The central's messages are not understood.
     NotUnderstood { address: String, why: String },
 }

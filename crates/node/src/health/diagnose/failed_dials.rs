@@ -9,6 +9,7 @@ use messages::Elsewhere;
 use net::DialError;
 
 use super::facts::{Facts, Member};
+use crate::account::too_old;
 
 /// Of the failed dials to a member, the one that says most about the cause.
 pub(super) fn best_dial(dials: &[(SocketAddr, DialError)]) -> Option<&(SocketAddr, DialError)> {
@@ -126,6 +127,12 @@ pub(super) fn explain_failed_dial(
             format!("too many connections to add one with {name}"),
             "this computer is already connected to a hundred others".into(),
             "wait: calotype connects automatically when another connection ends".into(),
+        ),
+        DialError::Unwanted("too_old") => explain(
+            too_old::FINDING,
+            format!("{name} runs a calotype that is too old"),
+            too_old::WHY.into(),
+            too_old::advice(name),
         ),
         DialError::Unwanted(kind) => explain(
             "unwanted",

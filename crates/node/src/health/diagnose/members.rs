@@ -7,11 +7,19 @@
 use super::Diagnosis;
 use super::facts::{Contact, Facts, Member, MissingAlbum};
 use super::failed_dials::{DialExplanation, best_dial, dial_rank, explain_failed_dial};
+use crate::account::too_old;
 use crate::run::rfc3339;
 
 /// The kinds of refused messages (docs/reference/errors.md) that come from a program of another release.
 const RELEASE_REFUSALS: [&str; 5] =
     ["op_version", "op_fact", "gossip_unknown", "request_form", "stream_kind"];
+
+pub(super) fn check_too_old(facts: &Facts, report: &mut Diagnosis) {
+    for computer in &facts.too_old {
+        let finding = report.find("member", too_old::FINDING, Some(&computer.user));
+        finding.explain(computer.text(), too_old::WHY, too_old::advice(&computer.user));
+    }
+}
 
 pub(super) fn check_member(member: &Member, facts: &Facts, report: &mut Diagnosis) {
     let name = &member.name;
@@ -58,6 +66,10 @@ pub(super) fn check_member(member: &Member, facts: &Facts, report: &mut Diagnosi
             };
             let DialExplanation { kind, what, why, next } =
                 explain_failed_dial(member, facts, *address, error);
+            // `check_too_old` has said it already, with the version.
+            if kind == too_old::FINDING && facts.too_old.iter().any(|computer| computer.user == *name) {
+                return;
+            }
             report.find("member", kind, Some(name)).explain(what, format!("{why} ({last_linked})"), next);
         }
     }

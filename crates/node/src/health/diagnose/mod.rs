@@ -16,7 +16,7 @@ mod this_machine;
 use serde::{Deserialize, Serialize};
 
 use central_server::{check_central, check_relays};
-use members::{check_member, explain_missing_album};
+use members::{check_member, check_too_old, explain_missing_album};
 use this_machine::{check_account, check_guests, check_lan_permission, check_machine, check_own_addresses};
 
 pub use central_server::CLOCK_APART_MS;
@@ -74,6 +74,7 @@ pub fn diagnose(facts: &Facts) -> Diagnosis {
     check_relays(facts, &mut diagnosis);
     check_guests(facts, &mut diagnosis);
     internet::check_internet(&facts.internet, &mut diagnosis);
+    check_too_old(facts, &mut diagnosis);
     for member in &facts.members {
         check_member(member, facts, &mut diagnosis);
     }

@@ -161,6 +161,7 @@ fn each_reason_why_a_member_is_not_linked_has_its_finding() {
         (DialError::Unwelcome("the device may not be here".into()), "member/unwelcome"),
         (DialError::Unwanted("banned_link"), "member/banned"),
         (DialError::Unwanted("links_full"), "member/full"),
+        (DialError::Unwanted("too_old"), "member/too-old"),
         (DialError::Unwanted("unknown_key"), "member/unwanted"),
     ] {
         assert_eq!(of(failed_dial(error)), [kind]);
@@ -348,4 +349,28 @@ fn a_silent_local_network_may_be_forbidden_by_macos() {
     let why = "No route to host (os error 65)".into();
     let central = CentralCheck::Unreachable { address: "nas.local:7440".into(), why };
     assert_eq!(find_kinds(&Facts { central, ..healthy })[0], "permission/local-network");
+}
+
+#[test]
+fn a_member_and_a_central_that_are_too_old_are_named_once_each() {
+    let dial = (AWAY.parse().unwrap(), DialError::Unwanted("too_old"));
+    let computer = crate::account::too_old::TooOldComputer {
+        user: "bob".into(),
+        computer: None,
+        version: "0.1.2".into(),
+    };
+    let facts = Facts {
+        central: CentralCheck::TooOld { address: AWAY.into(), server: "calotype-central 0.1.1".into() },
+        members: vec![bob(Contact::DialsFailed(vec![dial]))],
+        too_old: vec![computer],
+        ..healthy_facts()
+    };
+
+    let [central, member] = &diagnose(&facts).findings[..] else { panic!("{:?}", diagnose(&facts)) };
+    assert!(
+        central.what.contains("0.1.1") && central.next.contains("upgrade the central server"),
+        "{central:?}"
+    );
+    assert_eq!(member.what, "bob runs calotype 0.1.2, which is too old");
+    assert_eq!(member.next, "ask bob to upgrade calotype to 0.1.3 or newer");
 }

@@ -96,10 +96,9 @@ pub async fn serve_chunks(
     chunks: Vec<(u32, u32)>,
     mut reply: Responder,
     count_bytes: impl Fn(usize),
-) -> Result<bool, BlobError> {
+) -> Result<(), BlobError> {
     let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
     let chunk_count = store::chunk_count(size);
-    let mut is_last_sent = false;
     let indices =
         chunks.iter().flat_map(|(first, count)| *first..first.saturating_add(*count).min(chunk_count));
     let mut frame = Vec::new();
@@ -109,12 +108,12 @@ pub async fn serve_chunks(
         frame[..4].copy_from_slice(&index.to_le_bytes());
         if let Err(error) = reply.send(&frame).await {
             tracing::debug!("chunk {index}: {error}");
-            return Ok(false);
+            return Ok(());
         }
         count_bytes(frame.len());
-        is_last_sent |= index + 1 == chunk_count;
     }
-    Ok(reply.finish().await.is_ok() && is_last_sent)
+    let _ = reply.finish().await;
+    Ok(())
 }
 
 /// A verified chunk of a blob that is here or still arriving, and the file in which it lies. `None` if the chunk is not here.

@@ -9,12 +9,11 @@
 
 use crdt::id::PublicKey;
 use engine::Outcome;
-use engine::wire::{Answer, Call, RefusalCode, decode_answer};
+use engine::wire::{Call, decode_answer};
 use net::Net;
 use store::{BlobError, CHUNK_BYTES};
 
 use super::{REQUEST_BYTES, SmallBlob};
-use crate::blobs;
 use crate::blobs::BlobSource;
 use crate::common::blocking;
 use crate::run::Handle;
@@ -22,14 +21,14 @@ use crate::run::Handle;
 /// Most bytes that are taken from one answer. With true sizes no request asks for more.
 pub(super) const ANSWER_BYTES_MAX: usize = REQUEST_BYTES as usize + CHUNK_BYTES;
 
-/// Fetches blobs with one request, and stores them. `None` if the peer does not know such requests.
+/// Fetches blobs with one request, and stores them.
 pub(super) async fn fetch_group(
     net: Option<Net>,
     handle: &Handle,
     peer: PublicKey,
     group: &[SmallBlob],
-) -> Option<Vec<Outcome>> {
-    let Some(net) = net else { return Some(vec![Outcome::Broken; group.len()]) };
+) -> Vec<Outcome> {
+    let Some(net) = net else { return vec![Outcome::Broken; group.len()] };
     let source = BlobSource {
         net,
         peer,
@@ -37,7 +36,7 @@ pub(super) async fn fetch_group(
         blobs: group.iter().map(|small_blob| small_blob.blob).collect(),
         chunk_fetch: None,
     };
-    let mut received = source.request_group(group).await?;
+    let mut received = source.request_group(group).await;
     // The blobs that came with the right hash are stored together, with one disk sync.
     let positions: Vec<usize> =
         (0..group.len()).filter(|position| received[*position].outcome == Outcome::Done).collect();
@@ -54,22 +53,7 @@ pub(super) async fn fetch_group(
             }
         };
     }
-    Some(received.into_iter().map(|received| received.outcome).collect())
-}
-
-/// Fetches each blob with a request of its own, as an older program knows no other.
-pub(super) async fn fetch_single(
-    net: Option<Net>,
-    handle: &Handle,
-    peer: PublicKey,
-    group: &[SmallBlob],
-) -> Vec<Outcome> {
-    let Some(net) = net else { return vec![Outcome::Broken; group.len()] };
-    let mut outcomes = Vec::new();
-    for SmallBlob { album, blob, size, .. } in group {
-        outcomes.push(blobs::fetch(net.clone(), handle, peer, *album, *blob, *size).await);
-    }
-    outcomes
+    received.into_iter().map(|received| received.outcome).collect()
 }
 
 /// What came for one blob of a request.
@@ -84,52 +68,30 @@ impl Received {
     pub(super) const NOTHING: Received = Received { outcome: Outcome::NotThere, bytes: Vec::new() };
 }
 
-enum AnswerEnd {
-    /// The peer has sent what it will send.
-    Finished,
-    /// The peer runs an older program, which does not know requests for many blobs.
-    RequestUnknown,
-}
-
 impl BlobSource<'_> {
-    /// Requests these blobs, and returns what came for each. `None` if the peer does not know such requests.
-    async fn request_group(&self, group: &[SmallBlob]) -> Option<Vec<Received>> {
+    /// Requests these blobs, and returns what came for each.
+    async fn request_group(&self, group: &[SmallBlob]) -> Vec<Received> {
         let mut received = vec![Received::NOTHING; group.len()];
-        match self.ask_and_read(group, &mut received).await {
-            Ok(AnswerEnd::Finished) => {}
-            Ok(AnswerEnd::RequestUnknown) => return None,
+        if let Err(error) = self.ask_and_read(group, &mut received).await {
             // The blobs that came before the error are good.
-            Err(error) => {
-                let missing = received.iter_mut().filter(|received| received.outcome == Outcome::NotThere);
-                missing.for_each(|received| received.outcome = error);
-            }
+            let missing = received.iter_mut().filter(|received| received.outcome == Outcome::NotThere);
+            missing.for_each(|received| received.outcome = error);
         }
-        Some(received)
+        received
     }
 
     /// Sends the request, and puts each blob of the answer at its position in `received`.
-    async fn ask_and_read(
-        &self,
-        group: &[SmallBlob],
-        received: &mut [Received],
-    ) -> Result<AnswerEnd, Outcome> {
+    async fn ask_and_read(&self, group: &[SmallBlob], received: &mut [Received]) -> Result<(), Outcome> {
         let mut replies =
             self.request(&Call::Blobs { album: group[0].album, blobs: self.blobs.clone() }).await?;
         while let Some(frame) = self.next_frame(&mut replies).await? {
             // In place of blobs a peer may send a refusal, which is JSON.
-            if frame.first() == Some(&b'{')
-                && let Ok(answer) = decode_answer(&frame)
-            {
-                return Ok(match answer {
-                    Answer::Refused(refusal) if refusal.code == RefusalCode::Unknown => {
-                        AnswerEnd::RequestUnknown
-                    }
-                    _ => AnswerEnd::Finished,
-                });
+            if frame.first() == Some(&b'{') && decode_answer(&frame).is_ok() {
+                return Ok(());
             }
             read_frame(&frame, group, received).ok_or(Outcome::Wrong)?;
         }
-        Ok(AnswerEnd::Finished)
+        Ok(())
     }
 }
 

@@ -3,7 +3,7 @@
 //!
 //! The loop adds each blob to the queue of its peer ([`SmallBlobs::add`]), and after each input calls
 //! [`Node::request_small_blobs`]. That starts a task for each group (`fetching`; the peer's side is `serving`), whose outcomes
-//! go to the engine. Older released programs do not know this request. They are asked for one blob at a time.
+//! go to the engine.
 
 mod fetching;
 mod serving;
@@ -15,7 +15,7 @@ use engine::limits::BLOBS_MAX;
 use engine::{Event, FetchId, Outcome};
 
 use crate::run::{Input, Node};
-use fetching::{fetch_group, fetch_single};
+use fetching::fetch_group;
 
 pub use serving::serve;
 
@@ -44,8 +44,6 @@ struct PeerQueue {
     unrequested: VecDeque<SmallBlob>,
     /// Number of requests under way.
     request_count: usize,
-    /// Whether the peer runs an older program, which gives only one blob at a time.
-    only_single: bool,
 }
 
 impl PeerQueue {
@@ -53,9 +51,8 @@ impl PeerQueue {
     fn next_group(&mut self) -> Option<Vec<SmallBlob>> {
         let first = self.unrequested.front().filter(|_| self.request_count < REQUESTS_AT_ONCE)?;
         let album = first.album;
-        let count_max = if self.only_single { 1 } else { BLOBS_MAX };
         let (mut group, mut bytes) = (Vec::new(), 0);
-        while group.len() < count_max && bytes < REQUEST_BYTES {
+        while group.len() < BLOBS_MAX && bytes < REQUEST_BYTES {
             let Some(next) = self.unrequested.front().filter(|next| next.album == album) else { break };
             bytes += next.size;
             group.push(*next);
@@ -70,13 +67,6 @@ impl SmallBlobs {
     pub fn add(&mut self, peer: PublicKey, small_blob: SmallBlob) {
         self.0.entry(peer).or_default().unrequested.push_back(small_blob);
     }
-
-    /// Called when a peer is linked: it may run a newer program now, which knows the request for many blobs.
-    pub fn on_link_up(&mut self, peer: &PublicKey) {
-        if let Some(queue) = self.0.get_mut(peer) {
-            queue.only_single = false;
-        }
-    }
 }
 
 impl Node {
@@ -86,31 +76,21 @@ impl Node {
         for (peer, queue) in &mut self.small_blobs.0 {
             while let Some(group) = queue.next_group() {
                 let (net, handle) = (self.net.clone(), self.readable.handle.clone());
-                let (peer, peer_inputs, only_single) = (*peer, self.peer_inputs.clone(), queue.only_single);
+                let (peer, peer_inputs) = (*peer, self.peer_inputs.clone());
                 platform::tasks::spawn(async move {
-                    let outcomes = match only_single {
-                        true => Some(fetch_single(net, &handle, peer, &group).await),
-                        false => fetch_group(net, &handle, peer, &group).await,
-                    };
+                    let outcomes = fetch_group(net, &handle, peer, &group).await;
                     let finish = move |node: &mut Node| node.finish_small_blobs(peer, group, outcomes);
                     let _ = peer_inputs.send(Input::Closure(Box::new(finish))).await;
                 });
             }
         }
-        // An idle queue is kept only to remember that its peer runs an older program.
-        self.small_blobs.0.retain(|_, queue| queue.request_count > 0 || queue.only_single);
+        self.small_blobs.0.retain(|_, queue| queue.request_count > 0);
     }
 
-    /// Called when a request has ended. `outcomes` is `None` if the peer does not know requests for many blobs.
-    fn finish_small_blobs(&mut self, peer: PublicKey, group: Vec<SmallBlob>, outcomes: Option<Vec<Outcome>>) {
+    /// Called when a request has ended.
+    fn finish_small_blobs(&mut self, peer: PublicKey, group: Vec<SmallBlob>, outcomes: Vec<Outcome>) {
         let queue = self.small_blobs.0.entry(peer).or_default();
         queue.request_count = queue.request_count.saturating_sub(1);
-        let Some(outcomes) = outcomes else {
-            // The blobs go back to the front of the queue, in their order, to be fetched one by one.
-            queue.only_single = true;
-            group.into_iter().rev().for_each(|small_blob| queue.unrequested.push_front(small_blob));
-            return;
-        };
         for (SmallBlob { fetch, blob, .. }, outcome) in group.into_iter().zip(outcomes) {
             if outcome == Outcome::Wrong {
                 let detail = format!("not the bytes of {}", blob.hex());

@@ -17,18 +17,17 @@ use crate::run::Handle;
 
 /// Bytes in front of each blob in a frame: its position and its length.
 const ENTRY_HEADER_BYTES: usize = 8;
-/// Bytes after which a frame takes no further blob. Older programs wait only 10 s for a whole frame.
+/// Bytes after which a frame takes no further blob. The asker stores nothing of a frame that a narrow line cuts off.
 const FRAME_BYTES: usize = 32 << 10;
 
-/// Answers with these blobs, each with its position in the request, and returns those that were sent. Blobs that cannot be read
+/// Answers with these blobs, each with its position in the request. Blobs that cannot be read
 /// or are not small are left out. `count_bytes` is called with the size of each frame.
 pub async fn serve(
     handle: &Handle,
     mut requested: Vec<(u32, BlobHash)>,
     mut reply: Responder,
     count_bytes: impl Fn(usize),
-) -> Vec<BlobHash> {
-    let mut sent = Vec::new();
+) {
     while !requested.is_empty() {
         let blobs = handle.blobs.clone();
         let frame = blocking(move || make_frame(&blobs, requested)).await;
@@ -41,19 +40,16 @@ pub async fn serve(
         }
         if let Err(error) = reply.send(&frame.bytes).await {
             tracing::debug!("small blobs: {error}");
-            return sent;
+            return;
         }
         count_bytes(frame.bytes.len());
-        sent.extend(frame.blobs);
     }
-    if reply.finish().await.is_ok() { sent } else { Vec::new() }
+    let _ = reply.finish().await;
 }
 
 /// A frame of an answer.
 struct Frame {
     bytes: Vec<u8>,
-    /// The blobs in it.
-    blobs: Vec<BlobHash>,
     /// Blobs that could not be read.
     unreadable: Vec<BlobHash>,
     /// Blobs for further frames.
@@ -62,7 +58,7 @@ struct Frame {
 
 /// Puts as many of the requested blobs as fit into one frame.
 fn make_frame(blobs: &Blobs, mut requested: Vec<(u32, BlobHash)>) -> Frame {
-    let mut frame = Frame { bytes: Vec::new(), blobs: Vec::new(), unreadable: Vec::new(), left: Vec::new() };
+    let mut frame = Frame { bytes: Vec::new(), unreadable: Vec::new(), left: Vec::new() };
     let mut handled_count = 0;
     for (position, blob) in &requested {
         let size = blobs.size(&blob.0).unwrap_or(0) as usize;
@@ -80,7 +76,6 @@ fn make_frame(blobs: &Blobs, mut requested: Vec<(u32, BlobHash)>) -> Frame {
                     frame.bytes.extend(position.to_le_bytes());
                     frame.bytes.extend((bytes.len() as u32).to_le_bytes());
                     frame.bytes.extend(bytes);
-                    frame.blobs.push(*blob);
                 }
             }
             Err(error) => {

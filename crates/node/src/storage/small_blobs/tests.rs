@@ -12,14 +12,14 @@ fn small_blob(album: u8, size: u64) -> SmallBlob {
 
 #[test]
 fn a_request_is_for_one_album_and_has_a_limit() {
-    let group_sizes = |unrequested: Vec<SmallBlob>, only_single| {
-        let mut queue = PeerQueue { unrequested: unrequested.into(), request_count: 0, only_single };
+    let group_sizes = |unrequested: Vec<SmallBlob>| {
+        let mut queue = PeerQueue { unrequested: unrequested.into(), request_count: 0 };
         std::iter::from_fn(|| queue.next_group()).map(|group| group.len()).collect::<Vec<_>>()
     };
-    assert_eq!(group_sizes(vec![small_blob(1, 1); BLOBS_MAX + 1], false), [BLOBS_MAX, 1]);
-    assert_eq!(group_sizes(vec![small_blob(1, 1), small_blob(1, 1), small_blob(2, 1)], false), [2, 1]);
-    assert_eq!(group_sizes(vec![small_blob(1, REQUEST_BYTES / 2); 3], false), [2, 1]);
-    assert_eq!(group_sizes(vec![small_blob(1, 1); 9], true), [1; REQUESTS_AT_ONCE]);
+    assert_eq!(group_sizes(vec![small_blob(1, 1); BLOBS_MAX + 1]), [BLOBS_MAX, 1]);
+    assert_eq!(group_sizes(vec![small_blob(1, 1), small_blob(1, 1), small_blob(2, 1)]), [2, 1]);
+    assert_eq!(group_sizes(vec![small_blob(1, REQUEST_BYTES / 2); 3]), [2, 1]);
+    assert_eq!(group_sizes(vec![small_blob(1, REQUEST_BYTES); 9]), [1; REQUESTS_AT_ONCE]);
 }
 
 /// If an entry of a frame was not asked for, or comes twice, nothing is taken from that entry on.
