@@ -97,6 +97,7 @@ async fn start_node(
     let (db, recovered) =
         Db::open(&home).map_err(|error| error.failure_of("cannot open the home's database"))?;
     tracing::debug!(wal_bytes = recovered.wal_bytes, "database open");
+    crate::loading::migrate(&db)?;
     let blob_store =
         Blobs::open_with_reserve(&home).with_siblings(crate::household::siblings_of(home.path()));
     let account = Account::load(&home)?;

@@ -256,7 +256,6 @@ fn a_copy_without_hidden_files_still_has_its_people() {
     assert_eq!(alice.json(&["vaults", "--all-albums"])["people_left_out"], json!(PEOPLE));
 
     let _up = alice.up(&[]);
-    wait_for("the marker", || world.path("alice/household/.household").exists().then_some(()));
     wait_for("the record of ben", || world.path("alice/household/.ben.person").exists().then_some(()));
 }
 

@@ -74,15 +74,6 @@ impl Household {
         platform::disk::sync(&marker)
     }
 
-    /// Writes the marker again if a copy has left it out, since earlier releases go by it alone.
-    pub(super) fn restore_marker(&self) -> io::Result<()> {
-        let folder = self.folder();
-        if is_household_folder(&folder)? && !folder.join(MARKER).exists() {
-            self.create_folder()?;
-        }
-        Ok(())
-    }
-
     /// The homes inside the first one, by name. Folders whose names begin with a dot are left out: a home can be prepared or
     /// deleted under such a name.
     pub fn people(&self) -> io::Result<Vec<PersonsHome>> {

@@ -38,7 +38,6 @@ pub(crate) async fn run(handle: Handle) {
 /// What fails is tried again at a later look.
 async fn look(handle: &Handle, household: Household) {
     let read = move || {
-        let _ = household.restore_marker();
         let _ = household.note_present();
         moving_out::has_somebody_moved_out(&household)
     };

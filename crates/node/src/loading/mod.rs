@@ -7,11 +7,13 @@
 //! * It answers only those requests of peers that are about this album (`one_album`).
 //! * Deleting, setting aside, running vaults, starting the chores and judging the safety of all photos take a [`WholeHome`].
 //!
-//! `stored_state` reads what earlier runs have stored, at the start of every node.
+//! `stored_state` reads what earlier runs have stored, at the start of every node. Before that, `migration` converts what has an
+//! outdated form.
 //!
 //! An op in another spelling than ours takes more memory, since its text is kept beside its values. The strategy `state` holds the
 //! texts of a whole album while it sends them.
 
+mod migration;
 mod one_album;
 mod rest;
 mod stored_state;
@@ -22,6 +24,7 @@ use messages::Failure;
 use crate::run::Handle;
 
 pub use crate::common::WholeHome;
+pub(crate) use migration::migrate;
 pub use one_album::{AlbumUse, OneAlbum};
 pub(crate) use rest::load_rest_when_needed;
 pub(crate) use stubs::Stubs;

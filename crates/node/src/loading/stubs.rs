@@ -21,7 +21,7 @@ use crate::run::{Node, Snapshot, clock_ms};
 use crate::stacks::{self, Reach};
 
 /// The file is stored as the checkpoint of an album that does not exist. So every program that loads all albums or drops one deletes
-/// it, also an older release, and after a crash of such a node the next start finishes its chores.
+/// it, and after a crash of such a node the next start finishes its chores.
 const FILE_ID: AlbumId = NO_ALBUM;
 /// Goes into the file's checksum, because another version may judge the same ops differently.
 const FORMAT: &str = concat!("calotype album stubs ", env!("CARGO_PKG_VERSION"));

@@ -143,7 +143,7 @@ mod tests {
     fn connections_are_set_as_the_design_says() {
         let (_dir, home) = home();
         let (writer, recovered) = open_writer(&home).unwrap();
-        assert_eq!(recovered, Recovered { created: true, wal_bytes: 0, schema: 1 });
+        assert_eq!(recovered, Recovered { created: true, wal_bytes: 0, schema: 2 });
         for db in [&writer, &open_reader(&home.database()).unwrap()] {
             let is = |name: &str| -> i64 { db.pragma_query_value(None, name, |r| r.get(0)).unwrap() };
             assert_eq!(is("synchronous"), 2, "FULL");
@@ -173,7 +173,7 @@ mod tests {
         let (db, _) = open_writer(&home).unwrap();
         db.pragma_update(None, "user_version", NEWEST_SCHEMA + 1).unwrap();
         drop(db);
-        assert!(matches!(open_writer(&home), Err(OpenError::Newer { found: 2, known: 1, .. })));
+        assert!(matches!(open_writer(&home), Err(OpenError::Newer { found: 3, known: 2, .. })));
 
         std::fs::write(home.database(), vec![7; 8192]).unwrap();
         assert!(matches!(open_writer(&home), Err(OpenError::NotOurs { .. })));

@@ -19,7 +19,10 @@ pub(super) const OPS_BY_HASH: &str = "CREATE UNIQUE INDEX ops_by_hash ON ops(a, 
 ///
 /// `albums` gives each album's id a short number, `a`. `ops` has the albums' edits, numbered by `n` in the order of arrival.
 /// `kv` has small values; a `space` is a kind of value. `chk` is a checksum of the row.
-const MIGRATIONS: [&str; 1] = ["
+const MIGRATIONS: [&str; 2] = [TABLES, NO_WAY_BACK];
+
+/// Schema 1.
+const TABLES: &str = "
     CREATE TABLE albums(
         a     INTEGER PRIMARY KEY AUTOINCREMENT,
         album BLOB NOT NULL UNIQUE
@@ -40,7 +43,11 @@ const MIGRATIONS: [&str; 1] = ["
         chk   BLOB NOT NULL,
         PRIMARY KEY (space, key)
     ) STRICT, WITHOUT ROWID;
-"];
+";
+/// Schema 2 has the same tables. Its number keeps the programs before 0.2.0 out, which would misread what is stored in them. The node
+/// converts the values that those have left (`node::loading::migration`).
+const NO_WAY_BACK: &str = "";
+
 /// The schema version that this program writes.
 pub(super) const NEWEST_SCHEMA: u32 = MIGRATIONS.len() as u32;
 
@@ -98,6 +105,25 @@ mod tests {
 
     use super::*;
     use crate::Home;
+
+    #[test]
+    fn a_database_of_schema_1_gets_schema_2_and_keeps_its_values() {
+        let dir = tempfile::tempdir().unwrap();
+        let home = Home::open(&dir.path().join("h"), Duration::ZERO).unwrap();
+        let old = Connection::open(home.database()).unwrap();
+        old.execute_batch(TABLES).unwrap();
+        old.pragma_update(None, "application_id", APPLICATION_ID).unwrap();
+        old.pragma_update(None, "user_version", 1).unwrap();
+        let checksum = crate::db::checksum::value_chk("node", b"key", b"value");
+        old.execute("INSERT INTO kv VALUES ('node', ?1, ?2, ?3)", (b"key", b"value", checksum)).unwrap();
+        drop(old);
+
+        for schema_before in [1, 2] {
+            let (db, recovered) = crate::Db::open(&home).unwrap();
+            assert_eq!(recovered.schema, schema_before);
+            assert_eq!(db.get("node", b"key").unwrap().unwrap(), b"value");
+        }
+    }
 
     #[test]
     fn a_migration_that_fails_halfway_leaves_the_old_schema() {

@@ -90,7 +90,7 @@ fn what_was_committed_is_there_after_a_clean_end_without_a_log() {
     drop(db);
     assert!(!home.path().join("calotype.db-wal").exists());
     let (db, recovered) = Db::open(&home).unwrap();
-    assert_eq!(recovered, store::Recovered { created: false, wal_bytes: 0, schema: 1 });
+    assert_eq!(recovered, store::Recovered { created: false, wal_bytes: 0, schema: 2 });
     assert_eq!(ops(&db).len(), 50);
     assert_eq!(db.get("test", b"last").unwrap(), Some(vec![49]));
 }
