@@ -544,6 +544,7 @@ fn a_registry_loaded_from_its_rows_is_the_same() {
     let members = list(1, 1, &[(&alice, Role::Owner), (&bob, Role::Curator)]);
     store_list(&mut before, 1, signed_list(&members, &alice, Some(&alice)), 0).unwrap();
     let rows = Rows {
+        member_ops: Vec::new(),
         accounts: [&alice, &bob]
             .map(|home| AccountRow {
                 name: home.name.to_owned(),

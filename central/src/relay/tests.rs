@@ -117,7 +117,7 @@ fn start_busy_pair(pair: u64, all: &Arc<RateLimit>) -> Arc<Mutex<u64>> {
     tokio::spawn(async move {
         let mut buffer = vec![0; RELAY_BUFFER_BYTES];
         while let Ok(read @ 1..) = sink.read(&mut buffer).await {
-            *counts.lock().unwrap() += read as u64;
+            *counts.lock() += read as u64;
         }
     });
     counted
@@ -130,7 +130,7 @@ async fn busy_pairs_share_the_rate_equally() {
     const RATE: u64 = 10_000_000;
     // A buffer and the inexactness of timers make a difference of a few percent.
     let about = |counted: &Arc<Mutex<u64>>, per_s: u64| {
-        let (got, expect) = (*counted.lock().unwrap(), per_s * SECONDS);
+        let (got, expect) = (*counted.lock(), per_s * SECONDS);
         assert!(got.abs_diff(expect) < expect / 20, "{got}, not {expect}");
     };
     let all = Arc::new(RateLimit::new(RATE));

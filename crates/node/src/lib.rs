@@ -100,6 +100,7 @@ pub use access::{gate, reach, refused};
 pub use account::program_versions;
 use account::signing_in;
 pub use account::{called, devices, display_names, name_keys, recovery, returning, safety_words};
+pub use common::too_old;
 use control::socket_folders;
 pub use discovery::{address_book, central, internet, lan, more_centrals, relays};
 use discovery::{central_choice, networks};

@@ -26,9 +26,6 @@ pub(crate) struct Hello {
     /// Whether other members may have work done there.
     #[serde(rename = "shares", skip_serializing_if = "std::ops::Not::not")]
     shares_work: bool,
-    /// The newest of the [`ABILITIES`]. A program without it is refused (`too_old`).
-    #[serde(rename = "member-ops")]
-    pub(crate) takes_member_ops: bool,
     /// The same for all homes on one computer (`computers`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) computer: Option<String>,
@@ -48,7 +45,6 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let hello = Hello {
         label: Some(label.to_owned()),
         shares_work,
-        takes_member_ops: true,
         computer: crate::computers::own_tag().map(str::to_owned),
         version: Some(program_versions::OWN.to_owned()),
     };

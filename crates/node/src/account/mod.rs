@@ -18,7 +18,7 @@ pub mod returning;
 pub mod revoke_ops;
 pub mod safety_words;
 pub(crate) mod signing_in;
-pub mod too_old;
+pub(crate) mod too_old;
 
 use std::path::Path;
 

@@ -9,6 +9,7 @@ pub(crate) mod name_to_show;
 mod own_computers;
 mod quits;
 mod restart;
+pub mod too_old;
 mod whole_home;
 
 use messages::Progress;

@@ -82,7 +82,7 @@ mod tests {
     }
 
     fn run_sql(home: &Home, sql: &str) {
-        rusqlite::Connection::open(home.database()).unwrap().execute_batch(sql).unwrap();
+        rusqlite::Connection::open(home.path().join("calotype.db")).unwrap().execute_batch(sql).unwrap();
     }
 
     /// Fills a home as version 0.1.2 does. Returns the album from which a member was removed.

@@ -2,8 +2,8 @@
 
 use engine::PauseCause;
 use messages::Elsewhere;
-use node::account::too_old::{self, TooOldComputer};
 use node::shut_out::{PausedMember, Recipients, Subject};
+use node::too_old::{self, TooOldComputer};
 
 use super::jobs::album_flag;
 use crate::account::revoking_household::{UnrevokedPerson, people_still_to_revoke};

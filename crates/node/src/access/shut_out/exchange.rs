@@ -17,8 +17,7 @@ use tokio::sync::{mpsc, oneshot};
 use super::Subject;
 use super::proofs::{OPENING, PROOFS_MAX, Proof, Removal, Verdict, decode_proofs, encode_proofs};
 use crate::access::gate::Gate;
-use crate::account::devices::Hello;
-use crate::account::too_old;
+use crate::common::too_old;
 use crate::run::{Input, Node, Snapshot};
 
 /// The linked devices.
@@ -376,14 +375,13 @@ impl net::Policy for GateWithFarewells {
     }
 
     fn refuse_program(&self, certificate: &Certificate, hello: &[u8]) -> Option<String> {
-        let hello = Hello::decode(hello);
-        if !too_old::is_too_old(&hello) {
+        if !too_old::is_too_old(hello) {
             return None;
         }
 
         // If the queue is full, the device's next attempt is noted.
-        let certificate = certificate.clone();
-        let note = move |node: &mut Node| too_old::note_refused(node, certificate, &hello);
+        let (certificate, hello) = (certificate.clone(), hello.to_vec());
+        let note = move |node: &mut Node| node.note_too_old(certificate, &hello);
         let _ = self.peer_inputs.try_send(Input::Closure(Box::new(note)));
 
         Some(too_old::GOODBYE.to_owned())

@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 use net::DialError;
 
 use super::InternetCheck;
-use crate::account::too_old::TooOldComputer;
+use crate::common::too_old::TooOldComputer;
 use crate::firewall::Firewall;
 
 /// What `doctor` has found out.

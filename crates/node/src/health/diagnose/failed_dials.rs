@@ -9,7 +9,7 @@ use messages::Elsewhere;
 use net::DialError;
 
 use super::facts::{Facts, Member};
-use crate::account::too_old;
+use crate::common::too_old;
 
 /// Of the failed dials to a member, the one that says most about the cause.
 pub(super) fn best_dial(dials: &[(SocketAddr, DialError)]) -> Option<&(SocketAddr, DialError)> {

@@ -7,7 +7,7 @@
 use super::Diagnosis;
 use super::facts::{Contact, Facts, Member, MissingAlbum};
 use super::failed_dials::{DialExplanation, best_dial, dial_rank, explain_failed_dial};
-use crate::account::too_old;
+use crate::common::too_old;
 use crate::run::rfc3339;
 
 /// The kinds of refused messages (docs/reference/errors.md) that come from a program of another release.

@@ -354,7 +354,7 @@ fn a_silent_local_network_may_be_forbidden_by_macos() {
 #[test]
 fn a_member_and_a_central_that_are_too_old_are_named_once_each() {
     let dial = (AWAY.parse().unwrap(), DialError::Unwanted("too_old"));
-    let computer = crate::account::too_old::TooOldComputer {
+    let computer = crate::common::too_old::TooOldComputer {
         user: "bob".into(),
         computer: None,
         version: "0.1.2".into(),
