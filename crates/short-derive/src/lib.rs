@@ -9,9 +9,7 @@
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::ext::IdentExt as _;
-use syn::punctuated::Punctuated;
-use syn::token::Comma;
-use syn::{Attribute, Data, DataStruct, DeriveInput, Fields, Ident, LitStr, Meta, Type};
+use syn::{Attribute, Data, DataStruct, DeriveInput, Fields, Ident, LitStr, Type};
 
 /// Implements `serde::Deserialize`.
 #[proc_macro_derive(Deserialize, attributes(serde))]

@@ -38,7 +38,7 @@ fn a_blob_that_both_store_at_once_is_one_file_and_outlives_a_removal() {
     });
     assert!(is_one_file(folder, &hash));
 
-    ann.remove(&hash).unwrap();
+    ann.remove_with(crate::common::PERMIT, &hash).unwrap();
     assert_eq!(fs::read(file_of(folder, "ben", &hash)).unwrap(), bytes);
 }
 
