@@ -20,7 +20,6 @@ use super::workloads::{StoredWorkload, reopen_workload, split_tags, stored_workl
 use crate::error::{self, Result, internal};
 use crate::kinds::{self, Motion, NextStage, PictureResult, PictureTask, frames};
 use crate::state::new_id;
-use crate::worker_list::{self, WorkerInfo};
 
 /// The number of a task's first stage.
 const FIRST_STAGE: i64 = 0;
