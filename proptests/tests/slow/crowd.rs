@@ -1,9 +1,9 @@
 //! Large albums and narrow uplinks: how edits and photos spread, on good days and on bad ones. `SEED` chooses another crowd.
 
 use crdt::fact::{Fact, Image};
+use engine::Activity;
 use engine::limits::{HELPERS_CALLED, LINKS_GOAL, RING_MS};
 use engine::wire::MarkKind;
-use engine::{Activity, Event};
 use proptests::crowd::{Counts, Crowd, Manner};
 use proptests::world::people;
 
