@@ -12,9 +12,13 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use commands::api::{
-    AddClassic, AddUser, Answer, CreateAlbum, EnterAlbum, GetImages, Invite, Join, NameKind, Names, News,
-    RateImage, Reply, Request, RequestLine, SelectFlags, Sort, Sync,
+    AddClassic, AddUser, CreateAlbum, EnterAlbum, GetImages, Images, Invite, InviteCode, Join, NameKind,
+    NameList, Names, News, RateImage, Reply, Request, SelectFlags, Sort, Sync, Watch,
 };
+use commands::control::lines::Event;
+
+#[path = "../tests/world/socket.rs"]
+mod socket;
 
 /// Live adds that are timed.
 const LIVE_ADDS: usize = 300;
@@ -108,16 +112,16 @@ impl World {
     fn live_add(&self) {
         let (alice, _) = self.up("alice", &["--register"]);
         let (bob, _) = self.up("bob", &["--register"]);
-        ask(&alice.control, CreateAlbum { name: "trip".into() }.into());
+        ask(&alice.control, CreateAlbum::new("trip").into());
         ask(&alice.control, AddUser::new("bob").into());
         ask(&bob.control, EnterAlbum::new("trip").into());
         let sync = Sync { timeout_ms: 20_000, ..Sync::default() };
         ask(&bob.control, sync.into());
         let (tell, told) = std::sync::mpsc::channel();
-        let news = send(&bob.control, Request::Watch);
+        let news = socket::send(&bob.control, Watch {}.into());
         std::thread::spawn(move || {
             for answer in news {
-                if let Answer::Notice(notice) = answer
+                if let Ok(Event::Notice(notice)) = answer
                     && let News::ImageAdded { name, .. } = notice.news
                 {
                     let _ = tell.send((name, Instant::now()));
@@ -141,7 +145,7 @@ impl World {
 
     fn large_album(&self) {
         let (carol, _) = self.up("carol", &["--register"]);
-        ask(&carol.control, CreateAlbum { name: "large".into() }.into());
+        ask(&carol.control, CreateAlbum::new("large").into());
         drop(carol);
         let took = self.script_of_adds("carol", ENTRIES);
         let for_3000 = took.mul_f64(3000.0 / ENTRIES as f64);
@@ -149,9 +153,7 @@ impl World {
         let (carol, opened) = self.up("carol", &[]);
         row("album of 10,000 entries: start to ready", ms(opened), "1000 ms");
         let begun = Instant::now();
-        let Reply::Images(images) = ask(&carol.control, GetImages::default().into()) else {
-            panic!("no images")
-        };
+        let images: Images = ask(&carol.control, GetImages::default().into()).take().unwrap();
         assert_eq!(images.images.len(), ENTRIES);
         row("its get-images over the control socket", ms(begun.elapsed()), "-");
         row("its process, resident", format!("{:.0} MB", resident_mb(carol.child.id())), "150 MB");
@@ -164,17 +166,15 @@ impl World {
     fn joining(&self, host: &Peer) {
         let (guest, _) = self.up("guest", &["--register"]);
         let role = "viewer".to_owned();
-        let Reply::Invite(invite) = ask(&host.control, Invite { album: None, role, uses: 1 }.into()) else {
-            panic!("no code")
-        };
+        let invite: InviteCode =
+            ask(&host.control, Invite { album: None, role, uses: 1 }.into()).take().unwrap();
         let begun = Instant::now();
         ask(&guest.control, Join { code: invite.code, host: None, account: None, timeout_ms: 60_000 }.into());
         wait_for(|| {
             let select = SelectFlags { limit: Some(1), ..SelectFlags::default() };
-            match ask(&guest.control, GetImages { select, ..GetImages::default() }.into()) {
-                Reply::Images(it) if it.total == ENTRIES as u64 => Some(()),
-                _ => None,
-            }
+            let list: Images =
+                ask(&guest.control, GetImages { select, ..GetImages::default() }.into()).take().unwrap();
+            (list.total == ENTRIES as u64).then_some(())
         });
         row("joining it by a code: typed to all entries listed", ms(begun.elapsed()), "5000 ms");
     }
@@ -204,7 +204,7 @@ impl World {
     /// What a person who looks for something waits for.
     fn finding(&self) {
         let (dave, _) = self.up("dave", &["--register"]);
-        ask(&dave.control, CreateAlbum { name: "usual".into() }.into());
+        ask(&dave.control, CreateAlbum::new("usual").into());
         drop(dave);
         self.script_of_adds("dave", ENTRIES_USUAL);
         let (dave, _) = self.up("dave", &[]);
@@ -219,14 +219,14 @@ impl World {
         let names = median(|| {
             let begin = "image-".to_owned();
             let request = Names { album: None, kind: NameKind::Image, begin };
-            assert!(matches!(ask(&carol.control, request.into()), Reply::Names(it) if !it.names.is_empty()));
+            assert!(!ask(&carol.control, request.into()).take::<NameList>().unwrap().names.is_empty());
         });
         row("completion among 10,000 names: the node's answer", ms(names), "20 ms");
         drop(carol);
         row("the same at the prompt: Tab to the whole name", ms(self.tab_after("carol")), "20 ms");
 
         let (erin, _) = self.up("erin", &["--register"]);
-        ask(&erin.control, CreateAlbum { name: "most".into() }.into());
+        ask(&erin.control, CreateAlbum::new("most").into());
         drop(erin);
         self.script_of_adds("erin", ENTRIES_MOST);
         let (erin, opened) = self.up("erin", &[]);
@@ -248,11 +248,8 @@ impl World {
                     limit: Some(40),
                     ..SelectFlags::default()
                 };
-                let Reply::Images(page) =
-                    ask(&erin.control, GetImages { select, ..GetImages::default() }.into())
-                else {
-                    panic!("no images")
-                };
+                let page: Images =
+                    ask(&erin.control, GetImages { select, ..GetImages::default() }.into()).take().unwrap();
                 assert_eq!(page.images.len(), 40);
             })
         };
@@ -349,22 +346,8 @@ fn add(control: &Path, name: &str) {
     ask(control, AddClassic { album: None, name: name.into(), hash, size: 1000 }.into());
 }
 
-fn send(control: &Path, request: Request) -> impl Iterator<Item = Answer<Reply>> + use<> {
-    let mut stream = UnixStream::connect(control).unwrap();
-    let line = serde_json::to_string(&RequestLine { request }).unwrap() + "\n";
-    stream.write_all(line.as_bytes()).unwrap();
-    BufReader::new(stream).lines().map_while(Result::ok).map(|line| serde_json::from_str(&line).unwrap())
-}
-
 fn ask(control: &Path, request: Request) -> Reply {
-    for answer in send(control, request) {
-        match answer {
-            Answer::Reply(reply) => return reply,
-            Answer::Failure(failure) => panic!("{failure}"),
-            Answer::Accepted | Answer::Progress(_) | Answer::Notice(_) => {}
-        }
-    }
-    panic!("the node hung up")
+    socket::ask(control, request).expect("the node hung up").unwrap()
 }
 
 fn wait_for<T>(mut look: impl FnMut() -> Option<T>) -> T {

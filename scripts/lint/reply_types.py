@@ -12,7 +12,8 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-REGISTRY = Path("crates/commands/src/registry/mod.rs")
+# Of several types with one name, the page means the one that is nearest to this file.
+COMMANDS = Path("crates/commands/src/lib.rs")
 GOLDENS = Path("crates/commands/src/ui/snapshots/commands__ui__goldens__replies_as_json.snap")
 PAGE_TYPES = Path("crates/page/assets/core/types.js")
 
@@ -38,8 +39,6 @@ STANDARD = {
     "Vec|BTreeSet": "Array<{0}>",
     "BTreeMap": "Record<string, {1}>",
     "Box|Cow": "{0}",
-    # A reply inside another one. A macro writes this enum, and the page does not look into it.
-    "Reply": "unknown",
 }
 
 
@@ -52,10 +51,12 @@ class Definition(NamedTuple):
     generics: str
     body: str
 
-    def nearness(self, user: Path) -> tuple[bool, bool, int, bool]:
-        """Decides between namesakes, as imports are not followed."""
+    def nearness(self, user: Path) -> tuple[bool, bool, bool, int, bool]:
+        """Decides between namesakes. Of an import, only the name of the crate is read."""
+        crate = self.file.parts[self.file.parts.index("src") - 1]
+        is_imported = re.search(rf"^use {crate}::[^;]*\b{self.name}\b", user.read_text("utf-8"), re.MULTILINE) is not None
         shared_path = os.path.commonpath([self.file, user])
-        return self.file == user, self.visibility == "pub ", len(shared_path), self.file.parts[1] in ("messages", "node")
+        return self.file == user, is_imported, self.visibility == "pub ", len(shared_path), crate in ("messages", "node")
 
 
 def serde_of(attributes: str) -> dict[str, str]:
@@ -160,21 +161,20 @@ def main() -> None:
     print("// Written by scripts/lint/reply_types.py.")
     types = Types()
     for name in re.findall(r"\bRust\.(\w+)", PAGE_TYPES.read_text("utf-8")):
-        # This one is put together below, from the keys that the commands declare.
-        if name != "AddedKeys":
-            types.of(name, REGISTRY)
-    listed = REGISTRY.read_text("utf-8").partition("\ncommands! {")[2].partition("\n}")[0]
-    replies = re.findall(r"\w\(([\w<>]+)\)", re.sub(r"typed \S+|//.*", "", listed))
-    # The envelope is never printed: its keys stand beside those of the reply in it.
-    replies.remove("ExtendedReply")
-    key_types = []
-    for file in sorted(Path("crates/commands/src").rglob("*.rs")):
-        for name in re.findall(r"^impl ReplyKeys for (\w+)", file.read_text("utf-8"), re.MULTILINE):
-            key_types.append(types.of(name, file))
-    print(f"export type AddedKeys = {' & '.join(key_types)};")
-    # A key that is added to some replies may have the name of another reply's own key, which keeps its type there.
-    print("type WithKeys<R> = R extends unknown ? R & Omit<AddedKeys, keyof R> : never;")
-    print(f"type Reply = {{schema: 1}} & WithKeys<{' | '.join(types.of(name, REGISTRY) for name in replies)}>;")
+        types.of(name, COMMANDS)
+
+    # A reply is whatever implements `Show`.
+    replies = []
+    for file in sorted(Path("crates").glob("*/src/**/*.rs")):
+        for name in re.findall(r"^impl (?:\w+::)*Show for (\w+)", file.read_text("utf-8"), re.MULTILINE):
+            # The answer to a page may have any keys, so every golden reply would satisfy it.
+            if name != "PageAnswer":
+                replies.append(types.of(name, file))
+
+    # A warning may have the name of a reply's own key, which keeps its type there.
+    warnings = types.of("Warnings", COMMANDS)
+    print(f"type WithWarnings<R> = R extends unknown ? R & Omit<{warnings}, keyof R> : never;")
+    print(f"type Reply = {{schema: 1}} & WithWarnings<{' | '.join(replies)}>;")
     for name, text in re.findall(r"^## (.*?)\n(.*?^\})", GOLDENS.read_text("utf-8"), re.MULTILINE | re.DOTALL):
         print(f"({json.dumps(json.loads(text))}) satisfies Reply; // {name}")
 

@@ -5,7 +5,7 @@
   3. It reaches only people whom somebody chose, and nobody who was removed or revoked before it was added.
   4. What `status` calls safe comes back after that computer is destroyed.
   5. `recover`, `backup`, `export`, `fsck` and `vaults --check` end with 0, and `sync` says "switch off", only if that is true.
-  6. Each command that has an effect by crates/commands/src/registry/effects.toml has worked at least once.
+  6. Each command that states an effect at the head of its file has worked at least once.
 
 CALOTYPE names the program. A seed fixes the draws, but not the timing. A failed one prints its commands. The model is in custody/.
 
@@ -17,6 +17,7 @@ import argparse
 import importlib.util
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -35,13 +36,12 @@ if not all(map(importlib.util.find_spec, ("nacl", "cryptography", "tomllib"))) o
 
 sys.path.append(str(SCRIPTS / "publish"))
 
-import tomllib
 from custody.drawing import STEPS, THEMES
 from custody.play import play
 from custody.things import Disk
 from custody.world import World
 
-EFFECTS = SCRIPTS.parent / "crates/commands/src/registry/effects.toml"
+EFFECTS = re.compile(r"^//! Effects of (.*): (?:adds|moves|ends) ", re.MULTILINE)
 # A seed has disks and a network of its own, and none of its processes outlives it.
 NAMESPACES = ["unshare", "--user", "--map-root-user", "--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child"]
 PICTURE_COUNT = 100
@@ -52,10 +52,9 @@ EVENTS = ("photos from visitors", "photos back from vaults", "photos back from c
 
 
 def commands_with_effects() -> set[str]:
-    tables = tomllib.loads(EFFECTS.read_text())
-    declared = tables["commands"] | tables["requests"]
-    # A text in place of a list names the command that a request is a part of.
-    return {name for name, effects in declared.items() if isinstance(effects, list) and effects}
+    files = (SCRIPTS.parent / "crates").glob("commands*/src/**/*.rs")
+    lists = (names for file in files for names in EFFECTS.findall(file.read_text()))
+    return {name for names in lists for name in re.findall(r"`(.*?)`", names)}
 
 
 def play_inside(arguments: argparse.Namespace) -> None:

@@ -28,9 +28,13 @@ pub use crate::albums::entering::EnteredAlbum;
 pub use crate::albums::succession_texts::{FollowedAlbum, SuccessionKind, SuccessionNote};
 pub use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
 pub use crate::changes::notes::{NamedNote, Notes};
-pub use crate::command::{Access, Result};
+pub use crate::command::{
+    Access, AskBefore, Command, Otherwise, PartlyDone, Question, Reply, ReplyType, Request, Result,
+    SentRequest, Show, WatchedFolder,
+};
 pub use crate::common::holders::Holder;
 pub use crate::copying::CopiedImages;
+pub use crate::editing::versions::upright::Wording;
 pub use crate::entrances::announcements::Publication;
 pub use crate::find::found::{FoundImage, FoundImages};
 pub use crate::find::ranking::Indexed;
@@ -43,7 +47,6 @@ pub use crate::people::membership::{GivenRole, Membership};
 pub use crate::printing::done::DoneMessage;
 pub use crate::printing::json_line::SCHEMA;
 pub use crate::registry::types::*;
-pub use crate::registry::{Reply, Request};
 pub use crate::selection::all_albums::ALL_ALBUMS;
 pub use crate::selection::camera_facts::{Place, PlaceAndCamera};
 pub use crate::selection::image_choice::ImageChoice;

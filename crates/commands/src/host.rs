@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
+use crate::cli::ParsedLine;
 use crate::cli::names::Spelling;
 use crate::cli::properties::album_in_hints;
 use crate::command::AlbumInHints;
+use crate::command::DoorTask;
 use crate::control::{Control, suspended_failure};
-use crate::extension::ParsedLine;
 use crate::missing_home;
 use crate::printing::page::render_reply;
-use crate::registry::DoorTask;
 use crate::settings::{Origin, Settings};
 use crate::system::first_sync::FirstSync;
 use crate::system::lost_changes;
@@ -66,7 +66,7 @@ impl Host {
         let deadline = Instant::now() + LOCK_WAIT;
         loop {
             if let Some(control) = Control::attach(&settings.home.value).await {
-                control.wait_while_suspended(&warning_ui(settings)).await?;
+                wait_while_suspended(&control, &warning_ui(settings)).await?;
                 warn_unused_central_flag(&control, settings).await;
                 return Ok(Host {
                     control,
@@ -166,7 +166,7 @@ impl Host {
         let Some(running) = self.own_node.as_ref().filter(|_| task.needs_first_sync()) else { return };
 
         let is_edit = !matches!(task, DoorTask::Ask(request) if request.only_looks());
-        let is_one_album = task.reads_one_album(line);
+        let is_one_album = task.only_album().is_some();
         let sync = FirstSync { album, is_one_album, is_edit, is_about_album: is_about_album(line) };
         run_first_sync(running, sync, ui).await;
     }
@@ -249,32 +249,42 @@ impl Host {
 
 /// Prints the warning about the user's photos that nobody else is known to have, if there are any.
 pub async fn print_unsent(control: &Control, request: Unsent, ui: &Ui) {
-    if let Ok(reply) = control.reading_keys().ask_at_once(request.into()).await {
+    if let Ok(reply) = control.ask_at_once(request.into()).await {
         ui.print_message(&render_reply(&reply, ui.err, None).notes);
     }
 }
 
-impl Control {
-    /// Waits until the node's process runs, if it is suspended. After a moment it says so. If a person is there it fails instead,
-    /// since they may need this very terminal to type `fg`.
-    pub async fn wait_while_suspended(&self, ui: &Ui) -> Result<()> {
-        let Some(process_id) = self.suspended_process().await else { return Ok(()) };
-        let continued = || async {
-            while platform::process::is_suspended(process_id) {
-                tokio::time::sleep(SUSPENDED_CHECK_INTERVAL).await;
-            }
-        };
-        if tokio::time::timeout(SUSPENDED_GRACE, continued()).await.is_ok() {
-            return Ok(());
+/// Waits until the node's process runs, if it is suspended. After a moment it says so. If a person is there it fails instead,
+/// since they may need this very terminal to type `fg`.
+pub async fn wait_while_suspended(control: &Control, ui: &Ui) -> Result<()> {
+    let Some(process_id) = control.suspended_process().await else { return Ok(()) };
+    let continued = || async {
+        while platform::process::is_suspended(process_id) {
+            tokio::time::sleep(SUSPENDED_CHECK_INTERVAL).await;
         }
+    };
+    if tokio::time::timeout(SUSPENDED_GRACE, continued()).await.is_ok() {
+        return Ok(());
+    }
 
-        let failure = suspended_failure(process_id);
-        if ui.has_person {
-            return Err(failure);
-        }
-        ui.print_message(&format!("waiting, because {}: {}\n", failure.message, failure.hint));
-        continued().await;
-        Ok(())
+    let failure = suspended_failure(process_id);
+    if ui.has_person {
+        return Err(failure);
+    }
+    ui.print_message(&format!("waiting, because {}: {}\n", failure.message, failure.hint));
+    continued().await;
+    Ok(())
+}
+
+/// Fails if the node is another version than this program, which would refuse every request. Any other failure is left to the
+/// next request.
+pub async fn refuse_other_version(control: &Control) -> Result<()> {
+    /// A node that hangs must not hold up `service status`.
+    const ANSWER_WAIT: Duration = Duration::from_secs(3);
+
+    match tokio::time::timeout(ANSWER_WAIT, control.get(Prompt::default())).await {
+        Ok(Err(failure)) if failure.cause() == Some(&messages::Cause::OtherVersion) => Err(failure),
+        _ => Ok(()),
     }
 }
 
@@ -303,8 +313,7 @@ async fn start_node_for(
 
     let mut start = std::pin::pin!(async {
         let running =
-            crate::registry::start_for(settings.node_config(lock_wait), settings.start_choices(), need)
-                .await?;
+            crate::registry::start(settings.node_config(lock_wait), settings.start_choices(), need).await?;
         running.use_router(settings.router());
         running.handle().vaults.use_settings(settings.for_vaults());
         Ok(running)
@@ -324,7 +333,7 @@ async fn start_node_for(
 }
 
 fn is_about_album(line: &ParsedLine) -> bool {
-    album_in_hints(line.command()) != AlbumInHints::Never
+    album_in_hints(&line.command) != AlbumInHints::Never
 }
 
 async fn run_first_sync(running: &RunningNode, sync: FirstSync, ui: &Ui) {
@@ -335,7 +344,7 @@ async fn run_first_sync(running: &RunningNode, sync: FirstSync, ui: &Ui) {
 }
 
 fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {
-    if let Ok(crate::api::Reply::Synced(report)) = synced {
+    if let Ok(report) = synced.and_then(crate::api::Reply::take::<crate::api::SyncReport>) {
         ui.print_message(&report.stale_links_note());
         for vault in report.vaults.iter().filter(|vault| vault.error.is_some()) {
             ui.print_message(&format!("not all is in the vault {}\n", crate::vaults::state_line(vault)));
@@ -361,7 +370,7 @@ pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
 async fn warn_unused_central_flag(control: &Control, settings: &Settings) {
     let named = settings.central.value.as_deref().unwrap_or(node::account::EMBEDDED);
     if matches!(settings.central.origin, Origin::Flag(_))
-        && let Ok(PromptFacts { central_name: Some(used), .. }) = control.get(Prompt {}).await
+        && let Ok(PromptFacts { central_name: Some(used), .. }) = control.get(Prompt::default()).await
         && used != named
     {
         let line = format!(

@@ -55,7 +55,6 @@ mod dates;
 mod editing;
 pub mod edits;
 mod entrances;
-pub mod extension;
 mod find;
 mod guests;
 mod history;
@@ -95,27 +94,25 @@ mod web;
 pub use account::RECOVERY_WORDS_HEADING;
 pub use arguments::paths;
 pub use cli::{aliases, bare, command_line, completions, man, names, usage};
+pub use common::persons_report::PersonsReport;
 pub use editing::apply;
 pub use editing::filter::merging::{DueMerge, due_merges};
+pub use editing::nobody::NobodyFound;
 pub use images::export_tree::keeping::keep_export_folder;
 pub use images::turning::turned;
 pub use system::notices::start_notifier;
 pub use system::{central, demo, fsck, up};
 pub use viewing::show::load_recipe;
 pub use web::gallery;
-pub use {
-    changes::overruled::OverruledKeys, common::persons_report::PersonsReport, common::safety::CautionKeys,
-    editing::nobody::NobodyFound, system::offline::OfflineKey, system::other_version::OtherVersion,
-};
 
 pub use arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};
 pub use arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
-pub use cli::parse::{parse_interactive_line, parse_line_with_flags, parse_shell_with_flags};
+pub use cli::parse::parse_interactive_line;
 pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 pub use cli::properties::{commands_asking_for_password, commands_taking_images};
-pub use cli::{Cli, PromptCommand, PromptLine, ShellCommand};
-pub use registry::door_task::Newcomer;
-pub use registry::{CommonCommand, DoorTask, LocalAnswer, PasswordCommand, start};
+pub use cli::{Cli, ParsedLine, PromptCommand, PromptLine, ShellCommand};
+pub use command::{DoorTask, LinkWish, PasswordCommand, WatchedFolder};
+pub use registry::{CommonCommand, carry_out, read_request, requests, start};
 pub use terminal::did_you_mean;
 
 /// Checks the name of a new account; returns it in normal form.

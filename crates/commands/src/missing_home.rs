@@ -10,7 +10,7 @@ use std::path::Path;
 use tempfile::TempDir;
 
 use crate::api::{Code, Failure, Result};
-use crate::registry::DoorTask;
+use crate::command::DoorTask;
 use crate::settings::Settings;
 
 /// Whether nothing is at this path, or only an empty folder, as a mount point is.
@@ -31,7 +31,7 @@ pub(crate) fn cannot_be_made(home: &Path) -> bool {
 pub(crate) fn may_make_home(task: &DoorTask) -> bool {
     match task {
         // It brings an account.
-        DoorTask::Join(_) => true,
+        DoorTask::Join { .. } => true,
         // These keep running like `up`, and an account may be brought meanwhile.
         DoorTask::Watch | DoorTask::Repeat { .. } | DoorTask::Gallery(_) => true,
         DoorTask::Ask(request) => request.may_make_home() && !request.only_looks(),

@@ -27,18 +27,19 @@ pub(crate) use crate::arguments::check;
 pub use crate::arguments::context::Context;
 pub use crate::arguments::paths;
 pub(crate) use crate::arguments::slots::{Thing, arguments_are};
-pub use crate::command::{Access, Command, Result, Show};
+pub use crate::command::{
+    Access, Command, DoorTask, Otherwise, PartlyDone, PasswordCommand, Question, Reply, Request, Result,
+    Show, Typed, Warnings,
+};
 pub(crate) use crate::command::{
-    AlbumInHints, TypedFile, completes_names_in, deletes_by_names_in, needs_one_album, selects_by,
+    AlbumInHints, TypedFile, asks_as_typed, asks_in_album, changes_album, completes_names_in,
+    deletes_by_names_in, needs_one_album, reply_forms, selects_by,
 };
 pub use crate::edits::{CommandId, Edit, album_here, edit_failure, stored_command, wait_until_stored};
 pub(crate) use crate::edits::{edit_by, plan_edit, write_edit_by};
-pub use crate::extension::{AddedKeys, ParsedLine, ReplyKeys};
-pub(crate) use crate::extension::{TakesFlags, arguments_of, takes_flags};
-pub use crate::printing::done::reply_done;
+pub use crate::printing::done::{DoneMessage, reply_done};
 pub use crate::printing::page::{Page, page_with_next};
 pub use crate::printing::widths::*;
-pub use crate::registry::{DoorTask, PasswordCommand, Reply, Request};
 pub(crate) use crate::reveals::{Reveals, SharedAlbum, UncoveredPhoto};
 pub use crate::rights;
 pub(crate) use crate::selection::short_names::TypedNames;

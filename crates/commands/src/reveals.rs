@@ -10,7 +10,7 @@ use crate::command::Result;
 pub enum Reveals<R> {
     Nothing,
     /// It can show what a crop or a `hide` has left out of a photo. The function finds the photos of which it would
-    /// (`system/uncovers.rs`).
+    /// (`outsiders/uncovering.rs`).
     CutParts(fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>),
     /// It lets others see an album, and so also what phones send there later. The function says which album, or `None` if these
     /// arguments share nothing new (`phones/feeders.rs`). They also see what only other albums hide of its photos.

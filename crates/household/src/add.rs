@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use commands::api::{
-    AddUser, AlbumEntry, Albums, Code, EnterAlbum, Failure, GetMetadata, Metadata, PassOnVaults, Register,
-    Request, Result, SelectFlags, SetName,
+    AddUser, AlbumEntry, Code, EnterAlbum, Failure, GetMetadata, Metadata, PassOnVaults, Register, Result,
+    SelectFlags, SetName,
 };
 use commands::control::Control;
 use commands::host::run_blocking;
@@ -85,7 +85,7 @@ async fn find_albums(first: &Control, labels: &[String]) -> Result<Vec<AlbumEntr
         ids.push(album.album_id);
     }
 
-    let mut albums = first.get::<Albums>(Request::List).await?.albums;
+    let mut albums = first.get(commands::api::List::default()).await?.albums;
     albums.retain(|album| ids.contains(&album.album_id));
     if let Some(album) = albums.iter().find(|album| !matches!(album.role.as_str(), "owner" | "curator")) {
         let message = format!("you are {} of {}, and cannot let people in", album.role, album.name);

@@ -1,8 +1,7 @@
 //! Has the people's homes running for the time of one command that covers them, such as `backup`.
 
 use commands::DoorTask;
-use commands::api::Request;
-use commands::extension::ParsedLine;
+use commands::api::{AddLibrary, Backup, Doctor, ExportTree, MergeBackup, RemoveVault, RevokeDevice, Status};
 use commands::settings::Settings;
 
 use crate::process::PersonsNode;
@@ -17,12 +16,6 @@ impl Gathering {
     /// names it.
     pub async fn for_task(task: &DoorTask, settings: &Settings) -> Self {
         if covers_household(task) { Self::of_all(settings).await } else { Gathering::default() }
-    }
-
-    /// The same for a task whose flags decide whether it covers the household. `line` is what the user has typed for it.
-    pub async fn for_line(task: &DoorTask, line: &ParsedLine, settings: &Settings) -> Self {
-        let is_export = matches!(task, DoorTask::Ask(request) if request.exports_all_albums(line));
-        if is_export { Self::of_all(settings).await } else { Self::for_task(task, settings).await }
     }
 
     async fn of_all(settings: &Settings) -> Self {
@@ -57,19 +50,12 @@ impl Gathering {
 }
 
 fn covers_household(task: &DoorTask) -> bool {
-    let (DoorTask::Ask(request)
-    | DoorTask::Confirm { request, .. }
-    | DoorTask::CutOff { request, .. }
-    | DoorTask::AddVault { request, .. }) = task
-    else {
-        return false;
-    };
+    let (DoorTask::Ask(request) | DoorTask::AddVault { request, .. }) = task else { return false };
 
-    match request {
-        Request::Backup(_) | Request::MergeBackup(_) => true,
-        Request::AddLibrary(_) | Request::RevokeDevice(_) => true,
-        Request::Status | Request::Doctor => true,
-        Request::RemoveVault(remove) => remove.all_albums,
-        _ => false,
-    }
+    let copies_all = request.is::<Backup>() || request.is::<MergeBackup>() || request.is::<ExportTree>();
+    let changes_all = request.is::<AddLibrary>()
+        || request.is::<RevokeDevice>()
+        || request.get::<RemoveVault>().is_some_and(|remove| remove.all_albums);
+
+    copies_all || changes_all || request.is::<Status>() || request.is::<Doctor>()
 }

@@ -3,9 +3,7 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use commands::api::{
-    ConnectionList, Connections, HouseholdList, HouseholdPerson, LibraryHealth, PromptFacts, Request, Result,
-};
+use commands::api::{ConnectionList, Connections, HouseholdList, HouseholdPerson, LibraryHealth, Result};
 use commands::control::Control;
 use commands::host::run_blocking;
 use commands::settings::Settings;
@@ -21,7 +19,7 @@ pub async fn list(settings: &Settings, first: &Control, is_running: bool) -> Res
     let homes = people_of(&household)?;
 
     let mut owner = HouseholdPerson {
-        name: first.get::<PromptFacts>(Request::Prompt).await?.user.unwrap_or_default(),
+        name: first.get(commands::api::Prompt::default()).await?.user.unwrap_or_default(),
         home: household.first_home().display().to_string(),
         is_first: true,
         running: is_running,
@@ -51,9 +49,10 @@ pub async fn list(settings: &Settings, first: &Control, is_running: bool) -> Res
 
 async fn ask_state(control: &Control, person: &mut HouseholdPerson) -> Result<LibraryHealth> {
     let connections: ConnectionList = control.get(Connections::default()).await?;
-    let reply = control.reading_keys().ask_at_once(Request::Health).await?;
+    let health = control.get(commands::api::Health {}).await?;
 
-    person.note_reply(connections, reply)
+    person.note_state(connections, &health);
+    Ok(health)
 }
 
 /// A home that fails gets a warning, so that the others are still listed.

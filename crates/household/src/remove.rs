@@ -16,11 +16,11 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use commands::api::{
-    AccountWords, Albums, Backup, Browsers, ClearHome, Code, Connections, Failure, GetMetadata, HomeContents,
-    Metadata, Progress, Publications, RecoveryWords, RemovedPerson, Reply, Request, Result, SelectFlags,
-    SetAsideFolder, Sync, TakeOverHome, TakenOver,
+    Backup, Browsers, ClearHome, Code, Connections, Failure, GetMetadata, HomeContents, Progress,
+    Publications, RecoveryWords, RemovedPerson, Result, SelectFlags, SetAsideFolder, Sync, TakeOverHome,
+    TakenOver,
 };
-use commands::backup::BackupReport;
+use commands::backup::MadeBackup;
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::GalleryFolder;
@@ -65,13 +65,12 @@ impl Removal {
             Failure::new(failure.code, message, hint)
         })?;
 
-        let albums = node.control.get::<Albums>(Request::List).await?.albums;
+        let albums = node.control.get(commands::api::List::default()).await?.albums;
         for album in albums.into_iter().filter(|album| album.here) {
             // In a private album, the wait for another member's copy would only run out.
             let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
             let about = GetMetadata { album: Some(album.album_id.clone()), select: no_images };
-            let is_private =
-                node.control.get::<Metadata>(about).await.is_ok_and(|about| about.members.len() == 1);
+            let is_private = node.control.get(about).await.is_ok_and(|about| about.members.len() == 1);
 
             let sync = Sync {
                 album: Some(album.album_id),
@@ -121,7 +120,7 @@ impl Removal {
 
         let cleared = control.ask(ClearHome { is_confirmed: true }.into(), &mut progress).await;
         // Also after a failure: the node fetches nothing more until it is started again.
-        let _ = control.ask_at_once(Request::Shutdown).await;
+        let _ = control.ask_at_once(commands::api::Shutdown {}.into()).await;
         self.node.leave().await;
         cleared?;
 
@@ -164,7 +163,7 @@ impl Removal {
     async fn unkept_words(&self) -> Result<Option<String>> {
         let Some(password) = FirstPassword::of(&self.person.path).read() else { return Ok(None) };
 
-        match self.node.control.get::<AccountWords>(RecoveryWords { password }).await {
+        match self.node.control.get(RecoveryWords { password }).await {
             Ok(words) => Ok(Some(words.recovery_words)),
             Err(failure) if failure.code == Code::Auth => Ok(None),
             Err(failure) => Err(failure),
@@ -174,15 +173,18 @@ impl Removal {
     async fn back_up(&self, folder: &Path, progress: &mut impl FnMut(&Progress)) -> Result<()> {
         // The settings are the first home's, so the backup is given a file that does not exist.
         let settings = self.person.path.join("config.toml");
-        let request = Backup { dir: folder.to_owned(), settings, verify: false };
+        let request = Backup { dir: folder.to_owned(), settings, verify: false, moving_out: true };
 
         // It may lack originals, but only those that come from other computers anyway.
-        match self.node.control.ask(request.for_moving_out(), progress).await?.without_keys() {
-            Reply::BackedUp(BackupReport { stopped: false, .. }) => Ok(()),
-            _ => {
-                Err(Failure::new(Code::Partial, "the backup was not finished", "give the same command again"))
-            }
+        let reply = self.node.control.ask(request.into(), progress).await?;
+        if reply.take::<MadeBackup>()?.report.stopped {
+            return Err(Failure::new(
+                Code::Partial,
+                "the backup was not finished",
+                "give the same command again",
+            ));
         }
+        Ok(())
     }
 }
 

@@ -14,6 +14,8 @@ pub enum Cause {
     EndedBeforeRequest,
     /// The node ended after it took the request. How much of it was done is not known.
     EndedBeforeReply,
+    /// The node is another version of calotype than the door. Nothing was done.
+    OtherVersion,
     /// A person has cut all syncing.
     Offline,
     /// A password is needed, and nobody can be asked for it.
@@ -56,8 +58,8 @@ mod tests {
     use crate::{Answer, Code, Reason};
 
     fn across_socket(failure: &Failure) -> Failure {
-        let line = serde_json::to_string(&Answer::<()>::Failure(failure.clone())).unwrap();
-        let Answer::<()>::Failure(received) = serde_json::from_str(&line).unwrap() else {
+        let line = serde_json::to_string(&<Answer>::Failure(failure.clone())).unwrap();
+        let Answer::Failure(received) = serde_json::from_str::<Answer>(&line).unwrap() else {
             panic!("{line}")
         };
         received

@@ -1,5 +1,8 @@
 //! The failure of a request, in words and as one of a few codes.
 
+use std::any::Any;
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Cause, Reason};
@@ -52,8 +55,11 @@ pub struct Failure {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_ms: Option<u64>,
     /// The reply for the part that was done, for example of a batch, or of a sync that ran out of time.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reply: Option<Box<serde_json::Value>>,
+    #[serde(skip)]
+    pub reply: Option<Attachment>,
+    /// A question whose answer would let the request go on.
+    #[serde(skip)]
+    pub question: Option<Attachment>,
     /// For scripts and the gallery. This and `cause` are boxed, to keep every `Result` small.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<Box<Reason>>,
@@ -67,7 +73,16 @@ impl Failure {
         let Hint { text: hint, suggests_name } = hint.into();
         let cause = suggests_name.then(|| Box::new(Cause::SimilarName));
 
-        Self { code, message: message.into(), hint, retry_after_ms: None, reply: None, reason: None, cause }
+        Self {
+            code,
+            message: message.into(),
+            hint,
+            retry_after_ms: None,
+            reply: None,
+            question: None,
+            reason: None,
+            cause,
+        }
     }
 
     /// A request was cut short because the node is ending.
@@ -105,6 +120,28 @@ impl Failure {
     }
 }
 
+/// A value that a failure carries, of a type that only the crates of commands know.
+#[derive(Debug, Clone)]
+pub struct Attachment(Arc<dyn Any + Send + Sync>);
+
+impl Attachment {
+    pub fn new(value: impl Any + Send + Sync) -> Self {
+        Attachment(Arc::new(value))
+    }
+
+    /// The value, if it is of this type.
+    pub fn get<T: Any>(&self) -> Option<&T> {
+        self.0.downcast_ref()
+    }
+}
+
+/// An attachment equals only its own clones.
+impl PartialEq for Attachment {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
 /// The hint of a new failure. Any text is one.
 #[derive(Debug)]
 pub struct Hint {
@@ -128,7 +165,7 @@ mod tests {
         let failure = Failure::new(Code::Partial, "", "").because(Reason::EmptyFile);
         assert_eq!(failure.reason(), Some(&Reason::EmptyFile));
 
-        let partial = Failure { reply: Some(Box::default()), ..failure };
+        let partial = Failure { reply: Some(Attachment::new(())), ..failure };
         assert_eq!(partial.reason(), None);
     }
 }

@@ -1,8 +1,8 @@
 //! The messages between the node (the running peer) and the programs that ask it, such as the prompt and the gallery.
 //!
 //! They talk over the control socket, a local socket of the node, with one JSON object on each line. A program sends a
-//! [`RequestLine`]. The node sends [`Answer`]s: `Accepted`, any number of `Progress`, and then a `Reply` or a `Failure`. `--json`
-//! prints the same JSON. The types of requests and replies are in the crate `commands`, so they are type parameters here.
+//! [`RequestLine`], and the node sends [`Answer`]s. Both are of the same version, so these lines may change in every release. The
+//! types of requests and replies are in the crates of commands, so they are type parameters here.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
@@ -32,23 +32,33 @@ impl std::fmt::Debug for Secret {
     }
 }
 
+/// The version of calotype, which all our crates share.
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+
 /// One line on the control socket, sent to the node.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RequestLine<Request> {
-    pub request: Request,
+    /// The door's [`VERSION`]. A node of another one refuses the line, since it would ignore the flags that it does not know.
+    pub version: String,
+    /// This key must not be called `request`. Nodes up to 0.1.3 check no version, and would carry that out.
+    pub call: Request,
 }
 
 /// One line on the control socket, sent by the node. A reply or a failure ends the request. The request `watch` gets a
 /// stream of notices.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Answer<Reply> {
+pub enum Answer<ReplyHead = (), Question = ()> {
     /// The request was read, and is being carried out. If a node ends before it sends this, it has done nothing of the
     /// request.
-    #[serde(rename = "taken")]
     Accepted,
     Progress(Progress),
-    Reply(Reply),
+    /// The next line has the reply's own keys, as `--json` prints them.
+    Reply(ReplyHead),
+    /// As `Reply`, for the part that was done. The failure follows.
+    PartialReply(ReplyHead),
+    /// The failure for those who cannot be asked follows.
+    Question(Question),
     Failure(#[serde(with = "cause")] Failure),
     Notice(Notice),
 }

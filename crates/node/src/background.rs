@@ -1,5 +1,5 @@
 //! The background tasks of the features that are built on the node. Each feature has its own, and the program hands the list of all
-//! to [`crate::start_for`].
+//! to [`crate::start`].
 
 use futures_util::future::BoxFuture;
 use tokio::task::{JoinHandle, JoinSet};

@@ -128,7 +128,7 @@ pub use albums::entering::{keep_album, note_seen};
 pub use background::BackgroundTask;
 pub use code::invite_words::normalize_code;
 pub use common::ProgressSender;
-pub use common::{RESTART_ADVICE, other_version_hint};
+pub use common::RESTART_ADVICE;
 pub use config::{CentralChoice, Config, StartChoices, strategy_name};
 pub use control::{Requests, Sockets};
 pub use fsck::check;
@@ -137,8 +137,7 @@ pub use signing_in::{SignedOut, begin_account, confirm_account, forget_account, 
 pub use socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };
-pub use startup::{RunningNode, start, start_with};
-pub use startup::{prepare_home, start_for};
+pub use startup::{RunningNode, prepare_home, start};
 pub use strip_gps::StripGps;
 
 /// The port by which a program lets the system choose a free one.

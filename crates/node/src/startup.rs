@@ -1,6 +1,6 @@
 //! Starts a node in this process, and ends it.
 //!
-//! [`start_with`] opens the *home* (the folder with the account, the database and the images), builds the node, and starts its
+//! [`start`] opens the *home* (the folder with the account, the database and the images), builds the node, and starts its
 //! loop and its background tasks. It returns a [`RunningNode`], which holds these tasks until [`RunningNode::stop`] ends them
 //! in order. The type `R` says which requests the node's control socket takes.
 
@@ -43,20 +43,11 @@ const LAST_REQUESTS_TIMEOUT: Duration = Duration::from_secs(2);
 /// [`RunningNode::stop`] promises.
 const NODE_END_TIMEOUT: Duration = Duration::from_millis(2500);
 
-/// Opens the home and starts the node; returns once it can serve.
+/// Opens the home and starts the node, with the background tasks of the features; returns once it can serve. With `need`, the
+/// other albums may be loaded only when something asks for them.
 /// Fails: `usage` (the home is a file), `busy` (another node, with its pid), `denied` (not this user's home), `disk_full`,
 /// `damaged`. A central that cannot be reached is no failure, since a node works without one.
-pub async fn start<R: Requests>(config: Config) -> Result<RunningNode, Failure> {
-    start_with::<R>(config, StartChoices::default()).await
-}
-
-/// As [`start`], with what the user chose for this start.
-pub async fn start_with<R: Requests>(config: Config, choices: StartChoices) -> Result<RunningNode, Failure> {
-    start_for::<R>(config, choices, None, Vec::new()).await
-}
-
-/// As [`start_with`], with the background tasks of the features. With `need`, the other albums may be loaded only when something asks for them.
-pub async fn start_for<R: Requests>(
+pub async fn start<R: Requests>(
     config: Config,
     choices: StartChoices,
     need: Option<OneAlbum>,
@@ -69,8 +60,16 @@ pub async fn start_for<R: Requests>(
     boxed_start(config, choices, need, tasks, serve).await
 }
 
+impl Handle {
+    /// Starts the node of another home, which takes the same requests as this one. It gets no background tasks of features.
+    pub async fn start_another(&self, config: Config, choices: StartChoices) -> Result<RunningNode, Failure> {
+        let serve = self.serve.expect("the start gives it to the handle that commands get");
+        boxed_start(config, choices, None, Vec::new(), serve).await
+    }
+}
+
 /// Starts the task that serves the control socket.
-type Serve = fn(Sockets, control::NewListeners, Handle, TaskTracker) -> JoinHandle<()>;
+pub(crate) type Serve = fn(Sockets, control::NewListeners, Handle, TaskTracker) -> JoinHandle<()>;
 
 /// Without a type parameter and behind a box, the node's tasks are compiled in this crate, and not again in each that starts one.
 #[inline(never)]
@@ -123,6 +122,7 @@ async fn start_node(
     node.sockets = sockets.clone();
     node.open_albums(need.as_ref())?;
     let stored_op_counts = node.engine.albums().map(|album| (album.id(), album.received())).collect();
+    node.handle.serve = Some(serve);
     let handle = node.handle.clone();
     let signs_in = node.account.as_ref().is_some_and(|account| account.confirmed) && !is_logged_out;
 

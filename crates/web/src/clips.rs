@@ -61,7 +61,7 @@ impl Clips {
         let has_recipe = recipe.is_some();
         // The node (the running peer) says where the image's file is.
         let request = PictureOf { album: Some(album.to_owned()), hash: hash.to_owned(), whole: true, recipe };
-        let shown: ShownImage = node.ask(request.into()).await.ok()?.try_into().ok()?;
+        let shown: ShownImage = node.ask(request).await.ok()?;
         // The clip itself is not here, only its preview, which is a still picture.
         if shown.image.preview {
             return None;

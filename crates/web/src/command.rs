@@ -7,22 +7,22 @@ use axum::extract::State;
 use serde::Deserialize;
 
 use super::away::only_at_home;
-use super::changes::read_json;
 use super::in_album::InAlbum;
+use super::json_body::read_json;
 use super::progress::{Reporter, answer_with_progress};
-use super::responses::{Answer, json_response};
+use super::responses::{Answer, failure_response};
 use super::{Gallery, GalleryState};
-use commands::api::{PageCommand, PageFields, PageImage, PageUploads, Reply, Result, page_answer};
+use commands::api::{PageAnswer, PageCommand, PageFields, PageImage, PageUploads, Result};
 use commands::sharing::Browser;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct SentCommand {
-    pub command: String,
-    pub fields: Option<PageFields>,
-    pub images: Option<Vec<PageImage>>,
+struct SentCommand {
+    command: String,
+    fields: Option<PageFields>,
+    images: Option<Vec<PageImage>>,
     /// Files that were sent to `api/upload` before, by their numbers.
-    pub uploads: Option<Vec<u64>>,
+    uploads: Option<Vec<u64>>,
 }
 
 pub async fn handle_command(
@@ -35,24 +35,24 @@ pub async fn handle_command(
     let permit = gallery.change_permits.clone().acquire_owned().await;
     let sent: SentCommand = match read_json(body).await {
         Ok(sent) => sent,
-        Err(failure) => return json_response(Err(failure)),
+        Err(failure) => return failure_response(failure),
     };
     let album = album.ok().map(|InAlbum(id)| id);
     let work = |reporter: Reporter| async move {
         let _permit = permit;
         sent.run(&gallery, &browser, album, &reporter).await
     };
-    answer_with_progress(work, page_answer).await
+    answer_with_progress(work).await
 }
 
 impl SentCommand {
-    pub(super) async fn run(
+    async fn run(
         self,
         gallery: &Gallery,
         browser: &Browser,
         album: Option<String>,
         reporter: &Reporter,
-    ) -> Result<Reply> {
+    ) -> Result<PageAnswer> {
         let SentCommand { command, fields, images, uploads } = self;
         if browser.is_away && !PageCommand::works_away(&command) {
             return Err(only_at_home());
@@ -62,15 +62,15 @@ impl SentCommand {
         let uploads = files
             .as_ref()
             .map(|files| PageUploads { paths: files.iter().map(|file| file.path.clone()).collect() });
+        let sender = browser.access();
         let command = PageCommand {
             album,
             command,
             fields: fields.unwrap_or_default(),
             images,
             uploads,
-            is_local: false,
+            sender: sender.into(),
         };
-        let sender = browser.access();
-        reporter.ask(&gallery.node.for_sender(sender), command.sent_by(sender)).await
+        reporter.ask(&gallery.node.for_sender(sender), command).await
     }
 }

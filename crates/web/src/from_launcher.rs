@@ -11,8 +11,8 @@ use std::time::Duration;
 use crate::entrances::Server;
 use crate::node_connection::NodeConnection;
 use crate::pairing::{NewLink, make_link, write_forwarding_page};
+use commands::LinkWish;
 use commands::api::{Code, Failure, Result};
-use commands::gallery::LinkWish;
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::{GalleryFolder, Holder};
@@ -43,7 +43,7 @@ pub async fn open_from_launcher(settings: &Settings, ui: &Ui, mut stop_signal: S
 async fn show_and_serve(node: &Arc<NodeConnection>) -> Result<()> {
     let settings = node.settings();
     let folder = GalleryFolder::of_home(&settings.home.value);
-    let wish = LinkWish { phone: false, ..LinkWish::for_phone(settings) };
+    let wish = LinkWish { phone: false, ..commands::gallery::Gallery::wish_for_phone(settings) };
     let link = run_blocking(move || make_link(&wish, None, Holder::Other)).await??;
     let address = link.port.entrance.address;
 

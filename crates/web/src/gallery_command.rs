@@ -10,9 +10,10 @@ use crate::entrances::{Records, Server};
 use crate::limits::SCAN_WAIT;
 use crate::node_connection::NodeConnection;
 use crate::pairing::{NewLink, make_link, show_link};
-use commands::api::{GetMetadata, Metadata, Reply, Request, Result, SelectFlags};
+use commands::LinkWish;
+use commands::api::{GetMetadata, Metadata, Result, SelectFlags};
 use commands::control::Control;
-use commands::gallery::{Gallery, LinkWish};
+use commands::gallery::Gallery;
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::{GalleryFolder, Holder};
@@ -88,7 +89,7 @@ async fn serve(
 
 /// `/gallery`: prints a link, which a long-running process of the home serves. The inner result is that of printing.
 pub async fn print_link(wish: LinkWish, control: &Control, ui: &Ui) -> Result<std::io::Result<()>> {
-    let album = control.ask_at_once(album_request(&wish)).await;
+    let album = control.get(album_request(&wish)).await;
     let (link, album) = link_to_album(&wish, album, Holder::Other).await?;
     let (folder, address) = (GalleryFolder::of_home(&wish.home), link.port.entrance.address);
     if !run_blocking(move || folder.wait_until_served(address)).await? {
@@ -97,14 +98,18 @@ pub async fn print_link(wish: LinkWish, control: &Control, ui: &Ui) -> Result<st
     Ok(show_link(&link, &wish, album, ui))
 }
 
-fn album_request(wish: &LinkWish) -> Request {
+fn album_request(wish: &LinkWish) -> GetMetadata {
     let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-    GetMetadata { album: wish.album.clone(), select: no_images }.into()
+    GetMetadata { album: wish.album.clone(), select: no_images }
 }
 
 /// Makes the link. Also returns the album's name, which is empty if none was named and none is entered.
-async fn link_to_album(wish: &LinkWish, album: Result<Reply>, holder: Holder) -> Result<(NewLink, String)> {
-    let (id, name) = match album.and_then(Metadata::try_from) {
+async fn link_to_album(
+    wish: &LinkWish,
+    album: Result<Metadata>,
+    holder: Holder,
+) -> Result<(NewLink, String)> {
+    let (id, name) = match album {
         Ok(metadata) => (Some(metadata.album_id), metadata.album),
         Err(_) if wish.album.is_none() => (None, String::new()),
         Err(failure) => return Err(failure),

@@ -7,7 +7,7 @@ use axum::extract::{FromRequestParts, Request};
 use axum::http::request::Parts;
 
 use super::Gallery;
-use super::responses::{Answer, json_response};
+use super::responses::{Answer, failure_response};
 use commands::api::{ALL_ALBUMS, Code, Failure};
 use crdt::id::AlbumId;
 
@@ -21,7 +21,7 @@ impl FromRequestParts<Arc<Gallery>> for InAlbum {
     async fn from_request_parts(parts: &mut Parts, _gallery: &Arc<Gallery>) -> Result<Self, Answer> {
         let album = parts.extensions.get().cloned();
         let no_album = || Failure::new(Code::NotFound, "no album is chosen", "open one under Albums");
-        album.ok_or_else(|| json_response(Err(no_album())))
+        album.ok_or_else(|| failure_response(no_album()))
     }
 }
 

@@ -31,7 +31,6 @@ pub use page::published as published_page;
 pub use people_at_home::{first_code, persons_code};
 
 mod away;
-mod changes;
 mod clips;
 mod command;
 mod computer;
@@ -45,6 +44,7 @@ mod gallery_command;
 mod guard;
 mod guests;
 mod in_album;
+mod json_body;
 mod limits;
 mod news;
 mod node_connection;

@@ -14,7 +14,7 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::limits::NEWS_QUEUE_MAX;
-use super::responses::{Answer, json_response};
+use super::responses::{Answer, failure_response};
 use super::{Gallery, GalleryState};
 use commands::api::{Code, Failure, Result};
 use commands::control::NewsStream;
@@ -28,7 +28,7 @@ const NODE_RETRY: Duration = Duration::from_secs(1);
 pub async fn stream_news(State(gallery): GalleryState) -> Answer {
     let Ok(permit) = gallery.news_permits.clone().try_acquire_owned() else {
         let why = "the gallery is open in too many windows";
-        return json_response(Err(Failure::new(Code::Busy, why, "close some of them")));
+        return failure_response(Failure::new(Code::Busy, why, "close some of them"));
     };
     let (event_sender, events) = mpsc::channel(NEWS_QUEUE_MAX);
     platform::tasks::spawn(async move {

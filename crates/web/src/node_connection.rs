@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
 
-use commands::api::{Access, Code, Failure, PageCommand, Progress, Reply, Request, Result};
+use commands::api::{Access, Code, Command, Failure, Progress, Reply, Request, Result};
 use commands::control::{Control, was_ending};
 use commands::host::Host;
 use commands::settings::Settings;
@@ -18,8 +18,6 @@ pub struct NodeConnection {
     shared: Arc<Shared>,
     /// Who asks. Requests that need more are refused.
     sender: Access,
-    /// Whether replies may come with added keys.
-    reads_keys: bool,
 }
 
 struct Shared {
@@ -55,17 +53,12 @@ impl NodeConnection {
             replacement: Mutex::new(()),
             node_changed: Notify::new(),
         };
-        NodeConnection { shared: Arc::new(shared), sender: Access::Terminal, reads_keys: false }
+        NodeConnection { shared: Arc::new(shared), sender: Access::Terminal }
     }
 
     /// The same connection, for the requests of another sender.
     pub fn for_sender(&self, sender: Access) -> Self {
-        NodeConnection { shared: self.shared.clone(), sender, reads_keys: false }
-    }
-
-    /// The same connection, for a caller that passes the reply on to the page with its added keys.
-    pub(crate) fn reading_keys(&self) -> Self {
-        NodeConnection { reads_keys: true, ..self.for_sender(self.sender) }
+        NodeConnection { shared: self.shared.clone(), sender }
     }
 
     pub fn settings(&self) -> &Settings {
@@ -73,14 +66,17 @@ impl NodeConnection {
     }
 
     pub fn control(&self) -> Control {
-        let control = self.shared.control.read();
-        if self.reads_keys { control.reading_keys() } else { control.clone() }
+        self.shared.control.read().clone()
     }
 
     /// Sends a request that the node answers at once. If the node has ended, the request goes to its successor.
     ///
     /// Fails with the node's failure, or like [`Host::open`] if there is no node.
-    pub async fn ask(&self, request: Request) -> Result<Reply> {
+    pub async fn ask<C: Command>(&self, command: C) -> Result<C::Reply> {
+        self.ask_any(command.into()).await?.take()
+    }
+
+    async fn ask_any(&self, request: Request) -> Result<Reply> {
         self.sender.require(request.access())?;
         let answer = self.control().ask_at_once(request.clone()).await;
         let is_lost = matches!(&answer, Err(failure) if failure.code == Code::Unreachable);
@@ -94,40 +90,28 @@ impl NodeConnection {
     /// If the node was ending and had not begun the request, it goes to the next node.
     ///
     /// Fails like [`NodeConnection::ask`].
-    pub async fn ask_with_progress(
+    pub async fn ask_with_progress<C: Command>(
+        &self,
+        command: C,
+        stop: &CancellationToken,
+        progress: impl FnMut(&Progress),
+    ) -> Result<C::Reply> {
+        self.ask_any_with_progress(command.into(), stop, progress).await?.take()
+    }
+
+    async fn ask_any_with_progress(
         &self,
         request: Request,
         stop: &CancellationToken,
         mut progress: impl FnMut(&Progress),
     ) -> Result<Reply> {
         self.sender.require(request.access())?;
-        let answer = self.ask_once(request.clone(), stop, &mut progress).await;
+        let answer = self.control().ask_until(request.clone(), stop, &mut progress).await;
         let is_lost = matches!(&answer, Err(failure) if was_ending(failure));
         if is_lost && self.replace_lost_node().await? {
-            return self.ask_once(request, stop, progress).await;
+            return self.control().ask_until(request, stop, progress).await;
         }
         answer
-    }
-
-    /// The answer to a page's command has those added keys that a page may get.
-    async fn ask_once(
-        &self,
-        request: Request,
-        stop: &CancellationToken,
-        progress: impl FnMut(&Progress),
-    ) -> Result<Reply> {
-        let page_command = match &request {
-            Request::PageCommand(page) => Some(page.command.clone()),
-            Request::VisitorCommand(visitor) => Some(visitor.0.command.clone()),
-            _ => None,
-        };
-        let control = if page_command.is_some() { self.control().reading_keys() } else { self.control() };
-
-        let answer: Result<Reply> = control.ask_until(request, stop, progress).await;
-        match page_command {
-            Some(command) => PageCommand::withhold_keys(&command, answer),
-            None => answer,
-        }
     }
 
     /// Looks for a new node if the old one does not answer. Returns whether there is a new one, and fails if there is none at all.

@@ -18,14 +18,13 @@ use household::{AddedPerson, FirstPassword, Removal};
 use node::household::{Household, PersonsHome};
 use serde::{Deserialize, Serialize};
 
-use crate::changes::read_json;
 use crate::computer::Chosen;
+use crate::json_body::read_json;
 use crate::pairing::make_link;
 use crate::progress::{Reporter, answer_with_progress};
 use crate::responses::{Answer, json_response, or_failure, response};
 use crate::{Gallery, GalleryState};
-use commands::api::{Access, Code, Failure, PersonsCode, RecoveryWords, Reply, Result};
-use commands::gallery::LinkWish;
+use commands::api::{Access, Code, Failure, PersonsCode, RecoveryWords, Result};
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::{Browser, GalleryFolder, Holder, lan_address};
@@ -65,7 +64,7 @@ impl PersonAtHome {
 /// Makes the code that pairs a person's phone. Their earlier codes end, unless they were used.
 pub async fn persons_code(settings: &Settings, person: PersonsHome) -> Result<PersonsCode> {
     let first_home = settings.home.value.clone();
-    let mut wish = LinkWish::for_phone(settings);
+    let mut wish = commands::gallery::Gallery::wish_for_phone(settings);
     wish.home.clone_from(&person.path);
     wish.phone = lan_address(wish.lan).is_ok();
 
@@ -141,7 +140,7 @@ async fn list_people(State(gallery): GalleryState, Extension(browser): Extension
         let is_running = true;
         household::list(gallery.node.settings(), &gallery.node.control(), is_running).await
     };
-    json_response(Box::pin(answer).await.map(Reply::Household))
+    json_response(Box::pin(answer).await)
 }
 
 async fn add_person(
@@ -157,7 +156,7 @@ async fn add_person(
         let added = household::add(settings, &gallery.node.control(), &name, &albums).await?;
         first_code(settings, added).await
     };
-    json_response(Box::pin(answer).await.map(Reply::PersonsCode))
+    json_response(Box::pin(answer).await)
 }
 
 async fn make_code(
@@ -172,7 +171,7 @@ async fn make_code(
         let settings = gallery.node.settings();
         persons_code(settings, household::find(settings, &name)?).await
     };
-    json_response(Box::pin(answer).await.map(Reply::PersonsCode))
+    json_response(Box::pin(answer).await)
 }
 
 #[derive(Deserialize)]
@@ -195,10 +194,9 @@ async fn remove_person(
         let backup = to.map(|chosen| chosen.path()).transpose()?;
 
         let removal = Removal::begin(gallery.node.settings(), &name).await?;
-        let removed = removal.finish(backup, |progress| reporter.report(progress)).await?;
-        Ok(Reply::PersonRemoved(removed))
+        removal.finish(backup, |progress| reporter.report(progress)).await
     };
-    answer_with_progress(work, Reply::json).await
+    answer_with_progress(work).await
 }
 
 /// The first password of this home, for a browser that may use it.
@@ -218,7 +216,7 @@ fn first_password(gallery: &Gallery, browser: &Browser) -> Result<commands::api:
 async fn show_words(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
     let answer = async {
         let password = first_password(&gallery, &browser)?;
-        gallery.node.for_sender(Access::Local).ask(RecoveryWords { password }.into()).await
+        gallery.node.for_sender(Access::Local).ask(RecoveryWords { password }).await
     };
     json_response(Box::pin(answer).await)
 }

@@ -20,9 +20,9 @@ use serde::Deserialize;
 use super::in_album::InAlbum;
 use super::limits::{FILTERED_SIDE_MIN, PICTURE_SIDE_MAX};
 use super::pictures::{Jpeg, Size};
-use super::responses::{Answer, json_response, or_failure, refuse_query, response, set_header};
+use super::responses::{Answer, failure_response, or_failure, refuse_query, response, set_header};
 use super::{Gallery, GalleryState};
-use commands::api::{Code, Failure, Result, StageRows, StageStrip, StoredFile};
+use commands::api::{Code, Failure, Result, StageRows, StoredFile};
 
 /// Is part of each ETag. Raise it when the same image gives a better picture than before, so that browsers do not keep the old one.
 const PICTURES_EDITION: u32 = 2;
@@ -77,13 +77,13 @@ pub async fn send_stage_rows(
     Path((hash, first)): Path<(String, u32)>,
 ) -> Answer {
     let request = StageRows { album: Some(album), hash, first };
-    let strip = gallery.node.ask(request.into()).await.and_then(StageStrip::try_from);
+    let strip = gallery.node.ask(request).await;
     match strip.map(|strip| strip.bytes()) {
         Ok(Some(jpeg)) => response("image/jpeg", Body::from(jpeg)),
         Ok(None) => {
-            json_response(Err(Failure::new(Code::Internal, "the rows are no picture", "please report this")))
+            failure_response(Failure::new(Code::Internal, "the rows are no picture", "please report this"))
         }
-        Err(failure) => json_response(Err(failure)),
+        Err(failure) => failure_response(failure),
     }
 }
 

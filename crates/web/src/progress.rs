@@ -13,8 +13,8 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::node_connection::NodeConnection;
-use super::responses::{Answer, json_response, json_text, response};
-use commands::api::{Code, Failure, Progress, Reply, Request, Result};
+use super::responses::{Answer, failure_line, failure_response, line_response, reply_line, response};
+use commands::api::{Code, Command, Detail, Failure, Progress, Reply, ReplyType, Result};
 use commands::ui::json;
 
 /// How many lines of progress are kept for a browser that reads slowly.
@@ -37,9 +37,9 @@ impl Reporter {
     }
 
     /// Asks the node. If the browser goes away, the node stops as it does after Ctrl-C, and what is done by then stays.
-    pub async fn ask(&self, node: &NodeConnection, request: Request) -> Result<Reply> {
+    pub async fn ask<C: Command>(&self, node: &NodeConnection, command: C) -> Result<C::Reply> {
         let stop = CancellationToken::new();
-        let work = node.ask_with_progress(request, &stop, |progress| self.report(progress));
+        let work = node.ask_with_progress(command, &stop, |progress| self.report(progress));
         tokio::pin!(work);
         tokio::select! {
             answer = &mut work => answer,
@@ -51,15 +51,15 @@ impl Reporter {
     }
 }
 
-/// Starts `work`, and responds with its progress and its answer. `write` makes a line of JSON of the reply.
-pub async fn answer_with_progress<F>(work: impl FnOnce(Reporter) -> F, write: fn(&Reply) -> String) -> Answer
+/// Starts `work`, and responds with its progress and its answer.
+pub async fn answer_with_progress<F, R: ReplyType>(work: impl FnOnce(Reporter) -> F) -> Answer
 where
-    F: Future<Output = Result<Reply>> + Send + 'static,
+    F: Future<Output = Result<R>> + Send + 'static,
 {
     let (part_sender, mut parts) = mpsc::channel(PROGRESS_QUEUE_MAX);
     let work = Box::pin(work(Reporter(part_sender.clone())));
     platform::tasks::spawn(async move {
-        let answer = work.await.map(|reply| write(&reply));
+        let answer = work.await.and_then(|reply| reply_line(Reply::new(reply), Detail::Basic));
         let _ = part_sender.send(ResponsePart::Answer(Box::new(answer))).await;
     });
     match parts.recv().await {
@@ -67,11 +67,8 @@ where
             let lines = ResponseLines { first_line: Some(first_line), parts };
             response("application/x-ndjson", Body::from_stream(lines))
         }
-        Some(ResponsePart::Answer(answer)) => match *answer {
-            Ok(line) => response("application/json", Body::from(line)),
-            Err(failure) => json_response(Err(failure)),
-        },
-        None => json_response(Err(Failure::new(Code::Internal, "it was not done", "please report this"))),
+        Some(ResponsePart::Answer(answer)) => line_response(*answer),
+        None => failure_response(Failure::new(Code::Internal, "it was not done", "please report this")),
     }
 }
 
@@ -94,7 +91,7 @@ impl futures_core::Stream for ResponseLines {
             Some(Ok(match part? {
                 ResponsePart::Progress(line) => line,
                 ResponsePart::Answer(answer) => {
-                    answer.unwrap_or_else(|failure| json_text(&Err(failure))).into()
+                    answer.unwrap_or_else(|failure| failure_line(&failure)).into()
                 }
             }))
         })

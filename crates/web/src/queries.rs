@@ -1,6 +1,6 @@
 //! The `GET api/…` handlers of the gallery's web server, by which the page reads the album. They change nothing.
 //!
-//! A handler turns its HTTP request into a request to the node (the running peer), and returns the reply in the same JSON that
+//! A handler turns its HTTP request into a request to the node (the running peer), and returns the reply in the form that
 //! `--json` prints. `routes.rs` has their addresses.
 
 use std::collections::BTreeSet;
@@ -15,11 +15,13 @@ use super::GalleryState;
 use super::in_album::InAlbum;
 use super::limits::PAGE_IMAGES_MAX;
 use super::people_at_home::PersonAtHome;
-use super::responses::{Answer, json_response, refuse_query, response};
-use commands::LocalAnswer;
+use super::responses::{
+    Answer, detailed_response, failure_response, json_response, line_response, refuse_query, response,
+};
 use commands::api::{
-    Access, AlbumCards, Details, FilterChoice, FilterList, GetImages, Members, MyStanding, Reply, Request,
-    SelectFlags, Sort, Stage, StageAct, StageKeys, StageState, Standing, SuccessionNotes, Trash,
+    Access, AlbumCards, Detail, Details, FilterChoice, FilterList, GetImages, HomeAlbums, Members,
+    MyStanding, Reply, SelectFlags, Sort, Stage, StageAct, Standing, Status, Successions, Trash, Wording,
+    keys_for_browser,
 };
 use commands::sharing::Browser;
 use commands::ui::json;
@@ -70,7 +72,7 @@ pub async fn list_images(
         ..SelectFlags::default()
     };
     let album = Some(album);
-    json_response(gallery.node.ask(GetImages { album, select, ..GetImages::default() }.into()).await)
+    json_response(gallery.node.ask(GetImages { album, select, ..GetImages::default() }).await)
 }
 
 pub async fn show_image(
@@ -79,20 +81,20 @@ pub async fn show_image(
     Path(hash): Path<String>,
 ) -> Answer {
     let album = Some(album);
-    json_response(gallery.node.ask(Details { album, hash, without_names: false, guest: None }.into()).await)
+    json_response(gallery.node.ask(Details { album, hash, guest: None }).await)
 }
 
 pub async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     let album = Some(album);
-    json_response(gallery.node.ask(Members { album }.into()).await)
+    json_response(gallery.node.ask(Members { album }).await)
 }
 
 pub async fn show_status(State(gallery): GalleryState) -> Answer {
-    json_response(gallery.node.ask(Request::Status).await)
+    json_response(gallery.node.ask(Status { album: None }).await)
 }
 
 pub async fn list_successions(State(gallery): GalleryState) -> Answer {
-    json_response(gallery.node.ask(Request::Successions).await)
+    json_response(gallery.node.ask(Successions {}).await)
 }
 
 /// Who is logged in, their albums, and what the page needs before it has opened one.
@@ -118,7 +120,7 @@ pub async fn show_home(
         /// The names of the program's commands. The page leaves advice out that names one of them.
         commands: BTreeSet<&'a str>,
     }
-    match gallery.node.ask(Request::HomeAlbums).await.and_then(AlbumCards::try_from) {
+    match gallery.node.ask(HomeAlbums {}).await {
         Ok(cards) => {
             // The user may have quit it since.
             let start_album = start_album.ok().map(|InAlbum(id)| id);
@@ -148,7 +150,7 @@ pub async fn show_home(
             };
             response("application/json", Body::from(json::to_line(&answer)))
         }
-        Err(failure) => json_response(Err(failure)),
+        Err(failure) => failure_response(failure),
     }
 }
 
@@ -168,41 +170,35 @@ pub async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum
         followed: Option<String>,
     }
 
-    // An older node does not know this request.
-    let successions = gallery.node.ask(Request::Successions).await.and_then(SuccessionNotes::try_from);
+    let successions = gallery.node.ask(Successions {}).await;
     let followed = successions.ok().and_then(|mut known| known.followed.remove(&album));
 
-    let standing = gallery.node.ask(Standing { album: Some(album) }.into()).await;
-    match standing.and_then(MyStanding::try_from) {
+    let standing = gallery.node.ask(Standing { album: Some(album) }).await;
+    match standing {
         Ok(standing) => {
             let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
             let answer = StandingAnswer { standing, word, largest, followed };
             response("application/json", Body::from(json::to_line(&answer)))
         }
-        Err(failure) => json_response(Err(failure)),
+        Err(failure) => failure_response(failure),
     }
 }
 
 /// The state of the album's stage, where members vote on filters for a picture, and this machine's time. The deadlines of votes
 /// are in this machine's time, which may differ from a phone's clock.
 pub async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
-    #[derive(Serialize)]
-    struct StageAnswer {
-        #[serde(flatten)]
-        stage: Box<StageState>,
-        #[serde(flatten)]
-        keys: StageKeys,
-        now: String,
-    }
-    let request = Stage { album: Some(album), act: StageAct::Look };
-    let read = |reply: Reply| Ok((reply.keys()?, reply.try_into()?));
-    match gallery.node.reading_keys().ask(request.into()).await.and_then(read) {
-        Ok((keys, stage)) => {
-            let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
-            response("application/json", Body::from(json::to_line(&StageAnswer { stage, keys, now })))
-        }
-        Err(failure) => json_response(Err(failure)),
-    }
+    let answer = async {
+        let stage = gallery
+            .node
+            .ask(Stage { album: Some(album), act: StageAct::Look, wording: Wording::Typed })
+            .await?;
+        let mut keys = keys_for_browser(&Reply::new(stage), Detail::Full)?;
+
+        let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
+        keys.insert("now".to_owned(), now.into());
+        Ok(json::to_line(&keys))
+    };
+    line_response(answer.await)
 }
 
 /// The query of `api/trash`.
@@ -221,10 +217,11 @@ pub async fn list_trash(
     let Ok(Query(TrashQuery { offset })) = query else {
         return refuse_query("offset is a number");
     };
-    let trash = Trash { album: Some(album), limit: Some(PAGE_IMAGES_DEFAULT), offset };
-    json_response(gallery.node.reading_keys().ask(trash.into()).await)
+    let trash =
+        Trash { album: Some(album), limit: Some(PAGE_IMAGES_DEFAULT), offset, counts_earlier_edits: false };
+    detailed_response(gallery.node.ask(trash).await, Detail::Full)
 }
 
 pub async fn list_filters() -> Answer {
-    response("application/json", Body::from(json::local_answer(&LocalAnswer::Filters(FilterList::all()))))
+    response("application/json", Body::from(json::to_line(&FilterList::all())))
 }

@@ -7,7 +7,7 @@ use filters::vocabulary::{self, PhotoSize};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::responses::{Answer, json_response, refuse_query, response};
+use super::responses::{Answer, failure_response, refuse_query, response};
 
 /// `GET api/recipe-words`. The labels are English, and the page translates them.
 pub async fn list_words() -> Answer {
@@ -54,6 +54,6 @@ pub async fn read_typed_recipe(query: Result<Query<RecipeQuery>, QueryRejection>
 
     match commands::apply::recipe_for_editor(&text, PhotoSize::new(width, height).turned(turn)) {
         Ok(recipe) => response("application/json", Body::from(json!({ "recipe": recipe }).to_string())),
-        Err(failure) => json_response(Err(failure)),
+        Err(failure) => failure_response(failure),
     }
 }

@@ -1,10 +1,14 @@
-//! Builds the HTTP responses of the gallery's web server. Replies and failures are the same JSON that `--json` prints in the shell.
+//! Builds the HTTP responses of the gallery's web server. Replies and failures have the form that `--json` prints, but a
+//! reply has only the keys that `keys_for_browser` allows.
 
 use axum::body::Body;
 use axum::http::header::{self, HeaderValue};
 use axum::http::{Response, StatusCode};
+use serde_json::{Map, Value};
 
-use commands::api::{Code, Failure, Reply, Result};
+use commands::api::{
+    Code, Detail, Failure, PageAnswer, PartlyDone as _, Reply, ReplyType, Result, keys_for_browser,
+};
 use commands::names::Spelling;
 use commands::ui::json;
 
@@ -20,16 +24,31 @@ pub fn response(content_type: &'static str, body: Body) -> Answer {
     answer
 }
 
-/// A reply or a failure as a response, with the HTTP status that fits it.
-pub fn json_response(answer: Result<Reply>) -> Answer {
-    let mut response = response("application/json", Body::from(json_text(&answer)));
-    *response.status_mut() = answer.map_or_else(|failure| status_of(failure.code), |_| StatusCode::OK);
+/// A failure, or the basic keys of a reply, as a response with the HTTP status that fits it.
+pub fn json_response(answer: Result<impl ReplyType>) -> Answer {
+    detailed_response(answer, Detail::Basic)
+}
+
+/// As [`json_response`], for a route whose browsers may know more.
+pub fn detailed_response(answer: Result<impl ReplyType>, detail: Detail) -> Answer {
+    line_response(answer.and_then(|reply| reply_line(Reply::new(reply), detail)))
+}
+
+/// The response for a line of JSON that [`reply_line`] has written.
+pub fn line_response(line: Result<String>) -> Answer {
+    or_failure(line.map(|line| response("application/json", Body::from(line))))
+}
+
+/// The response for a failure, with the HTTP status that fits it.
+pub fn failure_response(failure: Failure) -> Answer {
+    let mut response = response("application/json", Body::from(failure_line(&failure)));
+    *response.status_mut() = status_of(failure.code);
     response
 }
 
 /// The response of a handler that may fail.
 pub fn or_failure(answer: Result<Answer>) -> Answer {
-    answer.unwrap_or_else(|failure| json_response(Err(failure)))
+    answer.unwrap_or_else(failure_response)
 }
 
 /// Sets a header. Its text must be printable ASCII.
@@ -37,11 +56,22 @@ pub fn set_header(answer: &mut Answer, name: header::HeaderName, text: &str) {
     answer.headers_mut().extend(HeaderValue::from_str(text).map(|value| (name, value)));
 }
 
-/// The answer as `--json` prints it.
-pub fn json_text(answer: &Result<Reply>) -> String {
-    match answer {
-        Ok(reply) => reply.json(),
-        Err(failure) => json::failure(failure, Spelling::Shell),
+/// What a browser gets of a reply, as a line of JSON.
+pub fn reply_line(reply: Reply, detail: Detail) -> Result<String> {
+    Ok(json::to_line(&keys_of(reply, detail)?))
+}
+
+/// A failure as a line of JSON, with what a browser gets of the reply about the part that was done.
+pub fn failure_line(failure: &Failure) -> String {
+    let done = failure.any_reply().and_then(|reply| keys_of(reply.clone(), Detail::Basic).ok());
+    json::with_failure(json::to_line(&done.unwrap_or_default()), failure, Spelling::Shell)
+}
+
+fn keys_of(reply: Reply, detail: Detail) -> Result<Map<String, Value>> {
+    match PageAnswer::from_reply(reply) {
+        // The node has chosen these keys, since it knows the command and its sender.
+        Ok(PageAnswer(keys)) => Ok(keys),
+        Err(reply) => keys_for_browser(&reply, detail),
     }
 }
 
@@ -59,5 +89,5 @@ fn status_of(code: Code) -> StatusCode {
 
 /// The response to a request whose query (the part after `?`) is wrong.
 pub fn refuse_query(why: &str) -> Answer {
-    json_response(Err(Failure::new(Code::Usage, why, QUERY_HINT)))
+    failure_response(Failure::new(Code::Usage, why, QUERY_HINT))
 }

@@ -13,10 +13,8 @@ use super::away::Works::{Anywhere, AtHome};
 use super::away::{PageRoutes, only_at_home};
 use super::dated_picture::with_date;
 use super::page_files::page_file;
-use super::responses::{Answer, json_response};
-use super::{
-    Gallery, GalleryState, changes, downloads, films, news, pairing, picture_routes, queries, uploads,
-};
+use super::responses::{Answer, failure_response};
+use super::{Gallery, GalleryState, downloads, films, news, pairing, picture_routes, queries, uploads};
 use super::{command, computer, timeline};
 use commands::api::{Code, Failure};
 
@@ -54,7 +52,6 @@ fn table(gallery: &Gallery) -> PageRoutes {
         .route(&path("api/filters"), Anywhere, get(queries::list_filters))
         .route(&path("api/recipe-words"), Anywhere, get(super::recipe_words::list_words))
         .route(&path("api/recipe"), Anywhere, get(super::recipe_words::read_typed_recipe))
-        .route(&path("api/act"), AtHome, post(changes::handle_change))
         .route(&path("api/upload"), Anywhere, post(uploads::upload))
         .route(&path("api/download"), Anywhere, post(downloads::prepare))
         .route(&path("download/{number}"), Anywhere, get(downloads::fetch))
@@ -77,12 +74,12 @@ fn table(gallery: &Gallery) -> PageRoutes {
 async fn send_page_file(State(gallery): GalleryState, request: HttpRequest) -> Answer {
     find_page_file(&gallery, &request).unwrap_or_else(|| {
         let why = "there is no such page";
-        json_response(Err(Failure::new(Code::NotFound, why, "the gallery begins at its own address")))
+        failure_response(Failure::new(Code::NotFound, why, "the gallery begins at its own address"))
     })
 }
 
 async fn send_page_file_away(State(gallery): GalleryState, request: HttpRequest) -> Answer {
-    find_page_file(&gallery, &request).unwrap_or_else(|| json_response(Err(only_at_home())))
+    find_page_file(&gallery, &request).unwrap_or_else(|| failure_response(only_at_home()))
 }
 
 fn find_page_file(gallery: &Gallery, request: &HttpRequest) -> Option<Answer> {

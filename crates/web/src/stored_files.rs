@@ -18,7 +18,7 @@ const READ_TRIES: usize = 3;
 pub async fn find(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
     let request =
         FindFiles { album: Some(album.to_owned()), hashes: vec![hash.to_owned()], like: Vec::new() };
-    let StoredFiles { mut files } = node.ask(request.into()).await?.try_into()?;
+    let StoredFiles { mut files } = node.ask(request).await?;
     files.pop().ok_or_else(not_in_album)
 }
 
@@ -77,7 +77,7 @@ impl<'a> RangeReader<'a> {
         for _ in 0..READ_TRIES {
             let request =
                 ReadRange { album: Some(self.album.to_owned()), hash: self.hash.to_owned(), offset, len };
-            let checked: CheckedRange = self.node.ask(request.into()).await?.try_into()?;
+            let checked: CheckedRange = self.node.ask(request).await?;
             let read = move || {
                 let mut bytes = vec![0; checked.len as usize];
                 platform::disk::read_exact_at(&File::open(checked.path).ok()?, &mut bytes, offset).ok()?;

@@ -9,9 +9,9 @@ use serde::Deserialize;
 
 use super::in_album::InAlbum;
 use super::limits::PAGE_TILES_MAX;
-use super::responses::{Answer, json_response, refuse_query};
+use super::responses::{Answer, detailed_response, json_response, refuse_query};
 use super::{Gallery, GalleryState};
-use commands::api::{Months, Tiles, TilesFrom, TimelineView};
+use commands::api::{Detail, Months, Tiles, TilesFrom, TimelineView};
 use commands::sharing::Guest;
 
 /// Number of tiles in an answer if the request does not say how many.
@@ -46,7 +46,7 @@ pub async fn count_months(
     InAlbum(album): InAlbum,
     ViewQuery(view): ViewQuery,
 ) -> Answer {
-    json_response(gallery.node.ask(Months { album: Some(album), view }.into()).await)
+    json_response(gallery.node.ask(Months { album: Some(album), view }).await)
 }
 
 pub async fn list_tiles(
@@ -83,13 +83,7 @@ async fn send_tiles(
     from: TilesFrom,
     limit: usize,
 ) -> Answer {
-    let is_guest = view.guest.is_some();
-    let request = Tiles { album: Some(album), view, from, limit }.into();
-
-    // The added keys tell members which tiles are their favourites.
-    json_response(if is_guest {
-        gallery.node.ask(request).await
-    } else {
-        gallery.node.reading_keys().ask(request).await
-    })
+    // The details tell members which tiles are their favourites.
+    let detail = if view.guest.is_some() { Detail::Basic } else { Detail::Full };
+    detailed_response(gallery.node.ask(Tiles { album: Some(album), view, from, limit }).await, detail)
 }

@@ -21,11 +21,13 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
 use commands::api::{
-    AddClassic, AddUser, Answer, CreateAlbum, EnterAlbum, Net, News, Reply, Request, RequestLine, Sync,
-    Traffic,
+    AddClassic, AddUser, CreateAlbum, EnterAlbum, Net, News, Reply, Request, Sync, Traffic, Watch,
 };
+use commands::control::lines::Event;
 
 mod chart;
+#[path = "../../tests/world/socket.rs"]
+mod socket;
 
 /// Images in an album, unless told otherwise.
 const SIZES: [usize; 5] = [10, 30, 100, 300, 1_000];
@@ -145,7 +147,7 @@ fn measure(binary: &Path, peers: usize, strategy: &'static str, size: usize) -> 
     let names: Vec<String> = (0..peers).map(|number| format!("peer{number}")).collect();
     let all: Vec<Peer> = names.iter().map(|name| Peer::up(binary, dir.path(), name, strategy)).collect();
     let (author, others) = all.split_first().unwrap();
-    author.ask(CreateAlbum { name: "trip".into() }.into());
+    author.ask(CreateAlbum::new("trip").into());
     for (other, name) in others.iter().zip(&names[1..]) {
         author.ask(AddUser::new(name).into());
         other.ask(EnterAlbum::new("trip").into());
@@ -262,38 +264,21 @@ impl Peer {
         Peer { child, control: json["control"].as_str().unwrap().into() }
     }
 
-    fn send(&self, request: Request) -> impl Iterator<Item = Answer<Reply>> + use<> {
-        let mut stream = UnixStream::connect(&self.control).unwrap();
-        let line = serde_json::to_string(&RequestLine { request }).unwrap() + "\n";
-        stream.write_all(line.as_bytes()).unwrap();
-        BufReader::new(stream).lines().map_while(Result::ok).map(|line| serde_json::from_str(&line).unwrap())
-    }
-
     fn ask(&self, request: Request) -> Reply {
-        for answer in self.send(request) {
-            match answer {
-                Answer::Reply(reply) => return reply,
-                Answer::Failure(failure) => panic!("{failure}"),
-                Answer::Accepted | Answer::Progress(_) | Answer::Notice(_) => {}
-            }
-        }
-        panic!("the node hung up")
+        socket::ask(&self.control, request).expect("the node hung up").unwrap()
     }
 
     fn net(&self, reset: bool) -> Traffic {
-        match self.ask(Net { reset }.into()) {
-            Reply::Net(net) => net,
-            other => panic!("{other:?}"),
-        }
+        self.ask(Net { reset }.into()).take().unwrap()
     }
 
     /// When each image comes from now on.
     fn watch(&self) -> Receiver<Instant> {
         let (tell, told) = channel();
-        let news = self.send(Request::Watch);
+        let news = socket::send(&self.control, Watch {}.into());
         std::thread::spawn(move || {
             for answer in news {
-                let Answer::Notice(notice) = answer else { continue };
+                let Ok(Event::Notice(notice)) = answer else { continue };
                 if let News::ImageAdded { .. } = notice.news {
                     let _ = tell.send(Instant::now());
                 }

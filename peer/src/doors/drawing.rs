@@ -63,12 +63,10 @@ pub async fn preview(
 
 /// Asks the terminal how it draws. Returns the request for the photo itself, if the terminal can show more than a preview.
 fn with_detail(request: &Request, ui: &Ui) -> Option<Request> {
-    match request {
-        Request::Picture(picture) if picture::ask_terminal(ui) && !picture.whole => {
-            Some(Picture { detailed: true, ..picture.clone() }.into())
-        }
-        _ => None,
-    }
+    let picture = request.get::<Picture>()?;
+    let has_more_detail = picture::ask_terminal(ui) && !picture.whole;
+
+    has_more_detail.then(|| Picture { detailed: true, ..picture.clone() }.into())
 }
 
 pub fn is_undecodable(failure: &Failure) -> bool {
@@ -82,7 +80,7 @@ async fn draw(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<String> {
-    let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.try_into()?;
+    let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.take()?;
     picture::draw(&shown, width, ui, &Decoder::own()).await
 }
 
@@ -93,7 +91,7 @@ async fn filter(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> ReportWithDrawing<Reply> {
-    let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.try_into()?;
+    let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.take()?;
     let recipe = shown.recipe.as_deref().unwrap_or_default();
     let recipe = load_recipe(recipe, &shown.album, &Decoder::own(), |file| control.get(file)).await?;
 

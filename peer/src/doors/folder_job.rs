@@ -74,7 +74,7 @@ impl<'a> FolderJob<'a> {
     }
 
     async fn send(&self, news: JobNews) {
-        // An older node does not know this request. If the node has ended, the work itself notices that.
+        // If the node has ended, the work itself notices that.
         let _ = self.control.ask_at_once(ReportJob { job: self.job.clone(), news }.into()).await;
     }
 }

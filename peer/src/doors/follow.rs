@@ -63,7 +63,7 @@ async fn follow(
                 wait_for_node(control, ui).await;
                 continue;
             }
-            reply => reply?.try_into()?,
+            reply => reply?.take()?,
         };
         let Some(followed) = report.follow.clone() else { break };
         let seconds_max = if report.missing.is_empty() { IDLE_SECONDS } else { IDLE_SECONDS_WHILE_MISSING };
@@ -71,13 +71,13 @@ async fn follow(
         let changes = report.written + report.sidecars + followed.cleared.changes();
         job.report(health_after(&report), round.is_first || changes > 0).await;
         if round.is_first {
-            ui.print_reply(&Reply::Exported(report))?;
+            ui.print_reply(&Reply::new(report))?;
             ui.print_remark("the folder follows the album until you press Ctrl-C");
             ui.print_remark("its files are as they are stored, so they may show what an edit crops or hides");
         } else if changes > 0 || !followed.cleared.kept.is_empty() || troubles != told {
             // A person has read that note.
             report.turned = if ui.json { report.turned } else { 0 };
-            ui.print_reply(&Reply::Exported(report))?;
+            ui.print_reply(&Reply::new(report))?;
         }
         told = troubles;
         // The album may be renamed, or another become the current one.

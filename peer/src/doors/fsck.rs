@@ -10,9 +10,9 @@ use tokio_util::sync::CancellationToken;
 use super::perform::ask_with_progress;
 use super::{Invocation, block_on, exit_code_of_output, run_blocking};
 use commands::PersonsReport;
-use commands::api::{Code, Failure, HomeReport, Progress, Reply, Request, Result};
+use commands::api::{Code, Failure, Progress, Reply, Result};
 use commands::control::Control;
-use commands::fsck::CheckKeys;
+use commands::fsck::{CheckHome, CheckedHome};
 use commands::ui::{Meter, Ui};
 use node::missing;
 
@@ -22,16 +22,16 @@ const LOCK_WAIT: Duration = Duration::from_secs(5);
 pub fn run(invocation: &Invocation) -> Result<u8> {
     let (ui, home) = (invocation.ui(), invocation.settings.home.value.clone());
     block_on(async move {
-        let (report, keys, mut failure) = check_home(home.clone(), ui).await?;
+        let (home_checked, mut failure) = check_home(home.clone(), ui).await?;
 
         let mut household = Vec::new();
         for person in commands::fsck::homes_checked_with(&home)? {
             let mut entry = PersonsReport::about(&person);
             let found = match check_home(person.path, ui).await {
-                Ok((report, keys, damage)) => {
-                    entry.missing_originals = keys.missing_originals;
-                    entry.rescue = keys.rescue;
-                    entry.checked = Some(report);
+                Ok((checked, damage)) => {
+                    entry.missing_originals = checked.missing_originals;
+                    entry.rescue = checked.rescue;
+                    entry.checked = Some(checked.report);
                     damage
                 }
                 Err(error) => {
@@ -53,18 +53,18 @@ pub fn run(invocation: &Invocation) -> Result<u8> {
             household.push(entry);
         }
 
-        let reply = Reply::Checked(report).with_keys(&CheckKeys { household, ..keys });
+        let reply = Reply::new(CheckedHome { household, ..home_checked });
         match failure {
             None => Ok(exit_code_of_output(ui.print_reply(&reply))),
-            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+            Some(failure) => Err(reply.attached_to(failure)),
         }
     })
 }
 
 /// Returns what was checked in one home, what it lacks, and the failure that tells of its damage.
-async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, CheckKeys, Option<Failure>)> {
-    let control = Control::for_home(&home).reading_keys();
-    control.wait_while_suspended(&ui).await?;
+async fn check_home(home: PathBuf, ui: Ui) -> Result<(CheckedHome, Option<Failure>)> {
+    let control = Control::for_home(&home);
+    commands::host::wait_while_suspended(&control, &ui).await?;
 
     let check_here = move || -> Result<_> {
         let mut meter = Meter::new(&ui);
@@ -74,19 +74,19 @@ async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, CheckKeys, Opt
             true
         })?;
         let missing_originals = missing::in_resting_home(&home, LOCK_WAIT)?;
-        Ok((CheckKeys { missing_originals, rescue, household: Vec::new() }, report))
+        Ok(CheckedHome { report, missing_originals, rescue, household: Vec::new() })
     };
 
-    let answer = ask_with_progress(Request::CheckHome, &control, &ui, &CancellationToken::new()).await;
-    let ((keys, report), healing_hint) = match answer {
+    let answer = ask_with_progress(CheckHome {}.into(), &control, &ui, &CancellationToken::new()).await;
+    let (checked, healing_hint) = match answer {
         Ok(reply) => (
-            (reply.keys::<CheckKeys>()?, HomeReport::try_from(reply)?),
+            reply.take()?,
             "calotype fetches it again from other members or a vault; \
              or run `calotype backup` with the folder of your last backup, which copies it back. \
              `calotype status` says which backup or export has it",
         ),
-        // No node runs, it has ended meanwhile, or it is too old to know the request.
-        Err(failure) if matches!(failure.code, Code::Unreachable | Code::Usage | Code::Denied) => (
+        // No node runs, or it has ended meanwhile.
+        Err(failure) if matches!(failure.code, Code::Unreachable | Code::Denied) => (
             run_blocking(check_here).await??,
             "start calotype: it fetches what is missing from other members or a vault; \
              or run `calotype backup` with the folder of your last backup, which copies it back. \
@@ -95,24 +95,25 @@ async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, CheckKeys, Opt
         Err(failure) => return Err(failure),
     };
 
-    let damage = damage_in(&report, &keys, healing_hint);
-    Ok((report, keys, damage))
+    let damage = damage_in(&checked, healing_hint);
+    Ok((checked, damage))
 }
 
 /// `healing_hint` says how what was set aside comes back.
-fn damage_in(report: &HomeReport, keys: &CheckKeys, healing_hint: &str) -> Option<Failure> {
+fn damage_in(checked: &CheckedHome, healing_hint: &str) -> Option<Failure> {
+    let report = &checked.report;
     let has_bad_rows = report.bad_ops > 0 || !report.bad_settings.is_empty() || !report.problems.is_empty();
     let (message, hint) = if has_bad_rows && !report.rebuilt {
         (
             "the database is damaged",
             "end the calotype that runs here, and run fsck again: then it can repair it",
         )
-    } else if keys.rescue.has_losses() && keys.rescue.unlisted_files > 0 {
+    } else if checked.rescue.has_losses() && checked.rescue.unlisted_files > 0 {
         (
             "the database may have lost edits",
             "end the calotype that runs here, and run fsck again: then it can set the files aside",
         )
-    } else if keys.rescue.has_losses() {
+    } else if checked.rescue.has_losses() {
         (
             "albums lack edits or photos that could not be repaired",
             "they come back from other members or a vault, or when you run `calotype backup` with the folder of your last backup; \
@@ -120,9 +121,9 @@ fn damage_in(report: &HomeReport, keys: &CheckKeys, healing_hint: &str) -> Optio
         )
     } else if report.rebuilt || !report.bad_images.is_empty() {
         ("this home had damage; what was damaged is in bad/", healing_hint)
-    } else if keys.missing_originals.iter().any(|original| original.vanished && !original.in_trash) {
+    } else if checked.missing_originals.iter().any(|original| original.vanished && !original.in_trash) {
         ("originals that this computer is to keep are gone from its disk", healing_hint)
-    } else if keys.missing_originals.iter().any(|original| original.vanished) {
+    } else if checked.missing_originals.iter().any(|original| original.vanished) {
         (
             "originals of the trash are gone from this disk",
             "`calotype restore` has such a photo fetched again from other members or a vault; `calotype purge` gives it up",

@@ -8,23 +8,25 @@ use tokio_util::sync::CancellationToken;
 
 use super::password;
 use super::perform::{CommandError, ask_with_progress};
-use commands::Newcomer;
-use commands::api::{Code, Failure, NewAccount, Reply, Session};
+use commands::api::{Begin, Code, Failure, JoinedAlbum, NewAccount, Reply, Session};
 use commands::control::{self, Control};
 use commands::ui::Ui;
 
 /// Makes the account and enters the album. If `stop` is cancelled, the album is not entered. The account is still finished if the
 /// node has asked the central server for it by then, because the server may have it already.
 pub(super) async fn join_with_new_account(
-    mut newcomer: Newcomer,
+    mut begin: Begin,
+    was_asked_for_name: bool,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let Some(session) = make_account(&mut newcomer, control, ui, stop).await? else { return Ok(()) };
+    let Some(session) = make_account(&mut begin, was_asked_for_name, control, ui, stop).await? else {
+        return Ok(());
+    };
     // A failure to print does not keep the person out of the album, so it is returned only afterwards.
     let account_printed = if ui.json { Ok(()) } else { ui.print_reply(&new_account(&session)) };
-    let join = newcomer.begin.into_join(newcomer.timeout_ms);
+    let join = begin.into_join();
     let join_result = tokio::select! {
         biased;
         () = stop.cancelled() => None,
@@ -36,23 +38,23 @@ pub(super) async fn join_with_new_account(
 
 /// Makes the account. Returns `None` if that was stopped, or if the person gave up.
 async fn make_account(
-    newcomer: &mut Newcomer,
+    begin: &mut Begin,
+    was_asked_for_name: bool,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<Option<Session>, CommandError> {
     loop {
-        match ask_with_progress(newcomer.begin.clone().into(), control, ui, stop).await {
-            Ok(Reply::Session(session)) => return Ok(Some(session)),
-            Ok(_) => return Err(control::unexpected_reply().into()),
+        match ask_with_progress(begin.clone().into(), control, ui, stop).await {
+            Ok(reply) => return Ok(Some(reply.take()?)),
             // Stopped before the account was made. A failure after that has the account as its reply.
             Err(failure) if !failure.has_reply() && stop.is_cancelled() => return Ok(None),
             // The name is taken, so ask the person for another one.
-            Err(failure) if failure.code == Code::Exists && newcomer.was_asked_for_name => {
+            Err(failure) if failure.code == Code::Exists && was_asked_for_name => {
                 let other_name =
                     tokio::task::spawn_blocking(move || password::ask_other_name(&failure.message));
                 match other_name.await {
-                    Ok(Some(name)) => newcomer.begin.account.user = name,
+                    Ok(Some(name)) => begin.account.user = name,
                     // The person gives up. Cancelling `stop` makes the command end as after Ctrl-C.
                     _ => {
                         stop.cancel();
@@ -74,11 +76,14 @@ fn print_outcome(
     match join_result {
         None if ui.json => ui.print_reply(&new_account(&session))?,
         None => {}
-        Some(Ok(Reply::Joined(mut joined))) => {
-            joined.session = ui.json.then_some(session);
-            ui.print_reply(&Reply::Joined(joined))?;
+        Some(Ok(reply)) => {
+            let warnings = reply.warnings.clone();
+            let joined = JoinedAlbum { session: ui.json.then_some(session), ..reply.take()? };
+
+            let mut reply = Reply::new(joined);
+            reply.warnings = warnings;
+            ui.print_reply(&reply)?;
         }
-        Some(Ok(other)) => ui.print_reply(&other)?,
         Some(Err(mut failure)) => {
             if control::was_ending(&failure) {
                 // Callers repeat a command that failed because the node was just ending, as nothing was done then. But here the
@@ -86,7 +91,7 @@ fn print_outcome(
                 failure = control::ended_before_reply();
             }
             if ui.json {
-                failure.reply = new_account(&session).for_failure();
+                failure = new_account(&session).attached_to(failure);
             }
             return Err(failure.into());
         }
@@ -95,5 +100,5 @@ fn print_outcome(
 }
 
 fn new_account(session: &Session) -> Reply {
-    Reply::Begun(NewAccount { session: session.clone() })
+    Reply::new(NewAccount { session: session.clone() })
 }

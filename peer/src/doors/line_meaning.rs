@@ -14,16 +14,16 @@ use super::prompted_line::{PromptedLine, copied_prompt_failure};
 use super::repl::own_album::OwnAlbum;
 use super::script::passwords::{self, Question};
 use super::second_reading::{Place, parse_again};
+use commands::ParsedLine;
 use commands::api::{AddClassic, Code, Failure, Request, Result, SharedNames};
 use commands::command_line::{self, TypedLine};
 use commands::control::Control;
-use commands::extension::ParsedLine;
 use commands::names::Spelling;
 use commands::ui::help::{self, HelpPages};
 use commands::ui::{Ui, clean, offers, quote_if_needed};
 use commands::{Context, DoorTask, PromptCommand};
 
-/// The request for the next page of a list, with the `--album` and the added flags of that list.
+/// The request for the next page of a list, with the `--album` and the typed line of that list.
 pub type NextPage = (Request, Option<String>, ParsedLine);
 
 /// Where a line comes from.
@@ -142,7 +142,7 @@ impl LineReader<'_> {
 
         let parsed = match self.source.is_person() {
             true => commands::parse_interactive_line(words),
-            false => commands::parse_line_with_flags(words),
+            false => commands::parse_line(words),
         };
         let (line, parsed_line) = match parsed {
             Ok(parsed) => parsed,
@@ -160,7 +160,8 @@ impl LineReader<'_> {
         if let Source::Prompt { album, .. } = self.source {
             flags = album.fill_in(flags, named_album);
         }
-        let context = invocation.context(&flags);
+        let words_at_prompt = parsed_line.is_interactive.then_some(words);
+        let context = Context { words_at_prompt, ..invocation.context(&flags) };
         let ui = Ui {
             json: flags.json,
             is_verbose: line.verbose || self.ui.is_verbose,
@@ -221,16 +222,16 @@ impl LineReader<'_> {
     }
 }
 
-/// Fails if a person has typed the line that `control` carries, and its task would change an image by a name that several have.
-pub async fn refuse_shared_names(task: &mut DoorTask, control: &Control) -> Result<()> {
-    let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. }) = task else { return Ok(()) };
-    if !control.parsed_line().is_interactive() {
+/// Fails if a person has typed the line, and its task would change an image by a name that several have.
+pub async fn refuse_shared_names(task: &mut DoorTask, line: &ParsedLine, control: &Control) -> Result<()> {
+    let DoorTask::Ask(request) = task else { return Ok(()) };
+    if !line.is_interactive {
         return Ok(());
     }
     let Some(names) = SharedNames::before(request) else { return Ok(()) };
 
-    // An older node does not know this question, and the command itself reports whatever else is wrong.
-    match control.with_flags(&ParsedLine::default()).ask_at_once(names.into()).await {
+    // The command itself reports whatever else is wrong.
+    match control.get(names).await {
         Err(failure) if failure.code == Code::Ambiguous => Err(failure),
         _ => Ok(()),
     }

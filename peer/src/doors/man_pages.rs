@@ -4,26 +4,26 @@
 use std::path::Path;
 
 use super::{Invocation, exit_code_of_output};
-use commands::api::{Code, Failure, Result};
-use commands::completions::{self, Completions};
-use commands::man::{self, Man};
-use commands::{LocalAnswer, paths};
+use commands::api::{Code, Failure, Reply, Result};
+use commands::completions::{self, CompletionScript, Completions};
+use commands::man::{self, Man, ManPages, WrittenPages};
+use commands::paths;
 
 pub fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {
     let pages = man::pages();
     let answer = match &flags.dir {
-        None => LocalAnswer::Man(pages),
+        None => Reply::new(ManPages { pages }),
         Some(dir) => {
             let dir = paths::make_absolute(dir, &invocation.context(&invocation.flags));
-            LocalAnswer::WrittenFiles(write_pages(&dir, &pages)?)
+            Reply::new(WrittenPages { written: write_pages(&dir, &pages)? })
         }
     };
-    Ok(exit_code_of_output(invocation.ui().print_local_answer(&answer)))
+    Ok(exit_code_of_output(invocation.ui().print_reply(&answer)))
 }
 
 pub fn completions(invocation: &Invocation, flags: &Completions) -> Result<u8> {
     let (shell, script) = (flags.shell.to_string(), completions::script(flags.shell));
-    Ok(exit_code_of_output(invocation.ui().print_local_answer(&LocalAnswer::Completions { shell, script })))
+    Ok(exit_code_of_output(invocation.ui().print_reply(&Reply::new(CompletionScript { shell, script }))))
 }
 
 /// Writes each page to a file of its own. Returns the paths of the files.

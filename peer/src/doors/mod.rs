@@ -20,8 +20,8 @@ use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use commands::ParsedLine;
 use commands::api::{Code, Failure, HouseholdAction, Result};
-use commands::extension::ParsedLine;
 use commands::host::run_blocking;
 use commands::names::Spelling;
 use commands::service::{Service, ServiceAction};
@@ -35,13 +35,10 @@ use perform::CommandError;
 mod add_vault;
 mod apply;
 mod browse;
-mod certificate;
 mod compare;
-mod cut_off;
 mod demo;
 mod drawing;
 mod encoding;
-mod feeders;
 mod folder;
 mod folder_job;
 mod follow;
@@ -60,6 +57,7 @@ mod people_at_home;
 mod perform;
 mod preview;
 mod prompted_line;
+mod question;
 mod recipe_names;
 mod repeat;
 mod repl;
@@ -68,7 +66,6 @@ mod script;
 mod second_reading;
 mod serve;
 mod service;
-mod uncovering;
 mod up;
 
 /// The exit code after Ctrl-C, as shells have it: 128 and the number of the signal, 2.
@@ -85,7 +82,7 @@ const THREAD_STACK_BYTES: usize = 4 << 20;
 struct Invocation {
     settings: Settings,
     flags: GlobalFlags,
-    /// The command that was given in the shell, for its added flags.
+    /// The command that was given in the shell.
     parsed_line: ParsedLine,
     cwd: PathBuf,
     /// The folder that `~` stands for.
@@ -117,6 +114,7 @@ impl Invocation {
             has_terminal: std::io::stdin().is_terminal(),
             settings: &self.settings,
             lines: None,
+            words_at_prompt: None,
         }
     }
 
@@ -153,7 +151,7 @@ fn run(words: Vec<OsString>) -> u8 {
     let wants_json = words.iter().any(|word| word == "--json");
     let typed_words =
         || -> Vec<String> { words.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect() };
-    let (cli, parsed_line) = match commands::parse_shell_with_flags(&words) {
+    let (cli, parsed_line) = match commands::parse_shell(&words) {
         Ok(parsed) => parsed,
         // What clap calls an error may be the answer to `--help` or `--version`.
         Err(error) if commands::usage::is_answer(&error) => {

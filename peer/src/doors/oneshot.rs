@@ -17,11 +17,13 @@ use super::perform::CommandError;
 use super::second_reading::run_typed_task;
 use super::service::offer;
 use super::{CANCELLED, Invocation, block_on, report_failure};
-use commands::api::{Code, Failure, Request, Result, Sync};
+use commands::DoorTask;
+use commands::api::{
+    AddLibrary, Code, ContactSheet, Failure, Invite, InviteBack, Reply, Request, Result, Sync,
+};
 use commands::control::{Control, MAYBE_DONE_HINT};
 use commands::host::{Host, LOCK_WAIT};
 use commands::ui::{Ui, offers};
-use commands::{DoorTask, LocalAnswer};
 use household::Gathering;
 
 /// How long the process waits at its end until others have the change, in milliseconds.
@@ -37,8 +39,10 @@ pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
     if let Some(user) = password::new_name_of(&task, home) {
         let check = async {
             // This task makes no home, so none is left behind if the person gives up.
-            let host = Host::open_for(&DoorTask::Ask(Request::Status), &invocation.settings).await?;
-            name_check = host.control.check_new_name(&user).await;
+            let host =
+                Host::open_for(&DoorTask::Ask(commands::api::Status::default().into()), &invocation.settings)
+                    .await?;
+            name_check = host.control.get(commands::api::CheckNewName { user: user.clone() }).await.map(drop);
             host.close().await;
             Ok(0)
         };
@@ -46,12 +50,12 @@ pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
     }
 
     match password::complete_typed_task(task, home, name_check, &ui) {
-        Ok(DoorTask::Local(local)) => Ok(super::exit_code_of_output(ui.print_local_answer(&local))),
+        Ok(DoorTask::Local(local)) => Ok(super::exit_code_of_output(ui.print_reply(&local))),
         Ok(DoorTask::ChangeSetting(change)) => block_on(async {
             let is_calotype_running = Control::attach(&invocation.settings.home.value).await.is_some();
             let album = change.typed_album();
-            let answer = LocalAnswer::ChangedSetting(change.write(is_calotype_running)?);
-            let code = super::exit_code_of_output(ui.print_local_answer(&answer));
+            let answer = Reply::new(change.write(is_calotype_running)?);
+            let code = super::exit_code_of_output(ui.print_reply(&answer));
 
             // The setting is stored also if the home cannot be opened now.
             if let Some(album) = album
@@ -79,7 +83,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             () = interrupt.pressed() => return Ok(CANCELLED),
         };
         let people = tokio::select! {
-            people = Box::pin(Gathering::for_line(&task, &invocation.parsed_line, &invocation.settings)) => people,
+            people = Box::pin(Gathering::for_task(&task, &invocation.settings)) => people,
             () = interrupt.pressed() => break (host, Gathering::default(), CANCELLED),
         };
         if !invocation.no_sync {
@@ -90,11 +94,10 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             }
         }
 
-        let control = host.control.with_flags(&invocation.parsed_line);
         let code = tokio::select! {
             // An answer that has arrived counts, even if the node has ended.
             biased;
-            result = run_typed_task(invocation, task.clone(), &control, ui, &mut interrupt) => match result {
+            result = run_typed_task(invocation, task.clone(), &invocation.parsed_line, &host.control, ui, &mut interrupt) => match result {
                 // The node belonged to another command, which was just ending. Try again with the next node or our own.
                 Some(Err(error)) if error.was_ending() && Instant::now() < deadline => continue,
                 Some(result) => exit_code_with_note(result, host.missing_home_note(&invocation.settings), ui),
@@ -105,11 +108,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
         break (host, people, code);
     };
     // Only a running node can let an invited person in, and this one is about to end.
-    if code == 0
-        && host.is_own()
-        && !ui.json
-        && matches!(task, DoorTask::Ask(Request::Invite(_) | Request::InviteBack(_)))
-    {
+    if code == 0 && host.is_own() && !ui.json && (task.asks::<Invite>() || task.asks::<InviteBack>()) {
         ui.print_message("to let your guest in, keep calotype running here: calotype up\n");
         if offer::is_invitation(&task) {
             offer::mention(&invocation.settings, &invocation.flags, &host, ui);
@@ -129,20 +128,15 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
 /// The request to wait for other members, for commands that change something.
 pub fn sync_request(task: &DoorTask) -> Option<Request> {
     let album = match task {
-        DoorTask::AddVault { request: Request::AddLibrary(_), .. } => {
+        DoorTask::AddVault { request, .. } if request.is::<AddLibrary>() => {
             return Some(commands::api::SendToVaults {}.into());
         }
-        DoorTask::Ask(request)
-        | DoorTask::CutOff { request, .. }
-        | DoorTask::Confirm { request, .. }
-        | DoorTask::AddVault { request, .. }
-            if request.changes() =>
-        {
+        DoorTask::Ask(request) | DoorTask::AddVault { request, .. } if request.changes() => {
             request.album().map(str::to_owned)
         }
-        DoorTask::Browse(sheet) => sheet.album.clone(),
+        DoorTask::Browse(sheet) => sheet.get::<ContactSheet>()?.album.clone(),
         // `None` is the current album. Joining an album makes it that.
-        DoorTask::Join(_) => None,
+        DoorTask::Join { .. } => None,
         _ => return None,
     };
     let sync = Sync { album, timeout_ms: SYNC_MS, quiet: true, one_copy: false };
@@ -211,7 +205,7 @@ mod tests {
     #[test]
     fn a_command_without_an_answer_has_failed() {
         let code = |task: &DoorTask| result_of_ended_task(task, Ok(())).map_err(|failure| failure.code);
-        assert_eq!(code(&DoorTask::Ask(Request::Status)), Err(Code::Unreachable));
+        assert_eq!(code(&DoorTask::Ask(commands::api::Status::default().into())), Err(Code::Unreachable));
         assert_eq!(code(&DoorTask::Watch), Ok(()));
     }
 }

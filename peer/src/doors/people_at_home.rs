@@ -3,7 +3,9 @@
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
+use commands::api::Feeders;
 use commands::api::{AddUser, Code, Failure, HouseholdAction, HouseholdArguments, Reply, Request, Result};
+use commands::control::Control;
 use commands::host::{Host, run_blocking};
 use commands::ui::{Meter, Paint, Ui, render_reply};
 use commands::up::Up;
@@ -11,7 +13,7 @@ use commands::{DoorTask, NodeFlags};
 use household::Removal;
 
 use super::interrupt::Interrupt;
-use super::{CANCELLED, Invocation, block_on, exit_code_of_output, feeders, password, up};
+use super::{CANCELLED, Invocation, block_on, exit_code_of_output, password, question, up};
 
 pub fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Result<u8> {
     let action = arguments.action.unwrap_or(HouseholdAction::List);
@@ -27,7 +29,9 @@ pub fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Result<u8>
         let ui = invocation.ui();
         let mut interrupt = Interrupt::listen()?;
         // As for any command that only looks, a missing home is not made.
-        let host = Host::open_for(&DoorTask::Ask(Request::Status), &invocation.settings).await?;
+        let host =
+            Host::open_for(&DoorTask::Ask(commands::api::Status::default().into()), &invocation.settings)
+                .await?;
 
         let reply = tokio::select! {
             reply = Box::pin(carry_out(invocation, action, &host, &ui)) => reply,
@@ -54,25 +58,25 @@ async fn carry_out(
 
     Ok(Some(match action {
         HouseholdAction::List | HouseholdAction::Run => {
-            Reply::Household(household::list(settings, &host.control, !host.is_own()).await?)
+            Reply::new(household::list(settings, &host.control, !host.is_own()).await?)
         }
         HouseholdAction::Add { name, also } => {
             // Never the current album, which may be the user's own camera.
             let albums: Vec<String> = invocation.flags.album.iter().cloned().chain(also).collect();
             for album in &albums {
                 let grant = AddUser { album: Some(album.clone()), ..AddUser::new(name.join(" ")) };
-                if !feeders::may_share(&grant.into(), &host.control, ui).await? {
+                if !may_share(&grant.into(), &host.control, ui).await? {
                     ui.print_message("nothing was changed\n");
                     return Ok(None);
                 }
             }
 
             let added = household::add(settings, &host.control, &name.join(" "), &albums).await?;
-            Reply::PersonsCode(web::first_code(settings, added).await?)
+            Reply::new(web::first_code(settings, added).await?)
         }
         HouseholdAction::Code { name } => {
             let person = household::find(settings, &name.join(" "))?;
-            Reply::PersonsCode(web::persons_code(settings, person).await?)
+            Reply::new(web::persons_code(settings, person).await?)
         }
         HouseholdAction::Remove { name, to } => {
             let context = invocation.context(&invocation.flags);
@@ -103,7 +107,7 @@ async fn remove(
             "This deletes the home of {} on this computer, and disconnects their phones.\n",
             removal.name()
         );
-        text += &render_reply(&Reply::HomeContents(removal.contents().await?), Paint::Plain, None).out;
+        text += &render_reply(&Reply::new(removal.contents().await?), Paint::Plain, None).out;
         text += "The account stays at the central server, so nobody can be added under this name again.\n";
         text += match backup {
             Some(_) => "The account and all originals are first put into the folder that you have named.\n",
@@ -120,5 +124,22 @@ async fn remove(
     let mut meter = Meter::new(ui);
     let removed = removal.finish(backup, |progress| meter.update(progress)).await;
     meter.clear();
-    Ok(Some(Reply::PersonRemoved(removed?)))
+    Ok(Some(Reply::new(removed?)))
+}
+
+/// Names the phones that add to an album, and asks a person whether to go on. The node cannot ask that in time, since the new
+/// home is made before its account is let in.
+async fn may_share(grant: &Request, control: &Control, ui: &Ui) -> Result<bool> {
+    let Some(feeders) = Feeders::before(grant) else { return Ok(true) };
+
+    // The command itself reports a wrong album.
+    let Ok(connections) = control.get(feeders).await else { return Ok(true) };
+    let Some(warning) = Feeders::warning(&connections) else { return Ok(true) };
+
+    let text = ui.spell_offers(&warning);
+    if !question::is_person_in_front(ui) {
+        ui.print_message(&text);
+        return Ok(true);
+    }
+    question::confirms(text, "Share it?").await
 }

@@ -74,7 +74,6 @@ fn filter_for_preview(
     // In a clip somebody may come in after the first frame.
     let found_nobody = !source.probe.frames_ignored && finds_nobody(&options.recipe, &source.raster);
     let nobody_found = Vec::from_iter(found_nobody.then(|| shown.image.name.clone()));
-    let to_reply = |report| Reply::Previewed(report).with_keys(&NobodyFound { nobody_found });
 
     let mut report = PreviewReport {
         album: shown.album.clone(),
@@ -87,6 +86,7 @@ fn filter_for_preview(
         path: None,
         size: None,
         damaged: source.damaged,
+        nobody: NobodyFound { nobody_found },
     };
     if let (Some(out), Some(media)) = (&options.out, media) {
         let mut metadata = source.metadata.after_recipe(&source.probe, &options.recipe).into_owned();
@@ -99,10 +99,10 @@ fn filter_for_preview(
         replace_file(out, &bytes)?;
         report.path = Some(out.display().to_string());
         report.size = Some(bytes.len() as u64);
-        return Ok((to_reply(report), None));
+        return Ok((Reply::new(report), None));
     }
     if ui.json {
-        return Ok((to_reply(report), None));
+        return Ok((Reply::new(report), None));
     }
     let icc = source.metadata.icc.as_deref();
     let mut pictures = vec![for_display(&raster, icc)?];
@@ -111,7 +111,7 @@ fn filter_for_preview(
     }
     // The drawing leaves room below it for the report, which is one line, and for a line that names the next command.
     let lines_below = 2;
-    Ok((to_reply(report), Some(picture::draw_rasters(&pictures, options.width, lines_below, ui))))
+    Ok((Reply::new(report), Some(picture::draw_rasters(&pictures, options.width, lines_below, ui))))
 }
 
 /// A picture as it is drawn: 8 bits each for the red, green and blue of sRGB, and white behind transparency. `icc` is its colour

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use commands::api::{NameRecipes, NamedRecipes, Reply};
+use commands::api::{Images, NameRecipes, NamedRecipes, Reply};
 use commands::control::Control;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -19,14 +19,23 @@ const RECIPE_KEYS: [&str; 6] = ["recipe", "recipes", "proposed", "mine", "winner
 const BALLOTS_KEY: &str = "ballots";
 
 /// A list of images can be very long. Looking at its recipes is much quicker than making JSON of it.
-pub(super) fn is_list_without_hashes(reply: &Reply) -> bool {
-    let Reply::Images(list) = reply else { return false };
+fn is_list_without_hashes(reply: &Reply) -> bool {
+    let Some(list) = reply.get::<Images>() else { return false };
     let mut recipes = list.images.iter().filter_map(|image| image.recipe.as_deref());
 
     !recipes.any(|recipe| recipe.contains(STEP))
 }
 
-/// A hash stays if the album has no such image, or if the node is too old to be asked.
+pub(super) async fn with_image_names_in_reply(reply: Reply, control: &Control) -> Reply {
+    if is_list_without_hashes(&reply) {
+        return reply;
+    }
+    let Some(named) = name_images(reply.content_json(), control).await else { return reply };
+
+    reply.with_content_json(&named).unwrap_or(reply)
+}
+
+/// A hash stays if the album has no such image.
 pub(super) async fn with_image_names<T: Serialize + DeserializeOwned>(answer: T, control: &Control) -> T {
     let Ok(json) = serde_json::to_string(&answer) else { return answer };
     let Some(named) = name_images(json, control).await else { return answer };

@@ -35,7 +35,7 @@ pub async fn run(
     let mut next_reply = async || {
         ticks.tick().await;
         match control.ask_at_once(request.clone()).await {
-            Ok(reply) if !ui.json => Ok(super::recipe_names::with_image_names(reply, control).await),
+            Ok(reply) if !ui.json => Ok(super::recipe_names::with_image_names_in_reply(reply, control).await),
             answer => answer,
         }
     };

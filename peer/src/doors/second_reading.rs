@@ -10,15 +10,15 @@ use super::interrupt::Interrupt;
 use super::line_meaning::refuse_shared_names;
 use super::perform::{CommandError, run_until_interrupt};
 use super::{Invocation, block_on, read_invocation, report_failure};
+use commands::ParsedLine;
 use commands::api::{Failure, Result};
 use commands::command_line::{self, TypedLine};
 use commands::control::Control;
-use commands::extension::ParsedLine;
 use commands::host::Host;
 use commands::names::Spelling;
 use commands::resolver::RefusedLine;
 use commands::ui::{Ui, offers};
-use commands::{DoorTask, GlobalFlags, PromptCommand, ShellCommand};
+use commands::{Context, DoorTask, GlobalFlags, PromptCommand, ShellCommand};
 
 /// How long a node may take to start if it is needed only for a hint.
 const START_WAIT: Duration = Duration::from_secs(30);
@@ -77,14 +77,14 @@ impl<'a> Place<'a> {
     ) -> Option<(Result<DoorTask>, ParsedLine)> {
         let (command, own_flags, parsed_line) = match spelling {
             Spelling::Shell => {
-                let (cli, parsed_line) = commands::parse_shell_with_flags(with_program_name(words)).ok()?;
+                let (cli, parsed_line) = commands::parse_shell(with_program_name(words)).ok()?;
                 let Some(ShellCommand::Common(command)) = cli.command else { return None };
                 (command, cli.flags, parsed_line)
             }
             Spelling::Slash => {
                 let parsed = match is_interactive {
                     true => commands::parse_interactive_line(words),
-                    false => commands::parse_line_with_flags(words),
+                    false => commands::parse_line(words),
                 };
                 let (line, parsed_line) = parsed.ok()?;
                 let PromptCommand::Common(command) = line.command else { return None };
@@ -93,7 +93,9 @@ impl<'a> Place<'a> {
         };
 
         let flags = self.flags(own_flags);
-        Some((command.into_task(&self.invocation.context(&flags)), parsed_line))
+        let words_at_prompt = is_interactive.then_some(words);
+        let context = Context { words_at_prompt, ..self.invocation.context(&flags) };
+        Some((command.into_task(&context), parsed_line))
     }
 }
 
@@ -131,7 +133,7 @@ pub fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) -> u8 {
 
     // The line as a whole may not be valid, but its flags say which home is meant.
     let offered_album = offers::Scope::of_line().album;
-    let flags = commands::parse_shell_with_flags(with_program_name(&line.general_flags()));
+    let flags = commands::parse_shell(with_program_name(&line.general_flags()));
     let Some((invocation, _)) = flags.ok().and_then(|(cli, parsed)| read_invocation(cli, parsed).ok()) else {
         return report_failure(ui, &failure);
     };
@@ -158,19 +160,12 @@ pub async fn next_try(
 ) -> Option<(DoorTask, ParsedLine)> {
     let Some(Err(CommandError::Failure(failure))) = result else { return None };
 
-    let spelling = if parsed_line.is_from_shell() { Spelling::Shell } else { Spelling::Slash };
+    let spelling = if parsed_line.is_from_shell { Spelling::Shell } else { Spelling::Slash };
 
-    // A node of an earlier release gets the line as a script would send it, with lengths that do not grow.
-    if parsed_line.is_interactive() && commands::apply::is_refusal_of_auto(failure) {
-        let is_interactive = false;
-        let (task, parsed_line) = place.parse(parsed_line.typed_words(), spelling, is_interactive)?;
-        return Some((task.ok()?, parsed_line));
-    }
-
-    let line = RefusedLine::new(parsed_line.typed_words(), spelling, failure)?.after_sending();
+    let line = RefusedLine::new(&parsed_line.typed_words, spelling, failure)?.after_sending();
 
     let better_failure = match place.resolve(line, (**failure).clone()).await {
-        Ok(words) => match place.parse(&words, spelling, parsed_line.is_interactive())? {
+        Ok(words) => match place.parse(&words, spelling, parsed_line.is_interactive)? {
             (Ok(task), parsed_line) => return Some((task, parsed_line)),
             (Err(failure), _) => failure,
         },
@@ -180,25 +175,25 @@ pub async fn next_try(
     None
 }
 
-/// As [`run_until_interrupt`], for the line that `control` carries. If the node refuses it, its second reading is carried out.
+/// As [`run_until_interrupt`], for a typed line. If the node refuses it, its second reading is carried out.
 pub async fn run_typed_task(
     invocation: &Invocation,
     task: DoorTask,
+    parsed_line: &ParsedLine,
     control: &Control,
     ui: &Ui,
     interrupt: &mut Interrupt,
 ) -> Option<Result<(), CommandError>> {
     let place = Place::new(invocation, Some(control.clone()));
-    let mut attempt = (task, control.parsed_line().clone());
+    let mut attempt = (task, parsed_line.clone());
 
     loop {
         let (mut task, parsed_line) = attempt;
-        let control = control.with_flags(&parsed_line);
-        if let Err(failure) = Box::pin(refuse_shared_names(&mut task, &control)).await {
+        if let Err(failure) = Box::pin(refuse_shared_names(&mut task, &parsed_line, control)).await {
             return Some(Err(failure.into()));
         }
 
-        let mut result = Box::pin(run_until_interrupt(task, &control, ui, interrupt)).await;
+        let mut result = Box::pin(run_until_interrupt(task, control, ui, interrupt)).await;
 
         match Box::pin(next_try(&place, &parsed_line, &mut result)).await {
             Some(next) => attempt = next,

@@ -15,8 +15,7 @@ use central::store::StoreError;
 use data_encoding::HEXLOWER;
 
 use super::{Invocation, block_on, exit_code_of_output};
-use commands::LocalAnswer;
-use commands::api::{Code, Failure, Result};
+use commands::api::{Code, Failure, Reply, Result};
 use commands::central::{Central, CentralCommand, CentralKey};
 
 /// Runs the server until it is told to end, or one of the other subcommands. Returns the exit code.
@@ -28,8 +27,8 @@ pub fn run(invocation: &Invocation, command: Central) -> Result<u8> {
         }
         Some(CentralCommand::Task(task)) => return run_task(invocation, task),
         Some(CentralCommand::Words { data }) => {
-            let key = LocalAnswer::CentralKey(read_key(&server_folder(invocation, data))?);
-            return Ok(exit_code_of_output(invocation.ui().print_local_answer(&key)));
+            let key = Reply::new(read_key(&server_folder(invocation, data))?);
+            return Ok(exit_code_of_output(invocation.ui().print_reply(&key)));
         }
     };
 

@@ -4,26 +4,35 @@ use super::many_lines::home_before;
 use crate::world::World;
 use crate::world::terminal::Person;
 
-/// `scripts/net/on_a_visit.sh` does the same with the released program.
+/// `scripts/e2e/with_release.sh` does the same with the released program.
 #[test]
-fn a_node_of_another_version_is_noticed() {
+fn a_node_of_another_version_does_nothing_and_the_door_says_how_to_restart_it() {
     let world = World::new();
     let node = world.trip(&["alice"]).remove(0);
+    node.control().add("a.jpg").unwrap();
     let same = world.home("alice").run(&["status"], "");
     assert!(same.code == 0 && !same.err.contains("restart"), "{same:?}");
 
-    // A node that adds no keys to its replies tells no version.
-    let _requests = home_before(&world, "old", &node, Some("extended"));
+    let as_later_version = |request: String| request.replace(r#""version":""#, r#""version":"9"#);
+    let requests = home_before(&world, "old", &node, as_later_version);
     let old = world.home("old");
-    assert_eq!(old.json(&["status"])["running_version"], "0.1.2 or older");
-    for command in ["status", "service"] {
-        let run = old.run(&[command], "");
-        assert!(run.code == 0 && run.err.contains("calotype service restart"), "{run:?}");
+    for line in
+        [&["status"][..], &["remove-image", "a.jpg"], &["remove-image", "--rating", "..2"], &["watch"]]
+    {
+        let run = old.run(line, "");
+        assert!(run.code == 1 && run.err.contains("another version"), "{run:?}");
+        assert!(run.err.contains("calotype service restart"), "{run:?}");
     }
+    assert_eq!(world.home("alice").names(), ["a.jpg"]);
 
-    let doctor = old.run(&["doctor"], "");
-    assert!(doctor.code == 7 && doctor.out.contains("calotype service restart"), "{doctor:?}");
-    Person::sit(&world, "old").until("the warning", |screen| screen.has("0.1.2 or older"));
+    // A node of 0.1.3 checks no version, and would carry out whatever stands under this key.
+    let has_old_key =
+        |line: &String| serde_json::from_str::<serde_json::Value>(line).unwrap().get("request").is_some();
+    assert_eq!(requests.try_iter().find(has_old_key), None);
+
+    let service = old.run(&["service"], "");
+    assert!(service.code == 0 && service.err.contains("calotype service restart"), "{service:?}");
+    Person::sit(&world, "old").until("the warning", |screen| screen.has("another version"));
 }
 
 #[test]

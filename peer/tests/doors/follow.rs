@@ -15,7 +15,7 @@ const LEDGER: &str = ".calotype-follow";
 
 fn round(peer: &Up, dir: &Path, run: u32, is_first: bool) -> Result<ExportReport, Option<String>> {
     let export = Export { dir: dir.to_owned(), ..Export::default() };
-    peer.control().ask(ExportRound { export, run, is_first }.into()).map(|reply| reply.try_into().unwrap())
+    peer.control().ask(ExportRound { export, run, is_first }.into()).map(|reply| reply.take().unwrap())
 }
 
 fn files_in(dir: &Path) -> BTreeMap<String, Vec<u8>> {
@@ -219,7 +219,7 @@ fn a_photo_that_leaves_the_selection_is_deleted_only_if_its_original_is_good() {
     let select = SelectFlags { min_rating: Some(4.0), ..SelectFlags::default() };
     let export = Export { dir: dir.clone(), select, ..Export::default() };
     let reply = peers[0].control().ask(ExportRound { export, run: 2, is_first: true }.into()).unwrap();
-    let report: ExportReport = reply.try_into().unwrap();
+    let report: ExportReport = reply.take().unwrap();
 
     let cleared = report.follow.unwrap().cleared;
     assert_eq!(cleared.deleted, 1);

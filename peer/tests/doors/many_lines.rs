@@ -4,8 +4,6 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::sync::mpsc;
 
-use commands::api::{Answer, Code, Failure};
-
 use crate::world::{Up, World};
 
 fn script_of_adds(count: usize) -> String {
@@ -13,13 +11,13 @@ fn script_of_adds(count: usize) -> String {
     (0..count).map(line).collect()
 }
 
-/// Makes the home `name`, whose socket leads to this node. It acts as an older node for requests that contain the word
-/// `unknown`. Passes on each request that it gets.
+/// Makes the home `name`, whose socket leads to this node. Each request is changed by `rewrite` on its way, and passed on to the
+/// receiver too.
 pub(super) fn home_before(
     world: &World,
     name: &str,
     node: &Up,
-    unknown: Option<&'static str>,
+    rewrite: fn(String) -> String,
 ) -> mpsc::Receiver<String> {
     let real_socket = node.ready["control"].as_str().unwrap().to_owned();
     let home = world.path(name);
@@ -39,42 +37,29 @@ pub(super) fn home_before(
             }
             let _ = sender.send(request.clone());
 
-            if unknown.is_some_and(|word| request.contains(word)) {
-                let message = "the calotype that runs here does not understand this request: unknown variant";
-                let answer = Answer::<()>::Failure(Failure::new(Code::Usage, message, ""));
-                writeln!(door, "{}", serde_json::to_string(&answer).unwrap()).unwrap();
-            } else {
-                let mut node = UnixStream::connect(&real_socket).unwrap();
-                node.write_all(request.as_bytes()).unwrap();
-                // The news of a prompt never end, and must not hold up its other requests.
-                std::thread::spawn(move || std::io::copy(&mut node, &mut door));
-            }
+            let mut node = UnixStream::connect(&real_socket).unwrap();
+            node.write_all(rewrite(request).as_bytes()).unwrap();
+            // The news of a prompt never end, and must not hold up its other requests.
+            std::thread::spawn(move || std::io::copy(&mut node, &mut door));
         }
     });
     requests
 }
 
 #[test]
-fn a_script_sends_its_entries_in_groups_to_a_running_node_that_knows_them() {
+fn a_script_sends_its_entries_in_groups_to_a_running_node() {
     let world = World::new();
     let node = world.trip(&["alice"]).remove(0);
     let alice = world.home("alice");
     let too_large = format!("/addImage large.jpg {} {}\n", "ab".repeat(32), u64::MAX);
     let script = script_of_adds(40) + &too_large + &script_of_adds(41);
 
-    let mut outputs = Vec::new();
-    for (album, is_old) in [("new", false), ("old", true)] {
-        alice.ok(&["create-album", album]);
-        let requests = home_before(&world, album, &node, is_old.then_some("entries"));
-        let run = world.home(album).run(&[], &script);
-        let request_count = requests.try_iter().count();
+    let requests = home_before(&world, "door", &node, |request| request);
+    let run = world.home("door").run(&[], &script);
 
-        assert!(run.code != 0 && run.err.contains("in line 41 of the script"), "{run:?}");
-        assert_eq!(request_count > 40, is_old, "{request_count} requests");
-        assert_eq!(alice.names().len(), 40);
-        outputs.push(run.out.replace(album, "ALBUM"));
-    }
-    assert_eq!(outputs[0], outputs[1]);
+    assert!(run.code != 0 && run.err.contains("in line 41 of the script"), "{run:?}");
+    assert!(requests.try_iter().count() < 10);
+    assert_eq!((alice.names().len(), run.out.lines().count()), (40, 40), "{run:?}");
 }
 
 #[test]

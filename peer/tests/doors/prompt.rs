@@ -220,8 +220,8 @@ fn a_forgotten_slash_tells_nobody() {
     alice.types("\r");
     alice.line("");
     wait_for("her words", || {
-        let chat = bob.ask(Chat { album: None, limit: None, since: None }.into());
-        let Ok(Reply::Chat(chat)) = chat else { panic!("{chat:?}") };
+        let chat = bob.ask(Chat::default().into());
+        let chat: commands::api::ChatLines = chat.unwrap().take().unwrap();
         let said: Vec<&str> = chat.lines.iter().map(|line| line.text.as_str()).collect();
         assert!(said.is_empty() || said == ["open sunset.jpg"], "{said:?}");
         (!said.is_empty()).then_some(())

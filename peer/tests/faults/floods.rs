@@ -3,7 +3,8 @@
 use std::io::Write as _;
 use std::os::unix::net::UnixStream;
 
-use commands::api::{Request, RequestLine};
+use commands::api::Watch;
+use commands::control::lines::request_line;
 use crdt::id::{AlbumId, BlobHash};
 use engine::wire::{Answer, Call, RefusalCode, decode_answer, encode_call};
 
@@ -124,8 +125,7 @@ fn readers_that_do_not_read_cost_little() {
     }
     let socket = std::path::PathBuf::from(peers[0].ready["control"].as_str().unwrap());
     let mut watcher = UnixStream::connect(socket).unwrap();
-    let ask = serde_json::to_string(&RequestLine { request: Request::Watch }).unwrap();
-    writeln!(watcher, "{ask}").unwrap();
+    watcher.write_all(request_line(&Watch {}.into()).unwrap().0.as_bytes()).unwrap();
     for number in 0..300 {
         alice.add(&format!("{number}.jpg")).unwrap();
     }

@@ -1,17 +1,13 @@
 //! Members share work: real processes that help, freeze and die, and a result that is the same whoever made it.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::os::unix::net::UnixStream;
-
 use codec::{Media, Metadata, encode_as};
-use commands::api::{
-    Answer, FilterMany, FilteredImages, Progress, Reply, Request, RequestLine, Stage, StageAct,
-};
+use commands::api::{FilterMany, FilteredImages, Progress, Reply, Request, Stage, StageAct};
+use commands::control::lines::Event;
 use filters::{Channels, Raster, Samples};
 use rustix::process::Signal;
 use serde_json::Value;
 
-use crate::world::{Up, World, bitmap, wait_for};
+use crate::world::{Up, World, bitmap, socket, wait_for};
 
 /// Makes an album of these users, of whom the last ones share work.
 pub fn trip(world: &World, users: &[&str], sharing: &[&str]) -> Vec<Up> {
@@ -51,15 +47,10 @@ fn add(world: &World, user: &str, count: u32, (width, height): (u32, u32)) {
 
 /// Has a node do it, and hears how far it is.
 fn ask(up: &Up, request: impl Into<Request>, mut hear: impl FnMut(&Progress)) -> Reply {
-    let mut stream = UnixStream::connect(up.ready["control"].as_str().unwrap()).unwrap();
-    let request: Request = request.into();
-    let line = serde_json::to_string(&RequestLine { request }).unwrap() + "\n";
-    stream.write_all(line.as_bytes()).unwrap();
-    for line in BufReader::new(stream).lines() {
-        match serde_json::from_str(&line.unwrap()).unwrap() {
-            Answer::Progress(progress) => hear(&progress),
-            Answer::Reply(reply) => return reply,
-            Answer::Failure(failure) => panic!("{failure:?}"),
+    for event in socket::send(up.ready["control"].as_str().unwrap().as_ref(), request.into()) {
+        match event.unwrap() {
+            Event::Progress(progress) => hear(&progress),
+            Event::Reply(reply) => return reply,
             _ => {}
         }
     }
@@ -67,7 +58,16 @@ fn ask(up: &Up, request: impl Into<Request>, mut hear: impl FnMut(&Progress)) ->
 }
 
 fn together(recipe: &str) -> FilterMany {
-    FilterMany { album: None, recipe: recipe.into(), select: Default::default(), lab: None, together: true }
+    FilterMany {
+        album: None,
+        recipe: recipe.into(),
+        select: Default::default(),
+        lab: None,
+        together: true,
+        names: Vec::new(),
+        show: false,
+        wording: Default::default(),
+    }
 }
 
 /// Bob helps and is killed, carol helps and freezes: all versions are made, each once, and they are what the recipe gives.
@@ -92,7 +92,7 @@ fn who_helps_may_die_or_freeze() {
         }
     });
     assert!(lines.iter().any(|line| line.starts_with("this computer")), "{lines:?}");
-    let FilteredImages { made, failed, left, total, .. } = reply.try_into().unwrap();
+    let FilteredImages { made, failed, left, total, .. } = reply.take().unwrap();
     assert_eq!((made.len(), failed.len(), left, total), (9, 0, 0, 9));
     let mut sources: Vec<_> = made.iter().map(|image| image.version_of.clone()).collect();
     sources.sort();
@@ -168,9 +168,11 @@ fn the_result_of_a_stage_is_made_together() {
     world.home("dave").ok(&["stage", "open", "p0.bmp"]);
     world.home("dave").ok(&["stage", "propose", "style:starry", "--time", "2s"]);
     world.home("dave").ok(&["stage", "vote", "1"]);
-    let look = |up: &Up| match ask(up, Stage { album: None, act: StageAct::Look }, |_| {}) {
-        Reply::Stage(stage) => serde_json::to_value(&stage).unwrap(),
-        other => panic!("{other:?}"),
+    let look = |up: &Up| {
+        serde_json::from_str::<Value>(
+            &ask(up, Stage { album: None, act: StageAct::Look, wording: Default::default() }, |_| {}).json(),
+        )
+        .unwrap()
     };
     for up in &peers {
         let stage = wait_for("the whole result", || Some(look(up)).filter(|it| it["made"]["percent"] == 100));

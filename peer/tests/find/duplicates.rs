@@ -208,7 +208,7 @@ fn a_person_can_keep_another_copy_than_the_best() {
         keep(json!([["absent.jpg", "sea.bmp"]])).unwrap_err().unwrap().contains("original of absent.jpg")
     );
     let reply = keep(json!([["absent.jpg", "sea.bmp"], ["sea-small.bmp", "sea-turned.bmp"]]));
-    assert!(matches!(reply, Ok(Reply::KeptBest(kept)) if kept.skipped == ["absent.jpg"]));
+    assert_eq!(reply.unwrap().take::<commands::api::KeptBest>().unwrap().skipped, ["absent.jpg"]);
     assert_eq!(removed(), ["hill.bmp", "sea-turned.bmp"]);
 }
 

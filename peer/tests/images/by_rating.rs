@@ -41,11 +41,8 @@ fn poor_and_unrated_photos_are_chosen_but_no_part_of_a_good_one() {
     alice.ok(&["restore", "--rating", "2"]);
     assert_eq!(selected(&alice, "--name *"), "b.bmp c.bmp c2.png e.bmp e2.png");
 
-    for line in ["get-images --rating 2 --min-rating 1", "publish space --url http://127.0.0.1:0 --rating 2"]
-    {
-        let run = alice.run(&line.split(' ').collect::<Vec<_>>(), "");
-        assert!(run.code == 2 && run.err.contains("--min-rating"), "{run:?}");
-    }
+    let run = alice.run(&["get-images", "--rating", "2", "--min-rating", "1"], "");
+    assert!(run.code == 2 && run.err.contains("--min-rating"), "{run:?}");
 
     let mut person = Person::sit(&world, "alice");
     person.until("the prompt", |screen| screen.has("alice@trip"));
@@ -53,39 +50,4 @@ fn poor_and_unrated_photos_are_chosen_but_no_part_of_a_good_one() {
     person.until("the first page", |screen| screen.has("c2.png") && screen.has("Next: /more"));
     person.types("/more\r");
     person.until("the next page", |screen| screen.has("e2.png"));
-}
-
-/// `scripts/e2e/with_release.sh` has the released program itself.
-#[test]
-fn a_node_that_does_not_know_the_envelope_is_never_asked_without_the_flag() {
-    let world = World::new();
-    let node = world.trip(&["alice"]).remove(0);
-    let socket = node.ready["control"].as_str().unwrap().to_owned();
-    node.kill();
-    std::fs::remove_file(&socket).unwrap();
-
-    let listener = UnixListener::bind(&socket).unwrap();
-    let (carried_out, requests) = mpsc::channel();
-    std::thread::spawn(move || {
-        for mut stream in listener.incoming().flatten() {
-            let Some(Ok(line)) = BufReader::new(&stream).lines().next() else { continue };
-            let request: Value = serde_json::from_str(&line).unwrap();
-
-            let answer = if request["request"].get("extended").is_some() {
-                let message = "the calotype that runs here does not understand this request: unknown variant";
-                json!({"failure": {"code": "usage", "message": message, "hint": "end it"}})
-            } else {
-                carried_out.send(line).unwrap();
-                json!({"reply": {"done": {"done": "carried out"}}})
-            };
-            writeln!(stream, "{answer}").unwrap();
-        }
-    });
-
-    let alice = world.home("alice");
-    let run = alice.run(&["remove-image", "--rating", "..2"], "");
-    assert!(run.code == 2 && run.err.contains("too old for one of the flags"), "{run:?}");
-    assert!(!requests.try_iter().any(|request| request.contains("remove-image")));
-
-    assert_eq!(alice.ok(&["remove-image", "a.bmp"]), "carried out\n");
 }

@@ -319,12 +319,12 @@ fn a_painted_clip_is_steady_and_verified() {
 fn no_browser_may_name_a_lab() {
     use commands::api::{Access, Request, Stage, StageAct};
 
-    let access = |act| Request::from(Stage { album: None, act }).access();
+    let access = |act| Request::from(Stage { album: None, act, wording: Default::default() }).access();
     let lab = || "https://lab.example.org".to_owned();
     let recipes = vec!["dream:fog".to_owned()];
-    assert_eq!(access(StageAct::ProposeAtLab { recipes, vote_ms: 1000, lab: lab() }), Access::Terminal);
-    assert_eq!(access(StageAct::KeepAtLab { new_name: None, lab: lab() }), Access::Terminal);
-    assert_eq!(access(StageAct::Keep { new_name: None }), Access::Visitor);
+    assert_eq!(access(StageAct::Propose { recipes, vote_ms: 1000, lab: Some(lab()) }), Access::Terminal);
+    assert_eq!(access(StageAct::Keep { new_name: None, lab: Some(lab()) }), Access::Terminal);
+    assert_eq!(access(StageAct::Keep { new_name: None, lab: None }), Access::Visitor);
 }
 
 #[test]

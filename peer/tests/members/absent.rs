@@ -6,7 +6,8 @@ use std::os::unix::net::UnixStream;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use commands::api::{Request, RequestLine};
+use commands::api::Watch;
+use commands::control::lines::request_line;
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -39,8 +40,7 @@ fn news_names_who_did_it_and_no_bystander() {
     let bob = world.home("bob").up(&[]);
     let mut watching = UnixStream::connect(bob.ready["control"].as_str().unwrap()).unwrap();
     watching.set_read_timeout(Some(PATIENCE)).unwrap();
-    writeln!(watching, "{}", serde_json::to_string(&RequestLine { request: Request::Watch }).unwrap())
-        .unwrap();
+    watching.write_all(request_line(&Watch {}.into()).unwrap().0.as_bytes()).unwrap();
     let mut lines = BufReader::new(watching).lines().map(Result::unwrap);
     lines.next().unwrap();
     peers.iter().for_each(|peer| peer.signal(Signal::CONT));

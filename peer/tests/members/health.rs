@@ -307,7 +307,7 @@ fn an_index_that_cannot_be_written_needs_attention_also_after_a_restart() {
     // Asking as the gallery does, since `status` would keep the index from its spare time.
     let wait_for_index = |up: &Up, state: &str| {
         wait_for("the index's job", || {
-            let Ok(Reply::Health(health)) = up.control().ask(Request::Health) else { panic!("no answer") };
+            let health = up.control().get(commands::api::Health {});
             let job = serde_json::to_value(health.jobs.first()).unwrap();
             (job["state"] == state).then_some(job)
         })

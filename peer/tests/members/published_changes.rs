@@ -60,6 +60,34 @@ fn an_album_is_public_until_the_computer_of_its_last_link_confirms_the_end() {
 }
 
 #[test]
+fn a_link_follows_its_rating() {
+    let world = World::new();
+    let alice = begin(&world);
+    alice.ok(&["add-image", "photo1.bmp", "photo2.bmp", "photo3.bmp"]);
+    alice.ok(&["rate-image", "photo1.bmp", "3"]);
+    alice.ok(&["rate-image", "photo2.bmp", "5"]);
+
+    // Each command starts a node of its own, which reads the stored link.
+    let id = publish(&alice, &["--rating", "2..3"]);
+    let shown = || alice.ok(&["published", "--view", &id]).trim().to_owned();
+    assert_eq!(shown(), "photo1.bmp");
+    assert!(alice.ok(&["published"]).contains("only --rating 2..3"));
+
+    alice.ok(&["rate-image", "photo1.bmp", "4"]);
+    alice.ok(&["rate-image", "photo3.bmp", "2"]);
+    assert_eq!(shown(), "photo3.bmp");
+
+    change(&alice, &id, &["--label", "grandma"]);
+    assert_eq!(shown(), "photo3.bmp");
+
+    // The two flags about stars replace each other.
+    change(&alice, &id, &["--min-rating", "5"]);
+    assert_eq!(shown(), "photo2.bmp");
+    change(&alice, &id, &["--rating", "4"]);
+    assert_eq!(shown(), "photo1.bmp");
+}
+
+#[test]
 fn a_change_keeps_the_address_and_what_it_does_not_name() {
     let world = World::new();
     let alice = begin(&world);

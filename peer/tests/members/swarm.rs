@@ -72,7 +72,7 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     let (alice, bob) = (peers[0].control(), peers[1].control());
     let albums: Vec<String> = (1..256).map(|number| format!("album{number}")).collect();
     for (number, name) in albums.iter().enumerate() {
-        alice.ask(CreateAlbum { name: name.clone() }.into()).unwrap();
+        alice.ask(CreateAlbum { name: name.clone(), members_of: None }.into()).unwrap();
         if number < 200 {
             alice.ask(AddUser::new("bob").into()).unwrap();
         }
@@ -98,8 +98,8 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
         let add = commands::api::AddClassic { album: album.clone(), name: "a".to_owned(), hash, size: 7 };
         alice.ask(add.into()).unwrap();
         wait_for(name, || {
-            let list = bob.ask(GetImages { album: album.clone(), ..GetImages::default() }.into()).unwrap();
-            matches!(list, Reply::Images(list) if list.images.len() == 1).then_some(())
+            let list = bob.get(GetImages { album: album.clone(), ..GetImages::default() });
+            (list.images.len() == 1).then_some(())
         });
     }
 }

@@ -7,8 +7,12 @@ const RAW_QUESTIONS: [&str; 5] =
     [".copies_in(", ".count_elsewhere(", ".holds(", ".may_be_in_vault(", ".is_vault_near("];
 
 /// The code that has a node at hand.
-const CHECKED: [&str; 5] =
-    ["crates/node/src", "crates/commands/src", "crates/household/src", "crates/web/src", "peer/src"];
+const CHECKED: [&str; 12] = [
+    "crates/node/src", "crates/commands-core/src", "crates/commands-albums/src",
+    "crates/commands-editing/src", "crates/commands-members/src", "crates/commands-sharing/src",
+    "crates/commands-upkeep/src", "crates/commands-gallery/src", "crates/commands/src",
+    "crates/household/src", "crates/web/src", "peer/src",
+];
 
 /// Which files may make which call; an empty text stands for all.
 const ALLOWED: [(&str, &str); 2] = [

@@ -1,11 +1,26 @@
-//! No command stays out of the model of losses. Each declares its effects in `crates/commands/src/registry/effects.toml`, and one
-//! that has any needs a step in `scripts/vault/custody/steps`. That the step really gives it is checked by `scripts/vault/losses.py`.
+//! No command stays out of the model of losses. Each states at the head of its file what it can do to the safety of photos, with any
+//! of its flags. So does each of its subcommands, and each request in a file without a typed command:
+//!
+//! ```text
+//! //! Effects of `tags`: none.
+//! //! Effects of `household add`, `household code`: adds a place, adds a right.
+//! //! Effects of `ExportTree`: part of `export`.
+//! ```
+//!
+//! An effect is "adds", "moves" or "ends", and one of these:
+//!
+//! - a file: an original. It moves between albums, the trash and places.
+//! - a place: where originals are kept or wait, such as a home, a vault, a backup, a link's mailbox or a phone's queue.
+//! - a right: to add, keep, delete or recover originals. Being allowed to look is none.
+//!
+//! A command that has an effect needs a step in `scripts/vault/custody/steps`. That the step really gives it is checked by
+//! `scripts/vault/losses.py`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use toml::{Table, Value};
+use super::{root, shipped_code};
 
 const VERBS: [&str; 3] = ["adds", "moves", "ends"];
 const OBJECTS: [&str; 3] = ["a file", "a place", "a right"];
@@ -13,24 +28,30 @@ const OBJECTS: [&str; 3] = ["a file", "a place", "a right"];
 /// The three lists that must agree.
 struct Lists {
     existing: BTreeSet<String>,
-    declared: Table,
+    /// The words after the colon, by the command's name.
+    declared: BTreeMap<String, String>,
     drawn: BTreeSet<String>,
 }
 
 impl Lists {
     fn read(shell: &clap::Command) -> Self {
-        let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        let registry = repository.join("crates/commands/src/registry");
-
-        let mut existing = untyped_requests(&fs::read_to_string(registry.join("mod.rs")).unwrap());
-        existing.extend(command_names(shell));
+        let mut existing = BTreeSet::from_iter(command_names(shell));
         existing.extend(command_names(&commands::prompt_parser()));
 
-        let tables: Table =
-            toml::from_str(&fs::read_to_string(registry.join("effects.toml")).unwrap()).unwrap();
-        let declared = tables.values().flat_map(|table| table.as_table().unwrap().clone()).collect();
+        let mut declared = BTreeMap::new();
+        for (path, code) in shipped_code().iter().filter(|(path, _)| path.starts_with("crates/commands")) {
+            let in_file = declared_effects(&fs::read_to_string(root().join(path)).unwrap());
 
-        Lists { existing, declared, drawn: drawn_commands(&repository.join("scripts/vault/custody/steps")) }
+            // The line of a typed command covers the requests in its file.
+            let has_typed_command = in_file.keys().any(|name| name.starts_with(char::is_lowercase));
+            let requests = code.split("impl Command for ").skip(1).filter_map(|rest| rest.split(' ').next());
+            existing.extend(
+                requests.filter(|name| !has_typed_command || in_file.contains_key(*name)).map(str::to_owned),
+            );
+            declared.extend(in_file);
+        }
+
+        Lists { existing, declared, drawn: drawn_commands(&root().join("scripts/vault/custody/steps")) }
     }
 
     fn complaints(&self) -> Vec<String> {
@@ -40,26 +61,28 @@ impl Lists {
 
     fn complaint_about(&self, name: &str) -> Option<&'static str> {
         if !self.existing.contains(name) {
-            return Some("is in effects.toml, but is no command");
+            return Some("has effects, but is no command");
         }
+        let Some(effects) = self.declared.get(name) else {
+            return Some("needs its effects at the head of its file");
+        };
 
-        match self.declared.get(name) {
-            None => Some("needs a line in effects.toml"),
-            Some(Value::String(whole)) => {
-                (!self.drawn.contains(whole)).then_some("is a part of a command that the model does not draw")
-            }
-            Some(Value::Array(effects)) if effects.iter().all(is_effect) => {
-                let is_missing = !effects.is_empty() && !self.drawn.contains(name);
-                is_missing.then_some("needs a step in scripts/vault/custody/steps")
-            }
-            Some(_) => Some("has an unknown effect"),
+        if let Some(whole) = effects.strip_prefix("part of ") {
+            let is_drawn = self.drawn.contains(whole.trim_matches('`'));
+            return (!is_drawn).then_some("is a part of a command that the model does not draw");
         }
+        if effects == "none" {
+            return None;
+        }
+        if !effects.split(", ").all(is_effect) {
+            return Some("has an unknown effect");
+        }
+        (!self.drawn.contains(name)).then_some("needs a step in scripts/vault/custody/steps")
     }
 }
 
-fn is_effect(value: &Value) -> bool {
-    let words = value.as_str().and_then(|text| text.split_once(' '));
-    words.is_some_and(|(verb, object)| VERBS.contains(&verb) && OBJECTS.contains(&object))
+fn is_effect(text: &str) -> bool {
+    text.split_once(' ').is_some_and(|(verb, object)| VERBS.contains(&verb) && OBJECTS.contains(&object))
 }
 
 /// The commands of a parser, and those inside them, such as `household remove`.
@@ -73,21 +96,16 @@ fn command_names(parser: &clap::Command) -> Vec<String> {
     names
 }
 
-/// The requests on those lines of the registry's list that have no typed command.
-fn untyped_requests(source: &str) -> BTreeSet<String> {
-    let list = source.split_once("\ncommands! {").unwrap().1.split_once("\n}").unwrap().0;
+fn declared_effects(source: &str) -> BTreeMap<String, String> {
+    let lines = source.lines().filter_map(|line| line.strip_prefix("//! Effects of ")?.split_once(": "));
 
-    let mut requests = BTreeSet::new();
-    for line in list.lines() {
-        let words: Vec<&str> = line.trim_end_matches(';').split_whitespace().collect();
-        if words.iter().any(|word| ["//", "typed", "plain", "in_album"].contains(word)) {
-            continue;
+    let mut declared = BTreeMap::new();
+    for (names, effects) in lines {
+        for name in names.split('`').skip(1).step_by(2) {
+            declared.insert(name.to_owned(), effects.trim_end_matches('.').to_owned());
         }
-
-        let pairs = words.windows(2).filter(|pair| ["asks", "changes", "says"].contains(&pair[0]));
-        requests.extend(pairs.map(|pair| pair[1].to_owned()));
     }
-    requests
+    declared
 }
 
 /// The names in lines like `@draws("pin", "unpin", vaults=1)`.
@@ -107,15 +125,15 @@ fn drawn_commands(folder: &Path) -> BTreeSet<String> {
 #[test]
 fn every_command_declares_its_effects_and_the_model_draws_those_that_have_any() {
     let complaints = Lists::read(&commands::shell_parser()).complaints();
-    assert!(complaints.is_empty(), "see crates/commands/src/registry/effects.toml: {complaints:#?}");
+    assert!(complaints.is_empty(), "see the head of peer/tests/tidy/effects.rs: {complaints:#?}");
 }
 
 #[test]
 fn a_new_command_that_deletes_fails_until_the_model_draws_it() {
     let mut lists = Lists::read(&commands::shell_parser().subcommand(clap::Command::new("shred")));
-    assert!(lists.complaints().contains(&"shred needs a line in effects.toml".to_owned()));
+    assert!(lists.complaints().contains(&"shred needs its effects at the head of its file".to_owned()));
 
-    lists.declared.insert("shred".to_owned(), Value::from(vec!["ends a file"]));
+    lists.declared.insert("shred".to_owned(), "ends a file".to_owned());
     assert_eq!(lists.complaint_about("shred"), Some("needs a step in scripts/vault/custody/steps"));
 
     lists.drawn.insert("shred".to_owned());

@@ -1,17 +1,14 @@
-//! Holds the order of the folders in `crates/commands` and `crates/node`, which a table at the top of each `lib.rs` states.
+//! Holds the order of the folders in `crates/node` and in each crate of commands, which a table at the top of its `lib.rs` states.
+//! Between the crates, Cargo holds it.
 //!
-//! No import can hide behind a re-export. In `commands`, the crate's root and `api` gather from all folders, so only the top floor
-//! may use them. In `node`, a re-export at the root is followed to the folder that it leads to.
-//! Every other re-export, as those of the prelude, is checked as an import of the folder where it stands.
+//! No import can hide behind a re-export. In `node`, a re-export at the root is followed to the folder that it leads to. Every other
+//! re-export, as those of the prelude, is checked as an import of the folder where it stands.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{root, shipped_code};
 
-const SOURCES: &str = "crates/commands/src/";
-
-/// The enums of `registry` that have a variant for the commands of every feature. The last two are parts of `DoorTask`.
-const OPEN_TO_ALL: [&str; 5] = ["Request", "Reply", "DoorTask", "PasswordCommand", "LocalAnswer"];
+const COMMAND_CRATES: [&str; 7] = ["core", "albums", "editing", "members", "sharing", "upkeep", "gallery"];
 
 /// The rank of the crate's root and of the top floor.
 const TOP: usize = usize::MAX;
@@ -132,56 +129,59 @@ fn rank_of(path: &[&str], ranks: &BTreeMap<String, usize>) -> usize {
     path.first().and_then(|folder| ranks.get(*folder)).copied().unwrap_or(TOP)
 }
 
-/// The paths in a file of `commands` that lead to a higher rank than its own.
+/// The paths in a file of commands that lead to a higher rank than its own.
 fn upward_paths(file: &str, code: &str, ranks: &BTreeMap<String, usize>) -> Vec<String> {
     let own_rank = rank_of(&module_of(file), ranks);
-    let is_open = |path: &[&str]| matches!(path, ["registry", name, ..] if OPEN_TO_ALL.contains(name));
 
     let mut paths = paths_in(file, code);
-    paths.retain(|path| rank_of(path, ranks) > own_rank && !is_open(path));
+    paths.retain(|path| rank_of(path, ranks) > own_rank);
     paths.iter().map(|path| format!("{file} uses crate::{}", path.join("::"))).collect()
 }
 
 #[test]
 fn the_folders_of_commands_import_only_downwards() {
-    let ranks = stated_ranks(SOURCES);
-    let mut folders = BTreeSet::new();
-    let mut complaints = Vec::new();
+    for name in COMMAND_CRATES {
+        let sources = format!("crates/commands-{name}/src/");
+        let ranks = stated_ranks(&sources);
+        let mut folders = BTreeSet::new();
+        let mut complaints = Vec::new();
 
-    for (path, code) in shipped_code() {
-        let Some(file) = path.strip_prefix(SOURCES) else { continue };
-        folders.insert(module_of(file)[0].to_owned());
-        complaints.extend(upward_paths(file, &code, &ranks));
+        for (path, code) in shipped_code() {
+            let Some(file) = path.strip_prefix(&sources) else { continue };
+            folders.insert(module_of(file)[0].to_owned());
+            complaints.extend(upward_paths(file, &code, &ranks));
+        }
+
+        assert!(folders.remove("lib"), "{sources} was not found");
+        assert_eq!(
+            folders,
+            ranks.into_keys().collect(),
+            "the table in {sources}lib.rs must list every folder"
+        );
+        assert!(complaints.is_empty(), "against the order in {sources}lib.rs:\n{}", complaints.join("\n"));
     }
-
-    assert!(folders.remove("lib"), "the sources were not found");
-    assert_eq!(folders, ranks.into_keys().collect(), "the table in {SOURCES}lib.rs must list every folder");
-    assert!(complaints.is_empty(), "against the order in {SOURCES}lib.rs:\n{}", complaints.join("\n"));
 }
 
 #[test]
 fn an_upward_import_is_found_however_it_is_written() {
-    let ranks = stated_ranks(SOURCES);
+    let ranks = stated_ranks("crates/commands-albums/src/");
 
     for (file, code) in [
-        ("images/save.rs", "use crate::history::undo::Undo;"),
-        ("images/save.rs", "use crate::{\n    edits::{self as e, Edit},\n    history::undo,\n};"),
-        ("images/save.rs", "let undo = crate::history::undo::Undo::default();"),
-        ("images/save.rs", "use crate::api::Undo;"),
-        ("images/save.rs", "use crate::registry::{Reply, types::Undo};"),
-        ("images/save.rs", "use crate::gallery::Details;"),
-        ("images/save.rs", "use crate::*;"),
-        ("images/save.rs", "use crate as all;"),
-        ("images/save.rs", "use super::super::history;"),
-        ("images/mod.rs", "use super::history;"),
-        ("prelude.rs", "pub use crate::history::undo::Undo;"),
-        ("command.rs", "$crate::api::Undo"),
+        ("notes/tag.rs", "use crate::images::save::Save;"),
+        ("notes/tag.rs", "use crate::{\n    albums::{self as a, list},\n    images::save,\n};"),
+        ("notes/tag.rs", "let save = crate::images::save::Save::default();"),
+        ("notes/tag.rs", "use crate::table::COMMANDS;"),
+        ("notes/tag.rs", "use crate::*;"),
+        ("notes/tag.rs", "use crate as all;"),
+        ("notes/tag.rs", "use super::super::images;"),
+        ("notes/mod.rs", "use super::images;"),
+        ("notes/mod.rs", "$crate::images::save"),
     ] {
         assert_eq!(upward_paths(file, code, &ranks).len(), 1, "{file}: {code}");
     }
 
-    let allowed = "pub(crate) use crate::{images::save, registry::Reply}; use super::log;";
-    assert!(upward_paths("history/undo.rs", allowed, &ranks).is_empty());
+    let allowed = "pub(crate) use crate::{notes::tag, albums}; use super::export;";
+    assert!(upward_paths("images/save.rs", allowed, &ranks).is_empty());
 }
 
 const NODE_SOURCES: &str = "crates/node/src/";
@@ -222,6 +222,7 @@ const NODE_EXCEPTIONS: &[(&str, &str)] = &[
     ("discovery/central/session.rs", "code::own_codes"),
     ("discovery/lan/mod.rs", "code::nearby"),
     // A node that was started with one album finishes its start when it has loaded the others.
+    ("run/handle.rs", "startup::Serve"),
     ("loading/rest.rs", "startup::keep_running"),
     ("loading/rest.rs", "startup::start_chores"),
 ];

@@ -219,7 +219,7 @@ fn commands_do_not_write_the_fields_of_node() {
         ".push(", ".extend(", ".entry(", ".get_mut(",
     ];
     let fields = public_fields_of_node();
-    for (path, code) in shipped_code().iter().filter(|(path, _)| path.starts_with("crates/commands/")) {
+    for (path, code) in shipped_code().iter().filter(|(path, _)| path.starts_with("crates/commands")) {
         // A chain of calls may go over several lines.
         let code = code.split_whitespace().collect::<Vec<_>>().join(" ").replace(" .", ".");
         for field in &fields {

@@ -7,27 +7,28 @@ use super::shipped_code;
 /// A file that names more kinds of request than this has a list.
 const NAMED_MAX: usize = 3;
 
-/// The files whose job it is to tell requests apart.
-const DISPATCHERS: [&str; 4] =
-    ["page_command/mod.rs", "registry/door_task.rs", "registry/in_node.rs", "system/at_prompt.rs"];
+/// The file whose job it is to tell requests apart.
+const DISPATCHER: &str = "crates/commands/src/registry/in_node.rs";
 
 #[test]
-fn only_dispatchers_list_requests() {
+fn only_the_dispatcher_lists_requests() {
     let mut checked_count = 0;
 
     for (path, code) in shipped_code() {
-        let Some(path) = path.strip_prefix("crates/commands/src/") else { continue };
+        if !path.starts_with("crates/commands") {
+            continue;
+        }
         checked_count += 1;
 
-        let after_enum =
-            code.match_indices("Request::").filter(|(at, _)| !code[..*at].ends_with(char::is_alphabetic));
-        let words = after_enum
-            .filter_map(|(at, name)| code[at + name.len()..].split(|c: char| !c.is_alphanumeric()).next());
-        let variants: BTreeSet<&str> = words.filter(|word| word.starts_with(char::is_uppercase)).collect();
+        // These methods of `Request` and `DoorTask` ask for one type of command.
+        let after_methods =
+            ["request.get::<", ".is::<", ".asks::<", ".request::<"].map(|call| code.split(call).skip(1));
+        let named: BTreeSet<&str> =
+            after_methods.into_iter().flatten().filter_map(|rest| rest.split('>').next()).collect();
 
         assert!(
-            variants.len() <= NAMED_MAX || DISPATCHERS.contains(&path),
-            "{path} lists {variants:?}; make that a property of `Command`"
+            named.len() <= NAMED_MAX || path == DISPATCHER,
+            "{path} lists {named:?}; make that a property of `Command`"
         );
     }
     assert!(checked_count > 300);

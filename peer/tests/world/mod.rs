@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use commands::api::{AddClassic, Answer, GetImages, GetOrSet, NodeState, Reply, Request, RequestLine};
+use commands::api::{AddClassic, GetImages, GetOrSet, NodeState, Reply, Request, Status};
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -24,6 +24,7 @@ pub mod output;
 mod pty;
 pub mod set_ups;
 pub mod share;
+pub mod socket;
 pub mod stories;
 mod system;
 pub mod terminal;
@@ -78,19 +79,12 @@ pub struct Control(PathBuf);
 impl Control {
     /// Sends a request and returns the reply. The error is the failure's message, or none if the node died.
     pub fn ask(&self, request: Request) -> Result<Reply, Option<String>> {
-        let mut stream = UnixStream::connect(&self.0).map_err(|_| None)?;
-        let line = serde_json::to_string(&RequestLine { request }).unwrap() + "\n";
-        stream.write_all(line.as_bytes()).map_err(|_| None)?;
-        for line in BufReader::new(stream).lines() {
-            match serde_json::from_str(&line.map_err(|_| None)?) {
-                Ok(Answer::Reply(reply)) => return Ok(reply),
-                Ok(Answer::Failure(failure)) => return Err(Some(failure.message)),
-                Ok(_) => {}
-                // The node died while it wrote this line.
-                Err(_) => return Err(None),
-            }
-        }
-        Err(None)
+        socket::ask(&self.0, request).ok_or(None)?.map_err(|failure| Some(failure.message))
+    }
+
+    /// The reply to a request that has to work.
+    pub fn get<C: commands::api::Command>(&self, command: C) -> C::Reply {
+        self.ask(command.into()).unwrap().take().unwrap()
     }
 
     /// Adds an entry for bytes that nobody has. Returns when the node has acknowledged it.
@@ -105,25 +99,15 @@ impl Control {
     }
 
     pub fn names(&self) -> Vec<String> {
-        match self.ask(GetImages::default().into()) {
-            Ok(Reply::Images(it)) => it.images.into_iter().map(|image| image.name).collect(),
-            other => panic!("{other:?}"),
-        }
+        self.get(GetImages::default()).images.into_iter().map(|image| image.name).collect()
     }
 
     pub fn status(&self) -> NodeState {
-        match self.ask(Request::Status) {
-            Ok(Reply::Status(status)) => status,
-            other => panic!("{other:?}"),
-        }
+        self.get(Status::default())
     }
 
     pub fn digest(&self) -> String {
-        let digest = GetOrSet { limit: Some(0), ..GetOrSet::default() };
-        match self.ask(digest.into()) {
-            Ok(Reply::OrSet(it)) => it.digest,
-            other => panic!("{other:?}"),
-        }
+        self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).digest
     }
 }
 

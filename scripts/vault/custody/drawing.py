@@ -51,7 +51,7 @@ STEPS: dict[str, Step] = {}
 def draws(*commands: str, may_be_disturbed: bool = False, **weights: float) -> Callable[[Action], Action]:
     """Makes a function a step.
 
-    `commands` are the names from effects.toml that it gives, and `weights` says how often it is drawn in each of its topics.
+    `commands` are the commands and requests that it gives, and `weights` says how often it is drawn in each of its topics.
     A step that `may_be_disturbed` also runs on a full disk, or is killed. So it notes what the person agrees to before it gives the command.
     """
     assert set(weights) <= set(TOPICS), weights

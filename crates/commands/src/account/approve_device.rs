@@ -38,19 +38,19 @@ pub struct ApproveDevice {
     pub password: Secret,
 }
 
-impl ApproveDevice {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for ApproveDevice {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let from = context.own_password_source("/approveDevice")?;
-        let command = PasswordCommand::ApproveDevice;
+        let command = PasswordCommand::OfAccount(self.into());
         Ok(DoorTask::NeedsPassword { command, from })
     }
 }
 
 /// Waits until the code has ended. If the wait is cancelled, the code ends as well.
-#[derive(Debug)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Approval {}
 
 /// The new code, which waits for the other machine.
@@ -63,7 +63,6 @@ pub struct DeviceCode {
     /// Address of the central, if it is not the one that the other machine finds by itself.
     pub central: Option<String>,
     /// Where the code works; `null` if the central is on another machine.
-    #[serde(default)]
     pub network: Option<Network>,
 }
 
@@ -75,10 +74,17 @@ pub struct ApprovedDevice {
 }
 
 impl Command for ApproveDevice {
+    const NAME: &str = "approve-device";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DeviceCode;
+
+    fn set_password(&mut self, password: Secret) {
+        self.password = password;
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         with_password(self.password, |password| make_code(node, password)).await
     }
 }
@@ -91,7 +97,7 @@ fn offer_other_server(mut failure: Failure) -> Failure {
 }
 
 /// Opens a mailbox at the central and answers for it from now on. [`Approval`] tells how it ended.
-async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
+async fn make_code(node: &Handle, password: Secret) -> Result<DeviceCode> {
     let account = own_account(node).await?;
     if !node.with(|node| node.signed_in).await? {
         return Err(edit_failure(EditError::NoUser));
@@ -125,13 +131,13 @@ async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
         tokio::time::sleep(CODE_TTL).await;
         drop(end_code);
     });
-    Ok(Reply::Approving(DeviceCode {
+    Ok(DeviceCode {
         user: account.name,
         code: code.to_string(),
         expires: rfc3339(clock_ms().saturating_add(ttl_ms)),
         central: access.chosen_central,
         network: access.network,
-    }))
+    })
 }
 
 /// Ends a code together with the command that waits for it, so that the root key does not stay in memory.
@@ -156,10 +162,13 @@ impl Drop for EndCodeOnDrop {
 }
 
 impl Command for Approval {
+    const NAME: &str = "approval";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ApprovedDevice;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let handle = node.clone();
         // In one step, so that a wait that is cancelled in between still ends the code.
         let take_approval = node.with(move |node| {
@@ -173,7 +182,7 @@ impl Command for Approval {
         };
         match outcome.await {
             Ok(ApprovalOutcome::Approved { device, label }) => {
-                Ok(Reply::Approved(ApprovedDevice { label, device: device.hex() }))
+                Ok(ApprovedDevice { label, device: device.hex() })
             }
             Ok(ApprovalOutcome::Burnt(why)) => Err(Failure::new(
                 Code::Auth,

@@ -50,11 +50,11 @@ pub struct Arguments {
     pub words_file: Option<PathBuf>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let cannot_ask = |what: &str, flag: &str| {
             let message = format!("nobody can be asked for {what} here");
             Failure::new(Code::Auth, message, format!("name a file that only you can read: {flag} FILE"))
@@ -103,12 +103,15 @@ pub struct ChangedPassword {
 }
 
 impl Command for ChangePassword {
+    const NAME: &str = "change-password";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     // The reply tells which password counts from now on.
     const IS_AWAITED_AFTER_STOP: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChangedPassword;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if !(1..=PASSWORD_BYTES_MAX).contains(&self.new_password.0.len()) {
             let message = format!("a password has 1 to {PASSWORD_BYTES_MAX} bytes");
             return Err(Failure::new(Code::Usage, message, "choose another new password"));
@@ -140,7 +143,7 @@ async fn change(
     root: KeyPair,
     new_password: &Secret,
     progress_sender: &ProgressSender,
-) -> Result<Reply> {
+) -> Result<ChangedPassword> {
     let way_home = node.with(|node| central::way_home_hint(node)).await?;
     let client = tokio::select! {
         client = central::wait_for_client(node, CENTRAL_WAIT) => client.map_err(|failure| without_central(failure, way_home))?,
@@ -151,7 +154,7 @@ async fn change(
         // The session was opened only for this. If the central does not answer, it ends with the connection.
         let _ = client.logout().await;
     }
-    changed.map(Reply::PasswordChanged)
+    changed
 }
 
 async fn change_in_session(

@@ -23,10 +23,10 @@ pub struct Arguments {
     pub words_file: Option<PathBuf>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let source = match self.words_file {
             Some(file) => RecoveryWordsSource::File(paths::make_absolute(&file, context)),
             None if context.can_ask() => RecoveryWordsSource::Terminal,
@@ -49,10 +49,13 @@ pub struct ConfirmWords {
 }
 
 impl Command for ConfirmWords {
+    const NAME: &str = "confirm-words";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let account = own_account(node).await?;
         let root = KeyPair::from_seed(&*recovery::seed_of(&self.words.0)?);
         if root.public() != account.certificate.root {

@@ -11,7 +11,7 @@ use crate::prelude::*;
 pub const LIST_WAIT: Duration = Duration::from_millis(500);
 
 /// List your account's devices, and which are online or revoked
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype devices
   /devices")]
@@ -42,16 +42,20 @@ pub struct Device {
     pub unaware: Vec<String>,
 }
 
-impl Devices {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Devices {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Devices {
+    const NAME: &str = "devices";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DeviceList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let account = own_account(node).await?;
         let central_list = match central::wait_for_client(node, LIST_WAIT).await {
             Ok(client) => {
@@ -70,7 +74,7 @@ impl Command for Devices {
         let certificate = account.certificate;
         let devices = node.with(move |node| list_devices(node, &certificate, &online)).await?;
         let complete = central_list.is_some();
-        Ok(Reply::Devices(DeviceList { user: account.name, devices, complete }))
+        Ok(DeviceList { user: account.name, devices, complete })
     }
 }
 

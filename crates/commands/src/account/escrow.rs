@@ -20,18 +20,21 @@ use crate::prelude::*;
 ///
 /// Choose a long password. Anybody who runs the server or steals its database can try as many passwords as they like, and
 /// can act as you once they find yours.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype escrow status
   calotype escrow on --password-file pw
   /escrow off")]
-pub struct Arguments {
+pub struct Escrow {
     /// on, off or status
     #[arg(value_name = "on|off|status")]
     pub what: EscrowChoice,
+    /// Needed only to turn escrow on.
+    #[arg(skip)]
+    pub password: Secret,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 pub enum EscrowChoice {
     /// Your name and password are enough on a new computer
     On,
@@ -41,31 +44,18 @@ pub enum EscrowChoice {
     Status,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for Escrow {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(match self.what {
-            EscrowChoice::On => DoorTask::NeedsPassword {
-                from: context.own_password_source("/escrow on")?,
-                command: PasswordCommand::EscrowOn,
-            },
-            EscrowChoice::Off => DoorTask::Ask(Escrow { off: true }.into()),
-            EscrowChoice::Status => DoorTask::Ask(Escrow { off: false }.into()),
-        })
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        if self.what != EscrowChoice::On {
+            return Ok(DoorTask::Ask(self.into()));
+        }
+
+        let from = context.own_password_source("/escrow on")?;
+        Ok(DoorTask::NeedsPassword { command: PasswordCommand::OfAccount(self.into()), from })
     }
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct EscrowOn {
-    pub password: Secret,
-}
-
-/// Turns escrow off, or with `off: false` only asks whether it is on. [`EscrowOn`] turns it on.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Escrow {
-    pub off: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -75,22 +65,11 @@ pub struct EscrowState {
     pub escrow: bool,
 }
 
-impl Command for EscrowOn {
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        with_password(self.password, |password| turn_on(node, password, progress_sender)).await
-    }
-}
-
-async fn turn_on(node: &Handle, password: Secret, progress_sender: &ProgressSender) -> Result<Reply> {
+async fn turn_on(node: &Handle, password: Secret) -> Result<()> {
     let account = own_account(node).await?;
     let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
     let root = unlock_account(node, &account, &password).await?;
-    put_in_escrow(&client, &account, &root, &password).await?;
-    let ask_state = Escrow { off: false };
-    ask_state.run(node, progress_sender).await
+    put_in_escrow(&client, &account, &root, &password).await
 }
 
 /// Gives the central the root key, sealed with the password that the account has there.
@@ -107,18 +86,29 @@ pub(crate) async fn put_in_escrow(
 }
 
 impl Command for Escrow {
+    const NAME: &str = "escrow";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = EscrowState;
+
+    fn set_password(&mut self, password: Secret) {
+        self.password = password;
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if self.what == EscrowChoice::On {
+            with_password(self.password, |password| turn_on(node, password)).await?;
+        }
+
         let account = own_account(node).await?;
         let client = client_with_session(node, &account).await?;
-        if self.off {
+        if self.what == EscrowChoice::Off {
             let no_key = None;
             client.escrow_put(no_key).await.map_err(central::client_failure)?;
         }
         let account_state = client.devices().await.map_err(central::client_failure)?;
-        Ok(Reply::Escrow(EscrowState { user: account.name, escrow: account_state.escrow }))
+        Ok(EscrowState { user: account.name, escrow: account_state.escrow })
     }
 }
 

@@ -24,7 +24,7 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use crate::account::CENTRAL_WAIT;
-use crate::account::new_device::adopt_account;
+use crate::account::new_device::{RecoveredAccount, adopt_account};
 use crate::common::codes;
 use crate::prelude::*;
 
@@ -47,10 +47,10 @@ pub struct Arguments {
     pub code: Vec<String>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let (code, host) = codes::parse_code_and_central(&self.code)?;
         Ok(DoorTask::Ask(Link { code, host }.into()))
     }
@@ -63,11 +63,14 @@ pub struct Link {
 }
 
 impl Command for Link {
+    const NAME: &str = "link";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = RecoveredAccount;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let code = codes::parse_code(&self.code)?;
         refuse_if_has_account(node).await?;
         let _trial = locate::CentralOnTrial::begin(node).await?;
@@ -103,9 +106,7 @@ impl Command for Link {
         let account = account_from_answer(&offer, &body, &device)?;
 
         let mut reply = log_in(node, &client, account).await?;
-        if let Reply::Recovered(account) = &mut reply {
-            Box::pin(super::returning::add_unlisted_albums(node, account)).await?;
-        }
+        Box::pin(super::returning::add_unlisted_albums(node, &mut reply)).await?;
         Ok(reply)
     }
 }
@@ -162,7 +163,7 @@ fn account_from_answer(offer: &CheckedOffer, body: &[u8], device: &KeyPair) -> R
 }
 
 /// Logs in at the central, and stores the account on this machine unless the central refuses it.
-async fn log_in(node: &Handle, client: &Client, account: Account) -> Result<Reply> {
+async fn log_in(node: &Handle, client: &Client, account: Account) -> Result<RecoveredAccount> {
     match client.resume(&account.certificate, &account.device()).await {
         // An error with a code is a refusal by the central.
         Err(error) if error.code().is_some() => Err(central::client_failure(error)),

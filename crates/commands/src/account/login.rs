@@ -8,7 +8,7 @@ use ::central::{Client, ClientError};
 use node::account::{Account, escrow};
 use node::sign_in;
 
-use crate::account::new_device::adopt_account;
+use crate::account::new_device::{RecoveredAccount, adopt_account};
 use crate::account::{CENTRAL_WAIT, Session, home_owner, keep_confirmed_account, login_failure};
 use crate::common::password::{unseal_root_key, with_password};
 use crate::prelude::*;
@@ -29,11 +29,11 @@ pub struct Login {
     pub password: Secret,
 }
 
-impl Login {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for Login {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = &self.user;
         let owner = home_owner::read(context);
         if let Some(owner) = owner.as_ref().filter(|owner| *owner != user) {
@@ -64,17 +64,30 @@ fn offer_to_register(user: &str, failure: Failure) -> Failure {
     Failure { hint, ..failure }
 }
 
+reply_forms! {
+    #[derive(Debug)]
+    pub enum LoginReply {
+        Session(Session),
+        /// The account has come into this home by escrow.
+        Recovered(RecoveredAccount),
+    }
+}
+
 impl Command for Login {
+    const NAME: &str = "login";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
     const MAY_MAKE_HOME: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = LoginReply;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         with_password(self.password, |password| login(node, &self.user, password)).await
     }
 }
 
-async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
+async fn login(node: &Handle, user: &str, password: Secret) -> Result<LoginReply> {
     let account = node.with(|node| node.account.clone()).await?;
     let home_owner = account.as_ref().map(|account| account.name.clone());
     let Some(account) = account.filter(|account| account.name == user) else {
@@ -83,7 +96,7 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
                 .await
                 .map_err(|failure| offer_to_register(user, failure))?
         {
-            return Ok(reply);
+            return Ok(reply.into());
         }
         return Err(explain_missing_account(node, user, &password, home_owner).await);
     };
@@ -100,7 +113,7 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
             }
             // The registration was cut off before its end, so the user has not seen the recovery words.
             if !account.confirmed {
-                return keep_confirmed_account(node, account, password).await.map(Reply::Session);
+                return keep_confirmed_account(node, account, password).await.map(LoginReply::from);
             }
             node.with(move |node| node.keep_account(account)).await??;
         }
@@ -118,7 +131,7 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
     }
 
     let no_recovery_words = None;
-    Ok(Reply::Session(Session { needs_change_password, ..Session::read(node, no_recovery_words).await? }))
+    Ok(Session { needs_change_password, ..Session::read(node, no_recovery_words).await? }.into())
 }
 
 /// The failure for a login that the central refused. `opens_root`: whether the password opens the root key here.
@@ -133,7 +146,7 @@ fn explain_refusal(error: ClientError, opens_root: bool) -> Failure {
 }
 
 /// Brings the account into this new home by its password alone, if its root key is in escrow; else `None`.
-async fn login_by_escrow(node: &Handle, user: &str, password: &Secret) -> Result<Option<Reply>> {
+async fn login_by_escrow(node: &Handle, user: &str, password: &Secret) -> Result<Option<RecoveredAccount>> {
     let Ok(client) = central::wait_for_client(node, CENTRAL_WAIT).await else { return Ok(None) };
     let (sealed, key) = match client.escrow_open(user, &password.0).await {
         Err(error) if error.code() == Some(::central::proto::Code::NotFound) => return Ok(None),

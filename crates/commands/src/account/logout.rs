@@ -10,21 +10,26 @@ use crate::prelude::*;
 /// Log out of your account
 ///
 /// Your albums and keys stay on this computer. To log in again, use /login NAME.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype logout
   /logout")]
 pub struct Logout {}
 
-impl Logout {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Logout {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Logout {
+    const NAME: &str = "logout";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let SignedOut { net, sessions, name } = node.with(sign_out).await?;
         if let Some(net) = net {
             net.shutdown().await;

@@ -14,7 +14,7 @@ pub(crate) mod link;
 pub(crate) mod login;
 pub(crate) mod logout;
 pub(crate) mod new_device;
-mod new_name;
+pub(crate) mod new_name;
 pub(crate) mod recover;
 pub(crate) mod recovering;
 mod recovering_people;
@@ -149,7 +149,7 @@ pub async fn keep_confirmed_account(node: &Handle, account: Account, password: S
     let session = Session::read(node, Some(words)).await?;
     match signed_in.and(stored) {
         Ok(()) => Ok(session),
-        Err(failure) => Err(Failure { reply: Reply::Session(session).for_failure(), ..failure }),
+        Err(failure) => Err(failure.with_reply(session)),
     }
 }
 

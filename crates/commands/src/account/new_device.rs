@@ -23,7 +23,7 @@ const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
 const SETTINGS_NOTE: &str = "settings do not come with the account: unless you have changed them here, strip_gps is off, so new \
                              photos keep their location, and lan, mdns, internet and port_mapping are on; see /config show\n";
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct RecoveredAccount {
     pub user: String,
     pub user_id: String,
@@ -37,6 +37,39 @@ pub struct RecoveredAccount {
     /// Present if the albums came from vaults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vault: Option<crate::account::recovering::VaultRecovery>,
+    /// How many different photos came, if `vault.photos` counts some of them more than once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) distinct_photos: Option<u64>,
+    /// The people of the household who are back too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) recovered_people: Vec<String>,
+    /// The people who need their own words, each with the command that brings them back.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) people_to_recover: BTreeMap<String, String>,
+    /// The published links of the recovered accounts, in words. A vault does not have their keys.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) links_left_behind: Vec<String>,
+    /// Present if a vault had the account's settings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) vault_settings: Option<VaultSettings>,
+    /// Present if a vault has named a central server other than the built-in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) vault_central: Option<VaultCentral>,
+    /// The albums that a vault lists, and does not have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) albums_not_found: Vec<String>,
+    /// The purges that can still be cancelled. A thief may have made them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) open_purges: Vec<OpenPurge>,
+    /// The albums in which work of the user's revoked computers is on hold.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) on_hold: Vec<HeldWork>,
+    /// What has become of the household's accounts on computers that were revoked before the vault was read.
+    #[serde(flatten)]
+    pub(crate) other_accounts: OtherAccounts,
+    /// Present if no central server tells the members of the albums from a vault where this computer is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) member_search: Option<MemberSearch>,
 }
 
 impl RecoveredAccount {
@@ -51,15 +84,14 @@ impl RecoveredAccount {
             label: node.config.device_name.clone(),
             central: node.central.address.clone().unwrap_or_default(),
             albums,
-            search: None,
-            vault: None,
+            ..Self::default()
         })
     }
 }
 
 /// Keeps the account, which the central has accepted with this device, goes online, and enters all albums that have its
 /// user as a member.
-pub async fn adopt_account(node: &Handle, account: Account) -> Result<Reply> {
+pub async fn adopt_account(node: &Handle, account: Account) -> Result<RecoveredAccount> {
     let user = account.certificate.user();
     node.with(move |node| node.keep_account(account)).await??;
     sign_in(node).await?;
@@ -86,7 +118,7 @@ pub async fn adopt_account(node: &Handle, account: Account) -> Result<Reply> {
     };
     node.with(enter_albums).await?;
     wait_for_albums(node, client, album_ids).await?;
-    node.with(move |node| RecoveredAccount::read(node, album_names)).await?.map(Reply::Recovered)
+    node.with(move |node| RecoveredAccount::read(node, album_names)).await?
 }
 
 /// Waits a while for the albums' histories, so that the albums can be used at once if a member is online.
@@ -117,49 +149,8 @@ async fn wait_for_albums(
     }
 }
 
-/// The added keys of `recover`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct RecoveryKeys {
-    /// How many different photos came, if `vault.photos` counts some of them more than once.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub distinct_photos: Option<u64>,
-    /// The people of the household who are back too.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub recovered_people: Vec<String>,
-    /// The people who need their own words, each with the command that brings them back.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub people_to_recover: BTreeMap<String, String>,
-    /// The published links of the recovered accounts, in words. A vault does not have their keys.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub links_left_behind: Vec<String>,
-    /// Present if a vault had the account's settings.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub vault_settings: Option<VaultSettings>,
-    /// Present if a vault has named a central server other than the built-in one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub vault_central: Option<VaultCentral>,
-    /// The albums that a vault lists, and does not have.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub albums_not_found: Vec<String>,
-    /// The purges that can still be cancelled. A thief may have made them.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub open_purges: Vec<OpenPurge>,
-    /// The albums in which work of the user's revoked computers is on hold.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub on_hold: Vec<HeldWork>,
-    /// What has become of the household's accounts on computers that were revoked before the vault was read.
-    #[serde(flatten)]
-    pub other_accounts: OtherAccounts,
-    /// Present if no central server tells the members of the albums from a vault where this computer is.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub member_search: Option<MemberSearch>,
-}
-
-impl ReplyKeys for RecoveryKeys {}
-
-impl RecoveryKeys {
-    pub(crate) fn links_warning(&self) -> Option<String> {
+impl RecoveredAccount {
+    fn links_warning(&self) -> Option<String> {
         if self.links_left_behind.is_empty() {
             return None;
         }
@@ -175,16 +166,6 @@ impl RecoveryKeys {
 
 impl Show for RecoveredAccount {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&RecoveryKeys::default())
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?))
-    }
-}
-
-impl RecoveredAccount {
-    fn render(&self, keys: &RecoveryKeys) -> Page {
         let albums_text = match self.albums.len() as u64 {
             0 => "no albums yet".to_owned(),
             n => format!("{}: {}", human::count(n, "album", "albums"), human::list_names(&self.albums, 5)),
@@ -193,30 +174,30 @@ impl RecoveredAccount {
         let device = human::short_id(&self.device);
         let out = format!("this computer belongs to {user} now, as {label} ({device}); {albums_text}");
         let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
-        let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes(keys.distinct_photos)));
+        let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes(self.distinct_photos)));
         let next = "/list shows your albums";
         let mut page = Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) };
 
         if self.albums.is_empty() && self.search.is_none() && self.vault.is_none() {
             page.notes += "if your other computer has albums, run calotype on both; /list then shows them, and /enterAlbum NAME fetches one\n";
         }
-        if !keys.recovered_people.is_empty() {
-            page.out += &format!("also back: {}\n", human::list_names(&keys.recovered_people, 10));
+        if !self.recovered_people.is_empty() {
+            page.out += &format!("also back: {}\n", human::list_names(&self.recovered_people, 10));
             page.notes += "each of their phones needs a new code: calotype household code NAME\n";
         }
-        for (name, command) in &keys.people_to_recover {
+        for (name, command) in &self.people_to_recover {
             let command = terminal::clean::clean_uncut(command);
             page.notes += &format!("only their own words bring {} back: {command}\n", clean(name));
         }
-        keys.other_accounts.add_to(&mut page);
-        page.notes.extend(keys.member_search.as_ref().map(|search| search.notes(&self.user)));
-        page.notes.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| line + "\n"));
-        page.notes.extend(keys.on_hold.iter().map(HeldWork::line));
-        page.notes += &keys.vault_settings.as_ref().map_or(SETTINGS_NOTE.to_owned(), VaultSettings::notes);
-        page.notes.extend(keys.vault_central.as_ref().map(VaultCentral::note));
+        self.other_accounts.add_to(&mut page);
+        page.notes.extend(self.member_search.as_ref().map(|search| search.notes(&self.user)));
+        page.notes.extend(OpenPurge::lines(&self.open_purges).into_iter().map(|line| line + "\n"));
+        page.notes.extend(self.on_hold.iter().map(HeldWork::line));
+        page.notes += &self.vault_settings.as_ref().map_or(SETTINGS_NOTE.to_owned(), VaultSettings::notes);
+        page.notes.extend(self.vault_central.as_ref().map(VaultCentral::note));
         page.notes +=
             "a stolen computer gets your new photos until /revokeDevice shuts it out; /devices lists it\n";
-        page.notes.extend(keys.links_warning().map(|warning| format!("warning: {warning}\n")));
+        page.notes.extend(self.links_warning().map(|warning| format!("warning: {warning}\n")));
         page
     }
 }

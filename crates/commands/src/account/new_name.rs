@@ -6,33 +6,30 @@
 use node::CentralChoice;
 
 use crate::account::CENTRAL_WAIT;
-use crate::account::register::Register;
-use crate::control::Control;
-use crate::extension::AddedFlags;
 use crate::prelude::*;
 
-/// The added flags of the request `Register`. Nobody types them.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct RegisterFlags {
-    /// Whether to make no account, and only fail if the name is taken.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(super) only_check_name: bool,
+/// Asks whether an account of this name could be made in this home.
+/// Errors: `exists` if the name is taken; `unreachable`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CheckNewName {
+    pub user: String,
 }
 
-impl Control {
-    /// Asks whether an account of this name could be made in this home.
-    /// Errors: `exists` if the name is taken; `unreachable`; `usage` from an older node, which cannot tell.
-    pub async fn check_new_name(&self, user: &str) -> Result<()> {
-        let register = Request::from(Register { user: user.to_owned(), password: Secret::default() });
-        let flags = AddedFlags::of(&RegisterFlags { only_check_name: true });
+impl Command for CheckNewName {
+    const NAME: &str = "check-new-name";
+    const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
+    const MAY_MAKE_HOME: bool = true;
 
-        self.ask_at_once(register.with_flags(flags)).await.map(drop)
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        check(node, &self.user).await
     }
 }
 
-/// The node's part of [`Control::check_new_name`].
-pub(super) async fn check(node: &Handle, user: &str) -> Result<Reply> {
+async fn check(node: &Handle, user: &str) -> Result<DoneMessage> {
     // The name may belong to this home's own registration, which was cut off and is to be finished.
     if node.with(|node| node.account.is_some()).await? {
         return reply_done("this home has begun an account");

@@ -13,7 +13,7 @@ use node::vaults::Place;
 use crate::account::CENTRAL_WAIT;
 use crate::account::change_password::{ChangePassword, RootKeySource};
 use crate::account::confirm_words::note_confirmed;
-use crate::account::new_device::{RecoveryKeys, adopt_account};
+use crate::account::new_device::{RecoveredAccount, adopt_account};
 use crate::account::recovering::FoundVaults;
 use crate::account::recovering_people::{first_home_around, join_household};
 use crate::account::recovering_settings::may_choose_central;
@@ -39,7 +39,6 @@ use crate::vaults::reaching::{self, CertificateFlag, NamesPlace};
 /// central server. A vault for all albums also restores your settings, and the people of your household who have not confirmed
 /// their own recovery words.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<CertificateFlag>())]
 #[command(after_help = "Example:
   calotype recover alice
   calotype recover alice --words-file words --password-file pw
@@ -56,13 +55,15 @@ pub struct Arguments {
     pub place: Option<String>,
     #[command(flatten)]
     pub flags: PlaceFlags,
+    #[command(flatten)]
+    pub certificate: CertificateFlag,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = check::user_name(&self.user)?;
         let words = match self.words_file {
             Some(file) => RecoveryWordsSource::File(paths::make_absolute(&file, context)),
@@ -78,7 +79,13 @@ impl Arguments {
             self.place.map(|place| self.flags.place(&place, false, context).map(Box::new)).transpose()?;
         let from = context.password_source("/recover", &user)?;
         Ok(DoorTask::NeedsPassword {
-            command: PasswordCommand::Recover { user, words, anew: context.flags.yes, vault },
+            command: PasswordCommand::Recover {
+                user,
+                words,
+                anew: context.flags.yes,
+                vault,
+                fingerprint: self.certificate.fingerprint,
+            },
             from,
         })
     }
@@ -91,48 +98,38 @@ pub struct Recover {
     pub words: Secret,
     pub password: Secret,
     /// Whether to make the account again if the central has lost it.
-    #[serde(default)]
     pub anew: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vault: Option<Box<Place>>,
+    /// That of the certificate of the vault's server, if a person has confirmed it.
+    pub fingerprint: Option<String>,
     /// The central to use from now on, for the page, which has no `--central`. Not with a vault.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
+}
+
+impl Command for Recover {
+    const NAME: &str = "recover";
+    const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const MAY_MAKE_HOME: bool = true;
+
+    type Reply = RecoveredAccount;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        reaching::run(self, node, progress_sender).await
+    }
 }
 
 impl NamesPlace for Recover {
     fn named_place(&mut self) -> Option<&mut Place> {
         self.vault.as_deref_mut()
     }
-}
 
-impl TakesFlags for Recover {
-    type Flags = CertificateFlag;
-
-    fn typed_flags(line: &ParsedLine) -> Option<CertificateFlag> {
-        line.read("recover")
+    fn fingerprint(&mut self) -> &mut Option<String> {
+        &mut self.fingerprint
     }
 
-    async fn run_with_flags(
-        self,
-        flag: CertificateFlag,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        reaching::run(self, flag, node, progress_sender).await
-    }
-}
-
-impl Command for Recover {
-    const ACCESS: Access = Access::Local;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
-    const MAY_MAKE_HOME: bool = true;
-
-    takes_flags!();
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { user, words, password, anew, vault, host } = self;
+    async fn run_at_place(self, node: &Handle, progress_sender: &ProgressSender) -> Result<RecoveredAccount> {
+        let Self { user, words, password, anew, vault, host, .. } = self;
         let root = KeyPair::from_seed(&*recovery::seed_of(&words.0)?);
         let make_account = async {
             refuse_if_home_has_account(node, &root).await?;
@@ -189,14 +186,12 @@ impl Command for Recover {
         let mut reply = adopt_account(node, account).await?;
         note_confirmed(node).await?;
         join_household(node, user.clone()).await?;
-        if let Reply::Recovered(account) = &mut reply {
-            search_albums(node, account, progress_sender).await?;
-        }
+        search_albums(node, &mut reply, progress_sender).await?;
         Box::pin(record_revocations(node, &root)).await;
 
         let open_purges = node.read_snapshot(OpenPurge::all).await?;
         let on_hold = node.read_snapshot(HeldWork::all).await?;
-        Ok(reply.with_keys(&RecoveryKeys { open_purges, on_hold, ..RecoveryKeys::default() }))
+        Ok(RecoveredAccount { open_purges, on_hold, ..reply })
     }
 }
 

@@ -132,7 +132,7 @@ impl FoundVaults {
         root: KeyPair,
         is_person: bool,
         progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
+    ) -> Result<RecoveredAccount> {
         let FoundVaults { place, people, sites, mut libraries, account, mut report } = self;
 
         // A library of somebody else's must not get this user's later albums.
@@ -224,20 +224,20 @@ impl FoundVaults {
         let bring_people = super::recovering_people::bring_all(
             node, &root, people, &place, &mut report.problems, progress_sender,
         );
-        let mut keys = Box::pin(bring_people).await?;
+        let household = Box::pin(bring_people).await?;
+
+        let mut member_search = None;
         if !is_person {
             let may_use_lan = settings.as_ref().is_none_or(VaultSettings::allow_lan);
-            keys.member_search = Box::pin(search_members(node, may_use_lan)).await?;
+            member_search = Box::pin(search_members(node, may_use_lan)).await?;
         }
 
-        keys.links_left_behind.extend(node.read_snapshot(published_links).await?);
-        keys.vault_settings = settings;
-        keys.albums_not_found = albums_not_found;
-        keys.vault_central = node.with(move |node| Some(VaultCentral::of(node, account.central()?))).await?;
-        keys.open_purges = node.read_snapshot(OpenPurge::all).await?;
-        keys.on_hold = node.read_snapshot(HeldWork::all).await?;
-        let distinct_photos = files.len() as u64;
-        keys.distinct_photos = (distinct_photos < report.photos).then_some(distinct_photos);
+        let mut links_left_behind = household.links_left_behind;
+        links_left_behind.extend(node.read_snapshot(published_links).await?);
+        let vault_central = node.with(move |node| Some(VaultCentral::of(node, account.central()?))).await?;
+        let open_purges = node.read_snapshot(OpenPurge::all).await?;
+        let on_hold = node.read_snapshot(HeldWork::all).await?;
+        let distinct_photos = Some(files.len() as u64).filter(|count| *count < report.photos);
 
         let blobs = node.blobs.clone();
         let room = blocking(move || blobs.room()).await;
@@ -246,18 +246,32 @@ impl FoundVaults {
         }
 
         let shortfall = report.shortfall(cause);
-        let reply = node.with(move |node| {
+        let read_account = |node: &mut Node| {
             let albums = node.engine.albums().filter(|album| is_kept(node, album));
             let mut names: Vec<String> = albums.map(|album| album.name().to_owned()).collect();
             names.sort();
             RecoveredAccount::read(node, names)
-                .map(|account| RecoveredAccount { vault: Some(report), ..account })
-        });
-        let reply = Reply::Recovered(reply.await??);
+        };
+        let recovered = node.with(read_account).await??;
+        let reply = RecoveredAccount {
+            vault: Some(report),
+            distinct_photos,
+            recovered_people: household.recovered_people,
+            people_to_recover: household.people_to_recover,
+            links_left_behind,
+            vault_settings: settings,
+            vault_central,
+            albums_not_found,
+            open_purges,
+            on_hold,
+            other_accounts: household.other_accounts,
+            member_search,
+            ..recovered
+        };
 
         match shortfall {
-            Some(failure) => Err(Failure { reply: reply.with_keys(&keys).for_failure(), ..failure }),
-            None => Ok(reply.with_keys(&keys)),
+            Some(failure) => Err(failure.with_reply(reply)),
+            None => Ok(reply),
         }
     }
 }

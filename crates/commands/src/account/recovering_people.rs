@@ -12,7 +12,7 @@ use node::household::{FIRST_PASSWORD, Household, PersonsHome};
 use node::vaults::{Place, SpareKey};
 use platform::disk::{self, Readers, Synced};
 
-use super::new_device::RecoveryKeys;
+use super::new_device::RecoveredAccount;
 use super::recover::Recover;
 use super::revoking_household::OtherAccounts;
 use crate::common::covering;
@@ -20,11 +20,20 @@ use crate::control::Control;
 use crate::entrances::{GalleryFolder, new_secret};
 use crate::prelude::*;
 
+/// What the reply of `recover` says of the household. The fields are those of [`RecoveredAccount`].
+#[derive(Default)]
+pub(super) struct RecoveredHousehold {
+    pub recovered_people: Vec<String>,
+    pub people_to_recover: BTreeMap<String, String>,
+    pub links_left_behind: Vec<String>,
+    pub other_accounts: OtherAccounts,
+}
+
 fn disk_failure(error: &io::Error) -> Failure {
     Failure::new(Code::Internal, format!("cannot write to the household's folder: {error}"), "check the disk")
 }
 
-/// Brings these people back from `place`, and adds to `problems` what goes wrong. Returns what the reply says of them.
+/// Brings these people back from `place`, and adds to `problems` what goes wrong.
 pub(super) async fn bring_all(
     node: &Handle,
     owners_root: &KeyPair,
@@ -32,11 +41,11 @@ pub(super) async fn bring_all(
     place: &Place,
     problems: &mut Vec<String>,
     progress_sender: &ProgressSender,
-) -> Result<RecoveryKeys> {
-    let mut keys = RecoveryKeys::default();
+) -> Result<RecoveredHousehold> {
+    let mut report = RecoveredHousehold::default();
     let home = node.with(|node| node.home.path().to_owned()).await?;
     if people.is_empty() || Household::person_of(&home).is_some() {
-        return Ok(keys);
+        return Ok(report);
     }
 
     // All are recorded first, so that whoever does not come back is named from now on.
@@ -65,7 +74,7 @@ pub(super) async fn bring_all(
                     Ok(reply) => Some(reply),
                     Err(failure) => {
                         problems.push(format!("{}: {}", person.name, failure.message));
-                        Reply::from_failure(&failure)
+                        failure.reply::<RecoveredAccount>()
                     }
                 };
 
@@ -75,8 +84,8 @@ pub(super) async fn bring_all(
                 }
 
                 if let Some(reply) = reply {
-                    keys.recovered_people.push(person.name);
-                    keys.links_left_behind.extend(reply.keys::<RecoveryKeys>()?.links_left_behind);
+                    report.recovered_people.push(person.name);
+                    report.links_left_behind.extend(reply.links_left_behind);
                 }
             }
             None if has_account => {}
@@ -84,7 +93,8 @@ pub(super) async fn bring_all(
                 let words =
                     [person.path.display().to_string(), person.name.clone(), place.address.to_string()];
                 let [path, name, address] = words.map(|word| quote_if_needed(&word).to_string());
-                keys.people_to_recover
+                report
+                    .people_to_recover
                     .insert(person.name, format!("calotype --home {path} recover {name} --vault {address}"));
             }
         }
@@ -95,11 +105,11 @@ pub(super) async fn bring_all(
     for (started, _lock) in started_homes {
         started.stop().await;
     }
-    keys.other_accounts = revoked?;
+    report.other_accounts = revoked?;
 
     // This notes in the new homes that the vault has their keys.
     crate::vaults::for_household::wait_for_keys(node, Duration::from_secs(10)).await;
-    Ok(keys)
+    Ok(report)
 }
 
 /// The homes of a household all give their computer the same name, by which `revoke-device` finds a person's device there.
@@ -114,7 +124,7 @@ async fn teach_former_device(node: &Handle, persons_node: &Handle, key: SpareKey
 
 /// A node that is started for the person goes into `started`, with its lock.
 ///
-/// Boxed, as the future of all requests contains this one, which starts a node for all requests.
+/// Boxed, as its state is large.
 fn bring<'a>(
     node: &'a Handle,
     person: &'a PersonsHome,
@@ -122,7 +132,7 @@ fn bring<'a>(
     place: &'a Place,
     started: &'a mut Option<(node::RunningNode, File)>,
     progress_sender: &'a ProgressSender,
-) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>> {
+) -> Pin<Box<dyn Future<Output = Result<RecoveredAccount>> + Send + 'a>> {
     Box::pin(async move {
         let own_person = person.clone();
         let lock = blocking(move || lock_home(&own_person)).await.map_err(|error| disk_failure(&error))?;
@@ -132,7 +142,7 @@ fn bring<'a>(
                 node.with(|node| (node::Config::clone(&node.config), node.lan_address)).await?;
             let config = node::Config { home: person.path.clone(), listen: None, ..config };
             let choices = node::StartChoices { is_central_chosen: true, lan_address };
-            *started = Some((node::start_with::<Request>(config, choices).await?, lock));
+            *started = Some((node.start_another(config, choices).await?, lock));
         }
 
         let home = person.path.clone();
@@ -143,8 +153,9 @@ fn bring<'a>(
             anew: true,
             vault: Some(Box::new(place.clone())),
             host: None,
+            fingerprint: None,
         };
-        covering::ask_through(person, Control::reading_keys, request.into(), progress_sender).await
+        covering::ask(person, request, progress_sender).await
     })
 }
 

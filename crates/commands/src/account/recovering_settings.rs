@@ -7,7 +7,7 @@ use crate::settings::in_vaults::{self, RecoveredSettings};
 use crate::settings::restoring::is_protection;
 
 /// The settings that `recover` has found in a vault.
-#[derive(Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct VaultSettings {
     /// The name of the computer that wrote them, and when it did.
     computer: String,
@@ -17,7 +17,7 @@ pub(crate) struct VaultSettings {
 }
 
 /// The central server that a vault names for the account.
-#[derive(Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct VaultCentral {
     address: String,
     is_connected: bool,

@@ -20,13 +20,13 @@ pub struct RecoveryWords {
     pub password: Secret,
 }
 
-impl RecoveryWords {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for RecoveryWords {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let from = context.own_password_source("/recoveryWords")?;
-        let command = PasswordCommand::RecoveryWords;
+        let command = PasswordCommand::OfAccount(self.into());
         Ok(DoorTask::NeedsPassword { command, from })
     }
 }
@@ -37,27 +37,33 @@ pub struct AccountWords {
     /// The 24 words, with a space between two.
     pub recovery_words: String,
     /// Where the account is: `HOST:PORT`, or `embedded`.
-    #[serde(default)]
     pub central: Option<String>,
 }
 
 impl Command for RecoveryWords {
+    const NAME: &str = "recovery-words";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = AccountWords;
+
+    fn set_password(&mut self, password: Secret) {
+        self.password = password;
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         with_password(self.password, |password| read_words(node, password)).await
     }
 }
 
-async fn read_words(node: &Handle, password: Secret) -> Result<Reply> {
+async fn read_words(node: &Handle, password: Secret) -> Result<AccountWords> {
     let account = own_account(node).await?;
     let root = unlock_account(node, &account, &password).await?;
-    Ok(Reply::RecoveryWords(AccountWords {
+    Ok(AccountWords {
         user: account.name,
         central: account.central,
         recovery_words: recovery::words_of(&root.seed()).to_string(),
-    }))
+    })
 }
 
 impl Show for AccountWords {

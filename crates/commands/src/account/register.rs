@@ -33,11 +33,11 @@ pub struct Register {
     pub password: Secret,
 }
 
-impl Register {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for Register {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = check::new_user_name(&self.user)?;
         let from = context.password_source("/register", &user);
 
@@ -48,7 +48,9 @@ impl Register {
         }
         Ok(DoorTask::NeedsPassword { command: PasswordCommand::Register(user), from: from? })
     }
+}
 
+impl Register {
     /// Makes the account. If the user stops the command (`progress_sender` is closed) before the central can know of the
     /// account, the work stops. After that it goes on to the end, since the answer carries the recovery words.
     pub(crate) async fn make_account(
@@ -137,31 +139,18 @@ async fn handle_failed_registration(node: &Handle, user: &str, error: ClientErro
 }
 
 impl Command for Register {
+    const NAME: &str = "register";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
     // The server may have the account already, and the reply has its recovery words.
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;
-    takes_flags!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.make_account(node, progress_sender).await.map(Reply::Session)
-    }
-}
+    type Reply = Session;
 
-impl TakesFlags for Register {
-    type Flags = new_name::RegisterFlags;
-
-    async fn run_with_flags(
-        self,
-        flags: new_name::RegisterFlags,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        if flags.only_check_name {
-            return new_name::check(node, &self.user).await;
-        }
-        self.run(node, progress_sender).await
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        self.make_account(node, progress_sender).await
     }
 }
 

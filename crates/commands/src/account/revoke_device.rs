@@ -15,7 +15,9 @@ use crate::account::devices::LIST_WAIT;
 use crate::common::named::find_device;
 use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::common::shut_out_receipt::ShutOutReceipt;
-use crate::keep::last_copies::{LastCopy, last_copies_warning};
+use crate::keep::last_copies::{
+    CutOff, LastCopiesConsent, LastCopy, last_copies_warning, secure_last_copies,
+};
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
@@ -40,13 +42,23 @@ pub struct RevokeDevice {
     pub device: String,
     #[arg(skip)]
     pub password: Secret,
+    #[arg(skip)]
+    pub last_copies: LastCopiesConsent,
 }
 
 impl RevokeDevice {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+    /// Unless it `is_confirmed`, the node first asks about the images that only this device has.
+    pub fn new(device: String, password: Secret, is_confirmed: bool) -> Self {
+        let last_copies = if is_confirmed { LastCopiesConsent::GoOn } else { LastCopiesConsent::Ask };
+        Self { device, password, last_copies }
+    }
+}
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for RevokeDevice {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let is_confirmed = context.flags.yes;
         if !is_confirmed && !context.can_ask() {
             let why =
@@ -68,31 +80,28 @@ pub struct RevokedDevice {
     /// Whether the central knows of it. If not, it is told as soon as it can be reached.
     pub announced: bool,
     /// The names of the images, also in the trash, that no other machine is known to have.
-    #[serde(default)]
     pub last_copies: Vec<String>,
     /// The names of the vaults that could not be read before.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unread_vaults: Vec<String>,
-}
-
-/// The added keys of `revoke-device`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct RevocationKeys {
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) shut_out: Option<ShutOutReceipt>,
     #[serde(flatten)]
     pub(crate) other_accounts: OtherAccounts,
 }
 
-impl ReplyKeys for RevocationKeys {}
-
 impl Command for RevokeDevice {
+    const NAME: &str = "revoke-device";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = RevokedDevice;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let who = CutOff::Device(self.device.clone());
+        let request_with = |last_copies| RevokeDevice { last_copies, ..self.clone() }.into();
+        secure_last_copies(who, self.last_copies, request_with, node, progress_sender).await?;
+
         with_password(self.password, |password| {
             Box::pin(revoke(node, &self.device, password, progress_sender))
         })
@@ -105,7 +114,7 @@ async fn revoke(
     device_name: &str,
     password: Secret,
     progress_sender: &ProgressSender,
-) -> Result<Reply> {
+) -> Result<RevokedDevice> {
     let account = own_account(node).await?;
     if let Ok(client) = central::wait_for_client(node, LIST_WAIT).await {
         // The central may know devices that this one never met.
@@ -154,23 +163,25 @@ async fn revoke(
     let shut_out = ShutOutReceipt::await_answers(node, subject).await?;
 
     let last_copies = before.read_off_loop(move |node| LastCopy::of_device(node, device)).await;
+    let shortfall = other_accounts.shortfall();
     let build_reply = move |node: &mut Node| {
         let is_aware = |album: &&Album| album.device_revoked(&user, &device);
         let aware_albums = node.engine.albums().filter(is_aware);
-        Reply::Revoked(RevokedDevice {
+        RevokedDevice {
             label: node.known_devices.get(&device).and_then(|known| known.label.clone()),
             device: device.hex(),
             albums: aware_albums.map(|album| album.name().to_owned()).collect(),
             announced,
             last_copies: last_copies.into_iter().map(|it| it.name).collect(),
             unread_vaults,
-        })
+            shut_out,
+            other_accounts,
+        }
     };
 
-    let shortfall = other_accounts.shortfall();
-    let reply = node.with(build_reply).await?.with_keys(&RevocationKeys { shut_out, other_accounts });
+    let reply = node.with(build_reply).await?;
     match shortfall {
-        Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+        Some(failure) => Err(failure.with_reply(reply)),
         None => Ok(reply),
     }
 }
@@ -196,17 +207,11 @@ impl Show for RevokedDevice {
         if !self.announced {
             out.push_str("; the central server is told when it can be reached");
         }
-        Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, "/devices") }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: RevocationKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        keys.other_accounts.add_to(&mut page);
-        if let Some(receipt) = keys.shut_out {
+        let mut page = Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, "/devices") };
+        self.other_accounts.add_to(&mut page);
+        if let Some(receipt) = &self.shut_out {
             receipt.add_to(&mut page);
         }
-        Ok(page)
+        page
     }
 }

@@ -7,7 +7,7 @@ use crdt::keys::KeyPair;
 use node::household::{FIRST_PASSWORD, PersonsHome};
 use node::vaults::SpareKey;
 
-use super::devices::{Device, DeviceList};
+use super::devices::{Device, Devices};
 use super::revoke_device::{RevokeDevice, RevokedDevice};
 use crate::common::covering;
 use crate::keep::last_copies::last_copies_warning;
@@ -303,8 +303,7 @@ impl OtherAccounts {
             )
         };
 
-        let listing =
-            covering::ask(person, Request::Devices, progress_sender).await.and_then(DeviceList::try_from);
+        let listing = covering::ask(person, Devices {}, progress_sender).await;
         let listing = listing.map_err(|failure| failed(None, &failure.message))?;
         let (revoked, in_use): (Vec<&Device>, Vec<&Device>) =
             listing.devices.iter().filter(|device| computer.has(device)).partition(|device| device.revoked);
@@ -332,12 +331,13 @@ impl OtherAccounts {
                 Err(failed(Some(device), "it needs their password"))
             };
         };
-        let request = RevokeDevice { device: device.device.clone(), password: Secret(password) };
-        let reply = covering::ask(person, request.into(), progress_sender).await;
+        let is_confirmed = true;
+        let request = RevokeDevice::new(device.device.clone(), Secret(password), is_confirmed);
+        let reply = covering::ask(person, request, progress_sender).await;
 
         // That home names the accounts that it cannot revoke, which are those that this one is about to.
-        let reply = reply.or_else(|failure| Reply::from_failure(&failure).ok_or(failure));
-        match reply.and_then(RevokedDevice::try_from) {
+        let reply = reply.or_else(|failure| failure.reply::<RevokedDevice>().ok_or(failure));
+        match reply {
             Ok(done) => self
                 .also_revoked
                 .push(RevokedPerson { name: person.name.clone(), last_copies: done.last_copies }),

@@ -24,10 +24,10 @@ pub struct Arguments {
     pub clear: bool,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let name = (self.clear || !self.called.is_empty()).then(|| self.called.join(" "));
         Ok(DoorTask::Ask(SetName { name }.into()))
     }
@@ -48,10 +48,13 @@ pub struct ChosenName {
 }
 
 impl Command for SetName {
+    const NAME: &str = "set-name";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChosenName;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let name = self.name.as_deref().map(checked).transpose()?;
         let read = |node: &mut Node| {
             let me = node.user().filter(|_| node.signed_in)?;
@@ -69,7 +72,7 @@ impl Command for SetName {
         let describe = move |node: &mut Node| {
             let (user, name) = (node.name_of(&me), own.name());
             let shown = NamesToShow::in_home(node).get(&user).to_owned();
-            Reply::ChosenName(ChosenName { user, name, shown })
+            ChosenName { user, name, shown }
         };
         node.with(describe).await
     }

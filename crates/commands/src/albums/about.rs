@@ -4,7 +4,7 @@
 use crdt::Draft;
 use crdt::note::{Field, Note};
 
-use super::only_here::OnlyHereKey;
+use super::only_here::OnlyHere;
 use crate::common::apart;
 use crate::prelude::*;
 
@@ -74,6 +74,9 @@ pub struct ChangedAlbum {
     pub was: String,
     #[serde(flatten)]
     pub about: AboutAlbum,
+    /// Only for `delete-album`.
+    #[serde(flatten)]
+    pub only_here: OnlyHere,
 }
 
 /// The edit that sets a field of the album from `present` to `value`. It may be empty if they are equal.
@@ -97,7 +100,7 @@ pub(super) async fn change_album(
     label: Option<String>,
     changed: AlbumPart,
     plan: impl FnOnce(&Node, &Album) -> Result<Draft> + Send + 'static,
-) -> Result<Reply> {
+) -> Result<ChangedAlbum> {
     let write = move |node: &mut Node| {
         let album = node.album(label.as_deref())?;
         require_owner(node, album, changed)?;
@@ -111,6 +114,7 @@ pub(super) async fn change_album(
             changed,
             was,
             about: AboutAlbum::of(album),
+            only_here: OnlyHere::default(),
         };
         Ok::<_, Failure>((id, reply, edit))
     };
@@ -120,7 +124,7 @@ pub(super) async fn change_album(
         // The central server has the name in the album's member list. If it is away, it is told later.
         central::announce_members(node, id).await;
     }
-    Ok(Reply::AlbumChanged(reply))
+    Ok(reply)
 }
 
 fn require_owner(node: &Node, album: &Album, part: AlbumPart) -> Result<()> {
@@ -150,6 +154,14 @@ impl Show for ChangedAlbum {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = self.change_page();
+        page.notes += &self.only_here.offer(&self.album);
+        page
+    }
+}
+
+impl ChangedAlbum {
+    fn change_page(&self) -> Page {
         let (album, AboutAlbum { description, cover, .. }) = (clean(&self.album), &self.about);
         let out = match (self.changed, description, cover) {
             _ if self.id.is_none() => return format!("nothing changed: {album} is so already\n").into(),
@@ -175,13 +187,5 @@ impl Show for ChangedAlbum {
             }
         };
         page_with_next(out, "/list, /undo")
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let only_here: OnlyHereKey = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes += &only_here.offer(&self.album);
-        Ok(page)
     }
 }

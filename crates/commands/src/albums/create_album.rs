@@ -1,8 +1,8 @@
 //! `create-album`: makes a new album, owned by this user.
 
-use super::members_of::CreateWithMembers;
+use super::members_of::{let_in, other_members};
 use crate::albums::entering::EnteredAlbum;
-use crate::command::run_boxed;
+
 use crate::prelude::*;
 
 /// Create an album and enter it
@@ -12,7 +12,6 @@ use crate::prelude::*;
 /// With --members-of, the members of an earlier album are in the new one from the start, and the output lists them. Viewers
 /// stay viewers, and all others become contributors. Later changes to one album's members do not affect the other.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<MembersFlag>())]
 #[command(after_help = "Example:
   calotype create-album trip
   calotype create-album rome --members-of trip
@@ -21,19 +20,31 @@ pub struct Arguments {
     /// Name of the album
     #[arg(required = true)]
     pub name: Vec<String>,
+    /// Start with the members of this album, by name or id
+    #[arg(long, value_name = "ALBUM")]
+    pub members_of: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CreateAlbum {
     pub name: String,
+    /// An earlier album, by name or id, with whose members the new one starts.
+    pub members_of: Option<String>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl CreateAlbum {
+    /// An album without other members.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self { name: name.into(), members_of: None }
+    }
+}
 
-    pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
+    fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let name = check::album_name(&self.name.join(" "))?;
-        Ok(DoorTask::Ask(CreateAlbum { name }.into()))
+        Ok(DoorTask::Ask(CreateAlbum { name, members_of: self.members_of }.into()))
     }
 }
 
@@ -55,20 +66,38 @@ pub(crate) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
 }
 
 impl Command for CreateAlbum {
-    const ACCESS: Access = Access::Visitor;
+    const NAME: &str = "create-album";
+    const ACCESS: Access = Access::Paired;
+    // The new album is empty, and no phone feeds it.
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    takes_flags!();
+
+    type Reply = EnteredAlbum;
+
+    fn access(&self) -> Access {
+        if self.members_of.is_some() { Self::ACCESS } else { Access::Visitor }
+    }
 
     fn changes(&self) -> bool {
         true
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        // This comes first, so that a mistyped name leaves no album behind.
+        let members = match self.members_of {
+            Some(earlier) => Some(node.with(move |node| other_members(node, &earlier)).await??),
+            None => None,
+        };
+
         let album = create(node, &self.name).await?;
+        let let_in = match members {
+            Some(members) => Some(let_in(node, album, members).await?),
+            None => None,
+        };
+
         // Tells the central server, which keeps a list of each album's members.
         central::announce_members(node, album).await;
         let entered = node.with(move |node| EnteredAlbum::read(node, album)).await??;
-        Ok(Reply::Entered(EnteredAlbum { created: true, ..entered }))
+        Ok(EnteredAlbum { created: true, let_in, ..entered })
     }
 }
 
@@ -90,36 +119,4 @@ pub(crate) async fn create(node: &Handle, typed_name: &str) -> Result<AlbumId> {
 
     wait_until_stored(durable).await?;
     Ok(album)
-}
-
-// The flag as it is typed and sent.
-#[derive(Default, Args, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct MembersFlag {
-    /// Start with the members of this album, by name or id
-    #[arg(long, value_name = "ALBUM")]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    members_of: Option<String>,
-}
-
-impl TakesFlags for CreateAlbum {
-    type Flags = MembersFlag;
-
-    fn typed_flags(line: &ParsedLine) -> Option<MembersFlag> {
-        line.read("create-album")
-    }
-
-    async fn run_with_flags(
-        self,
-        flag: MembersFlag,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        match flag.members_of {
-            Some(members_of) => {
-                run_boxed(CreateWithMembers { create: self, members_of }, node, progress_sender).await
-            }
-            None => run_boxed(self, node, progress_sender).await,
-        }
-    }
 }

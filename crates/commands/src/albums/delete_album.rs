@@ -2,8 +2,8 @@
 
 use crdt::note::{Field, YES};
 
-use super::about::{AlbumPart, change_album, set_note};
-use super::only_here::OnlyHereKey;
+use super::about::{AlbumPart, ChangedAlbum, change_album, set_note};
+use super::only_here::OnlyHere;
 use crate::prelude::*;
 
 /// End an album that you own, for all members
@@ -21,11 +21,11 @@ pub struct Arguments {
     pub name: Vec<String>,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Album)].deleting());
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Ask(DeleteAlbum { album: super::named_album(&self.name, context)? }.into()))
     }
 }
@@ -36,18 +36,22 @@ pub struct DeleteAlbum {
 }
 
 impl Command for DeleteAlbum {
+    const NAME: &str = "delete-album";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChangedAlbum;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let plan = |node: &Node, album: &Album| {
             Ok(set_note(node, album, Field::Deleted, None, Some(YES.to_owned())))
         };
         let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
-        let only_here = OnlyHereKey::read(node, id).await?;
+        let only_here = OnlyHere::read(node, id).await?;
 
         let reply = change_album(node, Some(id.hex()), AlbumPart::Deleted, plan).await?;
-        Ok(reply.with_keys(&only_here))
+        Ok(ChangedAlbum { only_here, ..reply })
     }
 }

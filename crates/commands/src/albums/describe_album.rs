@@ -3,7 +3,7 @@
 use crdt::name::NameError;
 use crdt::note::{self, Field};
 
-use super::about::{AlbumPart, change_album, set_note};
+use super::about::{AlbumPart, ChangedAlbum, change_album, set_note};
 use crate::prelude::*;
 
 /// Set the album's description
@@ -22,8 +22,8 @@ pub struct Arguments {
     pub clear: bool,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let text = (!self.clear).then(|| self.text.join(" "));
         Ok(DoorTask::Ask(DescribeAlbum { album: context.album(), text }.into()))
     }
@@ -37,11 +37,15 @@ pub struct DescribeAlbum {
 }
 
 impl Command for DescribeAlbum {
+    const NAME: &str = "describe-album";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChangedAlbum;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let text = self.text.map(|text| note::words(&text)).transpose().map_err(text_failure)?;
         let plan = |node: &Node, album: &Album| {
             Ok(set_note(node, album, Field::Description, album.description(), text))

@@ -7,6 +7,7 @@
 use node::custody::was_removed_from;
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::albums::members_of::{NewMember, members_line};
 use crate::albums::succession_texts::FollowedAlbum;
 use crate::common::shut_out_receipt::seems_online;
 use crate::prelude::*;
@@ -72,6 +73,18 @@ pub struct EnteredAlbum {
     /// Whether its owner has deleted it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleted: bool,
+    /// With `create-album --members-of`: who is in it from the start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub let_in: Option<Vec<NewMember>>,
+    /// What has changed, if the user has followed the album instead of another.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub followed: Vec<FollowedAlbum>,
+    /// Why the user has only entered an album that claims to be a successor.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub not_followed: Option<String>,
+    /// As in [`Warnings`].
+    #[serde(skip)]
+    pub heir_warning: Option<String>,
 }
 
 impl EnteredAlbum {
@@ -91,6 +104,10 @@ impl EnteredAlbum {
             distinct: twins::count_if_fewer(album),
             created: false,
             deleted: album.is_deleted(),
+            let_in: None,
+            followed: Vec::new(),
+            not_followed: None,
+            heir_warning: None,
         })
     }
 }
@@ -192,22 +209,26 @@ pub(crate) async fn wait_until_readmitted(node: &Handle, id: AlbumId, deadline: 
     Ok(())
 }
 
-/// The added keys of `enter-album`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct EnteringKeys {
-    /// What has changed, if it has followed the album instead of another.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub followed: Vec<FollowedAlbum>,
-    /// Why it has only entered an album that claims to be a successor.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub not_followed: Option<String>,
+impl Show for EnteredAlbum {
+    fn shared_warnings(&self) -> Warnings {
+        Warnings { heir_warning: self.heir_warning.clone(), ..Warnings::default() }
+    }
+
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = self.welcome();
+
+        page.out.extend(self.let_in.as_deref().map(members_line));
+        page.out.extend(self.followed.iter().map(FollowedAlbum::lines));
+        if let Some(why) = &self.not_followed {
+            page.notes += &format!("warning: it replaces no album, because {}\n", clean(why));
+        }
+        page
+    }
 }
 
-impl ReplyKeys for EnteringKeys {}
-
-impl Show for EnteredAlbum {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+impl EnteredAlbum {
+    /// Says which album it is, and what the user may do there.
+    fn welcome(&self) -> Page {
         let name = clean(&self.album);
         if self.created {
             let out = format!("created {name} and entered it; you are its owner");
@@ -229,19 +250,6 @@ impl Show for EnteredAlbum {
         }
         let notes = format!("you {}\n", rights::describe_role(&self.role));
         Page { notes, ..page_with_next(out, next_steps(&self.role)) }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let let_in: super::members_of::LetInKey = keys.read()?;
-        let keys: EnteringKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.out.extend(let_in.line());
-        page.out.extend(keys.followed.iter().map(FollowedAlbum::lines));
-        if let Some(why) = &keys.not_followed {
-            page.notes += &format!("warning: it replaces no album, because {}\n", clean(why));
-        }
-        Ok(page)
     }
 }
 

@@ -123,10 +123,10 @@ impl WarningsBefore {
         node.with(read).await
     }
 
-    /// Adds the warning of an album to which the command has written. The command has succeeded, so this does not fail.
-    pub(crate) async fn add_to(self, reply: Reply, node: &Handle) -> Reply {
+    /// The warning of an album to which the command has written. The command has succeeded, so this does not fail.
+    pub(crate) async fn of_written_album(self, node: &Handle) -> Option<String> {
         if self.0.is_empty() {
-            return reply;
+            return None;
         }
 
         let find = move |node: &Snapshot| {
@@ -136,8 +136,7 @@ impl WarningsBefore {
             };
             self.0.into_iter().find(was_written_to).map(|album| album.warning)
         };
-        let heir_warning = node.read_snapshot(find).await.ok().flatten();
-        reply.with_keys(&HeirWarning { heir_warning })
+        node.read_snapshot(find).await.ok().flatten()
     }
 }
 
@@ -168,22 +167,4 @@ pub(crate) fn announce(node: &Node, told: &BTreeSet<String>) -> BTreeSet<String>
         }
     }
     holding
-}
-
-/// The added key of `enter-album`, and of any command that writes to such an album.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct HeirWarning {
-    /// That the user has followed an heir who was removed, or whom the owner did not name.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub heir_warning: Option<String>,
-}
-
-impl ReplyKeys for HeirWarning {}
-
-impl HeirWarning {
-    pub(crate) fn line(&self) -> Option<String> {
-        let warning = self.heir_warning.as_deref()?;
-        Some(format!("warning: {}\n", terminal::clean::clean_uncut(warning)))
-    }
 }

@@ -6,28 +6,39 @@ use crate::prelude::*;
 ///
 /// The album's images stay on this computer, and are still kept up to date. To return to the album, use /enterAlbum. To end
 /// your membership, use /quitAlbum.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype leave-album
   /leaveAlbum")]
-pub struct LeaveAlbum {}
+pub struct LeaveAlbum {
+    /// The album that the prompt is in; `None`: the current one.
+    #[arg(skip)]
+    pub album: Option<String>,
+}
 
-impl LeaveAlbum {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for LeaveAlbum {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(Self { album: context.flags.prompt_album.clone() }.into()))
+    }
 }
 
 impl Command for LeaveAlbum {
+    const NAME: &str = "leave-album";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let current = node.with(|node| node.current_album).await?;
-        close_album(node, current).await
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let album = node.with(move |node| super::album_of_prompt(node, self.album.as_deref())).await?;
+        close_album(node, album).await
     }
 }
 
 /// Closes the album that somebody is in. If that is a prompt's own, and another album is the current one, that one stays so.
-pub(crate) async fn close_album(node: &Handle, id: Option<AlbumId>) -> Result<Reply> {
+async fn close_album(node: &Handle, id: Option<AlbumId>) -> Result<DoneMessage> {
     let close = move |node: &mut Node| {
         if node.current_album == id {
             let no_album = None;

@@ -15,11 +15,15 @@ use crate::selection::twins;
 ///
 /// Lists all albums that you can enter. A star marks the current album. For each album that you have entered, the list also
 /// shows the number of images, and any links that make the album public.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype list
   /list")]
-pub struct List {}
+pub struct List {
+    /// The album that the prompt is in; `None`: the current one.
+    #[arg(skip)]
+    pub album: Option<String>,
+}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Albums {
@@ -27,6 +31,9 @@ pub struct Albums {
     /// The names of albums that this user has quit, of which no other member knows that yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub quitting: Vec<String>,
+    /// Hand-overs and successors.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub successions: Vec<SuccessionNote>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -54,57 +61,41 @@ pub struct AlbumEntry {
 }
 
 impl Command for List {
+    const NAME: &str = "list";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        with_successions(Self::read(node).await?, node).await
-    }
-}
+    type Reply = Albums;
 
-impl List {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-
-    /// The list for somebody whose current album is this one.
-    pub(crate) async fn in_album(node: &Handle, current: Option<AlbumId>) -> Result<Reply> {
-        let mut list = Self::read(node).await?;
-        for entry in &mut list.albums {
-            entry.current = current.is_some_and(|id| id.hex() == entry.album_id);
-        }
-        with_successions(list, node).await
-    }
-
-    async fn read(node: &Handle) -> Result<Albums> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // If the central does not answer, its last list is used. Only a node that is ending makes this fail.
         refresh_album_list(node).await?;
-        let read = |node: &mut Node| {
-            let quitting = node::albums::unheard_quits(node).map(|album| album.name().to_owned()).collect();
+
+        let read = move |node: &mut Node| {
+            let current = super::album_of_prompt(node, self.album.as_deref());
             let mut albums = known_albums(node);
-            for entry in albums.iter_mut().filter(|entry| entry.here) {
-                entry.distinct = AlbumId::from_hex(&entry.album_id)
-                    .and_then(|id| twins::count_if_fewer(node.engine.album(&id)?));
+            for entry in &mut albums {
+                let id = AlbumId::from_hex(&entry.album_id);
+                entry.current = id == current;
+                if entry.here {
+                    entry.distinct = id.and_then(|id| twins::count_if_fewer(node.engine.album(&id)?));
+                }
             }
-            Albums { albums, quitting }
+
+            let quitting = node::albums::unheard_quits(node).map(|album| album.name().to_owned()).collect();
+            Albums { albums, quitting, successions: succession_notes::quick(node) }
         };
         node.with(read).await
     }
 }
 
-/// The added keys of `list`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct ListKeys {
-    /// Hand-overs and successors.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    successions: Vec<SuccessionNote>,
-}
+impl Typed for List {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-impl ReplyKeys for ListKeys {}
-
-async fn with_successions(list: Albums, node: &Handle) -> Result<Reply> {
-    let successions = node.with(|node| succession_notes::quick(node)).await?;
-    Ok(Reply::Albums(list).with_keys(&ListKeys { successions }))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(Self { album: context.flags.prompt_album.clone() }.into()))
+    }
 }
 
 /// Finds the album that a label means among the [`known_albums`].
@@ -194,22 +185,16 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
 }
 
 impl Show for Albums {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: ListKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes.extend(keys.successions.iter().map(SuccessionNote::line));
-        Ok(page)
-    }
-
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let notes = match self.quitting.is_empty() {
+        let mut notes = match self.quitting.is_empty() {
             true => String::new(),
             false => format!(
                 "you have quit {}; the members hear of it when calotype runs here while one of them is online\n",
                 human::list_names(&self.quitting, 5)
             ),
         };
+        notes.extend(self.successions.iter().map(SuccessionNote::line));
+
         if self.albums.is_empty() {
             return Page {
                 notes: format!("no albums yet\n{notes}"),

@@ -4,7 +4,6 @@ pub(crate) mod about;
 pub(crate) mod create_album;
 pub(crate) mod delete_album;
 pub(crate) mod describe_album;
-pub(crate) mod enter_album;
 pub(crate) mod entering;
 pub(crate) mod heir_warning;
 pub(crate) mod leave_album;
@@ -37,4 +36,13 @@ pub(crate) fn deletion_text(owner: &str, album: &str) -> String {
         clean(album),
         as_argument(album)
     )
+}
+
+/// The album that a prompt is in, or without a label the current one. Each prompt keeps its own, so that nothing typed in another
+/// window changes where a line goes. An album that the user has quit counts as none.
+pub(crate) fn album_of_prompt(node: &Snapshot, label: Option<&str>) -> Option<AlbumId> {
+    match label {
+        Some(_) => node.album_id(label).ok().map(|id| node.followed(id)),
+        None => node.current_album,
+    }
 }

@@ -27,18 +27,16 @@ pub(crate) fn photos_only_in(node: &Snapshot, album: &Album) -> Vec<ImageView> {
     album.images().filter(is_only_here).collect()
 }
 
-/// The added key of `delete-album`, and of the question of `quit-album`.
-#[derive(Default, Serialize, Deserialize)]
+/// A part of the reply of `delete-album`, and of the question of `quit-album`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct OnlyHereKey {
+pub struct OnlyHere {
     /// How many of the album's photos are in no other album.
     #[serde(skip_serializing_if = "Option::is_none")]
-    in_no_other_album: Option<u64>,
+    pub in_no_other_album: Option<u64>,
 }
 
-impl ReplyKeys for OnlyHereKey {}
-
-impl OnlyHereKey {
+impl OnlyHere {
     pub(crate) async fn read(node: &Handle, id: AlbumId) -> Result<Self> {
         let count_photos = move |node: &Snapshot| {
             node.engine.album(&id).map_or(0, |album| photos_only_in(node, album).len())

@@ -1,6 +1,6 @@
 //! `rename-album`: gives an album a new name.
 
-use super::about::{AlbumPart, change_album};
+use super::about::{AlbumPart, ChangedAlbum, change_album};
 use super::create_album::refuse_own_name;
 use crate::prelude::*;
 
@@ -18,8 +18,8 @@ pub struct Arguments {
     pub name: Vec<String>,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let name = check::album_name(&self.name.join(" "))?;
         Ok(DoorTask::Ask(RenameAlbum { album: context.album(), name }.into()))
     }
@@ -32,10 +32,14 @@ pub struct RenameAlbum {
 }
 
 impl Command for RenameAlbum {
+    const NAME: &str = "rename-album";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChangedAlbum;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let name = check::album_name(&self.name)?;
         let plan = move |node: &Node, album: &Album| {
             if album.name() != name {

@@ -2,7 +2,7 @@
 
 use crdt::note::Field;
 
-use super::about::{AlbumPart, change_album, set_note};
+use super::about::{AlbumPart, ChangedAlbum, change_album, set_note};
 use crate::prelude::*;
 
 /// Choose the album's cover image
@@ -22,10 +22,10 @@ pub struct Arguments {
     pub clear: bool,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Image)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Ask(SetCover { album: context.album(), name: self.name }.into()))
     }
 }
@@ -38,12 +38,16 @@ pub struct SetCover {
 }
 
 impl Command for SetCover {
+    const NAME: &str = "set-cover";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
     completes_names_in!(name);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChangedAlbum;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, name } = self;
         let plan = |node: &Node, album: &Album| {
             let view = name.map(|name| image_named(album, &name)).transpose()?;

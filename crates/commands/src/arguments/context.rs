@@ -47,6 +47,8 @@ pub struct Context<'a> {
     pub settings: &'a Settings,
     /// Lines that fit on the prompt's terminal; `None`: print everything.
     pub lines: Option<usize>,
+    /// The words of the line, if a person has typed it at the prompt.
+    pub words_at_prompt: Option<&'a [String]>,
 }
 
 impl Context<'_> {

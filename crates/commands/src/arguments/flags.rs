@@ -93,3 +93,13 @@ pub enum Replication {
     /// Send the whole album after each edit
     State,
 }
+
+impl From<Replication> for engine::Strategy {
+    fn from(replication: Replication) -> Self {
+        match replication {
+            Replication::Op => Self::Op,
+            Replication::Delta => Self::Delta,
+            Replication::State => Self::State,
+        }
+    }
+}

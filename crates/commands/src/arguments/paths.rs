@@ -263,6 +263,7 @@ mod tests {
             has_terminal: false,
             settings: &settings,
             lines: None,
+            words_at_prompt: None,
         });
     }
 

@@ -1,4 +1,4 @@
-//! The words in which a command declares what its arguments are (`TypedDefaults::ARGUMENTS`). The parser knows only how many there
+//! The words in which a command declares what its arguments are (`Typed::ARGUMENTS`). The parser knows only how many there
 //! may be. `resolver` uses this to find out what was meant by a line that was refused.
 
 /// What an argument stands for.
@@ -74,11 +74,38 @@ impl Signature {
 /// Declares a [`Signature`] in an `impl` of a command's arguments, as in `arguments_are!([Many(Image), One(Stars)]);`. Methods of the
 /// signature may follow the list, as in `arguments_are!([Many(Image)].deleting());`.
 macro_rules! arguments_are {
-    ([$($slot:ident($thing:ident)),*] $($methods:tt)*) => {
-        pub(crate) const ARGUMENTS: Option<$crate::arguments::slots::Signature> = {
+    ($visibility:vis [$($slot:ident($thing:ident)),*] $($methods:tt)*) => {
+        $visibility const ARGUMENTS: Option<$crate::arguments::slots::Signature> = {
             use $crate::arguments::slots as declared;
             Some(declared::Signature::of(&[$(declared::Slot::$slot(declared::Thing::$thing)),*]) $($methods)*)
         };
     };
 }
 pub(crate) use arguments_are;
+
+impl Thing {
+    pub fn is_image(self) -> bool {
+        matches!(self, Self::Image | Self::Removed | Self::ImageOrRemoved)
+    }
+
+    /// Whether a name that nothing has yet fits too.
+    pub fn may_be_new(self) -> bool {
+        matches!(self, Self::Target | Self::NewTag | Self::NewPerson | Self::NewMember | Self::NewName)
+    }
+}
+
+impl Slot {
+    pub fn thing(self) -> Thing {
+        match self {
+            Slot::One(thing) | Slot::Many(thing) | Slot::Any(thing) => thing,
+        }
+    }
+
+    /// The slot as it is if a flag chooses the images.
+    pub fn with_selection(self) -> Slot {
+        match self {
+            Slot::Many(thing) if thing.is_image() => Slot::Any(thing),
+            slot => slot,
+        }
+    }
+}

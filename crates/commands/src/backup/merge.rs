@@ -7,11 +7,10 @@ use node::backup::{Merge, RestoreReport};
 use node::household::CoveredPerson;
 use node::vaults::{Effort, search_for_own_albums};
 
-use super::restore::{RestoreKeys, damage_failure, damage_notes, has_lost_history};
+use super::restore::{RestoredBackup, damage_failure, damage_notes, has_lost_history};
 use crate::common::covering;
 use crate::common::held_work::HeldWork;
 use crate::common::holders::device_name;
-use crate::extension::AddedFlags;
 use crate::people::held::revoked_work;
 use crate::prelude::*;
 use crate::settings::restoring;
@@ -27,9 +26,8 @@ pub struct MergeBackup {
 }
 
 /// What a merge has done, beyond the counts of its report.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct Merged {
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Merged {
     /// How many edits were new here.
     edits: u64,
     /// The albums that the user has quit, or was removed from.
@@ -53,11 +51,14 @@ pub(super) struct Merged {
 }
 
 impl Command for MergeBackup {
+    const NAME: &str = "merge-backup";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = RestoredBackup;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let _ = progress_sender.try_send(Progress::new("reading the backup", 0, 0, "nothing"));
         node.load_whole_home().await?;
         let mut merge = Box::pin(Merge::begin(node, self.dir.clone())).await?;
@@ -78,26 +79,21 @@ impl Command for MergeBackup {
         merged.not_revoked = not_revoked;
 
         let present = tokio::fs::read_to_string(&self.settings).await.unwrap_or_default();
-        let mut keys = RestoreKeys {
-            recipients,
-            protections_off: restoring::lost_protections(&merge.settings, &present),
-            ..RestoreKeys::default()
-        };
+        let protections_off = restoring::lost_protections(&merge.settings, &present);
+        let mut restored = RestoredBackup { recipients, protections_off, ..merge.report.into() };
 
-        let mut report = merge.report;
         for name in merge.people {
-            if !report.stopped {
+            if !restored.report.stopped {
                 let outcome = Box::pin(self.merge_person(node, &name, progress_sender)).await;
-                add_person(&mut report, &mut keys, &mut merged, name, outcome)?;
+                add_person(&mut restored, &mut merged, name, outcome);
             }
         }
 
-        let shortfall = merged.shortfall(&report);
-        keys.merged = Some(merged);
-        let reply = Reply::RestoredBackup(report).with_keys(&keys);
+        let shortfall = merged.shortfall(&restored.report);
+        restored.merged = Some(merged);
         match shortfall {
-            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
-            None => Ok(reply),
+            Some(failure) => Err(failure.with_reply(restored)),
+            None => Ok(restored),
         }
     }
 }
@@ -109,7 +105,7 @@ impl MergeBackup {
         node: &Handle,
         name: &str,
         progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
+    ) -> Result<RestoredBackup> {
         let people = covering::people_of(node).await?;
         let Some(person) = people.iter().find(|person| person.name == name) else {
             return Err(Failure::new(Code::NotFound, "has no home on this computer", ""));
@@ -117,30 +113,29 @@ impl MergeBackup {
 
         let dir = store::backup::folder_of_person(&self.dir, name);
         let request = MergeBackup { dir, settings: self.settings.clone() };
-        covering::ask(person, Request::from(request).with_flags(AddedFlags::default()), progress_sender).await
+        covering::ask(person, request, progress_sender).await
     }
 }
 
 /// Adds what has come of a person's part to the household's reply.
 fn add_person(
-    report: &mut RestoreReport,
-    keys: &mut RestoreKeys,
+    restored: &mut RestoredBackup,
     merged: &mut Merged,
     name: String,
-    outcome: Result<Reply>,
-) -> Result<()> {
-    let (reply, error) = match outcome {
-        Ok(reply) => (Some(reply), None),
-        Err(failure) => (Reply::from_failure(&failure), Some(failure.message)),
+    outcome: Result<RestoredBackup>,
+) {
+    let (part, error) = match outcome {
+        Ok(part) => (Some(part), None),
+        Err(failure) => (failure.reply::<RestoredBackup>(), Some(failure.message)),
     };
+    let report = &mut restored.report;
 
-    if let Some(reply) = reply {
-        let their_keys: RestoreKeys = reply.keys()?;
-        for (member, albums) in their_keys.recipients.members {
-            keys.recipients.members.entry(member).or_default().extend(albums);
+    if let Some(part) = part {
+        for (member, albums) in part.recipients.members {
+            restored.recipients.members.entry(member).or_default().extend(albums);
         }
 
-        let theirs = their_keys.merged.unwrap_or_default();
+        let theirs = part.merged.unwrap_or_default();
         let of_person = |text: String| format!("{name}: {text}");
         merged.edits += theirs.edits;
         merged.added_again += theirs.added_again;
@@ -151,13 +146,11 @@ fn add_person(
         merged.removed_again.extend(theirs.removed_again.into_iter().map(of_person));
         merged.not_purged.extend(theirs.not_purged.into_iter().map(of_person));
 
-        let part = RestoreReport::try_from(reply.without_keys())?;
-        report.files += part.files;
-        report.stopped = part.stopped;
-        report.lacking.extend(part.lacking.into_iter().map(|image| image.of_person(&name)));
+        report.files += part.report.files;
+        report.stopped = part.report.stopped;
+        report.lacking.extend(part.report.lacking.into_iter().map(|image| image.of_person(&name)));
     }
     report.household.push(CoveredPerson { name, error });
-    Ok(())
 }
 
 fn name_of(album: &Album) -> String {

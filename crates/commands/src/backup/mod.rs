@@ -7,13 +7,12 @@ mod moving_out;
 pub(crate) mod restore;
 
 pub use node::backup::{BackupReport, LackingImage, RestoreReport};
-pub use restore::RestoreBackup;
+pub use restore::{RestoreBackup, RestoredBackup};
 
 use std::ffi::OsString;
 
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::covering;
-use crate::extension::AddedFlags;
 use crate::prelude::*;
 
 /// Most lacking images that are named for one album and reason; `--json` has all.
@@ -42,7 +41,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    arguments_are!([One(Target)]);
+    arguments_are!(pub [One(Target)]);
 
     pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let home = &context.settings.home.value;
@@ -52,7 +51,8 @@ impl Arguments {
             return Err(Failure::new(Code::NotFound, message, "name the right one with --home"));
         }
         let dir = paths::resolve_path(&self.dir, context)?;
-        Ok(DoorTask::Ask(Backup { dir, settings: context.settings.file.clone(), verify: self.verify }.into()))
+        let settings = context.settings.file.clone();
+        Ok(DoorTask::Ask(Backup { dir, settings, verify: self.verify, moving_out: false }.into()))
     }
 }
 
@@ -62,117 +62,130 @@ pub struct Backup {
     /// The file with the settings; it need not exist.
     pub settings: PathBuf,
     pub verify: bool,
+    /// Whether the backup is for a person who leaves the household (`moving_out.rs`). `household remove --to` sets this.
+    pub moving_out: bool,
 }
 
-/// The added keys of `backup`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct BackupKeys {
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct MadeBackup {
+    #[serde(flatten)]
+    pub report: BackupReport,
     /// The images whose originals this computer had lost, and has got back from the backup.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    given_back: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub given_back: Vec<String>,
     /// How many edits it has got back.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    edits_given_back: Option<u64>,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub edits_given_back: u64,
     /// The folders of earlier states that stay in the backup, because they may have more than the new ones.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    kept_states: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept_states: Vec<String>,
     /// The user's albums that the backup lacks because this computer does.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    missing_albums: Vec<AbsentAlbum>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_albums: Vec<AbsentAlbum>,
     /// How many stored files no album lists since the database has lost edits. A restore would not list them either.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    unlisted_files: Option<u64>,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub unlisted_files: u64,
 }
 
-impl ReplyKeys for BackupKeys {}
+impl From<BackupReport> for MadeBackup {
+    fn from(report: BackupReport) -> Self {
+        MadeBackup { report, ..MadeBackup::default() }
+    }
+}
 
 impl Command for Backup {
+    const NAME: &str = "backup";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
-    takes_flags!();
+
+    type Reply = MadeBackup;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { dir, settings, verify } = self;
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if self.moving_out {
+            let report = Box::pin(moving_out::back_up(self, node, progress_sender)).await?;
+            return Ok(report.into());
+        }
+
+        let Self { dir, settings, verify, .. } = self;
         let people = covering::people_of(node).await?;
-        let mut missing_albums = AbsentAlbum::read(node).await?;
-        let made = node::backup::make_and_recover(
+        let missing_albums = AbsentAlbum::read(node).await?;
+        let making = node::backup::make_and_recover(
             node::backup::Purpose::Keeping,
             node,
             (dir.clone(), settings),
             verify,
             progress_sender,
         );
-        let (mut report, recovered) = Box::pin(made).await?;
-        let mut given_back = recovered.images;
-        let mut edits = recovered.edits;
-        let mut kept_states = Vec::from_iter(recovered.kept_state.map(|folder| folder.display().to_string()));
-        let mut unlisted_count = 0;
-        if !report.stopped {
+        let (report, recovered) = Box::pin(making).await?;
+
+        let mut backup = MadeBackup {
+            report,
+            given_back: recovered.images,
+            edits_given_back: recovered.edits,
+            kept_states: Vec::from_iter(recovered.kept_state.map(|folder| folder.display().to_string())),
+            missing_albums,
+            unlisted_files: 0,
+        };
+        if !backup.report.stopped {
             node::custody::further::remember_backup(node, &dir).await;
-            unlisted_count = node::unlisted::count_after_loss(node).await?;
+            backup.unlisted_files = node::unlisted::count_after_loss(node).await?;
         }
 
         for person in people {
-            if report.stopped {
+            if backup.report.stopped {
                 break;
             }
 
             // The settings are the first home's, so a person's part is given a file that does not exist.
             let settings = person.path.join("config.toml");
-            let request =
-                Backup { dir: store::backup::folder_of_person(&dir, &person.name), settings, verify };
-            let request = Request::from(request).with_flags(AddedFlags::default());
-            let reply = covering::ask(&person, request, progress_sender).await;
-            if let Ok(reply) = &reply {
-                let keys = reply.keys::<BackupKeys>()?;
-                given_back.extend(keys.given_back);
-                edits += keys.edits_given_back.unwrap_or(0);
-                kept_states.extend(keys.kept_states);
-                unlisted_count += keys.unlisted_files.unwrap_or(0);
-                missing_albums.extend(keys.missing_albums.into_iter().map(|it| it.of_person(&person.name)));
-            }
+            let dir = store::backup::folder_of_person(&dir, &person.name);
+            let request = Backup { dir, settings, verify, moving_out: false };
 
-            let failure = match reply.map(Reply::without_keys).and_then(BackupReport::try_from) {
+            let failure = match covering::ask(&person, request, progress_sender).await {
                 Ok(part) => {
-                    add_part(&mut report, &person.name, part);
+                    backup.add_part(&person.name, part);
                     None
                 }
                 Err(failure) => Some(failure),
             };
-            if !report.stopped {
-                report.household.push(covering::outcome(person, failure));
+            if !backup.report.stopped {
+                backup.report.household.push(covering::outcome(person, failure));
             }
         }
 
-        given_back.sort();
-        given_back.dedup();
-        let keys = BackupKeys {
-            given_back,
-            edits_given_back: (edits > 0).then_some(edits),
-            kept_states,
-            missing_albums,
-            unlisted_files: (unlisted_count > 0).then_some(unlisted_count),
-        };
-        Ok(Reply::BackedUp(report).with_keys(&keys))
+        backup.given_back.sort();
+        backup.given_back.dedup();
+        Ok(backup)
     }
 }
 
-/// Adds the report of a person's home to that of the household.
-fn add_part(report: &mut BackupReport, name: &str, part: BackupReport) {
-    report.copied += part.copied;
-    report.copied_bytes += part.copied_bytes;
-    report.already += part.already;
-    report.kept += part.kept;
-    report.damaged += part.damaged;
+impl MadeBackup {
+    /// Adds the backup of a person's home to that of the household.
+    fn add_part(&mut self, name: &str, part: MadeBackup) {
+        self.given_back.extend(part.given_back);
+        self.edits_given_back += part.edits_given_back;
+        self.kept_states.extend(part.kept_states);
+        self.unlisted_files += part.unlisted_files;
+        self.missing_albums.extend(part.missing_albums.into_iter().map(|album| album.of_person(name)));
 
-    report.lacking.extend(part.lacking.into_iter().map(|image| image.of_person(name)));
-    report.stopped = part.stopped;
+        let report = &mut self.report;
+        report.copied += part.report.copied;
+        report.copied_bytes += part.report.copied_bytes;
+        report.already += part.report.already;
+        report.kept += part.report.kept;
+        report.damaged += part.report.damaged;
+        report.lacking.extend(part.report.lacking.into_iter().map(|image| image.of_person(name)));
+        report.stopped = part.report.stopped;
+    }
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// A line for each album and reason.
@@ -189,82 +202,77 @@ fn lacking_lines(images: &[node::backup::LackingImage]) -> String {
     notes
 }
 
-impl Show for BackupReport {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let dir = shorten(&self.dir, REASON_COLUMNS);
-        let copied =
-            format!("{} ({})", human::count(self.copied, "file", "files"), human::bytes(self.copied_bytes));
-        if self.stopped {
-            let notes =
-                "run it again to finish; until then only an earlier backup can be restored from there\n"
-                    .into();
-            return Page { out: format!("stopped after copying {copied} to {dir}\n"), notes, next: None };
-        }
-        let mut out = format!("backed up to {dir}: copied {copied}, {} already there\n", self.already);
-        out.extend(covering::covered_line(&self.household));
-        if self.kept > 0 {
-            let kept = human::count(self.kept, "original", "originals");
-            out += &format!("it still has {kept} that this computer no longer has\n");
-        }
-        let mut notes = String::new();
-        if self.damaged > 0 {
-            let damaged = human::count(self.damaged, "file was", "files were");
-            notes +=
-                &format!("{damaged} damaged in the backup, and copied again if possible: check that disk\n");
-        }
-        notes += &lacking_lines(&self.lacking);
-        if self.has_central == Some(false) {
-            notes +=
-                "the accounts of the built-in central server could not be read, and are not in the backup\n";
-        }
-        notes += match self.private {
-            true => "the backup holds your secret keys: keep it private\n",
-            false => {
-                "the backup holds your secret keys, and this disk lets anybody read them: keep it private\n"
-            }
-        };
-        Page { out, notes, next: None }
+/// What was copied into the backup, and what it lacks.
+fn copying_page(report: &BackupReport) -> Page {
+    let dir = shorten(&report.dir, REASON_COLUMNS);
+    let copied =
+        format!("{} ({})", human::count(report.copied, "file", "files"), human::bytes(report.copied_bytes));
+    if report.stopped {
+        let notes =
+            "run it again to finish; until then only an earlier backup can be restored from there\n".into();
+        return Page { out: format!("stopped after copying {copied} to {dir}\n"), notes, next: None };
     }
+    let mut out = format!("backed up to {dir}: copied {copied}, {} already there\n", report.already);
+    out.extend(covering::covered_line(&report.household));
+    if report.kept > 0 {
+        let kept = human::count(report.kept, "original", "originals");
+        out += &format!("it still has {kept} that this computer no longer has\n");
+    }
+    let mut notes = String::new();
+    if report.damaged > 0 {
+        let damaged = human::count(report.damaged, "file was", "files were");
+        notes += &format!("{damaged} damaged in the backup, and copied again if possible: check that disk\n");
+    }
+    notes += &lacking_lines(&report.lacking);
+    if report.has_central == Some(false) {
+        notes += "the accounts of the built-in central server could not be read, and are not in the backup\n";
+    }
+    notes += match report.private {
+        true => "the backup holds your secret keys: keep it private\n",
+        false => "the backup holds your secret keys, and this disk lets anybody read them: keep it private\n",
+    };
+    Page { out, notes, next: None }
+}
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: BackupKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
+impl Show for MadeBackup {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = copying_page(&self.report);
 
-        if !keys.given_back.is_empty() {
-            let names = human::list_names(&keys.given_back, 10);
+        if !self.given_back.is_empty() {
+            let names = human::list_names(&self.given_back, 10);
             page.out += &format!("copied back from the backup, as this computer had lost them: {names}\n");
         }
-        if let Some(count) = keys.edits_given_back {
-            let edits = human::count(count, "edit", "edits");
+        if self.edits_given_back > 0 {
+            let edits = human::count(self.edits_given_back, "edit", "edits");
             page.out += &format!("got {edits} back from the backup that this computer had lost\n");
         }
-        for folder in &keys.kept_states {
+        for folder in &self.kept_states {
             page.notes +=
                 &format!("the earlier state may have more than this one, and is kept as {}\n", clean(folder));
         }
-        page.notes += &absent_albums::notes(&keys.missing_albums);
-        if let Some(count) = keys.unlisted_files {
-            let text = crate::keep::storage::unlisted_text(count);
+        page.notes += &absent_albums::notes(&self.missing_albums);
+        if self.unlisted_files > 0 {
+            let text = crate::keep::storage::unlisted_text(self.unlisted_files);
             page.notes += &format!("the backup is incomplete: {text}; then back up again\n");
         }
-        Ok(page)
+        page
     }
 
     fn shortfall(&self) -> Option<Failure> {
-        if let Some(failure) = covering::shortfall(&self.household, "the backup has nothing new of") {
+        if let Some(failure) = covering::shortfall(&self.report.household, "the backup has nothing new of") {
             return Some(failure);
         }
 
-        if self.lacking.iter().any(|file| file.hash.is_empty()) {
-            let lacking = human::count(self.lacking.len() as u64, "file", "files");
+        if self.report.lacking.iter().any(|file| file.hash.is_empty()) {
+            let lacking = human::count(self.report.lacking.len() as u64, "file", "files");
             let hint =
                 "all else is in it; make those of the home ordinary, readable files, or move them out of it";
             return Some(Failure::new(Code::Partial, format!("the backup lacks {lacking}"), hint));
         }
 
-        (!self.lacking.is_empty()).then(|| {
+        (!self.report.lacking.is_empty()).then(|| {
             // A photo of several albums is listed for each.
-            let files: BTreeSet<&String> = self.lacking.iter().map(|image| &image.hash).collect();
+            let files: BTreeSet<&String> = self.report.lacking.iter().map(|image| &image.hash).collect();
             let lacking = human::count(files.len() as u64, "original", "originals");
             let hint = "all else is in it; `calotype status` says where they may be. \
                         Back up again once they are here, or on a computer that has them";

@@ -1,51 +1,21 @@
 //! The backup that a person takes along when they leave the household. It has their originals and none of the owner's secrets,
 //! and both sides accept connections afterwards.
 
-use node::backup::Purpose;
+use node::backup::{BackupReport, Purpose};
 use node::household::Household;
 
 use super::Backup;
-use crate::command::run_boxed;
 use crate::common::transfers;
-use crate::extension::AddedFlags;
 use crate::prelude::*;
 
 /// About how much is fetched from the household's vaults before it is put into the backup, and may be freed again.
 const BATCH_BYTES: u64 = 1 << 30;
 
-/// Nobody types this flag. `household remove --to` sends it.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct BackupFlags {
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    moving_out: bool,
-}
-
-impl TakesFlags for Backup {
-    type Flags = BackupFlags;
-
-    async fn run_with_flags(
-        self,
-        flags: BackupFlags,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        if flags.moving_out {
-            Box::pin(back_up(self, node, progress_sender)).await
-        } else {
-            run_boxed(self, node, progress_sender).await
-        }
-    }
-}
-
-impl Backup {
-    /// This request, for the home of a person who moves out.
-    pub fn for_moving_out(self) -> Request {
-        Request::from(self).with_flags(AddedFlags::of(&BackupFlags { moving_out: true }))
-    }
-}
-
-async fn back_up(request: Backup, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+pub(super) async fn back_up(
+    request: Backup,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<BackupReport> {
     node::household::open_to_family(node).await?;
 
     let mut fetched = Vec::new();
@@ -83,7 +53,7 @@ async fn back_up(request: Backup, node: &Handle, progress_sender: &ProgressSende
             "check the disk",
         )
     })?;
-    Ok(Reply::BackedUp(report))
+    Ok(report)
 }
 
 /// Some of the `lacking` originals that would stay behind: in this home, or in a vault of the household.

@@ -35,7 +35,7 @@ pub struct RestoreBackup {
 }
 
 impl RestoreBackup {
-    arguments_are!([One(Path)]);
+    arguments_are!(pub [One(Path)]);
 
     /// The task that merges the backup into the home. `None` if the home has no account, and is to be filled. Blocks.
     pub fn merge_task(dir: &Path, settings: &Settings) -> Option<DoorTask> {
@@ -71,42 +71,46 @@ impl RestoreBackup {
     }
 
     /// The reply to a restore. It also names who will get the new photos of that home. Blocks.
-    pub fn reply_for(report: RestoreReport, settings: &Settings) -> Reply {
+    pub fn reply_for(report: RestoreReport, settings: &Settings) -> RestoredBackup {
         let home = Path::new(&report.home);
         let recipients =
             if report.stopped { Recipients::default() } else { node::backup::recipients_of(home) };
 
-        let mut keys = RestoreKeys { recipients, ..RestoreKeys::default() };
-        if let Some(unused) = &report.unused_settings {
+        let mut restored = RestoredBackup { recipients, ..report.into() };
+        if let Some(unused) = &restored.report.unused_settings {
             let earlier = fs::read_to_string(unused).unwrap_or_default();
             let present = fs::read_to_string(&settings.file).unwrap_or_default();
 
-            keys.settings_left_out = restoring::keys_missing_in(&earlier, &present);
-            keys.protections_off = restoring::lost_protections(&earlier, &present);
+            restored.settings_left_out = restoring::keys_missing_in(&earlier, &present);
+            restored.protections_off = restoring::lost_protections(&earlier, &present);
         }
-        Reply::RestoredBackup(report).with_keys(&keys)
+        restored
     }
 }
 
-/// The added keys of `restore-backup`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct RestoreKeys {
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct RestoredBackup {
+    #[serde(flatten)]
+    pub report: RestoreReport,
     /// The members and computers that the backup names.
-    #[serde(skip_serializing_if = "Recipients::is_empty")]
-    pub(crate) recipients: Recipients,
+    #[serde(default, skip_serializing_if = "Recipients::is_empty")]
+    pub recipients: Recipients,
     /// The keys of the backup's settings that this computer's file does not have.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) settings_left_out: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub settings_left_out: Vec<String>,
     /// The backup's settings for privacy that are not in force, each with its value.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) protections_off: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protections_off: Vec<String>,
     /// Present if the backup was merged into a home that had its account.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) merged: Option<Merged>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub merged: Option<Merged>,
 }
 
-impl ReplyKeys for RestoreKeys {}
+impl From<RestoreReport> for RestoredBackup {
+    fn from(report: RestoreReport) -> Self {
+        RestoredBackup { report, ..RestoredBackup::default() }
+    }
+}
 
 /// `new photos go to bob (trip and family), and to your computer laptop`
 pub(crate) fn recipients_text(recipients: &Recipients) -> String {
@@ -184,75 +188,76 @@ pub(super) fn damage_failure(report: &RestoreReport, hint: &str) -> Option<Failu
     Some(Failure::new(Code::Partial, format!("{damaged} damaged"), hint))
 }
 
-impl Show for RestoreReport {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let path = |path: &str| shorten(path, REASON_COLUMNS);
-        let (home, files) = (path(&self.home), human::count(self.files, "file", "files"));
-        if self.stopped {
-            let notes = "run it again to finish; calotype does not start there until then\n".into();
-            return Page { out: format!("stopped with {files} in {home}\n"), notes, next: None };
+/// The page about an empty home that was filled.
+fn filling_page(report: &RestoreReport) -> Page {
+    let path = |path: &str| shorten(path, REASON_COLUMNS);
+    let (home, files) = (path(&report.home), human::count(report.files, "file", "files"));
+    if report.stopped {
+        let notes = "run it again to finish; calotype does not start there until then\n".into();
+        return Page { out: format!("stopped with {files} in {home}\n"), notes, next: None };
+    }
+    let whose =
+        report.user.as_ref().map_or("the".into(), |user| format!("{}'s", shorten(user, USER_NAME_COLUMNS)));
+    let made = shorten(&terminal::time::date_and_time(&report.made), USER_NAME_COLUMNS);
+    let albums = human::count(report.albums, "album", "albums");
+    let mut out = format!("restored {whose} backup of {made} into {home}: {albums}, {files}\n");
+    for (what, place) in
+        [("the built-in central server", &report.central), ("the settings", &report.settings)]
+    {
+        out.extend(place.as_ref().map(|place| format!("also {what}: {}\n", path(place))));
+    }
+    let mut notes = String::new();
+    if let Some(line) = covering::covered_line(&report.household) {
+        out += &line;
+        notes += "each of their phones needs a new code: calotype household code NAME\n";
+    }
+    if report.user.is_some() {
+        if !has_damaged_list(&report.damaged) {
+            notes += "published links in the backup go on; ";
         }
-        let whose =
-            self.user.as_ref().map_or("the".into(), |user| format!("{}'s", shorten(user, USER_NAME_COLUMNS)));
-        let made = shorten(&terminal::time::date_and_time(&self.made), USER_NAME_COLUMNS);
-        let albums = human::count(self.albums, "album", "albums");
-        let mut out = format!("restored {whose} backup of {made} into {home}: {albums}, {files}\n");
-        for (what, place) in
-            [("the built-in central server", &self.central), ("the settings", &self.settings)]
-        {
-            out.extend(place.as_ref().map(|place| format!("also {what}: {}\n", path(place))));
-        }
-        let mut notes = String::new();
-        if let Some(line) = covering::covered_line(&self.household) {
-            out += &line;
-            notes += "each of their phones needs a new code: calotype household code NAME\n";
-        }
-        if self.user.is_some() {
-            if !has_damaged_list(&self.damaged) {
-                notes += "published links in the backup go on; ";
-            }
-            notes += "phones, browsers, TVs and guest links have to be connected again\n";
-        }
-        if let Some(folder) = &self.other_central {
-            notes += &format!(
-                "the built-in central server was not restored, as {} holds another one that is in use\n",
-                path(folder)
-            );
-        }
-        if let Some(file) = &self.unused_settings {
-            let state = if self.settings.is_some() {
-                "not all settings fit this computer"
-            } else {
-                "this computer's settings stay"
-            };
-            notes += &format!("{state}; take what you need from {}\n", path(file));
-        }
-        notes += &damage_notes(self);
-        if let Some(user) = &self.user {
-            notes += "this is the same device as the old home: do not run both\n";
-            notes += &format!(
-                "if the old computer was stolen, it gets your new photos, and this home cannot revoke it; use a new home \
+        notes += "phones, browsers, TVs and guest links have to be connected again\n";
+    }
+    if let Some(folder) = &report.other_central {
+        notes += &format!(
+            "the built-in central server was not restored, as {} holds another one that is in use\n",
+            path(folder)
+        );
+    }
+    if let Some(file) = &report.unused_settings {
+        let state = if report.settings.is_some() {
+            "not all settings fit this computer"
+        } else {
+            "this computer's settings stay"
+        };
+        notes += &format!("{state}; take what you need from {}\n", path(file));
+    }
+    notes += &damage_notes(report);
+    if let Some(user) = &report.user {
+        notes += "this is the same device as the old home: do not run both\n";
+        notes += &format!(
+            "if the old computer was stolen, it gets your new photos, and this home cannot revoke it; use a new home \
                  instead: `calotype --home NEW recover {}`, then `calotype --home NEW restore-backup DIR`, then \
                  `calotype --home NEW revoke-device COMPUTER`\n",
-                quote_if_needed(user)
-            );
-        }
-        Page { out, notes, next: Some("calotype".into()) }
+            quote_if_needed(user)
+        );
     }
+    Page { out, notes, next: Some("calotype".into()) }
+}
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let RestoreKeys { recipients, settings_left_out, protections_off, merged } = keys.read()?;
+impl Show for RestoredBackup {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let RestoredBackup { report, recipients, settings_left_out, protections_off, merged } = self;
         let mut page = match merged {
-            Some(merged) => merged.page(self),
-            None => self.page(paint, columns),
+            Some(merged) => merged.page(report),
+            None => filling_page(report),
         };
 
         if !settings_left_out.is_empty() {
             page.notes +=
-                &format!("settings that are not restored: {}\n", human::list_names(&settings_left_out, 30));
+                &format!("settings that are not restored: {}\n", human::list_names(settings_left_out, 30));
         }
         for setting in protections_off {
-            let setting = clean(&setting);
+            let setting = clean(setting);
             page.notes += &format!(
                 "warning: a setting that protected your privacy is off; /config set {setting} turns it on\n"
             );
@@ -261,15 +266,16 @@ impl Show for RestoreReport {
         if !recipients.is_empty() {
             page.notes += &format!(
                 "as on the day of the backup, {}; if you have shut one of them out since, do that again before you add photos\n",
-                recipients_text(&recipients)
+                recipients_text(recipients)
             );
         }
-        Ok(page)
+        page
     }
 
     fn shortfall(&self) -> Option<Failure> {
-        if let Some(failure) = covering::shortfall(&self.household, "the backup has no whole home of") {
-            let hint = if has_damaged_list(&self.damaged) {
+        let report = &self.report;
+        if let Some(failure) = covering::shortfall(&report.household, "the backup has no whole home of") {
+            let hint = if has_damaged_list(&report.damaged) {
                 DAMAGED_LIST_HINT
             } else {
                 "all else is restored; their recovery words bring back what a vault or other members have"
@@ -277,17 +283,17 @@ impl Show for RestoreReport {
             return Some(Failure { hint: hint.to_owned(), ..failure });
         }
 
-        let hint = match self.user {
-            Some(_) if has_damaged_list(&self.damaged) => DAMAGED_LIST_HINT,
-            Some(_) if has_lost_history(&self.damaged) => {
+        let hint = match report.user {
+            Some(_) if has_damaged_list(&report.damaged) => DAMAGED_LIST_HINT,
+            Some(_) if has_lost_history(&report.damaged) => {
                 "edits and photos may be missing from the albums: keep this backup, and run `calotype fsck`"
             }
             Some(_) => "all else is restored; start calotype: it fetches what is missing from other members",
-            None if self.albums == 0 => {
+            None if report.albums == 0 => {
                 "neither albums nor keys are restored: try another backup, or `calotype recover NAME` with your 24 words"
             }
             None => "the albums are restored, but not the keys: `calotype recover NAME` with your 24 words",
         };
-        damage_failure(self, hint)
+        damage_failure(report, hint)
     }
 }

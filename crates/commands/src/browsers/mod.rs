@@ -44,13 +44,17 @@ pub struct BrowserEntry {
     pub until: Option<String>,
 }
 
-impl Browsers {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Browsers {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Browsers {
+    const NAME: &str = "browsers";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = BrowserList;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }
@@ -60,7 +64,7 @@ impl Command for Browsers {
         self.end.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = self.end.map(|which| which.to_lowercase());
         let (folder, kept, ended) = change_record(node, move |folder, record| {
             let is_meant = |id: &str, address: std::net::SocketAddr| match which.as_deref() {
@@ -99,7 +103,7 @@ impl Command for Browsers {
             };
             BrowserList { browsers: entries(kept), ended: entries(ended) }
         };
-        Ok(Reply::Browsers(blocking(list).await))
+        Ok(blocking(list).await)
     }
 }
 
@@ -130,4 +134,16 @@ impl Show for BrowserList {
         }
         Page { out, notes, next: self.browsers.is_empty().then(|| "/gallery".to_owned()) }
     }
+}
+
+/// How a browser on a phone can recognise the page.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PhonePage {
+    /// SHA-256 of the certificate, as browsers show it.
+    pub fingerprint: String,
+    /// When the pairing ends, RFC 3339 UTC. Without `--for`, each visit puts that off.
+    pub until: String,
+    /// The same link by the home's local name. A phone that is paired by it stays so when the address changes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lasting_url: Option<String>,
 }

@@ -2,16 +2,14 @@
 
 use crate::prelude::*;
 
-/// The added key of `info` and `why`.
-#[derive(Default, Serialize, Deserialize)]
+/// A part of the replies of `info` and `why`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct CarriedBy {
+pub struct CarriedBy {
     /// For each member who has brought something from another album, the authors whom they have named.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub carried_by: BTreeMap<String, BTreeSet<String>>,
 }
-
-impl ReplyKeys for CarriedBy {}
 
 impl CarriedBy {
     /// Who has signed these facts of these authors, wherever that is somebody else.

@@ -2,6 +2,11 @@
 
 use clap::Args;
 use clap_complete::Shell;
+use serde::{Deserialize, Serialize};
+use terminal::Paint;
+
+use crate::command::Show;
+use crate::printing::page::Page;
 
 /// Print the completion script of a shell
 ///
@@ -19,6 +24,18 @@ pub struct Completions {
     /// Shell for which to print the script
     #[arg(value_name = "SHELL")]
     pub shell: Shell,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CompletionScript {
+    pub shell: String,
+    pub script: String,
+}
+
+impl Show for CompletionScript {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.script.clone().into()
+    }
 }
 
 pub fn script(shell: Shell) -> String {

@@ -4,7 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 use clap_mangen::Man as PageRenderer;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use terminal::{Paint, clean, human};
+
+use crate::command::Show;
+use crate::printing::page::Page;
 
 /// Print the manual pages, or write them into a folder
 ///
@@ -20,11 +24,39 @@ pub struct Man {
     pub dir: Option<PathBuf>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManPage {
     /// The page's file, as in `calotype-add-image.1`.
     pub name: String,
     pub text: String,
+}
+
+/// The answer without a folder.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ManPages {
+    pub pages: Vec<ManPage>,
+}
+
+impl Show for ManPages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.pages.iter().map(|page| page.text.as_str()).collect::<String>().into()
+    }
+}
+
+/// The answer with a folder. All files are in it, and there is at least the program's own page.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct WrittenPages {
+    pub written: Vec<String>,
+}
+
+impl Show for WrittenPages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let folder = self.written.first().and_then(|file| std::path::Path::new(file).parent());
+        let folder = folder.map(|folder| folder.to_string_lossy()).unwrap_or_default();
+        let pages = human::count(self.written.len() as u64, "page", "pages");
+
+        format!("wrote {pages} into {}\n", clean(&folder)).into()
+    }
 }
 
 /// All pages, calotype(1) first.

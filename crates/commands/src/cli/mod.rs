@@ -12,21 +12,22 @@ pub mod completions;
 pub mod man;
 pub mod names;
 pub(crate) mod parse;
+mod parsed_line;
 mod password_in_line;
 pub(crate) mod plain_words;
 pub(crate) mod properties;
 mod suggest;
+#[cfg(test)]
+mod typed_recipes;
 pub mod usage;
 #[cfg(test)]
 pub(crate) mod walk;
 pub(crate) mod watch;
-#[cfg(test)]
-pub(crate) mod wire;
 
 use clap::{Args, Parser, Subcommand};
 
-use self::properties::{TypedProperties, properties_of};
-use crate::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
+pub use self::parsed_line::ParsedLine;
+use crate::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags};
 use crate::editing::apply;
 use crate::registry::CommonCommand;
 use crate::system::{central, demo, fsck, up};
@@ -62,16 +63,6 @@ pub struct Cli {
     pub command: Option<ShellCommand>,
 }
 
-impl From<Replication> for engine::Strategy {
-    fn from(replication: Replication) -> Self {
-        match replication {
-            Replication::Op => Self::Op,
-            Replication::Delta => Self::Delta,
-            Replication::State => Self::State,
-        }
-    }
-}
-
 /// Commands of the shell: those of every door, and its own.
 #[derive(Debug, Subcommand)]
 #[allow(clippy::large_enum_variant)]
@@ -93,22 +84,6 @@ pub enum ShellCommand {
     Completions(completions::Completions),
     Help(Help),
 }
-
-/// What the files of the shell's own commands declare.
-const SHELL_COMMANDS: &[TypedProperties] = &[
-    properties_of!(Up, up::Up),
-    properties_of!(Service, service::Service),
-    properties_of!(Household, crate::api::HouseholdArguments),
-    properties_of!(Central, central::Central),
-    properties_of!(Demo, demo::Demo),
-    properties_of!(Apply, apply::Apply),
-    properties_of!(Gallery, gallery::Gallery),
-    properties_of!(Fsck, fsck::Fsck),
-    properties_of!(Backup, backup::Arguments),
-    properties_of!(RestoreBackup, backup::RestoreBackup),
-    properties_of!(Man, man::Man),
-    properties_of!(Completions, completions::Completions),
-];
 
 /// List the everyday commands, or explain a command or a group of them
 ///

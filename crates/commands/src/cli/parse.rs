@@ -10,24 +10,11 @@ use parking_lot::Mutex;
 
 use super::aliases::{self, with_aliases};
 use crate::arguments::dashed_words;
-use crate::arguments::flags::GlobalFlags;
 use crate::cli::names::{self, Spelling};
-use crate::cli::{Cli, PromptCommand, PromptLine, ShellCommand};
-use crate::extension::ParsedLine;
-use crate::people::set_role::{accepting_owner, refusing_owner};
-use crate::registry::CommonCommand;
+use crate::cli::{Cli, ParsedLine, PromptLine};
 
 /// Parses the arguments of the process, the program's name first.
-pub fn parse_shell<I, T>(words: I) -> Result<Cli, clap::Error>
-where
-    I: IntoIterator<Item = T>,
-    T: Into<std::ffi::OsString> + Clone,
-{
-    parse_shell_with_flags(words).map(|(parsed, _)| parsed)
-}
-
-/// As [`parse_shell`], with the line from which the command reads its added flags.
-pub fn parse_shell_with_flags<I, T>(words: I) -> Result<(Cli, ParsedLine), clap::Error>
+pub fn parse_shell<I, T>(words: I) -> Result<(Cli, ParsedLine), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -41,37 +28,19 @@ where
     words.append(&mut arguments);
 
     // Only errors need the whole parser, which takes longer to build than most commands to run.
-    let mut matches = match with_aliases(with_spellings(Cli::command())).try_get_matches_from(&words) {
+    let matches = match with_aliases(with_spellings(Cli::command())).try_get_matches_from(&words) {
         Err(error) if !crate::cli::usage::is_answer(&error) => {
             with_aliases(parser_for(Spelling::Shell).clone()).try_get_matches_from(&words)
         }
         result => result,
     }?;
 
-    let is_from_shell = true;
-    let line = ParsedLine::new(&matches).typed_as(&typed_words, is_from_shell);
-    let parsed = match CommonCommand::from_form(&line)? {
-        Some(command) => {
-            // The words do not fit the struct of the command under whose name they were typed.
-            matches.remove_subcommand();
-            Cli { command: Some(ShellCommand::Common(command)), ..Cli::from_arg_matches(&matches)? }
-        }
-        None => Cli::from_arg_matches(&matches)?,
-    };
-    Ok((parsed, line))
+    let line = ParsedLine { is_from_shell: true, ..ParsedLine::new(&matches, &typed_words) };
+    Ok((Cli::from_arg_matches(&matches)?, line))
 }
 
 /// Parses the words of a line, the command's name (without its slash) first.
-pub fn parse_line<I, T>(words: I) -> Result<PromptLine, clap::Error>
-where
-    I: IntoIterator<Item = T>,
-    T: Into<std::ffi::OsString> + Clone,
-{
-    parse_line_with_flags(words).map(|(parsed, _)| parsed)
-}
-
-/// As [`parse_line`], with the line from which the command reads its added flags.
-pub fn parse_line_with_flags<I, T>(words: I) -> Result<(PromptLine, ParsedLine), clap::Error>
+pub fn parse_line<I, T>(words: I) -> Result<(PromptLine, ParsedLine), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -79,10 +48,10 @@ where
     parse_words(words.into_iter().map(Into::into).collect(), Lengths::Fixed)
 }
 
-/// As [`parse_line_with_flags`], for a person at the prompt. A length that a recipe leaves out then grows with the photo.
+/// As [`parse_line`], for a person at the prompt. A length that a recipe leaves out then grows with the photo.
 pub fn parse_interactive_line(words: &[String]) -> Result<(PromptLine, ParsedLine), clap::Error> {
     let (parsed, line) = parse_words(words.iter().map(std::ffi::OsString::from).collect(), Lengths::Growing)?;
-    Ok((parsed, line.typed_interactively()))
+    Ok((parsed, ParsedLine { is_interactive: true, ..line }))
 }
 
 fn parse_words(
@@ -99,22 +68,12 @@ fn parse_words(
     let mut parser = PARSER.lock();
     let matches = parser.try_get_matches_from_mut(words)?;
 
-    let is_from_shell = false;
-    let line = ParsedLine::new(&matches).typed_as(&typed_words, is_from_shell);
-    let parsed = match CommonCommand::from_form(&line)? {
-        Some(command) => PromptLine {
-            flags: GlobalFlags::from_arg_matches(&matches)?,
-            verbose: matches.get_flag("verbose"),
-            command: PromptCommand::Common(command),
-        },
-        None => PromptLine::from_arg_matches(&matches)?,
-    };
-    Ok((parsed, line))
+    Ok((PromptLine::from_arg_matches(&matches)?, ParsedLine::new(&matches, &typed_words)))
 }
 
-/// The parser of the shell's command line. It refuses `set-role NAME owner`, which only [`parse_shell`] can read.
+/// The parser of the shell's command line.
 pub fn shell_parser() -> clap::Command {
-    refusing_owner(parser_for(Spelling::Shell).clone())
+    parser_for(Spelling::Shell).clone()
 }
 
 /// The parser of the shell or of the prompt.
@@ -128,9 +87,9 @@ pub(crate) fn parser_for(spelling: Spelling) -> &'static clap::Command {
     }
 }
 
-/// The parser of a line at the prompt or in a script. It refuses `set-role NAME owner`, which only [`parse_line`] can read.
+/// The parser of a line at the prompt or in a script.
 pub fn prompt_parser() -> clap::Command {
-    refusing_owner(built_prompt_parser().clone())
+    built_prompt_parser().clone()
 }
 
 /// The prompt's commands, in the order of the help.
@@ -149,10 +108,9 @@ fn built_prompt_parser() -> &'static clap::Command {
     PARSER.get_or_init(|| with_spellings_and_headings(PromptLine::command()))
 }
 
-/// Gives each command its second spelling (`addImage` beside `add-image`), and `set-role` the role owner.
+/// Gives each command its second spelling (`addImage` beside `add-image`).
 fn with_spellings(command: clap::Command) -> clap::Command {
     command.mut_subcommands(|sub| {
-        let sub = if sub.get_name() == "set-role" { accepting_owner(sub) } else { sub };
         let prompt_name = names::to_camel_case(sub.get_name());
         if prompt_name == sub.get_name() { sub } else { sub.alias(prompt_name) }
     })

@@ -1,39 +1,20 @@
-//! Looks up the properties of a typed command by its name. Each command declares them in its own file (`command::TypedDefaults`).
+//! Looks up the properties of a typed command by its name. Each command declares them in its own file (`command::Typed`).
 
-use super::names::to_kebab_case;
 use crate::arguments::slots::Signature;
-use crate::command::AlbumInHints;
-use crate::registry::TYPED_COMMANDS;
+use crate::backup;
+use crate::command::{AlbumInHints, TypedProperties};
+use crate::editing::apply::Apply;
+use crate::registry::{typed_command, typed_commands};
 
-pub(crate) struct TypedProperties {
-    /// The name of the command's variant in `CommonCommand`, such as `AddImage`.
-    pub variant: &'static str,
-    pub album_in_hints: AlbumInHints,
-    pub may_ask_for_password: bool,
-    pub arguments: Option<Signature>,
-}
+/// Those of the shell's own commands that say what their arguments are.
+const SHELL_SIGNATURES: &[(&str, Option<Signature>)] = &[
+    ("apply", Apply::ARGUMENTS),
+    ("backup", backup::Arguments::ARGUMENTS),
+    ("restore-backup", backup::RestoreBackup::ARGUMENTS),
+];
 
-/// Collects what the struct that clap fills declares, for the variant of this name.
-macro_rules! properties_of {
-    ($variant:ident, $arguments:ty) => {{
-        #[allow(unused_imports, reason = "a command may declare every property itself")]
-        use $crate::command::TypedDefaults as _;
-
-        $crate::cli::properties::TypedProperties {
-            variant: stringify!($variant),
-            album_in_hints: <$arguments>::ALBUM_IN_HINTS,
-            may_ask_for_password: <$arguments>::MAY_ASK_FOR_PASSWORD,
-            arguments: <$arguments>::ARGUMENTS,
-        }
-    }};
-}
-pub(crate) use properties_of;
-
-impl TypedProperties {
-    /// The name that clap derives from the variant, such as `add-image`.
-    fn name(&self) -> String {
-        to_kebab_case(self.variant).trim_start_matches('-').to_owned()
-    }
+fn all_properties() -> impl Iterator<Item = &'static TypedProperties> {
+    typed_commands().iter().map(|entry| &entry.properties)
 }
 
 /// How a hint names the album when it offers the command of this name, which is in kebab-case.
@@ -43,8 +24,7 @@ pub(crate) fn album_in_hints(name: &str) -> AlbumInHints {
         return AlbumInHints::Never;
     }
 
-    let command = TYPED_COMMANDS.iter().find(|command| command.name() == name);
-    command.map_or(AlbumInHints::Flag, |command| command.album_in_hints)
+    typed_command(name).map_or(AlbumInHints::Flag, |command| command.properties.album_in_hints)
 }
 
 /// What a command declares about its arguments. `name` is in kebab-case, and may have a subcommand, as in `stage open`.
@@ -52,26 +32,28 @@ pub(crate) fn signature(name: &str) -> Option<Signature> {
     let mut words = name.split(' ');
     let name = words.next()?;
 
-    let command =
-        TYPED_COMMANDS.iter().chain(super::SHELL_COMMANDS).find(|command| command.name() == name)?;
-    command.arguments.filter(|signature| signature.subcommand == words.next())
+    let signature = match typed_command(name) {
+        Some(command) => command.properties.arguments,
+        None => SHELL_SIGNATURES.iter().find(|(own_name, _)| *own_name == name)?.1,
+    };
+    signature.filter(|signature| signature.subcommand == words.next())
 }
 
 /// The commands whose arguments name images, in kebab-case and with their subcommands. Tests check that they cover all of them.
 pub fn commands_taking_images() -> Vec<String> {
     let name_if_taking = |command: &TypedProperties| {
         let signature = command.arguments?;
-        let words = std::iter::once(command.name()).chain(signature.subcommand.map(str::to_owned));
+        let words = std::iter::once(command.name).chain(signature.subcommand);
 
         signature.slots.iter().any(|slot| slot.thing().is_image()).then(|| Vec::from_iter(words).join(" "))
     };
-    TYPED_COMMANDS.iter().filter_map(name_if_taking).collect()
+    all_properties().filter_map(name_if_taking).collect()
 }
 
 /// The names of the commands that may ask for a password, in kebab-case.
 pub fn commands_asking_for_password() -> Vec<String> {
-    let asking = TYPED_COMMANDS.iter().filter(|command| command.may_ask_for_password);
-    asking.map(TypedProperties::name).collect()
+    let asking = all_properties().filter(|command| command.may_ask_for_password);
+    asking.map(|command| command.name.to_owned()).collect()
 }
 
 #[cfg(test)]
@@ -81,8 +63,8 @@ mod tests {
 
     #[test]
     fn each_command_is_found_by_the_name_that_people_type() {
-        for command in TYPED_COMMANDS {
-            assert!(prompt_command_names().contains(&command.name()), "{}", command.variant);
+        for command in all_properties() {
+            assert!(prompt_command_names().contains(&command.name.to_owned()), "{}", command.name);
         }
     }
 

@@ -27,10 +27,10 @@ pub struct Arguments {
     pub command: Vec<String>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(every) = self.every else { return Ok(DoorTask::Watch) };
         let heading = self.command.join(" ");
         let typed_name = self.command.first().cloned().unwrap_or_default();
@@ -38,7 +38,7 @@ impl Arguments {
         if let Some(first) = words.first_mut() {
             *first = first.trim_start_matches('/').to_owned();
         }
-        let (parsed, parsed_line) = crate::cli::parse::parse_line_with_flags(&words).map_err(|error| {
+        let (parsed, _) = crate::cli::parse::parse_line(&words).map_err(|error| {
             let mut failure = crate::cli::usage::failure(&error, names::Spelling::Slash);
             // A message is printed as it is, and in the shell a command has no slash.
             if words.first().is_some_and(|name| crate::cli::parse::prompt_command(name).is_none()) {
@@ -62,32 +62,18 @@ impl Arguments {
             }
             _ => None,
         };
-        let Some(mut request) = repeatable_request else {
+        let Some(request) = repeatable_request else {
             let message = format!("{} cannot be repeated: it may change something", clean(&typed_name));
             return Err(Failure::new(Code::Usage, message, "for example /watch 2s status"));
         };
-        let (added_flags, _) = request.take_typed_flags(&parsed_line);
-        let request = if added_flags.is_empty() { request } else { request.with_flags(added_flags) };
         Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
-    }
-}
-
-/// Asks for the stream of news. The control socket handles it itself.
-pub struct Watch {}
-
-impl Command for Watch {
-    const ACCESS: Access = Access::Visitor;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-
-    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        Err(Failure::new(Code::Internal, "watch is a stream, not a request", ""))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::{GetMetadata, Request};
+    use crate::api::{GetMetadata, Peers, Request, Status};
     use crate::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags};
     use crate::settings::Settings;
 
@@ -96,7 +82,7 @@ mod tests {
         let settings = Settings::read(&ProcessFlags::default(), &NodeFlags::default(), dir, &|name| {
             (name == "HOME").then(|| "/home/a".into())
         });
-        let parsed = crate::cli::parse::parse_line(line)
+        let (parsed, _) = crate::cli::parse::parse_line(line)
             .map_err(|wrong| crate::cli::usage::failure(&wrong, names::Spelling::Slash))?;
         let PromptCommand::Common(command) = parsed.command else { panic!("{line:?}") };
         command.into_task(&Context {
@@ -106,6 +92,7 @@ mod tests {
             has_terminal: false,
             settings: &settings.unwrap(),
             lines: None,
+            words_at_prompt: None,
         })
     }
 
@@ -117,13 +104,13 @@ mod tests {
             }
             other => panic!("{other:?}"),
         };
-        check(&["watch", "2s", "/status"], (2000, Request::Status, false));
-        check(&["watch", "1ms", "peers", "--json"], (100, Request::Peers, true));
+        check(&["watch", "2s", "/status"], (2000, Status::default().into(), false));
+        check(&["watch", "1ms", "peers", "--json"], (100, Peers {}.into(), true));
         let album = Some("trip".to_owned());
         let select = crate::api::SelectFlags { twins: true, ..Default::default() };
         check(
             &["watch", "1m", "/get-metadata", "--album", "trip"],
-            (60_000, Request::GetMetadata(GetMetadata { album, select }), false),
+            (60_000, GetMetadata { album, select, ..Default::default() }.into(), false),
         );
         assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch);
         let refused = |line: &[&str]| task_of(line).unwrap_err();

@@ -25,23 +25,17 @@ pub(crate) async fn people_of(node: &Handle) -> Result<Vec<PersonsHome>> {
 }
 
 /// Sends a request to a person's node, and passes its progress on. If the user stops the command, that node is told to stop too.
-pub(crate) async fn ask(
+pub(crate) async fn ask<C: Command>(
     person: &PersonsHome,
-    request: Request,
+    command: C,
     progress_sender: &ProgressSender,
-) -> Result<Reply> {
-    ask_through(person, Control::clone, request, progress_sender).await
+) -> Result<C::Reply> {
+    Box::pin(ask_any(person, command.into(), progress_sender)).await?.take()
 }
 
-/// As [`ask`], with a connection that `prepare` has changed.
-pub(crate) async fn ask_through(
-    person: &PersonsHome,
-    prepare: fn(&Control) -> Control,
-    request: Request,
-    progress_sender: &ProgressSender,
-) -> Result<Reply> {
+async fn ask_any(person: &PersonsHome, request: Request, progress_sender: &ProgressSender) -> Result<Reply> {
     person.require_present()?;
-    let Some(control) = Control::attach(&person.path).await.as_ref().map(prepare) else {
+    let Some(control) = Control::attach(&person.path).await else {
         return Err(Failure::new(Code::Unreachable, "the home is not running", HINT));
     };
     if let Some(process_id) = control.suspended_process().await {

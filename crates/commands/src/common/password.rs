@@ -8,9 +8,9 @@ use crate::prelude::*;
 
 /// Does something that needs the password of an existing account. Tries each spelling in which the password may have been
 /// set.
-pub async fn with_password<F>(password: Secret, attempt: impl Fn(Secret) -> F) -> Result<Reply>
+pub async fn with_password<T, F>(password: Secret, attempt: impl Fn(Secret) -> F) -> Result<T>
 where
-    F: Future<Output = Result<Reply>>,
+    F: Future<Output = Result<T>>,
 {
     let has_zeros = password.0.contains('\0');
     let mut first_failure = None;

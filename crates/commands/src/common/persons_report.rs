@@ -51,3 +51,51 @@ impl PersonsReport {
         }
     }
 }
+
+impl PersonsReport {
+    /// The command that tells more. The commands that fix something have to be typed in the person's home.
+    pub fn advice(&self) -> String {
+        if self.error.is_some() {
+            return "`calotype household` shows more".to_owned();
+        }
+        let home = shorten(&self.home, 2 * REASON_COLUMNS);
+        format!("`calotype --home {} status` says what to do", quote_if_needed(&home))
+    }
+
+    /// Whether all photos are safe, and nothing needs attention.
+    pub fn is_well(&self) -> bool {
+        let is_safe = self.safety.as_ref().is_some_and(|safety| safety.risks.is_empty());
+
+        is_safe
+            && self.error.is_none()
+            && self.problems.is_empty()
+            && self.cautions.is_empty()
+            && self.missing_albums.is_empty()
+    }
+
+    /// The rows of `status`, each with its label.
+    pub fn rows(&self) -> Vec<(&'static str, String)> {
+        let name = shorten(&self.name, USER_NAME_COLUMNS);
+        let row = |label: &'static str, text: &str| {
+            (label, format!("{name}: {}", shorten(text, 4 * REASON_COLUMNS)))
+        };
+
+        let mut rows = Vec::new();
+        rows.extend(self.safety.iter().map(|safety| {
+            row("household", &safety.line(&self.cautions, &self.missing_albums, &self.further_copies))
+        }));
+        rows.extend(
+            self.error
+                .iter()
+                .map(|error| row("PROBLEM", &format!("nothing is known of the photos: {error}"))),
+        );
+        rows.extend(self.problems.iter().map(|problem| row("PROBLEM", problem)));
+        rows.extend(self.cautions.iter().map(|caution| row("warning", &caution.text())));
+        rows.extend(self.missing_albums.iter().map(|absent| row("warning", &absent.text)));
+
+        if !self.is_well() {
+            rows.push(("to fix", self.advice()));
+        }
+        rows
+    }
+}

@@ -4,15 +4,6 @@ use super::named::{albums_in_use, find_member, find_member_of_any};
 use crate::prelude::*;
 use crate::selection::all_albums::ALL_ALBUMS;
 
-#[derive(Default, Args, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct RemoveUserFlags {
-    /// Remove them from every album on this computer in which you may do that
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) all_albums: bool,
-}
-
 /// The member who has this name, and the albums that they are to be removed from. There is at least one.
 pub(crate) fn find_removals(
     node: &Snapshot,

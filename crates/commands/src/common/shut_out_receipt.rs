@@ -35,7 +35,6 @@ impl ShutOutReceipt {
             Subject::Member(album, user) => {
                 (node.name_of(&user), Some(node.engine.album(&album)?.name().to_owned()))
             }
-            _ => return None,
         };
 
         let name_of = |device: &PublicKey| {

@@ -1,7 +1,7 @@
 //! `copy-image`: puts images into another album too.
 
-use super::ImagesAndAlbum;
-use super::transfer::{CommentsFlag, Transfer};
+use super::transfer::{Transfer, WhoseComments};
+use super::{CopiedImages, ImagesAndAlbum};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -14,7 +14,6 @@ use crate::selection::image_choice::ImageChoice;
 /// The copies use no additional disk space. If an original is not on this computer, it is downloaded first. To revert the
 /// copy, use /undo in the other album.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<CommentsFlag>())]
 #[command(after_help = "Example:
   calotype copy-image --min-rating 4 --to best
   /copyImage sunset.jpg moon.jpg --to Summer in Rome")]
@@ -23,12 +22,13 @@ pub struct Arguments {
     pub images: ImagesAndAlbum,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image)].with_destination(Thing::Album));
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let comments = self.images.whose_comments(context);
         let (which, to) = self.images.into_parts("/copyImage sunset.jpg --to best")?;
-        Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to }.into()))
+        Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to, comments }.into()))
     }
 }
 
@@ -37,15 +37,18 @@ pub struct CopyImage {
     pub album: Option<String>,
     pub which: ImageChoice,
     pub to: String,
+    pub comments: WhoseComments,
 }
 
 impl Command for CopyImage {
+    const NAME: &str = "copy-image";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> =
         Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node));
-    takes_flags!();
     selects_by!(which.select);
     completes_names_in!(which.names);
+
+    type Reply = CopiedImages;
 
     fn changes(&self) -> bool {
         true
@@ -55,7 +58,7 @@ impl Command for CopyImage {
         Some(&self.to)
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         super::copy(node, Transfer::of_copy(self), progress_sender).await
     }
 }

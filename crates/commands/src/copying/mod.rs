@@ -46,9 +46,17 @@ pub struct ImagesAndAlbum {
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
+    /// Whose comments go along (default: own at the interactive prompt, and all elsewhere)
+    #[arg(long, value_name = "WHOSE")]
+    pub comments: Option<WhoseComments>,
 }
 
 impl ImagesAndAlbum {
+    fn whose_comments(&self, context: &Context<'_>) -> WhoseComments {
+        let usual = if context.words_at_prompt.is_some() { WhoseComments::Own } else { WhoseComments::All };
+        self.comments.unwrap_or(usual)
+    }
+
     /// Returns the images and the other album. All words after `--to` are its name, unless then no image would be chosen.
     fn into_parts(mut self, example: &str) -> Result<(ImageChoice, String)> {
         if self.names.is_empty() && !self.select.narrows() {
@@ -62,7 +70,7 @@ impl ImagesAndAlbum {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct CopiedImages {
     /// The album that they come from.
     pub album: String,
@@ -82,6 +90,15 @@ pub struct CopiedImages {
     /// The links by which people who are no members may see the new images.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub seen_by: Vec<Publication>,
+    /// The users whose stars stay behind, since they are not members of both albums.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stars_left: Vec<String>,
+    /// How many comments of other people stay behind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub comments_left: Option<u64>,
+    /// How many comments of other people the other album has now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub comments_quoted: Option<u64>,
 }
 
 /// What is to be copied, and where.
@@ -96,7 +113,6 @@ struct Plan {
     out_of_reach: Vec<String>,
     /// The users whose stars do not go along.
     stars_left: Vec<String>,
-    /// How many comments do not go along.
     /// How many comments of the images are by other people.
     comments_of_others: u64,
     is_move: bool,
@@ -256,6 +272,7 @@ impl Plan {
             already,
             left: self.left.clone(),
             seen_by,
+            ..CopiedImages::default()
         };
         Ok(((report, new_files), self.to, Wish::Draft(draft)))
     }
@@ -343,7 +360,7 @@ async fn replace_bad_originals(
 }
 
 /// Copies images to the other album, and for a move then removes them.
-async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSender) -> Result<Reply> {
+async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSender) -> Result<CopiedImages> {
     let is_move = transfer.is_move;
     let make_plan = move |node: &Snapshot| {
         let plan = Plan::make(node, &transfer)?;
@@ -369,19 +386,14 @@ async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSende
         let message =
             format!("not on this computer, so not copied: {}", human::list_names(&plan.out_of_reach, 10));
         let hint = format!("you were removed from {}; ask one of its members for these files", report.album);
-        return Err(Failure {
-            reply: Reply::Copied(report).for_failure(),
-            ..Failure::new(Code::Partial, message, hint)
-        });
+        return Err(Failure::new(Code::Partial, message, hint).with_reply(report));
     }
 
     let comments_of_others = Some(plan.comments_of_others).filter(|count| *count > 0);
-    let keys = CopyKeys {
-        stars_left: plan.stars_left.clone(),
-        comments_left: comments_of_others.filter(|_| plan.comments != WhoseComments::All),
-        comments_quoted: comments_of_others.filter(|_| plan.comments == WhoseComments::All),
-    };
-    let reply = move |report| Reply::Copied(report).with_keys(&keys);
+    let stars_left = plan.stars_left.clone();
+    let comments_left = comments_of_others.filter(|_| plan.comments != WhoseComments::All);
+    let comments_quoted = comments_of_others.filter(|_| plan.comments == WhoseComments::All);
+    let reply = move |report| CopiedImages { stars_left, comments_left, comments_quoted, ..report };
     if !is_move {
         return Ok(reply(report));
     }
@@ -390,35 +402,13 @@ async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSende
         async { plan_edit(node, Origin::Person, move |node| plan.removal(node)).await?.1.write(node).await };
     let removal = remove.await.map_err(|failure| {
         let message = format!("they were copied, but stay in {} too: {}", report.album, failure.message);
-        Failure {
-            code: Code::Partial,
-            message,
-            reply: Reply::Copied(report.clone()).for_failure(),
-            ..failure
-        }
+        Failure { code: Code::Partial, message, ..failure }.with_reply(report.clone())
     })?;
     if let Some((copy, removal)) = copy.zip(removal) {
         undoing::link(node, (to, copy), (from, removal)).await;
     }
     Ok(reply(CopiedImages { moved: true, ..report }))
 }
-
-/// The added keys of `copy-image` and `move-image`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct CopyKeys {
-    /// The users whose stars stay behind, since they are not members of both albums.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    stars_left: Vec<String>,
-    /// How many comments of other people stay behind.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    comments_left: Option<u64>,
-    /// How many comments of other people the other album has now.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    comments_quoted: Option<u64>,
-}
-
-impl ReplyKeys for CopyKeys {}
 
 impl Show for CopiedImages {
     fn undo_id(&self) -> Option<&str> {
@@ -448,27 +438,30 @@ impl Show for CopiedImages {
             (false, Some(_)) => format!("/getImages {other_album}, /undo {other_album}"),
             (false, None) => format!("/getImages {other_album}"),
         };
-        Page { out, notes: notes + &left_note(&self.left) + &audience_line(&self.seen_by), next: Some(next) }
+        let notes = notes + &left_note(&self.left) + &audience_line(&self.seen_by) + &self.words_notes();
+        Page { out, notes, next: Some(next) }
     }
+}
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: CopyKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
+impl CopiedImages {
+    /// Says what became of the stars and comments of other people.
+    fn words_notes(&self) -> String {
+        let mut notes = String::new();
 
-        if !keys.stars_left.is_empty() {
-            let users = human::list_names(&keys.stars_left, 10);
-            page.notes +=
+        if !self.stars_left.is_empty() {
+            let users = human::list_names(&self.stars_left, 10);
+            notes +=
                 &format!("the stars of {users} stay behind: only those of members of both albums go along\n");
         }
-        if let Some(count) = keys.comments_left {
+        if let Some(count) = self.comments_left {
             let comments =
                 human::count(count, "comment of another person stays", "comments of other people stay");
-            page.notes += &format!("{comments} behind; --comments all takes them along\n");
+            notes += &format!("{comments} behind; --comments all takes them along\n");
         }
-        if let Some(count) = keys.comments_quoted {
+        if let Some(count) = self.comments_quoted {
             let comments = human::count(count, "comment of another person", "comments of other people");
-            page.notes += &format!("{comments} can be read there too; --comments own leaves them behind\n");
+            notes += &format!("{comments} can be read there too; --comments own leaves them behind\n");
         }
-        Ok(page)
+        notes
     }
 }

@@ -1,7 +1,7 @@
 //! `move-image`: copies images to another album, and then removes them from this one.
 
-use super::ImagesAndAlbum;
-use super::transfer::{CommentsFlag, Transfer};
+use super::transfer::{Transfer, WhoseComments};
+use super::{CopiedImages, ImagesAndAlbum};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -10,7 +10,6 @@ use crate::selection::image_choice::ImageChoice;
 /// The images are copied as with /copyImage, and then moved to this album's trash. You therefore need permission to remove
 /// them. /undo in either album reverts the whole move.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<CommentsFlag>())]
 #[command(after_help = "Example:
   calotype move-image 'IMG_00*' --to family
   /moveImage sunset.jpg --to Summer in Rome")]
@@ -19,12 +18,13 @@ pub struct Arguments {
     pub images: ImagesAndAlbum,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image)].deleting().with_destination(Thing::Album));
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let comments = self.images.whose_comments(context);
         let (which, to) = self.images.into_parts("/moveImage sunset.jpg --to family")?;
-        Ok(DoorTask::Ask(MoveImage { album: context.album(), which, to }.into()))
+        Ok(DoorTask::Ask(MoveImage { album: context.album(), which, to, comments }.into()))
     }
 }
 
@@ -33,18 +33,21 @@ pub struct MoveImage {
     pub album: Option<String>,
     pub which: ImageChoice,
     pub to: String,
+    pub comments: WhoseComments,
 }
 
 impl Command for MoveImage {
+    const NAME: &str = "move-image";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> =
         Reveals::CutParts(|request, node| Transfer::of_move(request.clone()).uncovered(node));
-    takes_flags!();
     deletes_by_names_in!(which.names);
-    const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(which.select);
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = CopiedImages;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         super::copy(node, Transfer::of_move(self), progress_sender).await
     }
 }

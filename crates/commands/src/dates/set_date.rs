@@ -6,7 +6,7 @@ use jiff::civil::DateTime;
 use node::stacks::Reach;
 
 use crate::notes::in_sight::InSight;
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
@@ -45,10 +45,14 @@ pub struct SetDate {
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
+    /// The gallery sends this for photos whose albums disagree. Each of these albums then has what the user meant.
+    #[arg(skip)]
+    pub in_sight: InSight,
 }
 
-impl SetDate {
+impl Typed for SetDate {
     arguments_are!([Many(Image)]);
+    asks_in_album!();
 }
 
 fn parse_shift(text: &str) -> Result<Span, String> {
@@ -62,19 +66,17 @@ fn check_shift(text: &str) -> Result<String, String> {
 }
 
 impl Command for SetDate {
+    const NAME: &str = "set-date";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
     completes_names_in!(names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_from(InSight::default(), node).await
-    }
-}
+    type Reply = NotedImages;
 
-impl SetDate {
-    pub(crate) async fn run_from(self, in_sight: InSight, node: &Handle) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // clap has checked these, but anything can be written to the socket.
         let refusal =
             |hint| Failure::new(Code::Usage, "the date cannot be read", hint).because(Reason::UnreadableDate);
@@ -99,7 +101,7 @@ impl SetDate {
                 let photo = stacks.photo_of_pair(&view.image.hash).filter(|_| to.is_some());
                 let taken =
                     photo.and_then(|it| times.get(&it).copied()).unwrap_or(view.image.taken.as_deref());
-                let seen = in_sight.photo_of(&stacks, view.image.hash).map(|(_, seen)| seen);
+                let seen = self.in_sight.photo_of(&stacks, view.image.hash).map(|(_, seen)| seen);
                 let taken = seen.map_or(taken, |seen| seen.taken.as_deref());
 
                 let time = match (&to, shift, taken.and_then(|taken| taken.parse::<DateTime>().ok())) {

@@ -31,8 +31,8 @@ pub struct Timeline {
     pub stacks: StackFlags,
 }
 
-impl Timeline {
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Timeline {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         (self.album, self.select.stacks) = (self.all.label(context), self.stacks.in_list(context));
         Ok(DoorTask::Ask(self.into()))
     }
@@ -57,6 +57,7 @@ pub struct YearCount {
 }
 
 impl Command for Timeline {
+    const NAME: &str = "timeline";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
@@ -64,14 +65,16 @@ impl Command for Timeline {
 
     selects_by!(select);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ImageCounts;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
         let count = move |shelf: &Shelf<'_>| {
             let mut counts = ImageCounts { album: shelf.name(), total: 0, undated: 0, years: Vec::new() };
             let (node, Some(album)) = (shelf.node, shelf.single()) else {
                 let (entries, _) = self.select.find_across(shelf, None)?;
                 entries.iter().for_each(|(_, view)| counts.add(view.image.taken.as_deref()));
-                return Ok(Reply::Timeline(counts));
+                return Ok(counts);
             };
             if self.select.narrows() {
                 self.select
@@ -89,7 +92,7 @@ impl Command for Timeline {
                     .filter(|image| !stacks.is_beneath(&image.file))
                     .for_each(|image| counts.add(image.taken.as_deref()));
             }
-            Ok(Reply::Timeline(counts))
+            Ok(counts)
         };
         meant.read(node, count).await
     }

@@ -56,7 +56,7 @@ pub struct Apply {
 }
 
 impl Apply {
-    arguments_are!([One(Path), One(Target), One(Recipe)]);
+    arguments_are!(pub [One(Path), One(Target), One(Recipe)]);
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -82,7 +82,6 @@ pub struct ApplyReport {
     /// What is damaged in the source; `null` if nothing is.
     pub damaged: Option<String>,
     /// Parts of the source that could not be read and may still tell where it was taken, if that was to be removed.
-    #[serde(default)]
     pub location_unsure: Vec<String>,
     /// Milliseconds of waiting for the decoder's process. It also works while earlier rows are filtered and encoded.
     pub decode_ms: f64,
@@ -91,6 +90,11 @@ pub struct ApplyReport {
     /// The most memory that this process and its decoder used at once, in bytes; `null` if the system does not tell. Where the two
     /// work side by side, the pages of the program that they share count twice.
     pub peak_bytes: Option<u64>,
+    #[serde(flatten)]
+    pub nobody: NobodyFound,
+    /// Offers a better recipe, if this one hardly shows or clips.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hint: Option<String>,
 }
 
 impl Show for ApplyReport {
@@ -112,46 +116,27 @@ impl Show for ApplyReport {
             Some(frames) => format!(", {frames} frames"),
             None => String::new(),
         };
+        let mut notes = damaged + &unsure;
+        notes.extend(self.nobody.line());
+        notes.extend(self.hint.iter().map(|hint| format!("{hint}\n")));
+
         Page {
             out: format!("wrote {path} ({width}×{height}{frames}, {size}), {recipe} in {seconds:.1} s\n"),
-            notes: damaged + &unsure,
+            notes,
             next: None,
         }
     }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let nobody: NobodyFound = keys.read()?;
-        let ApplyKeys { hint } = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes.extend(nobody.line());
-        page.notes.extend(hint.map(|hint| format!("{hint}\n")));
-        Ok(page)
-    }
 }
 
-/// The added keys of `apply`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ApplyKeys {
-    /// Offers a better recipe, if this one hardly shows or clips.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    hint: Option<String>,
-}
-
-impl ReplyKeys for ApplyKeys {}
-
-impl ApplyKeys {
-    /// For the line `typed`, of which this is the report.
-    pub fn new(typed: &Apply, report: &ApplyReport) -> ApplyKeys {
-        let (from, to) = (typed.from.display().to_string(), typed.to.display().to_string());
+impl Apply {
+    /// The `hint` for the report of this line.
+    pub fn hint_for(&self, report: &ApplyReport) -> Option<String> {
+        let (from, to) = (self.from.display().to_string(), self.to.display().to_string());
         let size = PhotoSize::new(report.width, report.height);
 
         // The offered line writes the same file again, so it must not bring the location back.
-        let flags = Vec::from_iter(typed.strip_gps.then(|| "--strip-gps".to_owned()));
-        ApplyKeys {
-            hint: offer_better(&typed.recipe, size, "calotype apply", &[from.as_str(), to.as_str()], &flags),
-        }
+        let flags = Vec::from_iter(self.strip_gps.then(|| "--strip-gps".to_owned()));
+        offer_better(&self.recipe, size, "calotype apply", &[from.as_str(), to.as_str()], &flags)
     }
 }
 
@@ -168,16 +153,6 @@ pub fn spell_recipe(recipe: &str) -> Result<String> {
 /// The steps that a text stands for in the gallery's editor, where lengths grow with the photo.
 pub fn recipe_for_editor(recipe: &str, photo: PhotoSize) -> Result<String> {
     vocabulary::read_for_editor(recipe, photo).map_err(|misread| failure_of(&misread))
-}
-
-/// Whether a node has refused a recipe because it is of a release that does not know `blur:auto` or `look:sepia`.
-pub fn is_refusal_of_auto(failure: &Failure) -> bool {
-    let names_auto = failure.message.contains(&format!("{:?} is not", vocabulary::AUTO));
-    let names_gentle_filter = vocabulary::GENTLE_FILTERS.iter().any(|name| {
-        let unknown = filters::RecipeError::UnknownFilter { name: (*name).to_owned(), suggestion: None };
-        failure.message == unknown.to_string()
-    });
-    failure.code == Code::Usage && (names_auto || names_gentle_filter)
 }
 
 /// Refuses `like:NAME`, which means nothing without an album.

@@ -3,7 +3,6 @@
 use ::filters::Choice;
 
 use crate::prelude::*;
-use crate::registry::LocalAnswer;
 
 /// List the filters and their parameters
 ///
@@ -15,15 +14,15 @@ use crate::registry::LocalAnswer;
   /filters")]
 pub struct Filters {}
 
-impl Filters {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Filters {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Local(LocalAnswer::Filters(FilterList::all())))
+    fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Local(Reply::new(FilterList::all())))
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FilterList {
     /// In the order in which people should get to know them.
     pub filters: Vec<FilterEntry>,
@@ -32,27 +31,27 @@ pub struct FilterList {
 impl FilterList {
     pub fn all() -> Self {
         let filters = ::filters::catalog().iter().map(|filter| FilterEntry {
-            name: filter.name,
-            parameters: filter.parameters,
-            description: filter.description,
-            example: filter.example,
-            choices: filter.choices().iter().map(|choice| choice.name).collect(),
+            name: filter.name.to_owned(),
+            parameters: filter.parameters.to_owned(),
+            description: filter.description.to_owned(),
+            example: filter.example.to_owned(),
+            choices: filter.choices().iter().map(|choice| choice.name.to_owned()).collect(),
             described_choices: filter.choices(),
         });
         Self { filters: filters.collect() }
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FilterEntry {
     /// Its name in a recipe.
-    pub name: &'static str,
-    pub parameters: &'static str,
-    pub description: &'static str,
-    pub example: &'static str,
+    pub name: String,
+    pub parameters: String,
+    pub description: String,
+    pub example: String,
     /// The words that it takes as its parameter; empty if it takes numbers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub choices: Vec<&'static str>,
+    pub choices: Vec<String>,
     /// The same words, each with what it looks like.
     #[serde(skip)]
     pub described_choices: &'static [Choice],
@@ -64,10 +63,10 @@ impl Show for FilterList {
         // long.
         let mut rows = Vec::new();
         for filter in &self.filters {
-            let example = left(filter.example).paint(|t| paint.bold(t));
-            rows.push(vec![example, left(filter.description)]);
+            let example = left(&filter.example).paint(|t| paint.bold(t));
+            rows.push(vec![example, left(&filter.description)]);
             if !filter.parameters.is_empty() {
-                rows.push(vec![left(""), left(filter.parameters).paint(|t| paint.dim(t))]);
+                rows.push(vec![left(""), left(&filter.parameters).paint(|t| paint.dim(t))]);
             }
         }
         let mut out = lay_out_rows("", &rows);

@@ -6,16 +6,14 @@ use versions::person_search::{finds_nobody, steps_before_search};
 
 use crate::prelude::*;
 
-/// The added key of `filter`, `preview`, `apply` and `stage keep`.
-#[derive(Default, Serialize, Deserialize)]
+/// A part of the replies of `filter`, `preview`, `apply` and `stage keep`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NobodyFound {
     /// The photos in which `background` or `backdrop` has found no person.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nobody_found: Vec<String>,
 }
-
-impl ReplyKeys for NobodyFound {}
 
 impl NobodyFound {
     /// What people read. `None` if somebody was found in each photo.

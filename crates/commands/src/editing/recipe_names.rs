@@ -19,14 +19,17 @@ pub struct NamedRecipes {
 }
 
 impl Command for NameRecipes {
+    const NAME: &str = "name-recipes";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
     needs_one_album!(ReadsFacts);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        node.read_snapshot(move |node| Ok(Reply::NamedRecipes(self.look_up(node)?))).await?
+    type Reply = NamedRecipes;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        node.read_snapshot(move |node| self.look_up(node)).await?
     }
 }
 

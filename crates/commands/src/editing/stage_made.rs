@@ -67,14 +67,17 @@ impl StageStrip {
 }
 
 impl Command for StageRows {
+    const NAME: &str = "stage-rows";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = StageStrip;
 
     fn only_looks(&self) -> bool {
         true
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let find_strip = move |node: &mut Node| {
             let id = node.album(self.album.as_deref())?.id();
             let result = node.stage_result(id).filter(|result| result.image.hex() == self.hash);
@@ -86,7 +89,7 @@ impl Command for StageRows {
         };
         let strip = node.with(find_strip).await??;
         let jpeg = STANDARD.encode(&*strip.jpeg);
-        Ok(Reply::StageStrip(StageStrip { first: strip.rows.start, jpeg }))
+        Ok(StageStrip { first: strip.rows.start, jpeg })
     }
 }
 

@@ -30,8 +30,9 @@ pub struct Verify {
     pub name: String,
 }
 
-impl Verify {
+impl Typed for Verify {
     arguments_are!([One(Image)]);
+    asks_in_album!();
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -53,11 +54,14 @@ pub struct VersionVerdict {
 }
 
 impl Command for Verify {
+    const NAME: &str = "verify";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     completes_names_in!(name);
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = VersionVerdict;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let find_version = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
@@ -99,15 +103,15 @@ impl Command for Verify {
         };
         if AlgorithmCall::is_in(&version.recipe) {
             verdict.why = Some("a program at a job service made it, so it is not verifiable".into());
-            return Ok(Reply::Verified(verdict));
+            return Ok(verdict);
         }
         if is_video {
             verdict.why = Some("ffmpeg made this video, and its builds give different pixels".into());
-            return Ok(Reply::Verified(verdict));
+            return Ok(verdict);
         }
         if let Err(why) = checkable_recipe(&version) {
             verdict.why = Some(why);
-            return Ok(Reply::Verified(verdict));
+            return Ok(verdict);
         }
         match make_again_and_compare(node, &version, hash, progress_sender).await? {
             CheckResult::AsStated => verdict.verified = Some(true),
@@ -122,7 +126,7 @@ impl Command for Verify {
             let note_result = move |node: &mut Node| node.note_finding(&version, &hash, is_true);
             node.with(note_result).await?;
         }
-        Ok(Reply::Verified(verdict))
+        Ok(verdict)
     }
 }
 

@@ -322,10 +322,10 @@ pub(crate) struct MembersLink {
     pub link: String,
 }
 
-/// The added key of the commands that make the album show another picture.
-#[derive(Default, Serialize, Deserialize)]
+/// A part of the replies of commands that make the album show another picture.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct HideWarning {
+pub struct HideWarning {
     /// Set if a picture with a `hide` is shown now: the links of other members, whose programs may not know that filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub links_of_others: Option<Vec<MembersLink>>,
@@ -333,8 +333,6 @@ pub(crate) struct HideWarning {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_hidden_in: Vec<String>,
 }
-
-impl ReplyKeys for HideWarning {}
 
 impl HideWarning {
     /// `covered` are the pictures with a `hide` that the album shows from now on.

@@ -28,7 +28,6 @@ use crate::selection::select::{SelectFlags, stack_remark};
   calotype duplicates --by bob --since 3d
   calotype duplicates --all-albums
   /duplicates sunset.jpg")]
-#[serde(default)]
 pub struct Duplicates {
     #[arg(skip)]
     pub album: Option<String>,
@@ -45,10 +44,10 @@ pub struct Duplicates {
 /// A group takes about this many lines of a page.
 const LINES_PER_GROUP: usize = 3;
 
-impl Duplicates {
+impl Typed for Duplicates {
     arguments_are!([Many(Image)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = self.all.label(context);
         let groups_per_page = context.lines_per_page().map(|lines| lines.div_ceil(LINES_PER_GROUP));
         self.select.limit = self.select.limit.or(groups_per_page);
@@ -78,6 +77,7 @@ pub struct DuplicateGroups {
 }
 
 impl Command for Duplicates {
+    const NAME: &str = "duplicates";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
@@ -85,12 +85,13 @@ impl Command for Duplicates {
 
     selects_by!(select);
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
-        let Reply::Duplicates(page) = reply else { return None };
+    type Reply = DuplicateGroups;
+
+    fn next_page(&self, page: &DuplicateGroups) -> Option<Self> {
         Some(Self { select: self.select.next_page(page.groups.len(), page.total)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album).await?;
         let which = ImageChoice { names: self.names, select: self.select };
         let choice = meant.read(node, move |shelf| GroupChoice::on_shelf(shelf, which)).await?;
@@ -102,7 +103,7 @@ impl Command for Duplicates {
             let spare_bytes = matching.iter().map(|group| spare_bytes(group)).fold(0, u64::saturating_add);
             let groups = choice.page(matching);
             let names = |group: &Vec<Shelved>| group.iter().map(|(_, view)| view.name.clone()).collect();
-            Ok(Reply::Duplicates(DuplicateGroups {
+            Ok(DuplicateGroups {
                 album: shelf.name(),
                 groups: groups.iter().map(names).collect(),
                 images: shelf.entries(groups.into_iter().flatten().collect()),
@@ -112,7 +113,7 @@ impl Command for Duplicates {
                 spare_bytes,
                 compared: found.compared,
                 undecided: undecided::pairs(&shelf.albums, &found),
-            }))
+            })
         };
         meant.read(node, read_groups).await
     }

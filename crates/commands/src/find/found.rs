@@ -78,9 +78,8 @@ pub(super) async fn select_page(
 }
 
 /// The flags for the page after this reply.
-pub(super) fn next_page(select: &SelectFlags, reply: &Reply) -> Option<SelectFlags> {
-    let Reply::Found(FoundImages { list, .. }) = reply else { return None };
-    select.next_page(list.images.len(), list.total)
+pub(super) fn next_page(select: &SelectFlags, reply: &FoundImages) -> Option<SelectFlags> {
+    select.next_page(reply.list.images.len(), reply.list.total)
 }
 
 impl FoundImages {

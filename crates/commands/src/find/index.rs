@@ -1,5 +1,5 @@
-//! `index`: fetches the model, and has it look at all photos. If a download is needed and nobody has agreed to it, the node first
-//! answers with an [`IndexQuestion`]; the door asks it, and sends the request again.
+//! `index`: fetches the model, and has it look at all photos. It asks before a download. With `--faces` it is carried out by
+//! `faces/index_faces.rs`.
 
 use std::ffi::OsString;
 use std::io::ErrorKind;
@@ -9,7 +9,8 @@ use node::find::content;
 use node::find::index::{self, Coverage, Kind};
 use runner::{Files, Route};
 
-use crate::find::faces::index_faces::IndexFaces;
+use crate::command::ReplyType;
+use crate::find::faces::index_faces::{self, IndexedFaces};
 use crate::prelude::*;
 use crate::progress::report_progress;
 
@@ -45,37 +46,50 @@ pub struct Arguments {
     pub off: bool,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let index = Index {
             album: if self.faces { context.album() } else { context.album_flag() },
             download: context.flags.yes,
-            can_ask: context.can_ask(),
+
             models: self.models.map(|folder| paths::resolve_path(&folder, context)).transpose()?,
             remove_model: self.remove_model,
             route: Route::own(),
+            faces: self.faces,
+            off: self.off,
         };
-        Ok(DoorTask::Ask(if self.faces { IndexFaces { index, off: self.off }.into() } else { index.into() }))
+        Ok(DoorTask::Ask(index.into()))
     }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct Index {
-    /// `None`: all albums.
+    /// `None`: all albums, or with `faces` the current one.
     pub album: Option<String>,
     /// Whether the user has agreed to a download.
     pub download: bool,
-    /// Whether the door can ask them. If not, a download that is not agreed to is a failure.
-    pub can_ask: bool,
     /// A folder with the model's files.
     pub models: Option<PathBuf>,
     pub remove_model: bool,
     pub route: Route,
+    /// Whether it is about the models for faces.
+    pub faces: bool,
+    /// With `faces`: stop looking for them.
+    pub off: bool,
 }
 
+reply_forms! {
+    pub enum IndexReply {
+        Content(IndexReport),
+        Faces(IndexedFaces),
+        /// For `--faces --remove-model`.
+        Done(DoneMessage),
+    }
+}
+
+/// The facts of the question before the download.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct IndexQuestion {
     /// What is still to be fetched.
@@ -112,26 +126,31 @@ pub struct IndexedAlbum {
 }
 
 impl Command for Index {
+    const NAME: &str = "index";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = IndexReply;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if self.faces {
+            return Box::pin(index_faces::run(self, node, progress_sender)).await;
+        }
+
         let model = content::model(node);
         let mut report = IndexReport { model: model.id().to_owned(), ..IndexReport::default() };
         if self.remove_model {
             report.freed_bytes = remove_model(model.files()).await?;
-            return Ok(Reply::Indexed(report));
+            return Ok(report.into());
         }
         // Before the download, so that a misspelt album costs none.
         let label = self.album.clone();
         let albums = node.with(move |node| choose_albums(node, label.as_deref())).await??;
         // Before the question, since places and duplicates need no model.
         index::retry_failed(node).await?;
-        if let Some(question) = self.question(model.files())? {
-            return Ok(Reply::IndexQuestion(question));
-        }
+        self.require_agreement(model.files(), |download| download)?;
         report.downloaded_bytes = self.install(model.files(), progress_sender).await?;
         report.has_model = model.is_installed();
         if report.has_model {
@@ -140,37 +159,32 @@ impl Command for Index {
                 report.albums.push(IndexedAlbum { album, indexed, failed, of });
             }
         }
-        Ok(Reply::Indexed(IndexReport { stopped: progress_sender.is_closed(), ..report }))
+        Ok(IndexReport { stopped: progress_sender.is_closed(), ..report }.into())
     }
 }
 
 impl Index {
-    /// The same request, after the user has said yes.
-    pub fn confirmed(self) -> Self {
-        Self { download: true, ..self }
-    }
-
-    /// What the user has to be asked first, if anything.
-    pub(super) fn question(&self, model: &Files) -> Result<Option<IndexQuestion>> {
+    /// Fails with a question if this would download the model, and the user has not agreed. `describe` makes the question's facts.
+    pub(super) fn require_agreement<Facts: ReplyType>(
+        &self,
+        model: &Files,
+        describe: fn(IndexQuestion) -> Facts,
+    ) -> Result<()> {
         if model.is_installed() || self.download || self.models.is_some() {
-            return Ok(None);
+            return Ok(());
         }
-        let (source, folder) =
-            (sources_of(model, &self.route).join(" or "), model.folder().display().to_string());
-        let question = IndexQuestion { bytes: model.missing_bytes(), source, folder };
-        if self.can_ask {
-            return Ok(Some(question));
-        }
-        let message = format!(
-            "this downloads {} from {}, and nobody can be asked here",
-            human::bytes(question.bytes),
-            question.source
-        );
-        Err(Failure::new(
-            Code::Usage,
-            message,
-            "agree with --yes, or name a folder with the model by --models",
-        ))
+
+        let bytes = model.missing_bytes();
+        let source = sources_of(model, &self.route).join(" or ");
+        let message =
+            format!("this downloads {} from {source}, and nobody can be asked here", human::bytes(bytes));
+        let hint = "agree with --yes, or name a folder with the model by --models";
+
+        let facts = describe(IndexQuestion { bytes, source, folder: model.folder().display().to_string() });
+        let confirmed = Index { download: true, ..self.clone() };
+        let stop = Otherwise::Stop("nothing was downloaded".to_owned());
+        let question = Question::about(facts, "Download it?", confirmed, stop);
+        Err(question.attached_to(Failure::new(Code::Usage, message, hint)))
     }
 
     /// Returns the bytes that were downloaded.

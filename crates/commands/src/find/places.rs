@@ -26,8 +26,8 @@ pub struct Places {
     pub all: AllAlbumsFlag,
 }
 
-impl Places {
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Places {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = self.all.label(context);
         Ok(DoorTask::Ask(self.into()))
     }
@@ -53,11 +53,14 @@ pub struct PlaceCount {
 }
 
 impl Command for Places {
+    const NAME: &str = "places";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = PlaceList;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album).await?;
         let album = meant.read(node, |shelf| Ok(shelf.name())).await?;
         let (atlas, waiting) = read_atlas(node, &meant, progress_sender).await?;
@@ -69,7 +72,7 @@ impl Command for Places {
             images: it.images as u64,
         };
         let places = blocking(move || atlas.places()).await.into_iter().map(count).collect();
-        Ok(Reply::Places(PlaceList { album, places, waiting }))
+        Ok(PlaceList { album, places, waiting })
     }
 }
 

@@ -1,6 +1,6 @@
 //! `search`: finds images by their words and by what they show.
 
-use super::found;
+use super::found::{self, FoundImages};
 use super::ranking::{self, Query};
 use crate::arguments::dashed_words;
 use crate::prelude::*;
@@ -28,7 +28,6 @@ use crate::selection::select::{SelectFlags, StackFlags};
   /search videos California last summer
   /search july 2024 --by bob --min-rating 4
   /search bicycle --more")]
-#[serde(default)]
 pub struct Search {
     #[arg(skip)]
     pub album: Option<String>,
@@ -52,8 +51,8 @@ pub struct Search {
     pub stacks: StackFlags,
 }
 
-impl Search {
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Search {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.words = dashed_words::restore(self.words);
         node::find::words::parse(&self.words.join(" "))?;
         self.album = self.all.label(context);
@@ -63,17 +62,20 @@ impl Search {
 }
 
 impl Command for Search {
+    const NAME: &str = "search";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
+    type Reply = FoundImages;
+
+    fn next_page(&self, reply: &FoundImages) -> Option<Self> {
         Some(Self { select: found::next_page(&self.select, reply)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { mut album, mut words, more, words_only, select, .. } = self;
         if let Some((position, id)) = attached_album(node, &words).await? {
             words.remove(position);
@@ -83,7 +85,7 @@ impl Command for Search {
         let meant = Meant::by(node, album).await?;
         let query = Query { text: words.join(" "), more, words_only };
         let ranking = ranking::search(node, &meant, &query, progress_sender).await?;
-        Ok(Reply::Found(found::select_page(node, &meant, ranking, select).await?))
+        found::select_page(node, &meant, ranking, select).await
     }
 }
 

@@ -14,7 +14,6 @@ use crate::selection::select::{SelectFlags, StackFlags};
 #[command(after_help = "Example:
   calotype similar sunset.jpg --json
   /similar sunset.jpg --more --taken 2024")]
-#[serde(default)]
 pub struct Similar {
     #[arg(skip)]
     pub album: Option<String>,
@@ -32,10 +31,10 @@ pub struct Similar {
     pub stacks: StackFlags,
 }
 
-impl Similar {
+impl Typed for Similar {
     arguments_are!([One(Image)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         self.select = self.select.for_list(self.stacks, context);
         Ok(DoorTask::Ask(self.into()))
@@ -43,6 +42,7 @@ impl Similar {
 }
 
 impl Command for Similar {
+    const NAME: &str = "similar";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
@@ -50,11 +50,13 @@ impl Command for Similar {
 
     selects_by!(select);
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
+    type Reply = FoundImages;
+
+    fn next_page(&self, reply: &FoundImages) -> Option<Self> {
         Some(Self { select: found::next_page(&self.select, reply)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, image, more, select, .. } = self;
         let find_image = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
@@ -63,6 +65,6 @@ impl Command for Similar {
         let (meant, view) = node.read_snapshot(find_image).await??;
         let ranking = ranking::similar(node, &meant, view.image.hash, more, progress_sender).await?;
         let page = found::select_page(node, &meant, ranking, select).await?;
-        Ok(Reply::Found(FoundImages { like: Some(view.name), ..page }))
+        Ok(FoundImages { like: Some(view.name), ..page })
     }
 }

@@ -7,7 +7,6 @@ use crate::prelude::*;
 /// Asks whether a guest may have an answer. The gallery sends it for each request of a guest.
 /// Errors: `denied` if the link is dead; `not_found` for an image that is not in the album, or is withheld; `auth`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct AdmitGuest {
     /// Ids of the album and of the link's maker.
     pub album: String,
@@ -19,33 +18,15 @@ pub struct AdmitGuest {
     pub asks_only_words: bool,
 }
 
-/// The same question, for those whom an older node must not answer. That refuses this request, and would ignore `grant`.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct AdmitByGrant(pub AdmitGuest);
-
-impl AdmitGuest {
-    /// The request for a guest link. One to a whole album goes on working above an older node, as it did in that release.
-    pub fn into_request(self) -> Request {
-        if self.grant.chosen.is_some() { AdmitByGrant(self).into() } else { self.into() }
-    }
-}
-
-impl Command for AdmitByGrant {
-    const ACCESS: Access = Access::Guest;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const ONLY_LOOKS: bool = true;
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.0.run(node, progress_sender).await
-    }
-}
-
 impl Command for AdmitGuest {
+    const NAME: &str = "admit-guest";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let AdmitGuest { album, maker, grant, hash, asks_only_words } = self;
         let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
 

@@ -66,8 +66,8 @@ pub(crate) fn parse_size(text: &str) -> Result<u64, String> {
     size.ok_or_else(|| "write a size such as 2GB".to_owned())
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let request = MakeGuestLink {
             album: context.album(),
             seconds: self.lasts.as_secs(),
@@ -90,12 +90,9 @@ pub struct MakeGuestLink {
     /// How much guests may send; `None`: they may not add.
     pub bytes: Option<u64>,
     pub originals: bool,
-    #[serde(default)]
     pub comment: bool,
-    #[serde(default)]
     pub names: bool,
-    /// The gallery's requests set it, within the node. It never travels over the socket: an older node would share the whole album.
-    #[serde(skip)]
+    /// The photos that were picked in the gallery. `None`: the whole album.
     pub chosen: Option<crate::outsiders::chosen::ChosenPhotos>,
     pub label: Option<String>,
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
@@ -113,10 +110,8 @@ pub struct GuestLinkEntry {
     /// How many more bytes its guests may send.
     pub bytes_left: Option<u64>,
     pub may_download: bool,
-    #[serde(default)]
     pub may_comment: bool,
     /// Whether its guests see who is named in the photos.
-    #[serde(default)]
     pub sees_names: bool,
     /// How many photos were chosen for it, if it is not for the whole album.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -130,6 +125,9 @@ pub struct GuestLinkEntry {
     pub lacks_ffmpeg: bool,
     pub made: String,
     pub until: String,
+    /// The photos of the album that guests do not get. Only the reply of `guest-link` has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) withheld: Vec<LeftOut>,
 }
 
 impl GuestLinkEntry {
@@ -156,7 +154,21 @@ impl GuestLinkEntry {
             lacks_ffmpeg: !video::is_installed(),
             made: rfc3339(guest.made),
             until: rfc3339(guest.until),
+            withheld: Vec::new(),
         }
+    }
+
+    /// One line for each reason why photos are withheld.
+    fn withheld_lines(&self) -> String {
+        let mut names_by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for LeftOut { name, why } in &self.withheld {
+            names_by_reason.entry(why).or_default().push(name.clone());
+        }
+
+        let lines = names_by_reason
+            .iter()
+            .map(|(why, names)| format!("{}: {}\n", human::list_names(names, 5), clean(why)));
+        lines.collect()
     }
 
     /// What its guests may do, such as `look and download originals`.
@@ -178,6 +190,7 @@ impl GuestLinkEntry {
 }
 
 impl Command for MakeGuestLink {
+    const NAME: &str = "make-guest-link";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Link {
         album: |request| request.album.clone(),
@@ -187,7 +200,9 @@ impl Command for MakeGuestLink {
         },
     };
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = GuestLinkEntry;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let MakeGuestLink { album, seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
             let why = "a guest link lasts a second at least, and a year at most";
@@ -240,20 +255,9 @@ impl Command for MakeGuestLink {
         let address = guest.address;
         announce(node, guest).await?;
         entry.served = blocking(move || folder.wait_until_served(address)).await;
-        Ok(Reply::GuestLink(entry).with_keys(&GuestLinkKeys { withheld }))
+        Ok(GuestLinkEntry { withheld, ..entry })
     }
 }
-
-/// The added key of `guest-link`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct GuestLinkKeys {
-    /// The photos of the album that guests do not get.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    withheld: Vec<LeftOut>,
-}
-
-impl ReplyKeys for GuestLinkKeys {}
 
 async fn withheld_from(node: &Handle, guest: &Guest) -> Result<Vec<LeftOut>> {
     let label = guest.album.clone();
@@ -291,20 +295,6 @@ async fn announce(node: &Handle, guest: Guest) -> Result<()> {
 }
 
 impl Show for GuestLinkEntry {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: GuestLinkKeys = keys.read()?;
-        let mut names_by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for LeftOut { name, why } in keys.withheld {
-            names_by_reason.entry(why).or_default().push(name);
-        }
-
-        let mut page = self.page(paint, columns);
-        for (why, names) in names_by_reason {
-            page.notes += &format!("{}: {}\n", human::list_names(&names, 5), clean(&why));
-        }
-        Ok(page)
-    }
-
     /// The address is alone on stdout, so that it can be passed on to another program.
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, until) = (shorten(&self.album, IMAGE_NAME_COLUMNS), time_text(&self.until));
@@ -333,6 +323,8 @@ impl Show for GuestLinkEntry {
         if !self.served {
             notes += &unserved_note("the link");
         }
+        notes += &self.withheld_lines();
+
         let next = format!("/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
         Page {
             out: format!("{}\n", shorten(&self.url, crate::entrances::URL_COLUMNS)),

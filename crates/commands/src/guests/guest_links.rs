@@ -33,25 +33,28 @@ pub struct GuestLinkList {
     pub ended: Vec<String>,
 }
 
-impl GuestLinks {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for GuestLinks {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Ask(Self { album: context.album_flag(), ..self }.into()))
     }
 }
 
 impl Command for GuestLinks {
+    const NAME: &str = "guest-links";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
+
+    type Reply = GuestLinkList;
 
     fn only_looks(&self) -> bool {
         self.end.is_none()
     }
 
     /// Also ends the links whose maker has lost the album, so that they stay dead if the maker gets it back.
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let folder = folder_of(node).await?;
         guest_keeper::catch_up(node, &folder).await?;
 
@@ -120,7 +123,7 @@ impl Command for GuestLinks {
                 TvEntry::new(tv, name, folder.is_served(tv.address))
             };
             let tvs = record.televisions.live(now).filter(|tv| is_listed_tv(tv)).map(tv_entry).collect();
-            Ok(Reply::GuestLinks(GuestLinkList { links, tvs, ended }))
+            Ok(GuestLinkList { links, tvs, ended })
         };
         let reply = blocking(list).await?;
 

@@ -26,11 +26,9 @@ pub struct GuestProxy {
     pub port: Option<u16>,
     /// Also serve the apps of phones through the proxy; /connect phone then gives them its address
     #[arg(long, requires = "url")]
-    #[serde(default)]
     pub phones: bool,
     /// Also serve paired phones through the proxy; they can view, add and comment, but cannot delete or invite
     #[arg(long, requires = "url")]
-    #[serde(default)]
     pub browsers: bool,
     /// Stop using the proxy, and end the links and connections that go through it
     #[arg(long, conflicts_with = "url")]
@@ -56,20 +54,24 @@ pub struct ProxyState {
     pub ended_connections: Vec<String>,
 }
 
-impl GuestProxy {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for GuestProxy {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for GuestProxy {
+    const NAME: &str = "guest-proxy";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
+
+    type Reply = ProxyState;
 
     fn only_looks(&self) -> bool {
         self.url.is_none() && !self.off
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // Clap does not ask for the address beside `--off`, which conflicts with it.
         if self.off && (self.phones || self.browsers) {
             let why = "--off ends all that leads through the proxy, not only phones or browsers";
@@ -104,14 +106,14 @@ impl Command for GuestProxy {
         let upstream = proxy.as_ref().map(|proxy| format!("http://{THIS_MACHINE}:{}", proxy.port));
         let phones = proxy.as_ref().is_some_and(|proxy| proxy.phones);
         let browsers = proxy.as_ref().is_some_and(|proxy| proxy.browsers);
-        Ok(Reply::GuestProxy(ProxyState {
+        Ok(ProxyState {
             url: proxy.map(|proxy| proxy.url),
             upstream,
             phones,
             browsers,
             ended_links: ended.links,
             ended_connections: ended.connections,
-        }))
+        })
     }
 }
 

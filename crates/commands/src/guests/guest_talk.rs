@@ -53,10 +53,13 @@ pub struct GuestLine {
 }
 
 impl Command for GuestTalk {
+    const NAME: &str = "guest-talk";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = GuestLines;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let talk = move |node: &mut Node| {
             let album = shared_album(node, &self.album, &self.maker)?;
             let file = BlobHash::from_hex(&self.hash).filter(|file| album.glances_of(file).next().is_some());
@@ -70,7 +73,7 @@ impl Command for GuestTalk {
         };
         let (lines, durable) = node.with(talk).await??;
         wait_until_stored(durable).await?;
-        Ok(Reply::GuestLines(GuestLines { lines: lines.into_iter().map(|it| it.1).collect() }))
+        Ok(GuestLines { lines: lines.into_iter().map(|it| it.1).collect() })
     }
 }
 

@@ -61,11 +61,14 @@ pub struct UndoTarget {
 }
 
 impl Command for LastChange {
+    const NAME: &str = "last-change";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = UndoTarget;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let command = first_by_person(node, album, album.history().take(RECENT_COMMANDS_MAX));
@@ -74,7 +77,7 @@ impl Command for LastChange {
             let is_name_enough = node.album_id(Some(album.name())).is_ok_and(|id| id == album.id());
             let label = if is_name_enough { album.name().to_owned() } else { album_id.clone() };
 
-            Ok(Reply::UndoTarget(UndoTarget { album_id, label, command: command.map(|id| id.hex()) }))
+            Ok(UndoTarget { album_id, label, command: command.map(|id| id.hex()) })
         };
         node.read_snapshot(read).await?
     }

@@ -25,20 +25,30 @@ pub struct MissedChanges {
     pub removed_by: Vec<String>,
     pub ratings: u64,
     pub chat: u64,
-    #[serde(default)]
     pub comments: u64,
     /// Who was let in.
     pub members: Vec<String>,
     /// The name of the owner, if that is another user and has deleted the album.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_by: Option<String>,
+    /// How many of this user's changes lost a conflict, by album.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_shown: Vec<node::overruled::NotShown>,
+    #[serde(default, skip_serializing_if = "Activity::is_empty")]
+    pub(crate) activity: Activity,
+    /// Says that photos of this user are shown under other names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changed_names: Option<String>,
 }
 
 impl Command for Seen {
+    const NAME: &str = "seen";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = MissedChanges;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let mark_seen = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let (id, op_count) = (album.id(), album.received());
@@ -48,20 +58,19 @@ impl Command for Seen {
             node.handle.enqueue(move |node| node::note_seen(node, id, op_count));
             Ok::<_, Failure>((id, changes))
         };
-        let (id, (changes, mut keys)) = node.read_snapshot(mark_seen).await??;
+        let (id, mut changes) = node.read_snapshot(mark_seen).await??;
 
-        keys.not_shown.extend(Box::pin(node::overruled::for_next_prompt(node, id)).await?);
-        Ok(Reply::Away(changes).with_keys(&keys))
+        changes.not_shown.extend(Box::pin(node::overruled::for_next_prompt(node, id)).await?);
+        Ok(changes)
     }
 }
 
 /// Counts what others did in the ops after the first `seen_op_count`, as far as it still has an effect.
-fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> (MissedChanges, MissedKeys) {
-    let mut keys = MissedKeys::default();
+fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> MissedChanges {
     let mut changes = MissedChanges { album: album.name().to_owned(), ..MissedChanges::default() };
     changes.deleted_by = node::albums::deleted_by(node, album).filter(|_| album.owner() != node.user());
     if seen_op_count >= album.received() {
-        return (changes, keys);
+        return changes;
     }
     let me = node.user();
     let (mut adders, mut guests, mut removers) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
@@ -104,48 +113,36 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> (M
     changes.members.sort();
     changes.members.dedup();
 
-    keys.activity = Activity::since(node, album, seen_op_count);
-    keys.changed_names = node::news::changed_names_text(node, album, &changed_entries);
-    (changes, keys)
+    changes.activity = Activity::since(node, album, seen_op_count);
+    changes.changed_names = node::news::changed_names_text(node, album, &changed_entries);
+    changes
 }
-
-/// The added keys of what a prompt says when it opens.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct MissedKeys {
-    /// How many of this user's changes lost a conflict, by album.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    not_shown: Vec<node::overruled::NotShown>,
-    #[serde(skip_serializing_if = "Activity::is_empty")]
-    activity: Activity,
-    /// Says that photos of this user are shown under other names.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    changed_names: Option<String>,
-}
-
-impl ReplyKeys for MissedKeys {}
 
 impl Show for MissedChanges {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: MissedKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
+    /// Empty if nothing happened.
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut out = if self.activity.is_empty() { self.counts_line() } else { self.activity_lines() };
 
-        if !keys.activity.is_empty() {
-            let mut lines = keys.activity.lines();
-            lines.extend(self.joined_text());
-            lines.push(keys.activity.way_to_the_rest().to_owned());
+        out += &self.deletion_line();
+        out.extend(self.changed_names.iter().map(|text| format!("{}\n", clean(text))));
+        out.extend(self.not_shown.iter().map(|work| work.text("/") + "\n"));
+        out.into()
+    }
+}
 
-            let indented_lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
-            page.out = format!("since you left:\n{indented_lines}{}", self.deletion_line());
-        }
-        page.out.extend(keys.changed_names.map(|text| format!("{}\n", clean(&text))));
-        page.out.extend(keys.not_shown.iter().map(|work| work.text("/") + "\n"));
-        Ok(page)
+impl MissedChanges {
+    /// Says what each member did.
+    fn activity_lines(&self) -> String {
+        let mut lines = self.activity.lines();
+        lines.extend(self.joined_text());
+        lines.push(self.activity.way_to_the_rest().to_owned());
+
+        let indented_lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
+        format!("since you left:\n{indented_lines}")
     }
 
-    /// `since you left: 12 images by bob, 3 ratings, 2 chat lines`, for an older node, which does not say who did what. Empty if
-    /// nothing happened.
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+    /// `since you left: 12 images by bob, 3 ratings, 2 chat lines`. Empty if nothing is counted.
+    fn counts_line(&self) -> String {
         let authors_text = |names: &[String]| match names {
             [] => String::new(),
             names => format!(" by {}", human::list_names(names, 3)),
@@ -163,11 +160,9 @@ impl Show for MissedChanges {
         ];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
         let missed = (!parts.is_empty()).then(|| format!("since you left: {}\n", parts.join(", ")));
-        (missed.unwrap_or_default() + &self.deletion_line()).into()
+        missed.unwrap_or_default()
     }
-}
 
-impl MissedChanges {
     fn joined_text(&self) -> Option<String> {
         match self.members.len() {
             0 => None,

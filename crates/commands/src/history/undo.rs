@@ -47,11 +47,11 @@ pub struct Undo {
     pub command: Option<String>,
 }
 
-impl Undo {
+impl Typed for Undo {
     // Its argument is digits, so any name is in the wrong place.
     arguments_are!([]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let is_id = |digits: &&String| {
             (DIGITS_MIN..=ID_DIGITS).contains(&digits.len())
                 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
@@ -82,6 +82,12 @@ pub struct UndoReport {
     /// The links that showed an edit, and now show what has replaced it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replacement_seen_by: Vec<Publication>,
+    /// The later work that the undo has touched.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub later_work: Vec<TouchedWork>,
+    /// Whether the album shows the same values as before.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shows_the_same: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -146,51 +152,41 @@ pub(crate) fn uncovered_by_undos(undos: &[Undo], node: &Snapshot) -> Result<Vec<
 }
 
 impl Command for Undo {
+    const NAME: &str = "undo";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> =
         Reveals::CutParts(|undo, node| uncovered_by_undos(std::slice::from_ref(undo), node));
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = UndoReport;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let report = crate::history::undo_move::undo_with_other_half(node, self).await?;
         node.read_snapshot(move |node| with_outcome(node, report)).await
     }
 }
 
-/// The reply, with what the undo means for later work in each of its albums.
-fn with_outcome(node: &Snapshot, report: UndoReport) -> Reply {
+/// The report, with what the undo means for later work in each of its albums.
+fn with_outcome(node: &Snapshot, mut report: UndoReport) -> UndoReport {
     let find = |half: &UndoReport| {
         let id = CommandId::from_hex(&half.id)?;
         let album = node.engine.albums().find(|album| album.author_of(&id).is_some())?;
         Some((album, album.history().find(|command| command.id == id)?))
     };
 
-    let mut keys = UndoKeys::default();
-    for (album, undo) in std::iter::once(&report).chain(report.also.as_deref()).filter_map(find) {
+    let undos: Vec<_> = std::iter::once(&report).chain(report.also.as_deref()).filter_map(find).collect();
+    for (album, undo) in undos {
         let outcome = album.undo_outcome(&undo);
         let shows_the_same = outcome.shows_the_same || Removals::of(album).undoes_only_twins(&undo);
-        keys.shows_the_same = shows_the_same && report.also.is_none();
-        keys.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
+        report.shows_the_same = shows_the_same && report.also.is_none();
+        report.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
     }
-    Reply::Undone(report).with_keys(&keys)
+    report
 }
-
-/// The added keys of `undo`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct UndoKeys {
-    /// The later work that it has touched.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub later_work: Vec<TouchedWork>,
-    /// Whether the album shows the same values as before.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub shows_the_same: bool,
-}
-
-impl ReplyKeys for UndoKeys {}
 
 /// What an undo did, in words.
-pub(crate) fn outcome_text(report: &UndoReport, keys: &UndoKeys) -> String {
-    if keys.shows_the_same {
+pub(crate) fn outcome_text(report: &UndoReport) -> String {
+    if report.shows_the_same {
         "the album shows the same as before".to_owned()
     } else {
         effects_text(&report.did)
@@ -272,6 +268,8 @@ impl Undo {
                 album,
                 photos_shown_anew(album, &undo.revision),
             ),
+            later_work: Vec::new(),
+            shows_the_same: false,
         };
         let check = crate::purge::call_back::still_in_time(album, &undo.revision);
         Ok((
@@ -462,16 +460,6 @@ impl Show for UndoReport {
     }
 
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.render(&UndoKeys::default(), paint, columns)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint, columns))
-    }
-}
-
-impl UndoReport {
-    fn render(&self, keys: &UndoKeys, paint: Paint, columns: Option<usize>) -> Page {
         let undone_effects = effects_text(&self.undone.did);
         let undone = match &self.undone.undoes {
             Some(id) if undone_effects.is_empty() => format!("the undo of {}", human::short_id(id)),
@@ -488,7 +476,7 @@ impl UndoReport {
             }
         };
         let (id, album) = (human::short_id(&self.id), clean(&self.album));
-        let (out, next) = match outcome_text(self, keys) {
+        let (out, next) = match outcome_text(self) {
             effects if effects.is_empty() => (
                 format!("nothing is left to undo of \"{undone}\" in {album}\n"),
                 "/undo goes one step further back".to_owned(),
@@ -503,7 +491,7 @@ impl UndoReport {
         let next = if is_any_lost { WITHOUT_ORIGINAL_HINT.to_owned() } else { next };
         let also = self.also.as_ref().map(|other| other.page(paint, columns)).unwrap_or_default();
         let later_work: Vec<String> =
-            keys.later_work.iter().map(|work| format!("  {}\n", work.line())).collect();
+            self.later_work.iter().map(|work| format!("  {}\n", work.line())).collect();
         Page {
             out: out + &also.out + &later_work.concat(),
             notes: also.notes

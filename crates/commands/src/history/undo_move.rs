@@ -43,10 +43,7 @@ async fn undo_beside_successor(
     let brought_back = undo.carry_out(node).await?;
     let message = format!("the copies are not taken out of {successor}, as it has changed its owner since");
     let hint = format!("/removeImage --album {argument} NAME takes one out");
-    Err(Failure {
-        reply: Reply::Undone(brought_back).for_failure(),
-        ..Failure::new(Code::Partial, message, hint)
-    })
+    Err(Failure::new(Code::Partial, message, hint).with_reply(brought_back))
 }
 
 /// Takes a command back, and if it is half of a move, the other half too. The images come back first, so that they are in one
@@ -68,19 +65,14 @@ pub(crate) async fn undo_with_other_half(node: &Handle, undo: Undo) -> Result<Un
         let message = format!("not all images can come back to {}, so the copies stay", brought_back.album);
         let failure =
             Failure::new(Code::Partial, message, "/removeImage takes copies out of the other album");
-        return Err(Failure { reply: Reply::Undone(brought_back).for_failure(), ..failure });
+        return Err(failure.with_reply(brought_back));
     }
     let taken_out = undo_of(adding).carry_out(node).await.map_err(|failure| {
         let message = format!(
             "the images are back in {}, but their copies stay: {}",
             brought_back.album, failure.message
         );
-        Failure {
-            code: Code::Partial,
-            message,
-            reply: Reply::Undone(brought_back.clone()).for_failure(),
-            ..failure
-        }
+        Failure { code: Code::Partial, message, ..failure }.with_reply(brought_back.clone())
     })?;
     // Together the two undos are a move in the other direction.
     if let Some((back, out)) = CommandId::from_hex(&brought_back.id).zip(CommandId::from_hex(&taken_out.id)) {

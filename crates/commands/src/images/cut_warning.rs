@@ -3,14 +3,15 @@
 //! Both write files byte for byte. So the name of a cropped photo gives the whole original, and even the file of the crop may have
 //! the camera's preview of the whole photo inside.
 
+use crate::images::export::ExportReport;
 use crate::outsiders::cuts::{Edits, has_cut};
 use crate::outsiders::hidden_parts::HiddenParts;
 use crate::prelude::*;
 
-/// The added key of `save` and `export`.
-#[derive(Default, Serialize, Deserialize)]
+/// A part of the replies of `save` and `export`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct CutWarning {
+pub struct CutWarning {
     /// The names of such files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub may_show_more: Vec<String>,
@@ -19,11 +20,9 @@ pub(super) struct CutWarning {
     pub hidden_in: BTreeMap<String, Vec<String>>,
 }
 
-impl ReplyKeys for CutWarning {}
-
 impl CutWarning {
     /// For stored files, each with its name.
-    pub fn of<'a>(
+    pub(super) fn of<'a>(
         node: &Snapshot,
         album: &Album,
         files: impl IntoIterator<Item = (BlobHash, &'a String)>,
@@ -45,7 +44,7 @@ impl CutWarning {
     }
 
     /// Notes a file if it may show more than an edit of its own album, or shows what another album hides.
-    pub fn note_file(&mut self, name: &str, may_show_more: bool, uncovered: Option<UncoveredPhoto>) {
+    pub(super) fn note_file(&mut self, name: &str, may_show_more: bool, uncovered: Option<UncoveredPhoto>) {
         if may_show_more || uncovered.is_some() {
             self.may_show_more.push(name.to_owned());
         }
@@ -76,28 +75,23 @@ impl CutWarning {
         warnings
     }
 
-    pub fn notes(&self) -> String {
+    pub(super) fn notes(&self) -> String {
         self.warnings().iter().map(|warning| format!("{warning}\n")).collect()
     }
 
-    pub fn add_to(self, result: Result<Reply>) -> Result<Reply> {
-        with_warnings(result, &self, self.warnings())
+    /// Puts this into the result of a command that writes several files.
+    pub(super) fn add_to(self, result: Result<ExportReport>) -> Result<ExportReport> {
+        match result {
+            Ok(report) => Ok(ExportReport { cuts: self, ..report }),
+            Err(failure) => Err(with_warnings(failure, self.warnings())),
+        }
     }
 }
 
-/// Adds keys to the result of a command that writes files. `warnings` say the same in words.
-pub(super) fn with_warnings(
-    result: Result<Reply>,
-    keys: &impl ReplyKeys,
-    warnings: impl IntoIterator<Item = String>,
-) -> Result<Reply> {
-    match result {
-        Ok(reply) => Ok(reply.with_keys(keys)),
-        // Some files were written, and the reply inside a failure has no added keys.
-        Err(mut failure) if failure.code == Code::Partial => {
-            failure.hint.extend(warnings.into_iter().map(|warning| format!("; {warning}")));
-            Err(failure)
-        }
-        Err(failure) => Err(failure),
+/// Adds warnings to the hint of a failure, if some files were written.
+pub(super) fn with_warnings(mut failure: Failure, warnings: impl IntoIterator<Item = String>) -> Failure {
+    if failure.code == Code::Partial {
+        failure.hint.extend(warnings.into_iter().map(|warning| format!("; {warning}")));
     }
+    failure
 }

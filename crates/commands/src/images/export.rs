@@ -4,7 +4,6 @@ use std::ffi::OsString;
 
 use node::stacks::Reach;
 
-use crate::command::run_boxed;
 use crate::images::cut_warning::CutWarning;
 use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};
 use crate::images::export_shown::ExportShown;
@@ -15,7 +14,7 @@ use crate::images::place_warning::PlaceWarning;
 use crate::images::watched_output::WatchedForOthers;
 use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
 use crate::prelude::*;
-use crate::selection::all_albums::AllAlbumsFlag;
+
 use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Export exact copies of the album's images to a folder
@@ -51,7 +50,6 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// exported together with its RAW file, its Live Photo video and its versions. With --json, those files are included only
 /// if you add --stacks.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<ExportFlags>())]
 #[command(after_help = "Example:
   calotype export ~/trip-backup
   calotype export /media/disk/photos --all-albums
@@ -84,47 +82,32 @@ pub struct Arguments {
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: StackFlags,
-}
-
-// The flags for which the released structs have no field.
-#[derive(Default, Args, Serialize, Deserialize)]
-#[command(mut_arg(AllAlbumsFlag::ID, |flag| {
-    flag.help("Export each album to its own folder, with its metadata, comments and chat")
-        .conflicts_with_all(["zip", "web", "follow", "shown", "jpeg", "size", "strip_gps", "lightroom"])
-}))]
-#[serde(default)]
-pub(crate) struct ExportFlags {
     /// Write one file for each photo, edited and rotated as the album shows it
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    shown: bool,
+    pub shown: bool,
     /// As --shown, and write each picture as a JPEG
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    jpeg: bool,
+    pub jpeg: bool,
     /// As --jpeg, with at most this many pixels on the long side
     #[arg(long, value_name = "PIXELS", conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     #[arg(value_parser = clap::value_parser!(u32).range(16..=65_535))]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    size: Option<u32>,
+    pub size: Option<u32>,
     /// As --shown, and remove the GPS location from each file
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    strip_gps: bool,
-    #[command(flatten)]
-    #[serde(rename = "tree", skip_serializing_if = "AllAlbumsFlag::is_unset")]
-    all_albums: AllAlbumsFlag,
+    pub strip_gps: bool,
+    /// Export each album to its own folder, with its metadata, comments and chat
+    #[arg(long, conflicts_with_all = ["zip", "web", "follow", "shown", "jpeg", "size", "strip_gps", "lightroom"])]
+    pub all_albums: bool,
 }
 
-impl ExportFlags {
-    fn wishes(&self) -> FileWishes {
+impl Arguments {
+    /// What the user wants of finished files. `None` if the files are to be exact copies.
+    fn wishes(&self) -> Option<FileWishes> {
         let jpeg = (self.jpeg || self.size.is_some()).then_some(JpegWish { long_side: self.size });
-        FileWishes { jpeg, strip_gps: self.strip_gps }
-    }
+        let wishes = FileWishes { jpeg, strip_gps: self.strip_gps };
 
-    /// A converted photo is meant to be passed on, so it must not show what an edit leaves out.
-    fn wants_finished_files(&self) -> bool {
-        self.shown || self.wishes() != FileWishes::default()
+        // A converted photo is meant to be passed on, so it must not show what an edit leaves out.
+        (self.shown || wishes != FileWishes::default()).then_some(wishes)
     }
 }
 
@@ -135,44 +118,46 @@ pub struct ExportLayout {
     pub sidecars: bool,
     /// Name the sidecars x.xmp, as Lightroom and Capture One do
     #[arg(long, requires = "sidecars")]
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lightroom: bool,
     /// Sort the files into folders by the date they were taken, such as 2024/07/
     #[arg(long)]
     pub by_date: bool,
 }
 
-impl ExportLayout {
-    fn is_plain(&self) -> bool {
-        *self == Self::default()
-    }
-}
-
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Target)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(dir) = &self.web {
             // A page shows a stack as one image, whoever reads the report.
             let select = SelectFlags { stacks: self.stacks.or(true), ..self.select };
             let dir = paths::resolve_path(dir, context)?;
             return Ok(DoorTask::Ask(ExportWeb { album: context.album(), dir, select }.into()));
         }
+        let wishes = self.wishes();
         let (album, select) =
             (context.album(), SelectFlags { stacks: self.stacks.in_action(context), ..self.select });
         let layout = self.layout;
         if let Some(zip) = self.zip {
-            return Ok(DoorTask::Ask(
-                ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout }.into(),
-            ));
+            let export = ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout };
+            return Ok(DoorTask::Ask(match wishes {
+                Some(wishes) => ExportShown::for_archive(export, wishes).into(),
+                None => export.into(),
+            }));
         }
+
         let export = Export {
             album,
             dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?,
             select,
             layout,
         };
-        Ok(if self.follow { DoorTask::Follow(export) } else { DoorTask::Ask(export.into()) })
+        Ok(match wishes {
+            Some(wishes) => DoorTask::Ask(ExportShown::for_folder(export, wishes).into()),
+            None if self.all_albums => DoorTask::Ask(ExportTree::instead_of(export)?.into()),
+            None if self.follow => DoorTask::Follow(export.into()),
+            None => DoorTask::Ask(export.into()),
+        })
     }
 }
 
@@ -180,10 +165,9 @@ impl Arguments {
 pub struct Export {
     pub album: Option<String>,
     pub dir: PathBuf,
-    /// Older programs do not send it.
-    #[serde(default)]
+
     pub select: SelectFlags,
-    #[serde(default, skip_serializing_if = "ExportLayout::is_plain")]
+
     pub layout: ExportLayout,
 }
 
@@ -192,7 +176,7 @@ pub struct ExportZip {
     pub album: Option<String>,
     pub zip: PathBuf,
     pub select: SelectFlags,
-    #[serde(default, skip_serializing_if = "ExportLayout::is_plain")]
+
     pub layout: ExportLayout,
 }
 
@@ -205,15 +189,12 @@ pub struct ExportReport {
     /// How many files were there already, with the same bytes.
     pub already: u64,
     /// How many sidecars were written, or brought up to date.
-    #[serde(default)]
     pub sidecars: u64,
     /// Names of images that are not downloaded yet.
     pub missing: Vec<String>,
     /// Files that are there with other bytes, and stayed.
-    #[serde(default)]
     pub clashes: Vec<String>,
     /// How many of the images the album shows turned. Their files are not.
-    #[serde(default)]
     pub turned: u64,
     /// Only for `--web`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -221,21 +202,27 @@ pub struct ExportReport {
     /// Only for `--follow`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follow: Option<Box<Followed>>,
+    #[serde(flatten)]
+    pub cuts: CutWarning,
+    #[serde(flatten)]
+    pub places: PlaceWarning,
 }
 
 impl Command for Export {
+    const NAME: &str = "export";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     needs_one_album!(ReadsFiles);
-    takes_flags!();
+
+    type Reply = ExportReport;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let dir = self.dir.clone();
         let watched = WatchedForOthers::find(node, self.album.clone()).await?;
         let open = move || watched.open_export(dir);
@@ -243,77 +230,25 @@ impl Command for Export {
     }
 }
 
-impl Request {
-    /// Whether this request is an `export --all-albums` on this typed line.
-    pub fn exports_all_albums(&self, line: &ParsedLine) -> bool {
-        matches!(self, Request::Export(_))
-            && <Export as TakesFlags>::typed_flags(line).is_some_and(|flags| flags.all_albums.is_set())
-    }
-}
-
-impl TakesFlags for Export {
-    type Flags = ExportFlags;
-
-    fn typed_flags(line: &ParsedLine) -> Option<ExportFlags> {
-        line.read("export")
-    }
-
-    async fn run_with_flags(
-        self,
-        flags: ExportFlags,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        if flags.all_albums.is_set() {
-            run_boxed(ExportTree::instead_of(self)?, node, progress_sender).await
-        } else if flags.wants_finished_files() {
-            run_boxed(ExportShown::for_folder(self, flags.wishes()), node, progress_sender).await
-        } else {
-            run_boxed(self, node, progress_sender).await
-        }
-    }
-}
-
 impl Command for ExportZip {
+    const NAME: &str = "export-zip";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
-    takes_flags!();
+
+    type Reply = ExportReport;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.zip.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let zip = self.zip.clone();
         export(node, progress_sender, (self.album, self.select, self.layout), self.zip, move || {
             ArchiveWriter::open(zip)
         })
         .await
-    }
-}
-
-impl TakesFlags for ExportZip {
-    type Flags = ExportFlags;
-
-    fn typed_flags(line: &ParsedLine) -> Option<ExportFlags> {
-        line.read("export")
-    }
-
-    async fn run_with_flags(
-        self,
-        flags: ExportFlags,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        if flags.all_albums.is_set() {
-            Err(Failure::new(Code::Usage, "an archive cannot hold all albums", "export into a folder"))
-        } else if flags.wants_finished_files() {
-            run_boxed(ExportShown::for_archive(self, flags.wishes()), node, progress_sender).await
-        } else {
-            run_boxed(self, node, progress_sender).await
-        }
     }
 }
 
@@ -325,7 +260,7 @@ async fn export<W: ImageWriter>(
     (label, select, layout): (Option<String>, SelectFlags, ExportLayout),
     path: PathBuf,
     open: impl FnOnce() -> Result<W> + Send + 'static,
-) -> Result<Reply> {
+) -> Result<ExportReport> {
     let find_images = move |node: &Snapshot| {
         let album = node.album(label.as_deref())?;
         let images = chosen_images(node, album, &select, layout)?;
@@ -378,7 +313,7 @@ impl Show for ExportReport {
             0 => String::new(),
             _ => format!("{reason}: {}\n", human::list_names(names, 10)),
         };
-        let notes = note(&self.missing, "no copy on this computer, so not written")
+        let mut notes = note(&self.missing, "no copy on this computer, so not written")
             + &note(&self.clashes, "another file of that name is there, so not written")
             + &note(
                 &cleared.kept,
@@ -387,17 +322,9 @@ impl Show for ExportReport {
             + &note(&cleared.waiting, WAITING_REMARK)
             + &note(&cleared.removed, REMOVED_REMARK)
             + &note(&cleared.recovered, RECOVERED_REMARK)
-            + &crate::images::save::turned_note(self.turned);
+            + &crate::images::save::turned_note(self.turned)
+            + &self.cuts.notes();
+        notes.extend(self.places.text().map(|warning| format!("{warning}\n")));
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let cuts: CutWarning = keys.read()?;
-        let places: PlaceWarning = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes += &cuts.notes();
-        page.notes.extend(places.text().map(|warning| format!("{warning}\n")));
-        Ok(page)
     }
 }

@@ -48,14 +48,17 @@ pub struct AwaitChange {
 }
 
 impl Command for ExportRound {
+    const NAME: &str = "export-round";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = ExportReport;
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut crate::selection::select::SelectFlags)> {
         self.export.selection()
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { export: Export { album, dir, select, layout }, run, is_first } = self;
         let choose = move |node: &Snapshot| {
             // The album may have been continued since the last round.
@@ -78,7 +81,7 @@ impl Command for ExportRound {
         let RoundOutcome { mut report, cleared, .. } =
             bring_up_to_date(node, id, folder, images, lost, report, progress_sender).await?;
         report.follow = Some(Box::new(Followed { album_id: id.hex(), ops, cleared }));
-        Ok(Reply::Exported(report))
+        Ok(report)
     }
 }
 
@@ -159,12 +162,15 @@ fn with_standing(
 }
 
 impl Command for AwaitChange {
+    const NAME: &str = "await-change";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let id = node.with(move |node| node.album_id(Some(&self.album_id))).await??;
         let deadline = std::time::Instant::now() + Duration::from_secs(self.seconds_max.into());
         let ops = self.ops;

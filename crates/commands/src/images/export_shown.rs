@@ -30,7 +30,6 @@ pub struct ExportShown {
     is_archive: bool,
     select: SelectFlags,
     by_date: bool,
-    #[serde(flatten)]
     wishes: FileWishes,
 }
 
@@ -43,12 +42,19 @@ struct Listing {
 }
 
 impl Command for ExportShown {
+    const NAME: &str = "export-shown";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ExportReport;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.path.clone()))
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (path, is_archive) = (self.path.clone(), self.is_archive);
         let album = self.album.clone();
         let listing = node.read_snapshot(move |node| self.list(node)).await??;
@@ -161,7 +167,7 @@ async fn write(
     writer: impl FinishedWriter,
     listing: Listing,
     progress_sender: &ProgressSender,
-) -> Result<Reply> {
+) -> Result<ExportReport> {
     let Listing { mut report, images, mut refused, warning } = listing;
     let total = images.len() as u64;
 
@@ -208,8 +214,10 @@ async fn write(
     let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
 
     let places = PlaceWarning { with_location: files_with_place.try_iter().collect() };
-    let result = warning.add_to(with_refused(result, &refused));
-    with_warnings(result, &places, places.text())
+    match warning.add_to(with_refused(result, &refused)) {
+        Ok(report) => Ok(ExportReport { places, ..report }),
+        Err(failure) => Err(with_warnings(failure, places.text())),
+    }
 }
 
 /// Makes several files at the same time, and gives them in their order. It begins no further one once the user has stopped.
@@ -251,15 +259,13 @@ async fn make(
 }
 
 /// Makes the result a partial failure that names the refused photos, and gives the reason for the first.
-fn with_refused(result: Result<Reply>, refused: &[(String, Failure)]) -> Result<Reply> {
+fn with_refused(result: Result<ExportReport>, refused: &[(String, Failure)]) -> Result<ExportReport> {
     let Some((_, first)) = refused.first() else { return result };
     let names: Vec<String> = refused.iter().map(|(name, _)| name.clone()).collect();
     let message = format!("not written: {} ({})", human::list_names(&names, 20), first.message);
 
     Err(match result {
-        Ok(reply) => {
-            Failure { reply: reply.for_failure(), ..Failure::new(Code::Partial, message, first.hint.clone()) }
-        }
+        Ok(reply) => Failure::new(Code::Partial, message, first.hint.clone()).with_reply(reply),
         Err(failure) => Failure { message: format!("{}; {message}", failure.message), ..failure },
     })
 }

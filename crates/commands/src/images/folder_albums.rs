@@ -5,16 +5,6 @@ use crate::albums::create_album::create;
 use crate::entrances::announcements::Publication;
 use crate::prelude::*;
 
-// The flag as it is typed and sent.
-#[derive(Default, Args, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct AsAlbumsFlag {
-    /// Add each folder to a private album of its name, which is created and entered if it is missing
-    #[arg(long, conflicts_with = "name")]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    as_albums: bool,
-}
-
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FolderAlbums {
     /// What `add-image` says of each folder. The folders after a Ctrl-C are missing.
@@ -23,54 +13,41 @@ pub struct FolderAlbums {
     pub(crate) empty_folders: Vec<String>,
 }
 
-impl TakesFlags for AddImage {
-    type Flags = AsAlbumsFlag;
-
-    fn typed_flags(line: &ParsedLine) -> Option<AsAlbumsFlag> {
-        line.read("add-image")
+pub(super) async fn add_as_albums(
+    request: AddImage,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<FolderAlbums> {
+    // All folders are checked first, so that a refusal leaves nothing half done.
+    let mut names = Vec::new();
+    for folder in &request.paths {
+        let name = album_name_for(folder).await?;
+        find_private_album(node, &name).await?;
+        names.push(name);
     }
 
-    async fn run_with_flags(
-        self,
-        flag: AsAlbumsFlag,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        if !flag.as_albums {
-            return crate::command::run_boxed(self, node, progress_sender).await;
+    let mut albums = Vec::new();
+    let mut empty_folders = Vec::new();
+    for (folder, name) in request.paths.iter().zip(names) {
+        if progress_sender.is_closed() {
+            break;
+        }
+        if AddImage::finds_nothing_in(node, folder.clone()).await? {
+            empty_folders.push(name);
+            continue;
         }
 
-        // All folders are checked first, so that a refusal leaves nothing half done.
-        let mut names = Vec::new();
-        for folder in &self.paths {
-            let name = album_name_for(folder).await?;
-            find_private_album(node, &name).await?;
-            names.push(name);
-        }
+        let id = match find_private_album(node, &name).await? {
+            Some(id) => id,
+            None => create(node, &name).await?,
+        };
+        let add = AddImage { album: Some(id.hex()), paths: vec![folder.clone()], ..request.clone() };
+        let (report, _) = add.add_files(FoundBy::User, node, progress_sender).await?;
 
-        let mut albums = Vec::new();
-        let mut empty_folders = Vec::new();
-        for (folder, name) in self.paths.iter().zip(names) {
-            if progress_sender.is_closed() {
-                break;
-            }
-            if AddImage::finds_nothing_in(node, folder.clone()).await? {
-                empty_folders.push(name);
-                continue;
-            }
-
-            let id = match find_private_album(node, &name).await? {
-                Some(id) => id,
-                None => create(node, &name).await?,
-            };
-            let add = AddImage { album: Some(id.hex()), paths: vec![folder.clone()], ..self.clone() };
-            let (report, _) = add.add_files(FoundBy::User, node, progress_sender).await?;
-
-            central::announce_members(node, id).await;
-            albums.push(report);
-        }
-        Ok(Reply::FolderAlbums(FolderAlbums { albums, empty_folders }))
+        central::announce_members(node, id).await;
+        albums.push(report);
     }
+    Ok(FolderAlbums { albums, empty_folders })
 }
 
 async fn album_name_for(folder: &std::path::Path) -> Result<String> {

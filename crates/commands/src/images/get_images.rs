@@ -35,7 +35,6 @@ pub struct GetImages {
     #[serde(skip)]
     pub all: AllAlbumsFlag,
     #[command(flatten)]
-    #[serde(default)]
     pub select: SelectFlags,
     /// The request has what these mean in `select`.
     #[command(flatten)]
@@ -43,8 +42,8 @@ pub struct GetImages {
     pub stacks: StackFlags,
 }
 
-impl GetImages {
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for GetImages {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = self.all.label(context);
         self.select = self.select.for_list(self.stacks, context);
         Ok(DoorTask::Ask(self.into()))
@@ -65,8 +64,10 @@ pub struct Images<Entry = ImageEntry> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stacked: Option<u64>,
     /// Number of images on hold: their authors had no right to add them.
-    #[serde(default)]
     pub held: u64,
+    /// The originals that no member has, but a backup, an export or another computer's vault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recoverable: Vec<Recoverable>,
 }
 
 impl Images {
@@ -90,6 +91,7 @@ impl Images {
             in_album: (album.image_count() - hidden.count()) as u64,
             stacked: select.stacks.then(|| count_stacked() as u64),
             held: album.held_images(),
+            recoverable: Vec::new(),
         }
     }
 
@@ -107,29 +109,20 @@ impl Images {
             in_album: shelf.file_count() as u64,
             stacked: select.stacks.then(|| shelf.tops().len() as u64),
             held: shelf.albums.iter().map(|album| album.held_images()).sum(),
+            recoverable: Vec::new(),
         }
     }
 
     /// The same list, with other entries.
     pub(crate) fn map<Entry>(self, make_entry: impl FnMut(ImageEntry) -> Entry) -> Images<Entry> {
-        let Images { album, images, total, offset, in_album, stacked, held } = self;
+        let Images { album, images, total, offset, in_album, stacked, held, recoverable } = self;
         let images = images.into_iter().map(make_entry).collect();
-        Images { album, images, total, offset, in_album, stacked, held }
+        Images { album, images, total, offset, in_album, stacked, held, recoverable }
     }
 }
 
-/// The added keys of `get-images`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct ImagesKeys {
-    /// The originals that no member has, but a backup, an export or another computer's vault.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    recoverable: Vec<Recoverable>,
-}
-
-impl ReplyKeys for ImagesKeys {}
-
 impl Command for GetImages {
+    const NAME: &str = "get-images";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
@@ -137,14 +130,15 @@ impl Command for GetImages {
 
     selects_by!(select);
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
-        let Reply::Images(page) = reply else { return None };
+    type Reply = Images;
+
+    fn next_page(&self, page: &Images) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
         let album = self.album.clone();
         Some(Self { album, select, ..*self })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, select, .. } = self;
         let read_images = move |shelf: &Shelf<'_>| {
             let list = match shelf.single() {
@@ -153,7 +147,7 @@ impl Command for GetImages {
             };
 
             let recoverable = Recoverable::among(shelf.node, &list.images);
-            Ok(Reply::Images(list).with_keys(&ImagesKeys { recoverable }))
+            Ok(Images { recoverable, ..list })
         };
         Meant::by(node, album).await?.read(node, read_images).await
     }
@@ -161,16 +155,7 @@ impl Command for GetImages {
 
 impl Show for Images {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.render(&[], paint, columns)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read::<ImagesKeys>()?.recoverable, paint, columns))
-    }
-}
-
-impl Images {
-    fn render(&self, recoverable: &[Recoverable], paint: Paint, columns: Option<usize>) -> Page {
+        let recoverable = &self.recoverable;
         let Self { offset, total, .. } = *self;
         let (in_album, is_stacked) = (self.stacked.unwrap_or(self.in_album), self.stacked.is_some());
         let shown_count = self.images.len() as u64;

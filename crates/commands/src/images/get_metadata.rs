@@ -25,12 +25,11 @@ pub struct GetMetadata {
     #[arg(skip)]
     pub album: Option<String>,
     #[command(flatten)]
-    #[serde(default)]
     pub select: SelectFlags,
 }
 
-impl GetMetadata {
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for GetMetadata {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let images_per_page = context.lines_per_page().map(|lines| (lines / LINES_PER_IMAGE).max(1));
         self.album = context.album();
         self.select.limit = self.select.limit.or(images_per_page);
@@ -51,7 +50,6 @@ pub struct Metadata {
     pub total: u64,
     pub offset: u64,
     pub in_album: u64,
-    #[serde(default)]
     pub held: u64,
 }
 
@@ -72,6 +70,7 @@ pub struct MemberEntry {
 }
 
 impl Command for GetMetadata {
+    const NAME: &str = "get-metadata";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
@@ -79,14 +78,15 @@ impl Command for GetMetadata {
 
     selects_by!(select);
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
-        let Reply::Metadata(page) = reply else { return None };
+    type Reply = Metadata;
+
+    fn next_page(&self, page: &Metadata) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
         let album = self.album.clone();
         Some(Self { album, select })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read_metadata = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let mut selected = self.select.find(node, album)?;
@@ -117,7 +117,7 @@ impl Command for GetMetadata {
         let (metadata, album, images) = node.read_snapshot(read_metadata).await??;
         let facts = camera_facts::read(node, album, &images, progress_sender).await;
         let images = images.into_iter().zip(facts).map(|(image, facts)| DescribedImage { image, facts });
-        Ok(Reply::Metadata(Metadata { images: images.collect(), ..metadata }))
+        Ok(Metadata { images: images.collect(), ..metadata })
     }
 }
 

@@ -37,8 +37,9 @@ pub struct Info {
     pub name: String,
 }
 
-impl Info {
+impl Typed for Info {
     arguments_are!([One(Image)]);
+    asks_in_album!();
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -49,19 +50,23 @@ pub struct ImageInfo {
     pub added_as: String,
     /// When the file says that it was taken, whatever was mended since.
     pub taken_by_file: Option<String>,
-    #[serde(default)]
     pub taken_from: Option<CameFrom>,
-    #[serde(default)]
     pub place: Option<Place>,
     /// Latitude and longitude, in degrees.
-    #[serde(default)]
     pub position: Option<(f64, f64)>,
-    #[serde(default)]
     pub place_from: Option<CameFrom>,
     /// Maker and model.
     pub camera: Option<String>,
     pub lens: Option<String>,
     pub exposure: Exposure,
+    /// Changes that do not show because they lost a conflict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overruled: Vec<OverruledWork>,
+    #[serde(flatten)]
+    pub carried: CarriedBy,
+    /// The originals that no member has, but a backup, an export or another computer's vault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recoverable: Vec<Recoverable>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -74,31 +79,17 @@ pub struct Exposure {
     pub focal_length: Option<f64>,
 }
 
-/// The added keys of `info`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct InfoKeys {
-    /// Changes that do not show because they lost a conflict.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    overruled: Vec<OverruledWork>,
-    #[serde(flatten)]
-    carried: CarriedBy,
-    /// The originals that no member has, but a backup, an export or another computer's vault.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    recoverable: Vec<Recoverable>,
-}
-
-impl ReplyKeys for InfoKeys {}
-
 impl Command for Info {
+    const NAME: &str = "info";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ImageInfo;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read_details = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
@@ -115,11 +106,19 @@ impl Command for Info {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
             };
-            let keys =
-                InfoKeys { overruled, carried, recoverable: Recoverable::among(node, [&details.image]) };
-            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from, keys))
+            let recoverable = Recoverable::among(node, [&details.image]);
+            Ok::<_, Failure>((
+                album.id(),
+                details,
+                added,
+                taken_from,
+                place_from,
+                overruled,
+                carried,
+                recoverable,
+            ))
         };
-        let (album, details, added, taken_from, place_from, keys) =
+        let (album, details, added, taken_from, place_from, overruled, carried, recoverable) =
             node.read_snapshot(read_details).await??;
         let facts =
             camera_facts::read(node, album, std::slice::from_ref(&details.image), progress_sender).await;
@@ -128,7 +127,7 @@ impl Command for Info {
         let read_camera = move || Some(codec::Camera::read(&read_ends(&blobs.path(&file.0)?).ok()?));
         let codec::Camera { make, model, lens, seconds, aperture, iso, focal_length, .. } =
             blocking(read_camera).await.unwrap_or_default();
-        Ok(Reply::Info(Box::new(ImageInfo {
+        Ok(ImageInfo {
             details,
             added_as: added.name,
             taken_by_file: added.taken,
@@ -139,8 +138,10 @@ impl Command for Info {
             camera: camera.or_else(|| camera_name(make, model)),
             lens,
             exposure: Exposure { seconds, aperture, iso, focal_length },
-        }))
-        .with_keys(&keys))
+            overruled,
+            carried,
+            recoverable,
+        })
     }
 }
 
@@ -185,16 +186,6 @@ fn label_of(work: &OverruledWork) -> &str {
 
 impl Show for ImageInfo {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&InfoKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
-    }
-}
-
-impl ImageInfo {
-    fn render(&self, keys: &InfoKeys, paint: Paint) -> Page {
         let ImageDetails { album, image, versions, ratings, others, .. } = &self.details;
         let time = |time: &String| time.replacen('T', " ", 1);
         let mut taken = image.taken.as_ref().map_or("not known".to_owned(), time);
@@ -245,7 +236,7 @@ impl ImageInfo {
                 "file",
                 vec![
                     file.join(", "),
-                    remarks_with(image, || Recoverable::remark(&keys.recoverable, &image.hash)),
+                    remarks_with(image, || Recoverable::remark(&self.recoverable, &image.hash)),
                 ],
             ),
             (
@@ -259,7 +250,7 @@ impl ImageInfo {
         ];
         let mut out = format!("{}  in {}\n", paint.bold(&clean(&image.name)), clean(album));
         for (label, mut lines) in fields {
-            let overruled = keys.overruled.iter().filter(|work| label_of(work) == label);
+            let overruled = self.overruled.iter().filter(|work| label_of(work) == label);
             lines.extend(overruled.map(OverruledWork::line_at_photo));
 
             let labels = std::iter::once(label).chain(std::iter::repeat(""));
@@ -272,14 +263,14 @@ impl ImageInfo {
         }
         let mut notes = match image.local {
             true => String::new(),
-            false if !keys.recoverable.is_empty() => Recoverable::notes(&keys.recoverable),
+            false if !self.recoverable.is_empty() => Recoverable::notes(&self.recoverable),
             false if image.lost => format!("{}\n", crate::common::holders::LOST_HINT),
             false => {
                 "the original is not on this computer, so lens and exposure are not known; /pin fetches it\n"
                     .to_owned()
             }
         };
-        notes.extend(keys.overruled.iter().filter_map(|work| Some(work.settle.as_ref()?.text())));
-        Page { out: out + &keys.carried.lines(), notes, next: None }
+        notes.extend(self.overruled.iter().filter_map(|work| Some(work.settle.as_ref()?.text())));
+        Page { out: out + &self.carried.lines(), notes, next: None }
     }
 }

@@ -2,7 +2,7 @@
 
 pub(crate) mod add_image;
 pub(crate) mod adding;
-mod cut_warning;
+pub(crate) mod cut_warning;
 pub(crate) mod details;
 pub(crate) mod export;
 pub(crate) mod export_follow;
@@ -31,3 +31,18 @@ pub(crate) mod watched_notes;
 mod watched_output;
 pub(crate) mod watched_status;
 pub(crate) mod writing;
+
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
+
+/// The name or pattern, if that is all that the user has given. Scripts rely on the reply to one name being no list.
+fn only_name(which: &ImageChoice) -> Option<&str> {
+    // The door sets these two by itself.
+    let no_flags =
+        SelectFlags { stacks: which.select.stacks, twins: which.select.twins, ..SelectFlags::default() };
+
+    match &which.names[..] {
+        [name] if which.select == no_flags => Some(name),
+        _ => None,
+    }
+}

@@ -14,16 +14,14 @@ use super::writing::shown::FinishedWriter;
 use super::writing::{ImageToWrite, ImageWriter, WriteOutcome};
 use crate::prelude::*;
 
-/// The added key that warns of locations in files which are made to be passed on.
-#[derive(Default, Serialize, Deserialize)]
+/// Warns of locations in files which are made to be passed on.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct PlaceWarning {
+pub struct PlaceWarning {
     /// The names of the written files that have a location, or a part that cannot be checked.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub with_location: Vec<String>,
 }
-
-impl ReplyKeys for PlaceWarning {}
 
 impl PlaceWarning {
     pub fn text(&self) -> Option<String> {

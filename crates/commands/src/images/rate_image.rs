@@ -29,10 +29,10 @@ pub struct Arguments {
     pub select: SelectFlags,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image), One(Stars)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let stars = match self.clear {
             true => Stars(None),
             false => {
@@ -42,25 +42,14 @@ impl Arguments {
             }
         };
         let (album, which) = (context.album(), ImageChoice { names: self.words, select: self.select });
-        Ok(DoorTask::Ask(match which.single_name() {
-            Some(name) => RateImage { album, name: name.to_owned(), stars }.into(),
-            None => {
-                RateImages { album, which: which.refuse_if_empty("/rateImage sunset.jpg 5")?, stars }.into()
-            }
-        }))
+        Ok(DoorTask::Ask(
+            RateImage { album, which: which.refuse_if_empty("/rateImage sunset.jpg 5")?, stars }.into(),
+        ))
     }
 }
 
-/// The request for a single image, or for a pattern.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RateImage {
-    pub album: Option<String>,
-    pub name: String,
-    pub stars: Stars,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct RateImages {
     pub album: Option<String>,
     pub which: ImageChoice,
     pub stars: Stars,
@@ -96,7 +85,7 @@ fn corrected_line(words: &[String]) -> String {
 impl RateImage {
     /// Rates an image of the current album; `None` takes this user's rating back.
     pub fn new(name: impl Into<String>, stars: Option<u8>) -> Self {
-        Self { album: None, name: name.into(), stars: Stars(stars) }
+        Self { album: None, which: ImageChoice::from_names(vec![name.into()]), stars: Stars(stars) }
     }
 }
 
@@ -114,6 +103,9 @@ pub struct RatedImages {
     /// The stars that were given; `null` if ratings were taken back.
     pub stars: Option<u8>,
     pub rated: Vec<RatedEntry>,
+    /// Id of the command, hex, if it wrote something. Only the gallery reads it.
+    #[serde(skip)]
+    pub command: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -123,47 +115,45 @@ pub struct RatedEntry {
     pub rating: Rating,
 }
 
-impl Command for RateImage {
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    needs_one_album!(Edits);
-    completes_names_in!(name);
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
-        let which = ImageChoice::from_names(vec![self.name]);
-        let (mut ratings, _) = rate_images(node, self.album, which, self.stars).await?;
-        Ok(match ratings.rated.pop() {
-            Some(RatedEntry { name, rating, .. }) if is_single_name => {
-                Reply::Rated(RatedImage { album: ratings.album, name, rating })
-            }
-            // The answer to a pattern is a list, also if it matches a single image.
-            last_entry => {
-                ratings.rated.extend(last_entry);
-                Reply::RatedMany(ratings)
-            }
-        })
+reply_forms! {
+    pub enum RateReply {
+        One(RatedImage),
+        Many(RatedImages),
     }
 }
 
-impl Command for RateImages {
-    const ACCESS: Access = Access::Terminal;
+impl Command for RateImage {
+    const NAME: &str = "rate-image";
+    const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     needs_one_album!(Edits);
     completes_names_in!(which.names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        Ok(Reply::RatedMany(rate_images(node, self.album, self.which, self.stars).await?.0))
+    type Reply = RateReply;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let is_single_name = match super::only_name(&self.which) {
+            Some(name) => means_one_image(node, self.album.as_deref(), name).await?,
+            None => false,
+        };
+        let mut ratings = rate_images(node, self.album, self.which, self.stars).await?;
+
+        // The answer to a pattern is a list, also if it matches a single image.
+        Ok(match ratings.rated.pop_if(|_| is_single_name) {
+            Some(RatedEntry { name, rating, .. }) => RatedImage { album: ratings.album, name, rating }.into(),
+            None => ratings.into(),
+        })
     }
 }
 
-pub(crate) async fn rate_images(
+async fn rate_images(
     node: &Handle,
     album_label: Option<String>,
     which: ImageChoice,
     stars: Stars,
-) -> Result<(RatedImages, Option<CommandId>)> {
+) -> Result<RatedImages> {
     let stars = stars.0;
     // `parse_stars` has checked this, but anything can be written to the socket.
     if let Some(stars) = stars.filter(|stars| *stars > STARS_MAX) {
@@ -200,7 +190,12 @@ pub(crate) async fn rate_images(
             let rating = node.rating(album_now, &hash);
             RatedEntry { name, hash: hash.hex(), rating }
         });
-        Ok((RatedImages { album, stars, rated: rated.collect() }, command))
+        Ok(RatedImages {
+            album,
+            stars,
+            rated: rated.collect(),
+            command: command.map(|command| command.hex()),
+        })
     };
     node.read_snapshot(read_ratings).await?
 }
@@ -223,6 +218,10 @@ impl Show for RatedImage {
 }
 
 impl Show for RatedImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.command.as_deref()
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         // Twins differ only by the digits behind their name.
         let mut seen = BTreeSet::new();

@@ -37,39 +37,19 @@ pub struct Arguments {
     pub stacks: StackFlags,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image)].deleting());
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
         let (stacks, which) =
             (self.stacks.in_action(context), which.refuse_if_empty("/removeImage sunset.jpg")?);
-        Ok(DoorTask::Ask(match which.single_name() {
-            Some(name) => {
-                RemoveImage { album, name: name.to_owned(), stacks, twins: !context.flags.json }.into()
-            }
-            None => RemoveImages { album, which: which.with_stacks(stacks) }.into(),
-        }))
+        Ok(DoorTask::Ask(RemoveImage { album, which: which.with_stacks(stacks) }.into()))
     }
 }
 
-/// The request for a single name or pattern. The reply to a name is one object instead of a list, and scripts rely on
-/// that.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RemoveImage {
-    pub album: Option<String>,
-    pub name: String,
-    /// Whether what lies beneath it in its stack goes too.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub stacks: bool,
-    /// Whether other entries with the same file and name go too.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub twins: bool,
-}
-
-/// The request for any other choice of images. The reply is always a list.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct RemoveImages {
     pub album: Option<String>,
     pub which: ImageChoice,
 }
@@ -94,35 +74,51 @@ pub struct RemovedImages {
     /// Names of their twins and of the files of their stacks that stay, because the user may not remove them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
+    /// Id of the command, hex, if it wrote something. Only the gallery reads it.
+    #[serde(skip)]
+    pub command: Option<String>,
+}
+
+reply_forms! {
+    pub enum RemoveReply {
+        One(RemovedImage),
+        Many(RemovedImages),
+    }
 }
 
 impl Command for RemoveImage {
-    const ACCESS: Access = Access::Terminal;
+    const NAME: &str = "remove-image";
+    const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        let select = SelectFlags { stacks: request.stacks, twins: request.twins, ..SelectFlags::default() };
-        let which = ImageChoice { names: vec![request.name.clone()], select };
-        uncovered_by_removal(node, node.album(request.album.as_deref())?, &which)
+        uncovered_by_removal(node, node.album(request.album.as_deref())?, &request.which)
     });
-    deletes_by_names_in!(name);
+    deletes_by_names_in!(which.names);
+    selects_by!(which.select);
     needs_one_album!(Edits);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
-        let select = SelectFlags { stacks: self.stacks, twins: self.twins, ..SelectFlags::default() };
-        let which = ImageChoice { names: vec![self.name.clone()], select };
-        let removal = match remove_images(node, self.album.clone(), which).await {
-            Err(failure) if failure.code == Code::NotFound && self.stacks => {
+    type Reply = RemoveReply;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let is_single_name = match super::only_name(&self.which) {
+            Some(name) => means_one_image(node, self.album.as_deref(), name).await?,
+            None => false,
+        };
+
+        let removal = match remove_images(node, self.album.clone(), self.which.clone()).await {
+            Err(failure) if failure.code == Code::NotFound && self.which.select.stacks => {
                 node.read_snapshot(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
             }
-            result => result?.0,
+            result => result?,
         };
+
         Ok(match removal.removed.split_first() {
             Some((RemovedEntry { name, hash }, with)) if is_single_name => {
                 let (name, hash, with) = (name.clone(), hash.clone(), with.to_vec());
-                Reply::Removed(RemovedImage { album: removal.album, name, hash, with, left: removal.left })
+                RemovedImage { album: removal.album, name, hash, with, left: removal.left }.into()
             }
             // The answer to a pattern is a list, also if it matches a single image.
-            _ => Reply::RemovedMany(removal),
+            _ => removal.into(),
         })
     }
 }
@@ -131,9 +127,10 @@ impl RemoveImage {
     /// The removal in which this user took the file along with its top. A script that removes each file of a list in turn must
     /// not fail at the second one of a stack.
     fn earlier_removal(&self, node: &Snapshot) -> Option<RemovedImages> {
+        let name = super::only_name(&self.which)?;
         let album = node.album(self.album.as_deref()).ok()?;
         let gone = album.gone();
-        let Found::One(image) = removed_image_named(&gone, &self.name) else { return None };
+        let Found::One(image) = removed_image_named(&gone, name) else { return None };
         let is_with_it = |other: &&GoneView| other.removal == image.removal;
         let stacks = Stacks::within(album, gone.iter().filter(is_with_it).map(view_of_removed));
         (Some(image.removed_by) == node.user() && stacks.is_beneath(&image.image.hash)).then(|| {
@@ -141,30 +138,17 @@ impl RemoveImage {
                 album: album.name().to_owned(),
                 removed: vec![RemovedEntry { name: image.name.clone(), hash: image.image.hash.hex() }],
                 left: Vec::new(),
+                command: None,
             }
         })
     }
 }
 
-impl Command for RemoveImages {
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        uncovered_by_removal(node, node.album(request.album.as_deref())?, &request.which)
-    });
-    deletes_by_names_in!(which.names);
-    selects_by!(which.select);
-    needs_one_album!(Edits);
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        Ok(Reply::RemovedMany(remove_images(node, self.album, self.which).await?.0))
-    }
-}
-
-pub(crate) async fn remove_images(
+async fn remove_images(
     node: &Handle,
     album_label: Option<String>,
     which: ImageChoice,
-) -> Result<(RemovedImages, Option<CommandId>)> {
+) -> Result<RemovedImages> {
     let plan_removal = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
         // What the user may do is checked before anything else is read.
@@ -179,12 +163,17 @@ pub(crate) async fn remove_images(
         let removed_entries =
             views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.hex() });
         let left = left.into_iter().map(|view| view.name).collect();
-        let removal =
-            RemovedImages { album: album.name().to_owned(), removed: removed_entries.collect(), left };
+        let removal = RemovedImages {
+            album: album.name().to_owned(),
+            removed: removed_entries.collect(),
+            left,
+            command: None,
+        };
         Ok((removal, album.id(), Wish::draft(Vec::new(), ids)))
     };
     let (removal, edit) = plan_edit(node, Origin::Person, plan_removal).await?;
-    Ok((removal, edit.write(node).await?))
+    let command = edit.write(node).await?.map(|command| command.hex());
+    Ok(RemovedImages { command, ..removal })
 }
 
 /// What goes out of the album for some chosen images.
@@ -357,6 +346,10 @@ impl Show for RemovedImage {
 }
 
 impl Show for RemovedImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.command.as_deref()
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let names: Vec<String> = self.removed.iter().map(|image| image.name.clone()).collect();
         let count = human::count(names.len() as u64, "image", "images");

@@ -45,10 +45,10 @@ pub struct Arguments {
     pub stacks: StackFlags,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image), One(Target)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, force, stacks) = (context.album(), self.force, self.stacks.in_action(context));
         let typed_path = self.words.pop().unwrap_or_default();
         if self.words.is_empty() && !self.select.narrows() {
@@ -115,19 +115,32 @@ pub struct SavedFile {
     /// Names of the files of its stack that were left out, because the path is that of one file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
+    #[serde(flatten)]
+    pub cuts: CutWarning,
+}
+
+reply_forms! {
+    pub enum SaveReply {
+        One(SavedFile),
+        /// For a pattern, and for a photo with its stack.
+        Many(ExportReport),
+    }
 }
 
 impl Command for Save {
+    const NAME: &str = "save";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
 
+    type Reply = SaveReply;
+
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.path.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
         let request = self.clone();
         let StackOfOne { beneath: left, name_in_pair, warning } = match is_pattern {
@@ -138,7 +151,7 @@ impl Command for Save {
             let select = SelectFlags { stacks: self.stacks, twins: self.stacks, ..SelectFlags::default() };
             let which = ImageChoice { names: vec![self.name], select };
             let request = SaveImages { album: self.album, which, dir: self.path, force: self.force };
-            return request.run(node, progress_sender).await;
+            return request.run(node, progress_sender).await.map(SaveReply::Many);
         }
         let is_into_folder = self.is_into_folder();
         let LocalImage { name, file_name, hash, turn } =
@@ -161,8 +174,9 @@ impl Command for Save {
             size: written_bytes.map_err(|error| write_failure(&error))?,
             lacks_turn: turn != 0,
             left,
+            cuts: warning,
         };
-        warning.add_to(Ok(Reply::Saved(saved)))
+        Ok(saved.into())
     }
 }
 
@@ -194,6 +208,7 @@ impl Save {
 }
 
 impl Command for SaveImages {
+    const NAME: &str = "save-images";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
@@ -201,11 +216,13 @@ impl Command for SaveImages {
     needs_one_album!(ReadsFiles);
     completes_names_in!(which.names);
 
+    type Reply = ExportReport;
+
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (album_label, which) = (self.album, self.which);
         let find_images = move |node: &Snapshot| {
             let album = node.album(album_label.as_deref())?;
@@ -229,15 +246,9 @@ impl Show for SavedFile {
         if !self.left.is_empty() {
             notes += &format!("a folder as the path would also take {}\n", human::list_names(&self.left, 5));
         }
+        notes += &self.cuts.notes();
+
         Page { out: format!("saved {name} as {path} ({})\n", human::bytes(self.size)), notes, next: None }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: CutWarning = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes += &keys.notes();
-        Ok(page)
     }
 }
 

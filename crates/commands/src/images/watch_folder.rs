@@ -7,6 +7,7 @@ use std::ffi::OsString;
 use decoder::DecodeError;
 use node::import::{self, FailedFile};
 
+use crate::command::WatchedFolder;
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
 use crate::images::adding::entries_of;
 use crate::images::file_stamp::FileStamp;
@@ -37,10 +38,10 @@ pub struct Arguments {
     pub strip_gps: bool,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Path)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let dir = paths::resolve_path(&self.dir, context)?;
         if !dir.is_dir() {
             let message = format!("there is no folder {}", dir.display());
@@ -50,14 +51,6 @@ impl Arguments {
         let strip_gps = self.strip_gps || context.settings.strip_gps.value;
         Ok(DoorTask::WatchFolder(WatchedFolder { album: context.album(), dir, strip_gps }))
     }
-}
-
-/// A folder whose pictures go into an album.
-#[derive(Debug, Clone, PartialEq)]
-pub struct WatchedFolder {
-    pub album: Option<String>,
-    pub dir: PathBuf,
-    pub strip_gps: bool,
 }
 
 /// Asks to add files that appeared in the folder and are complete. Some of them may have been added before.
@@ -70,11 +63,15 @@ pub struct Appeared {
 }
 
 impl Command for Appeared {
+    const NAME: &str = "appeared";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_UNATTENDED: bool = true;
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = AddedImages;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let mut notes = Notes::open(node, self.album).await?;
         let album = notes.album();
 
@@ -92,7 +89,7 @@ impl Command for Appeared {
         let (mut notes, new_files) = blocking(find_new_files).await;
         notes.store(node).await?;
         if new_files.is_empty() {
-            return Ok(Reply::Added(AddedImages::default()));
+            return Ok(AddedImages::default());
         }
 
         // If the whole command fails, nothing is noted, and the files are tried again. So they are if the user stops it.

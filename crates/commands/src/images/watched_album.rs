@@ -14,7 +14,7 @@ use crate::settings::{FolderBinding, Settings};
 
 const SETTING: &str = "watch_folder";
 
-/// Asks which album a typed `watch-folder` is to feed. The reply has the keys of [`WatchedAlbum`].
+/// Asks which album a typed `watch-folder` is to feed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FindWatchedAlbum {
     pub dir: PathBuf,
@@ -23,27 +23,30 @@ pub struct FindWatchedAlbum {
 }
 
 /// The album that a watched folder feeds.
-#[derive(Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct WatchedAlbum {
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub album_id: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub album: String,
 }
 
-impl ReplyKeys for WatchedAlbum {}
+impl Show for WatchedAlbum {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("the folder feeds {}\n", clean(&self.album)).into()
+    }
+}
 
 impl Command for FindWatchedAlbum {
+    const NAME: &str = "find-watched-album";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let album = match self.album {
-            Some(label) => album_named(node, label).await?,
-            None => album_by_files(node, self.dir, None, Fallback::Current).await?,
-        };
-        Ok(reply_done("found the album")?.with_keys(&album))
+    type Reply = WatchedAlbum;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        match self.album {
+            Some(label) => album_named(node, label).await,
+            None => album_by_files(node, self.dir, None, Fallback::Current).await,
+        }
     }
 }
 

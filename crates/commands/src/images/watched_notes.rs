@@ -16,7 +16,7 @@ const OUTCOME_SPACE: &str = "taken-outcomes";
 /// The space for a [`NoPicture`] by path. A version that supports more formats has to rename it, so that they are judged again.
 const NO_PICTURE_SPACE: &str = "no-pictures-1";
 
-/// Asks what a watcher has to do with these files. The reply has the keys of [`FileVerdicts`].
+/// Asks what a watcher has to do with these files.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JudgeWatchedFiles {
     pub album: Option<String>,
@@ -25,14 +25,16 @@ pub struct JudgeWatchedFiles {
 }
 
 /// One verdict for each file, in the same order.
-#[derive(Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FileVerdicts {
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<FileVerdict>,
 }
 
-impl ReplyKeys for FileVerdicts {}
+impl Show for FileVerdicts {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("judged {}\n", human::count(self.verdicts.len() as u64, "file", "files")).into()
+    }
+}
 
 /// What a watcher has to do with a file.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -67,11 +69,14 @@ impl FileVerdict {
 }
 
 impl Command for JudgeWatchedFiles {
+    const NAME: &str = "judge-watched-files";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_UNATTENDED: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = FileVerdicts;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let mut notes = Notes::open(node, self.album).await?;
 
         let judge_all = move || {
@@ -81,7 +86,7 @@ impl Command for JudgeWatchedFiles {
         let (mut notes, verdicts) = blocking(judge_all).await;
 
         notes.store(node).await?;
-        Ok(reply_done("judged the files")?.with_keys(&FileVerdicts { verdicts }))
+        Ok(FileVerdicts { verdicts })
     }
 }
 

@@ -14,11 +14,14 @@ pub struct ReportNotAdded {
 }
 
 impl Command for ReportNotAdded {
+    const NAME: &str = "report-not-added";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         node.jobs().note_not_added(&self.job, self.not_added);
         reply_done("noted")
     }
@@ -34,38 +37,38 @@ pub(crate) fn note_unwatched_folder(node: &Handle, settings: &Settings) {
     }
 }
 
-/// The keys of `status` about watched folders.
-#[derive(Default, Serialize, Deserialize)]
+/// The part of the reply of `status` that is about watched folders.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct WatchingKeys {
+pub struct WatchingState {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_added: Vec<FolderReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
     unwatched_folder: Option<String>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct FolderReport {
     folder: String,
     #[serde(flatten)]
     not_added: NotAdded,
 }
 
-impl WatchingKeys {
+impl WatchingState {
     pub(crate) fn of(node: &Handle) -> Self {
-        let mut keys =
-            WatchingKeys { not_added: Vec::new(), unwatched_folder: node.jobs().unwatched_folder() };
+        let mut state =
+            WatchingState { not_added: Vec::new(), unwatched_folder: node.jobs().unwatched_folder() };
 
         for (job, _) in node.jobs().list().into_iter().filter(|(job, _)| job.kind == JobKind::Watch) {
             // A typed command may be watching the folder of the setting.
-            keys.unwatched_folder.take_if(|folder| *folder == job.id);
+            state.unwatched_folder.take_if(|folder| *folder == job.id);
 
             let not_added = node.jobs().not_added(&job);
             if not_added.count > 0 {
-                keys.not_added.push(FolderReport { folder: job.name, not_added });
+                state.not_added.push(FolderReport { folder: job.name, not_added });
             }
         }
-        keys
+        state
     }
 
     pub(crate) fn rows(&self) -> Vec<(&'static str, String)> {

@@ -14,10 +14,13 @@ pub struct Borrow {
 }
 
 impl Command for Borrow {
+    const NAME: &str = "borrow";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let no_hash = || Failure::new(Code::Usage, "that is no hash", "give 64 hex digits");
         let blob = BlobHash::from_hex(&self.hash).ok_or_else(no_hash)?;
         transfers::end_use(node, self.done.iter().filter_map(|hash| BlobHash::from_hex(hash)).collect());

@@ -27,10 +27,10 @@ pub struct Arguments {
     pub folder: Vec<String>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let folder = Some(self.folder.join(" ")).filter(|_| !self.folder.is_empty());
         Ok(DoorTask::Ask(DeleteSetAside { folder, is_confirmed: context.flags.yes }.into()))
     }
@@ -156,16 +156,19 @@ impl DeleteSetAside {
 }
 
 impl Command for DeleteSetAside {
+    const NAME: &str = "delete-set-aside";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DeletedSetAside;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // What an album shows must not go with the rest.
         Box::pin(node::keep::aside::take_back(node)).await?;
 
         let kept_for = kept_for_others(node).await?;
         let aside = node.blobs.aside();
-        blocking(move || self.delete_in(&aside, &kept_for)).await.map(Reply::SetAsideDeleted)
+        blocking(move || self.delete_in(&aside, &kept_for)).await
     }
 }
 

@@ -5,7 +5,7 @@ use node::keep;
 
 use crate::common::only_here::count_copied_only_here;
 use crate::prelude::*;
-use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf};
+use crate::selection::all_albums::{ALL_ALBUMS, Meant, Shelf};
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
@@ -18,7 +18,6 @@ use crate::selection::select::SelectFlags;
 /// Without names or flags, the command frees all originals of the album that are not pinned. /pin downloads selected
 /// originals again, and /storage keep all downloads all of them.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
-#[command(arg = AllAlbumsFlag::argument("Free originals in all albums; --limit counts in each"))]
 #[command(after_help = "Example:
   calotype free-space --sort size --limit 10
   calotype free-space --all-albums
@@ -29,6 +28,11 @@ pub struct FreeSpace {
     /// Names of images, or patterns (default: all images)
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
+    /// Free originals in all albums; --limit counts in each
+    #[arg(long)]
+    // The node reads it from `album`.
+    #[serde(skip)]
+    pub all_albums: bool,
     #[command(flatten)]
     pub select: SelectFlags,
 }
@@ -45,13 +49,19 @@ pub struct FreedSpace {
     /// How many stay because they serve as previews, or lie in the trash of another album too.
     pub needed: u64,
     /// How many of the freed ones are now only in other homes on this computer.
-    #[serde(default)]
     pub only_on_this_computer: u64,
 }
 
-impl FreeSpace {
+impl Typed for FreeSpace {
     arguments_are!([Many(Image)].deleting());
 
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+impl FreeSpace {
     /// The names and files of the images that are meant.
     fn chosen_images(&self, shelf: &Shelf<'_>) -> Result<Vec<(String, BlobHash)>> {
         let find_named = |names: &[String]| {
@@ -101,13 +111,15 @@ fn albums_without_copy(node: &Snapshot, files: &BTreeSet<BlobHash>) -> (Vec<Stri
 }
 
 impl Command for FreeSpace {
+    const NAME: &str = "free-space";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     deletes_by_names_in!(names);
     selects_by!(select);
-    takes_flags!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = FreedSpace;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
         let find = move |shelf: &Shelf<'_>| {
             let name = shelf.single().map_or("all albums", Album::name).to_owned();
@@ -145,7 +157,7 @@ impl Command for FreeSpace {
         };
         let (report, copies) = node.read_snapshot(report).await?;
         if report.kept.is_empty() {
-            return Ok(Reply::Freed(report));
+            return Ok(report);
         }
         let who = if copies == 1 {
             "no other computer has".to_owned()
@@ -172,10 +184,7 @@ impl Command for FreeSpace {
         };
 
         let hint = hints.join("; ");
-        Err(Failure {
-            reply: Reply::Freed(report).for_failure(),
-            ..Failure::new(Code::Partial, message, hint)
-        })
+        Err(Failure::new(Code::Partial, message, hint).with_reply(report))
     }
 }
 

@@ -33,10 +33,10 @@ pub struct Holders {
     pub select: SelectFlags,
 }
 
-impl Holders {
+impl Typed for Holders {
     arguments_are!([Many(Image)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         self.select.limit = self.select.limit.or(context.lines_per_page());
         self.select.by_computer = self.select.copies.is_some() && !context.flags.json;
@@ -52,6 +52,18 @@ pub struct HolderList {
     pub total: u64,
     pub offset: u64,
     pub in_album: u64,
+    /// One for each of its images, in their order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) verdicts: Vec<ImageSafety>,
+    /// The members who use a successor that the user does not follow.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) gone_on: Vec<GoneOn>,
+    /// Whether a backup, a tree or another computer's vault may be among the places that are counted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) counts_further_copies: bool,
+    /// The originals that no member has, but a backup, an export or another computer's vault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) recoverable: Vec<Recoverable>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -61,8 +73,7 @@ pub struct ImageHolders {
     pub size: u64,
     /// Number of machines that have it, this one included.
     pub copies: u32,
-    /// The same, with the homes on one computer counted as one. An older node does not say.
-    #[serde(default)]
+    /// The same, with the homes on one computer counted as one.
     pub computers: Option<u32>,
     /// Whether no machine of a member has the original.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -102,7 +113,7 @@ fn other_albums(node: &Snapshot, id: AlbumId) -> Vec<(&Album, Custody<'_>)> {
 
 /// The verdict about one image.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-struct ImageSafety {
+pub(crate) struct ImageSafety {
     /// Number of computers and vaults that count.
     places: u32,
     safe: bool,
@@ -117,41 +128,22 @@ struct ImageSafety {
     further_copy: Option<CopyKind>,
 }
 
-/// The added keys of `holders`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct HoldersKeys {
-    /// One for each of its images, in their order.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    verdicts: Vec<ImageSafety>,
-    /// The members who use a successor that the user does not follow.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    gone_on: Vec<GoneOn>,
-    /// Whether a backup, a tree or another computer's vault may be among the places that are counted.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    counts_further_copies: bool,
-    /// The originals that no member has, but a backup, an export or another computer's vault.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    recoverable: Vec<Recoverable>,
-}
-
-impl ReplyKeys for HoldersKeys {}
-
 impl Command for Holders {
+    const NAME: &str = "holders";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
     completes_names_in!(names);
 
     selects_by!(select);
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
-        let Reply::Holders(page) = reply else { return None };
+    type Reply = HolderList;
+
+    fn next_page(&self, page: &HolderList) -> Option<Self> {
         Some(Self { select: self.select.next_page(page.images.len(), page.total)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         node.vaults.loaded().await?;
         let read = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
@@ -215,17 +207,18 @@ impl Command for Holders {
                     holders,
                 }
             };
-            let list = HolderList {
+            let images = selected.views.into_iter().map(describe).collect();
+            Ok(HolderList {
                 album: album.name().to_owned(),
-                images: selected.views.into_iter().map(describe).collect(),
+                images,
                 total: selected.total,
                 offset: selected.offset,
                 in_album: self.select.count_in(album),
-            };
-            let gone_on = Vec::from_iter(crate::common::holders::gone_on_from(node, album));
-            let counts_further_copies = further.records().any(|record| record.counts(clock_ms()));
-            let keys = HoldersKeys { verdicts, gone_on, counts_further_copies, recoverable };
-            Ok(Reply::Holders(list).with_keys(&keys))
+                verdicts,
+                gone_on: Vec::from_iter(crate::common::holders::gone_on_from(node, album)),
+                counts_further_copies: further.records().any(|record| record.counts(clock_ms())),
+                recoverable,
+            })
         };
         node.read_snapshot(read).await?
     }
@@ -233,21 +226,10 @@ impl Command for Holders {
 
 impl Show for HolderList {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.render(&HoldersKeys::default(), paint, columns)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint, columns))
-    }
-}
-
-impl HolderList {
-    fn render(&self, keys: &HoldersKeys, paint: Paint, columns: Option<usize>) -> Page {
         // The reply is about one album.
-        let gone_on = keys.gone_on.first();
+        let gone_on = self.gone_on.first();
         let row = |(position, image): (usize, &ImageHolders)| {
-            // An older node sends no verdicts.
-            let verdict = keys.verdicts.get(position);
+            let verdict = self.verdicts.get(position);
             let is_in_old_album = verdict.is_some_and(|verdict| verdict.in_old_album);
             let is_safe_elsewhere = verdict.is_some_and(|verdict| verdict.safe_in_other_album);
             let further_copy = verdict.and_then(|verdict| verdict.further_copy).map(|kind| match kind {
@@ -272,7 +254,7 @@ impl HolderList {
                 left(if let Some(gone) = gone_on.filter(|_| !image.lost && places.is_empty()) {
                     gone.advice()
                 } else if image.lost {
-                    Recoverable::remark(&keys.recoverable, &image.hash)
+                    Recoverable::remark(&self.recoverable, &image.hash)
                 } else if places.is_empty() {
                     "nobody is known to have it".to_owned()
                 } else if is_safe_elsewhere {
@@ -289,6 +271,6 @@ impl HolderList {
         let head = (!self.images.is_empty() && columns.is_some())
             .then(|| heads(paint, [left("name"), left("copies"), left("where")]));
         let rows: Vec<_> = head.into_iter().chain(self.images.iter().enumerate().map(row)).collect();
-        Page { out: lay_out_rows("", &rows), notes: notes + &Recoverable::notes(&keys.recoverable), next }
+        Page { out: lay_out_rows("", &rows), notes: notes + &Recoverable::notes(&self.recoverable), next }
     }
 }

@@ -5,7 +5,7 @@ use crdt::ImageView;
 use node::custody::{Custody, HomePlace, Place, not_taken_over};
 
 use crate::common::named::find_device;
-use crate::common::removals::{RemoveUserFlags, find_removals};
+use crate::common::removals::find_removals;
 use crate::common::transfers;
 use crate::prelude::*;
 use crate::selection::all_albums::ALL_ALBUMS;
@@ -24,6 +24,22 @@ pub enum CutOff {
     Device(String),
 }
 
+/// How far a person is with the questions about last copies, which come before somebody is cut off.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum LastCopiesConsent {
+    /// They have not been asked yet.
+    Ask,
+    /// They want what is within reach fetched first.
+    Fetch,
+    /// They have seen the list, and want nothing fetched.
+    DoNotFetch,
+    /// They do without the last copies, or nobody can be asked.
+    #[default]
+    GoOn,
+}
+
+/// Lists the last copies. The gallery sends it, and asks in its own words.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LastCopies {
     pub of: CutOff,
@@ -165,16 +181,17 @@ impl CutOff {
 }
 
 impl Command for LastCopies {
+    const NAME: &str = "last-copies";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    takes_flags!();
+    type Reply = LastCopyList;
 
     fn access(&self) -> Access {
         if matches!(self.of, CutOff::Member { .. }) { Access::Paired } else { Self::ACCESS }
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { of, fetch } = self;
         let album = match of.clone() {
             CutOff::Member { album, .. } if album.as_deref() != Some(ALL_ALBUMS) => {
@@ -189,22 +206,49 @@ impl Command for LastCopies {
             let (_, files) = node.read_snapshot(list.clone()).await??;
             pin_and_download(node, files, progress_sender).await?;
         }
-        Ok(Reply::LastCopies(LastCopyList { unread_vaults, ..node.read_snapshot(list).await??.0 }))
+        Ok(LastCopyList { unread_vaults, ..node.read_snapshot(list).await??.0 })
     }
 }
 
-impl TakesFlags for LastCopies {
-    type Flags = RemoveUserFlags;
-
-    fn typed_flags(line: &ParsedLine) -> Option<RemoveUserFlags> {
-        line.read("remove-user")
+/// Returns `Ok` if nothing is left that only `who` has and all vaults were read, or the person has agreed to do without it.
+/// Errors: the next question. `request_with` makes the request that cuts `who` off, with the answer.
+pub(crate) async fn secure_last_copies(
+    who: CutOff,
+    consent: LastCopiesConsent,
+    request_with: impl Fn(LastCopiesConsent) -> Request,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    if consent == LastCopiesConsent::GoOn {
+        return Ok(());
     }
 
-    fn apply(&mut self, flags: &RemoveUserFlags) {
-        if let (CutOff::Member { album, .. }, true) = (&mut self.of, flags.all_albums) {
-            *album = Some(ALL_ALBUMS.to_owned());
-        }
+    let is_first = consent == LastCopiesConsent::Ask;
+    let listing = LastCopies { of: who, fetch: consent == LastCopiesConsent::Fetch };
+    let list = match Box::pin(listing.run(node, progress_sender)).await {
+        // A device may be known only to the central. The command itself reports a wrong name.
+        Err(failure) if is_first && matches!(failure.code, Code::Usage | Code::NotFound) => return Ok(()),
+        list => list?,
+    };
+
+    if is_first && list.within_reach > 0 {
+        let count = human::count(list.within_reach, "image", "images");
+        let prompt = format!("Fetch and pin {count} ({}) first?", human::bytes(list.bytes));
+        let otherwise = Otherwise::Send(request_with(LastCopiesConsent::DoNotFetch));
+        return Err(Question::about(list, &prompt, request_with(LastCopiesConsent::Fetch), otherwise).into());
     }
+    if list.last_copies.is_empty() && list.unread_vaults.is_empty() {
+        return Ok(());
+    }
+
+    let otherwise = Otherwise::Stop("nobody was shut out".to_owned());
+    let mut question =
+        Question::about(list, "Go on without them?", request_with(LastCopiesConsent::GoOn), otherwise);
+    if consent == LastCopiesConsent::DoNotFetch {
+        // The list is still on the screen.
+        question.text.clear();
+    }
+    Err(question.into())
 }
 
 /// Without a pin they could be freed again, on a proof of the very machine that is about to go.

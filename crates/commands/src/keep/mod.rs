@@ -1,6 +1,5 @@
 //! The commands about what this machine keeps, and who else has it.
 
-mod all_albums;
 pub(crate) mod borrow;
 pub(crate) mod delete_set_aside;
 pub(crate) mod free_space;

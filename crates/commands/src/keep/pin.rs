@@ -20,10 +20,10 @@ pub struct Arguments {
     pub select: SelectFlags,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/pin sunset.jpg")?;
         Ok(DoorTask::Ask(Pin { album: context.album(), which, pinned: true }.into()))
@@ -48,12 +48,15 @@ pub struct PinnedImages {
 }
 
 impl Command for Pin {
+    const NAME: &str = "pin";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     completes_names_in!(which.names);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = PinnedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let pinned = self.pinned;
         let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
@@ -74,7 +77,7 @@ impl Command for Pin {
             false => policy.pinned.retain(|blob| !sizes.contains_key(blob)),
         };
         node::keep::change_policy(node, change).await?;
-        Ok(Reply::Pinned(reply))
+        Ok(reply)
     }
 }
 

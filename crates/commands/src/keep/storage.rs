@@ -6,7 +6,7 @@ use node::keep;
 use super::delete_set_aside::SetAsideFolder;
 use crate::common::persons_report::PersonsReport;
 use crate::prelude::*;
-use crate::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag, Meant};
+use crate::selection::all_albums::{ALL_ALBUMS, Meant};
 
 /// The smallest limit. The database alone takes some megabytes.
 const LIMIT_MIN: f64 = 20e6;
@@ -25,7 +25,6 @@ const MEMBERS_SHOWN: usize = 6;
 /// With "copies 2", an original is freed only if two other computers have it. "trust NAME" lets a vault of this album count
 /// as one of those copies, and "distrust NAME" reverts that.
 #[derive(Debug, Args)]
-#[command(arg = AllAlbumsFlag::argument("Keep or trust in all albums, later ones too"))]
 #[command(after_help = "Example:
   calotype storage --json
   calotype storage limit 20GB
@@ -39,6 +38,9 @@ pub struct Arguments {
     /// For limit, a size or none; for keep, all or previews; for copies, a number; otherwise the name of a vault
     #[arg(value_name = "VALUE", allow_negative_numbers = true)]
     pub value: Vec<String>,
+    /// Keep or trust in all albums, later ones too
+    #[arg(long)]
+    pub all_albums: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -55,10 +57,11 @@ pub enum StorageSetting {
     Distrust,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
         let value = self.value.join(" ");
         let refuse = |why: &str, hint| Failure::new(Code::Usage, format!("{value:?} {why}"), hint);
         let set = match (self.setting, value.to_lowercase().as_str()) {
@@ -66,8 +69,7 @@ impl Arguments {
             (Some(setting @ (StorageSetting::Trust | StorageSetting::Distrust)), _) => {
                 let trusted = setting == StorageSetting::Trust;
                 return Ok(DoorTask::Ask(
-                    crate::vaults::trust_vault::TrustVault { album: context.album(), name: value, trusted }
-                        .into(),
+                    crate::vaults::trust_vault::TrustVault { album, name: value, trusted }.into(),
                 ));
             }
             (Some(StorageSetting::Limit), text) => Some(StorageChange::Limit(
@@ -81,7 +83,7 @@ impl Arguments {
                 _ => return Err(refuse("is no number of copies", "write a whole number from 1 to 9")),
             },
         };
-        Ok(DoorTask::Ask(Storage { album: context.album(), set }.into()))
+        Ok(DoorTask::Ask(Storage { album, set }.into()))
     }
 }
 
@@ -142,7 +144,7 @@ pub enum Kept {
 }
 
 /// All sizes are bytes on this machine.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct StorageUse {
     /// All together. A file that several albums have counts once.
     pub bytes: u64,
@@ -156,8 +158,19 @@ pub struct StorageUse {
     /// The largest first.
     pub albums: Vec<AlbumUse>,
     /// Originals of albums that were quit, of which no member proved a copy.
-    #[serde(default)]
     pub set_aside: Vec<SetAsideFolder>,
+    /// In the first home of a household: the other homes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) household: Vec<PersonsReport>,
+    /// The files that are set aside for other members.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) kept_for: Vec<node::purge::keepers::KeptFor>,
+    /// How many stored files no album lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unlisted_files: Option<u64>,
+    /// For the folders of files that are set aside: the album that they come from, if it is on this computer.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) set_aside_from: BTreeMap<String, String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -198,31 +211,13 @@ impl StorageUse {
     }
 }
 
-/// The added keys of `storage`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct StorageKeys {
-    /// In the first home of a household: the other homes.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    household: Vec<PersonsReport>,
-    /// The files that are set aside for other members.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    kept_for: Vec<node::purge::keepers::KeptFor>,
-    /// How many stored files no album lists.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    unlisted_files: Option<u64>,
-    /// For the folders of files that are set aside: the album that they come from, if it is on this computer.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    set_aside_from: BTreeMap<String, String>,
-}
-
-impl ReplyKeys for StorageKeys {}
-
 impl Command for Storage {
+    const NAME: &str = "storage";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
-    takes_flags!();
+
+    type Reply = StorageUse;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }
@@ -232,20 +227,20 @@ impl Command for Storage {
         self.set.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let reply = self.run_for_this_home(node).await?;
         let household = super::household_room::measure(node).await?;
         let kept_for = node::purge::keepers::kept_for_others(node).await?;
         let unlisted_files = Some(node::unlisted::count(node).await?).filter(|count| *count > 0);
         let set_aside_from = SetAsideFolder::albums_of(node, &SetAsideFolder::all(node).await).await?;
 
-        Ok(reply.with_keys(&StorageKeys { household, kept_for, unlisted_files, set_aside_from }))
+        Ok(StorageUse { household, kept_for, unlisted_files, set_aside_from, ..reply })
     }
 }
 
 impl Storage {
     /// Without the other homes of the household, which a page neither waits for nor shows to a phone.
-    pub(crate) async fn run_for_this_home(self, node: &Handle) -> Result<Reply> {
+    pub(crate) async fn run_for_this_home(self, node: &Handle) -> Result<StorageUse> {
         match self.set {
             None => {}
             Some(StorageChange::Limit(bytes)) => {
@@ -291,7 +286,16 @@ impl Storage {
             albums.sort_by(|a, b| (b.bytes, &a.album).cmp(&(a.bytes, &b.album)));
             let keep::Limits { bytes: limit, copies } = keep::limits(node);
             let other_bytes = other_bytes.saturating_sub(set_aside.iter().map(|folder| folder.bytes).sum());
-            Reply::Storage(StorageUse { bytes, limit, copies, other_bytes, disk_room, albums, set_aside })
+            StorageUse {
+                bytes,
+                limit,
+                copies,
+                other_bytes,
+                disk_room,
+                albums,
+                set_aside,
+                ..StorageUse::default()
+            }
         };
         node.read_snapshot(read).await
     }
@@ -352,16 +356,6 @@ pub(crate) fn unlisted_text(count: u64) -> String {
 
 impl Show for StorageUse {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&StorageKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
-    }
-}
-
-impl StorageUse {
-    fn render(&self, keys: &StorageKeys, paint: Paint) -> Page {
         let row = |name: String, bytes: u64, remark: String| {
             vec![left(name), right(human::bytes(bytes)), left(remark).paint(|t| paint.dim(t))]
         };
@@ -398,26 +392,26 @@ impl StorageUse {
         let limit =
             self.limit.map_or("no limit".to_owned(), |limit| format!("limit {}", human::bytes(limit)));
         let remark = format!("{limit}; the disk has space for {} more", human::bytes(self.disk_room));
-        let label = if keys.household.is_empty() { "all" } else { "this home" };
+        let label = if self.household.is_empty() { "all" } else { "this home" };
         rows.push(row(label.to_owned(), self.bytes, remark));
 
         let mut together = self.bytes;
-        for person in &keys.household {
+        for person in &self.household {
             let bytes = person.bytes.unwrap_or(0);
             let remark =
                 shorten(person.error.as_deref().unwrap_or("besides the files above"), REASON_COLUMNS);
             rows.push(row(format!("home of {}", shorten(&person.name, USER_NAME_COLUMNS)), bytes, remark));
             together = together.saturating_add(bytes);
         }
-        if !keys.household.is_empty() {
+        if !self.household.is_empty() {
             let remark = "a limit is for one home; a file takes disk space while any home keeps it";
             rows.push(row("all".to_owned(), together, remark.to_owned()));
         }
 
         let advice =
-            |folder: &SetAsideFolder| folder.advice(&keys.kept_for, keys.set_aside_from.get(&folder.name));
+            |folder: &SetAsideFolder| folder.advice(&self.kept_for, self.set_aside_from.get(&folder.name));
         let mut notes: String = self.set_aside.iter().map(advice).collect();
-        if let Some(count) = keys.unlisted_files {
+        if let Some(count) = self.unlisted_files {
             notes += &format!("{}\n", unlisted_text(count));
         }
         if self.copies > 1 {

@@ -20,10 +20,10 @@ pub struct Unpin {
     pub select: SelectFlags,
 }
 
-impl Unpin {
+impl Typed for Unpin {
     arguments_are!([Many(Image)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/unpin sunset.jpg")?;
         Ok(DoorTask::Ask(Pin { album: context.album(), which, pinned: false }.into()))

@@ -3,7 +3,7 @@
 use crdt::note::Field;
 use node::stacks::Reach;
 
-use super::writing::{checked_words, images_and_text, write_notes};
+use super::writing::{NotedImages, checked_words, images_and_text, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
@@ -34,15 +34,20 @@ pub struct Caption {
     pub stacks: NoStacksFlag,
 }
 
-impl Caption {
+impl Typed for Caption {
     arguments_are!([One(Image), One(Text)]);
+    asks_in_album!();
 }
 
 impl Command for Caption {
+    const NAME: &str = "caption";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
+    changes_album!();
+
+    type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         if self.clear {
@@ -52,7 +57,7 @@ impl Command for Caption {
         }
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, words, clear, select, stacks } = self;
         write_notes(node, album, Field::Caption, move |node, album, plan| {
             let stacked = stacks.apply(SelectFlags::default());

@@ -2,7 +2,7 @@
 
 use crdt::note::Field;
 
-use super::writing::{checked_words, images_and_text, write_notes};
+use super::writing::{NotedImages, checked_words, images_and_text, write_notes};
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 
@@ -25,21 +25,26 @@ pub struct Comment {
     pub select: SelectFlags,
 }
 
-impl Comment {
+impl Typed for Comment {
     arguments_are!([One(Image), One(Text)]);
+    asks_in_album!();
 }
 
 impl Command for Comment {
+    const NAME: &str = "comment";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
+    changes_album!();
+
+    type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         Some(TypedNames::before_text(&self.album, &mut self.words))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, words, select } = self;
         write_notes(node, album, Field::Comment, move |node, album, plan| {
             let example = "/comment sunset.jpg What a sky";

@@ -40,9 +40,12 @@ pub struct CommentList {
 }
 
 impl Command for Comments {
+    const NAME: &str = "comments";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFacts);
+
+    type Reply = CommentList;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         if self.remove.is_some() {
@@ -63,7 +66,7 @@ impl Command for Comments {
         self.album.as_deref()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             Ok::<_, Failure>((album.id(), image_named(album, &self.name)?, self))
@@ -71,13 +74,16 @@ impl Command for Comments {
         let (album, view, this) = node.read_snapshot(find).await??;
         let (list, edit) = node.with(move |node| this.list_and_remove(node, album, view)).await??;
         let id = stored_command(edit).await?.map(|command| command.hex());
-        Ok(Reply::Comments(CommentList { id, ..list }))
+        Ok(CommentList { id, ..list })
     }
 }
 
-impl Comments {
+impl Typed for Comments {
     arguments_are!([One(Image)]);
+    asks_in_album!();
+}
 
+impl Comments {
     fn list_and_remove(
         self,
         node: &mut Node,

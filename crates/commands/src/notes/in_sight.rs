@@ -1,5 +1,5 @@
 //! The turns and dates of photos as the user saw them when they asked for a correction. An album may have others, and the
-//! correction has to start from these all the same (`dates/correction.rs`).
+//! correction has to start from these all the same.
 
 use node::stacks::Stacks;
 
@@ -7,7 +7,7 @@ use crate::prelude::*;
 
 /// By the hashes of the photos. A photo that is not listed is corrected from what its album has.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct InSight(BTreeMap<String, SeenPhoto>);
+pub struct InSight(BTreeMap<String, SeenPhoto>);
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

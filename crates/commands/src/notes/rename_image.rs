@@ -5,7 +5,7 @@ use crdt::{Found, ImageView};
 use node::import::IMAGE_ENDINGS;
 use node::stacks::Reach;
 
-use super::writing::write_notes;
+use super::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
@@ -34,10 +34,10 @@ pub struct Arguments {
     pub stacks: NoStacksFlag,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image), One(NewName)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let new_name = self.words.pop().unwrap_or_default();
         if self.words.is_empty() && !self.select.narrows() {
             let hint = "the new name comes last: /renameImage IMG_0042.jpg sunset";
@@ -56,17 +56,21 @@ pub struct RenameImage {
 }
 
 impl Command for RenameImage {
+    const NAME: &str = "rename-image";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     needs_one_album!(Edits);
     completes_names_in!(which.names);
+    changes_album!();
+
+    type Reply = NotedImages;
 
     fn typed_file(&self) -> Option<TypedFile> {
         TypedFile::entry(&self.album, Some(&self.new_name))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, which, new_name } = self;
         let typed = check::image_name(&new_name)?;
         write_notes(node, album, Field::Name, move |node, album, plan| {

@@ -5,7 +5,7 @@ use crdt::note::{self, Field};
 use node::find::places::places_at;
 use node::stacks::Reach;
 
-use super::writing::write_notes;
+use super::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
@@ -44,18 +44,23 @@ pub struct SetPlace {
     pub stacks: NoStacksFlag,
 }
 
-impl SetPlace {
+impl Typed for SetPlace {
     arguments_are!([Many(Image)]);
+    asks_in_album!();
 }
 
 impl Command for SetPlace {
+    const NAME: &str = "set-place";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
     completes_names_in!(names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
         let which = which.refuse_if_empty("/setPlace scan.jpg --to Rome")?;
         let (place, names) = match (self.to, self.clear) {

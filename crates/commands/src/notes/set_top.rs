@@ -3,12 +3,12 @@
 use crdt::note::{Field, Note};
 use node::stacks::{self, Stacks};
 
-use super::writing::write_notes;
+use super::writing::{NotedImages, write_notes};
 use crate::entrances::announcements::HideWarning;
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
-use crate::selection::select::{RatingFlag, SelectFlags};
+use crate::selection::select::SelectFlags;
 
 /// Show a version in place of its original, or the original again
 ///
@@ -33,46 +33,8 @@ pub struct SetTop {
     pub select: SelectFlags,
 }
 
-impl TakesFlags for SetTop {
-    type Flags = RatingFlag;
-
-    /// `--rating` chooses by the ids of entries, as the gallery does for the picture that somebody has clicked on. Only a click
-    /// may undo a crop, so the rating is made a selection among all names.
-    fn apply(&mut self, flags: &RatingFlag) {
-        if flags.rating.is_some() && self.names.is_empty() {
-            self.names.push("*".to_owned());
-        }
-    }
-}
-
-/// The added keys of `set-top`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct SetTopKeys {
-    /// The photos that keep their edit, since the selected picture may show what that leaves out.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    kept_edits: Vec<String>,
-    #[serde(flatten)]
-    hide: HideWarning,
-}
-
-impl ReplyKeys for SetTopKeys {}
-
-impl SetTopKeys {
-    pub(super) fn notes(&self) -> String {
-        let mut notes = String::new();
-
-        if !self.kept_edits.is_empty() {
-            let photos = human::list_names(&self.kept_edits, 20);
-            notes += &format!("skipped, since that would show what their edits leave out: {photos}\n");
-            notes += "/filter NAME RECIPE --show adds steps to an edit; /setTop NAME replaces it\n";
-        }
-        notes.extend(self.hide.warnings().iter().map(|warning| format!("{warning}\n")));
-        notes
-    }
-}
-
 impl Command for SetTop {
+    const NAME: &str = "set-top";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
         let album = node.album(request.album.as_deref())?;
@@ -82,17 +44,17 @@ impl Command for SetTop {
         let pictures = request.picked_pictures(node, album)?.into_iter();
         Ok(pictures.filter_map(|file| edits.uncovered_by_file(&stacks, file)).collect())
     });
-    const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(select);
     completes_names_in!(names);
-    takes_flags!();
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/setTop dusk.jpg")?;
-        let (keys_sender, keys) = tokio::sync::oneshot::channel();
 
-        let reply = write_notes(node, self.album, Field::Top, move |node, album, plan| {
+        write_notes(node, self.album, Field::Top, move |node, album, plan| {
             let stacks = stacks::current(node, album);
             let edits = Edits::of(album);
             let picked = picked_files(album, &which);
@@ -138,19 +100,19 @@ impl Command for SetTop {
             let with_box = chosen.iter().filter(|(top, (file, _))| file != *top && edits.hides(*file));
             let covered: Vec<_> = with_box.filter_map(|(_, (file, _))| edits.lineage(*file)).collect();
 
-            let _ = keys_sender.send(SetTopKeys { kept_edits, hide: HideWarning::of(node, album, &covered) });
+            plan.tell_of_cuts(kept_edits, HideWarning::of(node, album, &covered));
             Ok(())
         })
-        .await?;
-
-        let keys = keys.await.unwrap_or_default();
-        Ok(reply.with_keys(&keys))
+        .await
     }
 }
 
-impl SetTop {
+impl Typed for SetTop {
     arguments_are!([Many(Image)]);
+    asks_in_album!();
+}
 
+impl SetTop {
     /// The pictures that will be shown even if they undo a cut.
     pub(crate) fn picked_pictures(&self, node: &Snapshot, album: &Album) -> Result<BTreeSet<BlobHash>> {
         let which = ImageChoice { names: self.names.clone(), select: self.select.clone() };
@@ -168,8 +130,11 @@ impl SetTop {
 
 /// The files that the user has named, or clicked on. Only these may undo a crop.
 fn picked_files(album: &Album, which: &ImageChoice) -> BTreeSet<BlobHash> {
+    // `--rating` chooses by the ids of entries too, but nobody has clicked on those.
     match &which.select.ids {
-        Some(ids) if which.names.is_empty() => ids.iter().map(|(file, _)| *file).collect(),
+        Some(ids) if which.names.is_empty() && which.select.rating.is_none() => {
+            ids.iter().map(|(file, _)| *file).collect()
+        }
         _ => which.names.iter().filter_map(|name| Some(image_named(album, name).ok()?.image.hash)).collect(),
     }
 }

@@ -3,7 +3,7 @@
 use crdt::note::{Field, YES, is_same_tag};
 use node::stacks::Reach;
 
-use super::writing::write_notes;
+use super::writing::{NotedImages, write_notes};
 use crate::arguments::note_texts::checked_tag;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -32,18 +32,23 @@ pub struct Tag {
     pub stacks: NoStacksFlag,
 }
 
-impl Tag {
+impl Typed for Tag {
     arguments_are!([One(NewTag), Many(Image)]);
+    asks_in_album!();
 }
 
 impl Command for Tag {
+    const NAME: &str = "tag";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
     completes_names_in!(names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let typed = checked_tag(&self.word)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
             .refuse_if_empty("/tag beach sunset.jpg")?;

@@ -27,16 +27,23 @@ pub struct TagCount {
     pub images: u64,
 }
 
+impl Typed for Tags {
+    asks_in_album!();
+}
+
 impl Command for Tags {
+    const NAME: &str = "tags";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = TagList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read_tags = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
-            Ok(Reply::Tags(TagList { album: album.name().to_owned(), tags: count_tags(album) }))
+            Ok(TagList { album: album.name().to_owned(), tags: count_tags(album) })
         };
         node.read_snapshot(read_tags).await?
     }

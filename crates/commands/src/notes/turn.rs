@@ -5,7 +5,7 @@ use node::find::photo::turn_with_photo;
 use node::stacks::Reach;
 
 use super::in_sight::InSight;
-use super::writing::write_notes;
+use super::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
@@ -33,10 +33,10 @@ pub struct Arguments {
     pub stacks: NoStacksFlag,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image), One(Degrees)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let typed = self.words.pop().unwrap_or_default();
         let Some(quarters) = quarter_turns(&typed) else {
             let message = format!("{typed:?} is not a turn: give 90, 180, 270, -90, left or right");
@@ -46,7 +46,9 @@ impl Arguments {
         };
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) }
             .refuse_if_empty("/turn sunset.jpg 90")?;
-        Ok(DoorTask::Ask(Turn { album: context.album(), which, quarters }.into()))
+        Ok(DoorTask::Ask(
+            Turn { album: context.album(), which, quarters, in_sight: InSight::default() }.into(),
+        ))
     }
 }
 
@@ -67,23 +69,23 @@ pub struct Turn {
     pub which: ImageChoice,
     /// Quarter turns, clockwise.
     pub quarters: u8,
+    /// The gallery sends this for photos whose albums disagree. Each of these albums then has what the user meant.
+    pub in_sight: InSight,
 }
 
 impl Command for Turn {
+    const NAME: &str = "turn";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     needs_one_album!(Edits);
     completes_names_in!(which.names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_from(InSight::default(), node).await
-    }
-}
+    type Reply = NotedImages;
 
-impl Turn {
-    pub(crate) async fn run_from(self, in_sight: InSight, node: &Handle) -> Result<Reply> {
-        let Self { album, which, quarters } = self;
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let Self { album, which, quarters, in_sight } = self;
         let turned = move |start: u16| {
             let degrees = (start + u16::from(quarters) * 90) % 360;
             (degrees > 0).then(|| degrees.to_string())

@@ -4,11 +4,10 @@
 use crdt::ImageView;
 use crdt::note::{self, Field, Note};
 
-use super::set_top::SetTopKeys;
 use crate::arguments::note_texts::refusal;
 use crate::changes::notes::{NamedNote, Notes};
 use crate::common::apart;
-use crate::entrances::announcements::{Publication, replaced_edit_line};
+use crate::entrances::announcements::{HideWarning, Publication, replaced_edit_line};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
@@ -34,6 +33,11 @@ pub struct NotedImages {
     /// The links that showed an edit, and now show what has replaced it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replacement_seen_by: Vec<Publication>,
+    /// For `set-top`: the photos that keep their edit, since the selected picture may show what that leaves out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept_edits: Vec<String>,
+    #[serde(flatten)]
+    pub hide: HideWarning,
 }
 
 /// The notes that a command is about to write.
@@ -132,6 +136,11 @@ impl Plan {
         self.reply.places = places;
     }
 
+    pub(super) fn tell_of_cuts(&mut self, kept_edits: Vec<String>, hide: HideWarning) {
+        self.reply.kept_edits = kept_edits;
+        self.reply.hide = hide;
+    }
+
     pub(crate) fn leave_undated(&mut self, view: &ImageView) {
         self.reply.undated.push(view.name.clone());
     }
@@ -143,7 +152,7 @@ pub(crate) async fn write_notes(
     album_label: Option<String>,
     field: Field,
     make_plan: impl FnOnce(&Snapshot, &Album, &mut Plan) -> Result<()> + Send + 'static,
-) -> Result<Reply> {
+) -> Result<NotedImages> {
     let plan_notes = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(
@@ -151,16 +160,17 @@ pub(crate) async fn write_notes(
             album,
             if field == Field::Comment { Role::Viewer } else { Role::Contributor },
         )?;
-        let (id, changed, unchanged, undated, places, replacement_seen_by) = Default::default();
         let reply = NotedImages {
             album: album.name().to_owned(),
             field,
-            id,
-            changed,
-            unchanged,
-            undated,
-            places,
-            replacement_seen_by,
+            id: None,
+            changed: Vec::new(),
+            unchanged: Vec::new(),
+            undated: Vec::new(),
+            places: Vec::new(),
+            replacement_seen_by: Vec::new(),
+            kept_edits: Vec::new(),
+            hide: HideWarning::default(),
         };
         let others_can_edit = apart::others_can_edit(node, album);
         let mut plan =
@@ -177,7 +187,7 @@ pub(crate) async fn write_notes(
     };
     let (reply, edit) = plan_edit(node, Origin::Person, plan_notes).await?;
     let id = edit.write(node).await?.map(|command| command.hex());
-    Ok(Reply::Noted(NotedImages { id, ..reply }))
+    Ok(NotedImages { id, ..reply })
 }
 
 /// Tells the images from the text in `NAME TEXT…`. A shell makes many names of `*.jpg`, so if all words but the last are names of
@@ -217,6 +227,20 @@ impl Show for NotedImages {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = self.changes_page();
+
+        if !self.kept_edits.is_empty() {
+            let photos = human::list_names(&self.kept_edits, 20);
+            page.notes += &format!("skipped, since that would show what their edits leave out: {photos}\n");
+            page.notes += "/filter NAME RECIPE --show adds steps to an edit; /setTop NAME replaces it\n";
+        }
+        page.notes.extend(self.hide.warnings().iter().map(|warning| format!("{warning}\n")));
+        page
+    }
+}
+
+impl NotedImages {
+    fn changes_page(&self) -> Page {
         let list = |names: &[String], why: &str| match names {
             [] => String::new(),
             names => format!("{why}: {}\n", human::list_names(names, 5)),
@@ -257,13 +281,5 @@ impl Show for NotedImages {
             notes,
             next: Some("/undo takes it back".to_owned()),
         }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: SetTopKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes += &keys.notes();
-        Ok(page)
     }
 }

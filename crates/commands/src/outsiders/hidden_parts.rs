@@ -7,7 +7,7 @@ use node::find::photo::Photo;
 use node::stacks;
 
 use super::cuts::{Edits, Lineage, has_hide};
-use super::uncovering::UncoveredKeys;
+use super::uncovering::uncovered_lines;
 use super::{Grant, OutgoingPhoto, Outside};
 use crate::prelude::*;
 use crate::selection::all_albums::library_with;
@@ -162,7 +162,7 @@ pub(crate) fn albums_without_boxes(node: &Snapshot, album: &Album, pictures: &[L
 impl UncoveredPhoto {
     /// Refuses to make a new photo of this one. No album would know later that it shows the hidden part.
     pub(crate) fn refusal(self) -> Failure {
-        let message = UncoveredKeys { uncovered: vec![self] }.lines("would show");
+        let message = uncovered_lines(&[self], "would show");
         Failure::new(Code::Usage, message.trim_end(), "hide that part in this album too, and try again")
     }
 }

@@ -7,55 +7,49 @@ use crdt::ImageView;
 use crdt::fact::Image;
 use node::stacks::Stacks;
 
+use super::Grant;
 use super::cuts::{Edits, Lineage};
+use super::hidden_parts::uncovered_by_sharing;
 use super::places::Places;
 use crate::prelude::*;
+use crate::reveals::Revealed;
+use crate::selection::select::SelectFlags;
 
 /// Most photos that a question or a warning names.
 const NAMED_MAX: usize = 5;
 
-/// The added key of each command that can uncover something.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct UncoveredKeys {
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub uncovered: Vec<UncoveredPhoto>,
+/// One line for each photo. `verb` is "shows" or "would show".
+pub fn uncovered_lines(photos: &[UncoveredPhoto], verb: &str) -> String {
+    let mut lines = String::new();
+
+    for UncoveredPhoto { photo, edit, hides, album } in photos.iter().take(NAMED_MAX) {
+        let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
+        let photo = shorten(photo, IMAGE_NAME_COLUMNS);
+        let cut = if *hides { "hides in" } else { "leaves out of" };
+        let place =
+            album.as_deref().map(|album| format!(", in the album {}", clean(album))).unwrap_or_default();
+        lines += &format!("this {verb} what {edit} {cut} {photo}{place}\n");
+    }
+
+    if photos.len() > NAMED_MAX {
+        let others = human::count((photos.len() - NAMED_MAX) as u64, "more photo", "more photos");
+        lines += &format!("the same goes for {others}\n");
+    }
+    lines
 }
 
-impl ReplyKeys for UncoveredKeys {}
-
-impl UncoveredKeys {
-    /// Says what a command has uncovered, also if it has failed halfway. The reply inside a failure has no added keys.
-    pub fn add_to(&self, result: Result<Reply>) -> Result<Reply> {
-        match result {
-            Ok(reply) => Ok(reply.with_keys(self)),
-            Err(mut failure) if failure.code == Code::Partial => {
-                failure.hint.extend(self.lines("may show").lines().map(|line| format!("; {line}")));
-                Err(failure)
-            }
-            Err(failure) => Err(failure),
+/// The photos of which a request would show more than is seen now. What is wrong with the request is for the request itself to say,
+/// so here that counts as uncovering nothing.
+pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<UncoveredPhoto> {
+    let found = match request.revealed() {
+        Revealed::CutParts(find_photos) | Revealed::Link(_, find_photos) => find_photos(node),
+        Revealed::Album(SharedAlbum::Named(album)) => {
+            uncovered_by_sharing(node, album.as_deref(), &SelectFlags::default(), Grant::default())
         }
-    }
-
-    /// One line for each photo. `verb` is "shows" or "would show".
-    pub fn lines(&self, verb: &str) -> String {
-        let mut lines = String::new();
-
-        for UncoveredPhoto { photo, edit, hides, album } in self.uncovered.iter().take(NAMED_MAX) {
-            let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
-            let photo = shorten(photo, IMAGE_NAME_COLUMNS);
-            let cut = if *hides { "hides in" } else { "leaves out of" };
-            let place =
-                album.as_deref().map(|album| format!(", in the album {}", clean(album))).unwrap_or_default();
-            lines += &format!("this {verb} what {edit} {cut} {photo}{place}\n");
-        }
-
-        if self.uncovered.len() > NAMED_MAX {
-            let others = human::count((self.uncovered.len() - NAMED_MAX) as u64, "more photo", "more photos");
-            lines += &format!("the same goes for {others}\n");
-        }
-        lines
-    }
+        // The change of a link finds out by itself which photos it adds.
+        Revealed::Album(SharedAlbum::OfLink(_)) | Revealed::Nothing => Ok(Vec::new()),
+    };
+    found.unwrap_or_default()
 }
 
 impl Edits<'_> {

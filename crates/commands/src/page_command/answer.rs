@@ -1,39 +1,61 @@
-//! The reply of a command as a page gets it: as `--json` prints it, with the ids for an undo, and the history in words.
+//! The reply of a command as a page gets it: the keys that its browser may know, the ids for an undo, and the history in words.
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
-use crate::api::{Effect, LogEntry, PageImage, Reply};
-use crate::changes::effects::{effects_text, inherited_text};
-use crate::history::log::LogKeys;
-use crate::printing::json_line::to_line;
+use super::keys::{Detail, keys_for_browser};
+use crate::changes::effects::{Effect, LogEntry, effects_text, inherited_text};
+use crate::history::log::History;
+use crate::prelude::*;
+use crate::selection::page_image::PageImage;
 
 /// Most images that an entry of the history shows.
 const PICTURES_MAX: usize = 6;
 
-/// One line of JSON.
-pub fn page_answer(reply: &Reply) -> String {
-    let Ok(Value::Object(mut answer)) = serde_json::from_str(&reply.json()) else {
-        return reply.json();
-    };
-    let command = reply.as_show().undo_id();
-    answer.entry("commands").or_insert(json!(Vec::from_iter(command)));
+/// The JSON object for the page. The gallery's server passes it on as it is.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct PageAnswer(pub Map<String, Value>);
 
-    let keys: LogKeys = reply.keys().unwrap_or_default();
-    let reply = if let Reply::Extended(extended) = reply { &*extended.reply } else { reply };
-    if let (Reply::Log(history), Some(Value::Array(entries))) = (reply, answer.get_mut("entries")) {
-        for (entry, shown) in history.entries.iter().zip(entries) {
-            shown["text"] = json!(entry_text(entry));
-            shown["pictures"] = json!(pictures(entry));
+impl PageAnswer {
+    pub(super) fn of(reply: &Reply, detail: Detail) -> Result<Self> {
+        let mut answer = keys_for_browser(reply, detail)?;
+        let command = reply.as_show().undo_id();
+        answer.entry("commands").or_insert(json!(Vec::from_iter(command)));
 
-            // From the effects, the page would make a sentence that credits the carrier with them.
-            if keys.inherited.contains(&entry.id) {
-                shown["text"] = json!(inherited_text(&entry.did));
-                shown["did"] = json!([]);
+        if let (Some(history), Some(Value::Array(entries))) =
+            (reply.get::<History>(), answer.get_mut("entries"))
+        {
+            for (entry, shown) in history.entries.iter().zip(entries) {
+                shown["text"] = json!(entry_text(entry));
+                shown["pictures"] = json!(pictures(entry));
+
+                // From the effects, the page would make a sentence that credits the carrier with them.
+                if history.inherited.contains(&entry.id) {
+                    shown["text"] = json!(inherited_text(&entry.did));
+                    shown["did"] = json!([]);
+                }
             }
         }
+        Ok(PageAnswer(answer))
     }
-    answer.remove("schema");
-    to_line(&answer)
+
+    /// The failure, with only what the page gets of the part that was done. A question for a terminal is dropped.
+    pub(super) fn within(mut failure: Failure, detail: Detail) -> Failure {
+        let done = failure.any_reply().and_then(|reply| keys_for_browser(reply, detail).ok());
+        failure.reply = None;
+        failure.question = None;
+
+        match done {
+            Some(keys) => failure.with_reply(PageAnswer(keys)),
+            None => failure,
+        }
+    }
+}
+
+impl Show for PageAnswer {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        crate::printing::json_line::to_line(self).into()
+    }
 }
 
 fn entry_text(entry: &LogEntry) -> String {

@@ -6,12 +6,17 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::api::{AnswerWish, Destination, ImageChoice, PageImage, PageUploads, Register, SelectFlags};
+use super::PageUploads;
+use crate::account::register::Register;
 use crate::outsiders::chosen::ChosenPhotos;
 use crate::prelude::*;
 use crate::published::answering::sending_test::SendingTest;
-use crate::selection::image_choice::view_of_removed;
-use crate::web::gallery_acts::entries_with_hashes;
+use crate::published::publish::AnswerWish;
+use crate::published::web_space::Destination;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::page_image::PageImage;
+use crate::selection::select::SelectFlags;
+use crate::web::page_entries::{entries_with_hashes, removed_entries};
 
 /// Most lines or entries of a list that a page gets at once.
 const LISTED_MAX: usize = 10_000;
@@ -233,7 +238,7 @@ impl<'a> Input<'a> {
     /// server from now on.
     pub fn invitation(&mut self) -> Result<(String, Option<String>)> {
         let (code, vault): (String, String) = (self.get("code")?, self.get("vault")?);
-        if crate::has_link(&code) {
+        if vault::Link::is_meant(&code) {
             let address =
                 (!vault.trim().is_empty()).then(|| self.allowed(vault_address(vault.trim(), None, None)?));
             return Ok((code, address.transpose()?.map(|address| address.to_string())));
@@ -322,10 +327,7 @@ impl<'a> Input<'a> {
         let images =
             images.ok_or_else(|| Failure::new(Code::Usage, "no image is chosen", "choose one first"))?;
         let album = self.album_itself()?;
-        let mut removed: BTreeMap<BlobHash, Vec<crdt::ImageView>> = BTreeMap::new();
-        for view in if searches_trash { album.gone() } else { Vec::new() } {
-            removed.entry(view.image.hash).or_default().push(view_of_removed(&view));
-        }
+        let removed = if searches_trash { removed_entries(album) } else { BTreeMap::new() };
         let entries_of = |file: &BlobHash| {
             album
                 .images_of_blob(file)

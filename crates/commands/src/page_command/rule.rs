@@ -1,36 +1,55 @@
-//! What the list of a page's commands says of each: where it works, and how its request is made.
+//! What the list of a page's commands says of each: where it works, and what is done for it.
 
+use super::change::Change;
 use super::input::Input;
-use crate::api::{Request, Result};
-use crate::command::Command;
+use super::uncovering::Uncovering;
+use super::undoing::Undoing;
+use crate::prelude::*;
 
-type MakeRequest = Box<dyn Fn(&mut Input<'_>) -> Result<Request>>;
+/// What the node does for a page's command.
+pub(super) enum Work {
+    /// Carries out a request, and passes its reply on.
+    Request(Request),
+    Change(Box<Change>),
+    Undo(Undoing),
+    /// Tells what another command would uncover.
+    Uncovering(Uncovering),
+}
+
+impl<C: Command> From<C> for Work {
+    fn from(command: C) -> Self {
+        Work::Request(command.into())
+    }
+}
+
+impl Work {
+    /// The least trusted browser that may ask for it.
+    pub fn access(&self) -> Access {
+        match self {
+            Work::Request(request) => request.access(),
+            // Some of their requests are for the terminal, since they take any path or any command. Here they take only images and
+            // uploads, and `Undoing` checks each command.
+            Work::Change(_) | Work::Undo(_) | Work::Uncovering(_) => Access::Visitor,
+        }
+    }
+}
+
+type ReadWork = Box<dyn Fn(&mut Input<'_>) -> Result<Work>>;
 
 /// Only the functions below make one, so a new command has to choose between [`at_home`] and [`anywhere`].
 pub(super) struct Rule {
     works_away: bool,
-    gives_keys: bool,
-    make_request: MakeRequest,
+    read_work: ReadWork,
 }
 
 /// A command that is refused to a browser that comes through the proxy.
-pub(super) fn at_home<C: Command + 'static>(read: fn(&mut Input<'_>) -> Result<C>) -> Rule {
-    Rule {
-        works_away: false,
-        gives_keys: C::GIVES_KEYS_TO_GALLERY,
-        make_request: Box::new(move |page| Ok(read(page)?.into())),
-    }
-}
-
-/// As [`at_home`], for a command that makes either of two requests. The page gets added keys only if both allow it.
-pub(super) fn at_home_either<A: Command, B: Command>(read: fn(&mut Input<'_>) -> Result<Request>) -> Rule {
-    let gives_keys = A::GIVES_KEYS_TO_GALLERY && B::GIVES_KEYS_TO_GALLERY;
-    Rule { works_away: false, gives_keys, make_request: Box::new(read) }
+pub(super) fn at_home<W: Into<Work> + 'static>(read: fn(&mut Input<'_>) -> Result<W>) -> Rule {
+    Rule { works_away: false, read_work: Box::new(move |page| Ok(read(page)?.into())) }
 }
 
 /// A command that only sees, adds or comments, and so also works away from home. If it has a form that changes something else,
 /// that form must need more than `Access::Visitor`, which is all that a browser has there.
-pub(super) fn anywhere<C: Command + 'static>(read: fn(&mut Input<'_>) -> Result<C>) -> Rule {
+pub(super) fn anywhere<W: Into<Work> + 'static>(read: fn(&mut Input<'_>) -> Result<W>) -> Rule {
     Rule { works_away: true, ..at_home(read) }
 }
 
@@ -39,11 +58,7 @@ impl Rule {
         self.works_away
     }
 
-    pub fn gives_keys(&self) -> bool {
-        self.gives_keys
-    }
-
-    pub fn make_request(&self, page: &mut Input<'_>) -> Result<Request> {
-        (self.make_request)(page)
+    pub fn read_work(&self, page: &mut Input<'_>) -> Result<Work> {
+        (self.read_work)(page)
     }
 }

@@ -5,49 +5,25 @@ use std::path::Path;
 
 use node::vaults::VaultStatus;
 
-use crate::common::absent_albums::AbsentAlbum;
-use crate::common::further_copies::{FurtherPlace, FurtherReport};
-use crate::common::safety::SafetyCaution;
+use crate::command::ReplyType;
+use crate::common::further_copies::FurtherPlace;
+use crate::keep::storage::StorageUse;
 use crate::prelude::*;
+use crate::purge::purges::PurgeList;
 use crate::system::health::LibraryHealth;
-use crate::vaults::continued::FormerVault;
-
-/// The added keys that never have a path. A key that is neither here nor in [`PlaceKeys`] is withheld.
-const HARMLESS_KEYS: &[&str] = &[
-    "access", "added_again", "archived_from", "carried_by", "chosen_links", "comments_left",
-    "counts_further_copies", "edit_of", "edited", "favourites", "gone_on", "hint", "inherited", "kept_edits",
-    "later_work", "links_of_others", "nobody_found", "offline", "overruled", "public_links", "purged_edits",
-    "same_file_as", "shows_the_same", "shut_out", "stars_left", "still_shown", "successions", "unchanged",
-    "uncovered", "unlisted_files", "verdicts",
-];
+use crate::vaults::list_vaults::VaultList;
 
 /// It replaces advice, which often has a command with a path.
 const ADVICE: &str = "the details are shown on the computer itself";
 
-/// The added keys that a visitor gets without their paths.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct PlaceKeys {
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    cautions: Vec<SafetyCaution>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    missing_albums: Vec<AbsentAlbum>,
-    #[serde(skip_serializing_if = "FurtherReport::is_empty")]
-    further_copies: FurtherReport,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    former_vaults: Vec<FormerVault>,
-}
-
-impl ReplyKeys for PlaceKeys {}
-
 pub(super) fn withhold_paths(answer: Result<Reply>, home: &Path) -> Result<Reply> {
     let mut failure = match answer {
-        Ok(reply) => return reply_without_paths(reply),
+        Ok(reply) => return Ok(reply_without_paths(reply)),
         Err(failure) => failure,
     };
 
-    if let Some(reply) = Reply::from_failure(&failure) {
-        failure.reply = reply_without_paths(reply)?.for_failure();
+    if let Some(reply) = failure.any_reply().cloned() {
+        failure = reply_without_paths(reply).attached_to(failure);
     }
 
     if let Some(Reason::MissingFolder { .. }) = failure.reason.as_deref() {
@@ -63,42 +39,27 @@ pub(super) fn withhold_paths(answer: Result<Reply>, home: &Path) -> Result<Reply
     Err(failure)
 }
 
-fn reply_without_paths(reply: Reply) -> Result<Reply> {
-    let mut places: PlaceKeys = reply.keys()?;
-    places.remove_paths();
-
-    let mut reply = reply.with_only_keys(HARMLESS_KEYS);
-    let bare = match &mut reply {
-        Reply::Extended(extended) => &mut *extended.reply,
-        bare => bare,
-    };
-    match bare {
-        Reply::Health(health) => remove_from_health(health),
-        Reply::Vaults(list) => list.vaults.iter_mut().for_each(remove_from_vault),
-        Reply::Storage(used) => used.set_aside.iter_mut().for_each(|folder| keep_last_name(&mut folder.path)),
-        _ => {}
-    }
-    Ok(reply.with_keys(&places))
+/// The replies that have a path in one of the keys that a visitor gets (`keys/table.rs`).
+fn reply_without_paths(mut reply: Reply) -> Reply {
+    edit(&mut reply, remove_from_health);
+    edit(&mut reply, |list: &mut VaultList| list.vaults.iter_mut().for_each(remove_from_vault));
+    edit(&mut reply, |used: &mut StorageUse| {
+        used.set_aside.iter_mut().for_each(|folder| keep_last_name(&mut folder.path));
+    });
+    edit(&mut reply, |list: &mut PurgeList| {
+        list.former_vaults.iter_mut().for_each(|vault| keep_last_name(&mut vault.place));
+    });
+    reply
 }
 
-impl PlaceKeys {
-    fn remove_paths(&mut self) {
-        for caution in &mut self.cautions {
-            caution.fix = ADVICE.to_owned();
-        }
-        for absent in &mut self.missing_albums {
-            absent.fix = ADVICE.to_owned();
-        }
-        for vault in &mut self.former_vaults {
-            keep_last_name(&mut vault.place);
-        }
+/// Changes the reply's struct, if it is of this type.
+fn edit<T: ReplyType + Show + Clone>(reply: &mut Reply, change: impl FnOnce(&mut T)) {
+    let Some(mut content) = reply.get::<T>().cloned() else { return };
+    change(&mut content);
 
-        self.further_copies.places.iter_mut().for_each(remove_from_place);
-        for missing in &mut self.further_copies.missing {
-            missing.place.iter_mut().for_each(remove_from_place);
-            missing.fix = ADVICE.to_owned();
-        }
-    }
+    let warnings = reply.warnings.clone();
+    *reply = Reply::new(content);
+    reply.warnings = warnings;
 }
 
 fn remove_from_place(place: &mut FurtherPlace) {
@@ -115,6 +76,20 @@ fn remove_from_health(health: &mut LibraryHealth) {
         keep_last_name(&mut job.name);
         job.error.iter_mut().for_each(remove_from_error);
         job.fix = job.fix.as_ref().map(|_| ADVICE.to_owned());
+    }
+
+    let details = &mut health.details;
+    for caution in &mut details.cautions {
+        caution.fix = ADVICE.to_owned();
+    }
+    for absent in &mut details.missing_albums {
+        absent.fix = ADVICE.to_owned();
+    }
+
+    details.further_copies.places.iter_mut().for_each(remove_from_place);
+    for missing in &mut details.further_copies.missing {
+        missing.place.iter_mut().for_each(remove_from_place);
+        missing.fix = ADVICE.to_owned();
     }
 }
 

@@ -1,6 +1,6 @@
 //! `add-user`: lets somebody who has an account into an album.
 
-use crate::people::membership::{GivenRole, MembershipKeys, RoleChange, change_role_of};
+use crate::people::membership::{GivenRole, Membership, RoleChange, change_role_of};
 use crate::prelude::*;
 
 /// How long to wait for the central, the server that keeps the accounts, to say which account has a name.
@@ -21,30 +21,35 @@ pub struct AddUser {
     pub user: String,
     /// Role of the new member (default: contributor)
     #[arg(long, value_name = "ROLE")]
-    #[serde(default)]
     pub role: Option<GivenRole>,
 }
 
-impl AddUser {
+impl Typed for AddUser {
     arguments_are!([One(NewMember)]);
 
-    /// As contributor of the current album.
-    pub fn new(user: impl Into<String>) -> Self {
-        Self { album: None, user: user.into(), role: None }
-    }
-
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         self.user = check::user_name(&check::without_spaces(&self.user))?;
         Ok(DoorTask::Ask(self.into()))
     }
 }
 
+impl AddUser {
+    /// As contributor of the current album.
+    pub fn new(user: impl Into<String>) -> Self {
+        Self { album: None, user: user.into(), role: None }
+    }
+}
+
 impl Command for AddUser {
+    const NAME: &str = "add-user";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = Membership;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let new_role = self.role.map_or(Role::Contributor, Role::from);
         let needed_role = if new_role == Role::Curator { Role::Owner } else { Role::Curator };
         rights::require_role_in(node, self.album.as_deref(), needed_role).await?;
@@ -83,11 +88,8 @@ impl Command for AddUser {
             membership.role = lowered.role;
         }
 
-        let reply = Reply::Membership(membership);
-        if !node.with(move |node| node.is_paused(id, user)).await? {
-            return Ok(reply);
-        }
-        Ok(reply.with_keys(&MembershipKeys { still_paused: true, ..MembershipKeys::default() }))
+        membership.still_paused = node.with(move |node| node.is_paused(id, user)).await?;
+        Ok(membership)
     }
 }
 

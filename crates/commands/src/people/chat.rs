@@ -1,7 +1,9 @@
 //! `chat`: shows the newest chat lines of an album. `remove_chat.rs` has its flag `--remove`.
 
+use node::loading::{AlbumUse, OneAlbum};
+
 use crate::arguments::when;
-use crate::people::remove_chat::{OwnLines, RemoveChat};
+use crate::people::remove_chat::OwnLines;
 use crate::prelude::*;
 use crate::selection::select::parse_count;
 
@@ -31,31 +33,41 @@ pub struct Arguments {
     pub remove: Option<Vec<String>>,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = context.album();
         if let Some(words) = self.remove {
             let lines = OwnLines::Newest { containing: words.join(" "), count: self.limit.unwrap_or(1) };
-            return Ok(DoorTask::Ask(RemoveChat { album, lines }.into()));
+            return Ok(DoorTask::Ask(Chat::removing(album, lines).into()));
         }
 
         let limit = self.limit.or(context.lines_per_page());
-        Ok(DoorTask::Ask(Chat { album, limit, since: self.since }.into()))
+        Ok(DoorTask::Ask(Chat { album, limit, since: self.since, remove: None }.into()))
     }
 }
 
-// `Args` is for other programs, which parse this request directly.
-#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Chat {
-    #[arg(skip)]
     pub album: Option<String>,
-    /// Show at most N lines
-    #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
     /// Milliseconds since 1970.
-    #[arg(long, value_name = "WHEN", value_parser = when::parse_since, help = "Only lines since then")]
-    #[serde(default)]
     pub since: Option<u64>,
+    /// The lines to take back. Nothing is listed then.
+    pub remove: Option<OwnLines>,
+}
+
+impl Chat {
+    pub fn removing(album: Option<String>, lines: OwnLines) -> Self {
+        Self { album, remove: Some(lines), ..Self::default() }
+    }
+}
+
+reply_forms! {
+    #[derive(Debug)]
+    pub enum ChatReply {
+        Lines(ChatLines),
+        Removed(DoneMessage),
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -76,12 +88,33 @@ pub struct ChatLine {
 }
 
 impl Command for Chat {
+    const NAME: &str = "chat";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const ONLY_LOOKS: bool = true;
-    needs_one_album!(ReadsFacts);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChatReply;
+
+    fn one_album(&self) -> Option<OneAlbum> {
+        self.only_looks().then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::ReadsFacts })
+    }
+
+    fn only_looks(&self) -> bool {
+        self.remove.is_none()
+    }
+
+    fn changes(&self) -> bool {
+        self.remove.is_some()
+    }
+
+    fn album(&self) -> Option<&str> {
+        self.album.as_deref()
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if let Some(lines) = self.remove {
+            return lines.remove(node, self.album).await.map(ChatReply::from);
+        }
+
         let read_lines = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let earliest = self.since.unwrap_or(0);
@@ -94,13 +127,9 @@ impl Command for Chat {
                 at: rfc3339(line.at),
                 text: line.text,
             });
-            Ok(Reply::Chat(ChatLines {
-                album: album.name().to_owned(),
-                lines: lines.collect(),
-                total: total as u64,
-            }))
+            Ok(ChatLines { album: album.name().to_owned(), lines: lines.collect(), total: total as u64 })
         };
-        node.with(read_lines).await?
+        node.with(read_lines).await?.map(ChatReply::Lines)
     }
 }
 

@@ -35,11 +35,15 @@ pub struct MadeLink {
 }
 
 impl Command for InviteLink {
+    const NAME: &str = "invite-link";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = MadeLink;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, role, uses } = self;
         let role = Role::try_from(role).ok().filter(|role| (Role::Viewer..=Role::Curator).contains(role));
         let seats =
@@ -83,7 +87,7 @@ impl Command for InviteLink {
         )
         .await?;
         vault.write_changes().await?;
-        Ok(Reply::InviteLink(MadeLink {
+        Ok(MadeLink {
             needs_place: !is_public(&fact.address),
             link: Secret(
                 vault::Link { album: id, seed, address: fact.address, credentials: fact.credentials }.text(),
@@ -94,7 +98,7 @@ impl Command for InviteLink {
             uses,
             expires: rfc3339(invite.until),
             vault: vault.name(),
-        }))
+        })
     }
 }
 

@@ -11,7 +11,7 @@ use crate::prelude::*;
 const NAME_COLUMNS: usize = 24;
 
 /// List your invitation codes and their status
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype invites
   /invites")]
@@ -29,7 +29,6 @@ pub struct InviteEntry {
     pub code: Option<String>,
     pub album: String,
     /// Empty if the code has no album, or that is not here any more.
-    #[serde(default)]
     pub album_id: String,
     pub role: String,
     /// `open`, `taken` (somebody is using it now), `used`, `burnt` (used up by a wrong guess), `closed` or `expired`,
@@ -39,26 +38,28 @@ pub struct InviteEntry {
     /// Who joined with it first.
     pub user: Option<String>,
     /// How many people it is for.
-    #[serde(default)]
     pub uses: u32,
     /// Everybody who joined with it.
-    #[serde(default)]
     pub users: Vec<String>,
     /// The member to whom it gives their albums back. Such a code has no album, and its role is `none`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub back: Option<String>,
 }
 
-impl Invites {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Invites {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Invites {
+    const NAME: &str = "invites";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = InviteList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // If the central cannot be reached, the states are those of its last answer.
         let fresh_codes = match central::wait_for_client(node, Duration::ZERO).await {
             Ok(client) => own_codes::update_states(node, &client).await.ok(),
@@ -90,7 +91,7 @@ impl Command for Invites {
                 }
             });
             let invites = entries.chain(crate::people::invite_link::entries(node)).collect();
-            Reply::Invites(InviteList { invites })
+            InviteList { invites }
         };
         node.with(build_reply).await
     }

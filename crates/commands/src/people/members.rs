@@ -14,7 +14,6 @@ const DATE_COLUMNS: usize = 10;
   calotype members
   /members")]
 pub struct Members {
-    // Filled from the flag `--album`, which all commands take (`registry/mod.rs`). `None`: the current album.
     #[arg(skip)]
     pub album: Option<String>,
 }
@@ -37,7 +36,6 @@ pub struct Member {
     pub user_id: String,
     pub role: String,
     /// Whether safety words were compared (`verify-user`).
-    #[serde(default)]
     pub verified: bool,
     /// Whether one of their devices is connected with this node, or in a large album with other members; for this user always true.
     pub online: bool,
@@ -48,18 +46,25 @@ pub struct Member {
     pub images: u64,
 }
 
+impl Typed for Members {
+    asks_in_album!();
+}
+
 impl Command for Members {
+    const NAME: &str = "members";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = MemberList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         node.read_snapshot(move |node| list_members(node, self.album.as_deref())).await?
     }
 }
 
-fn list_members(node: &Snapshot, label: Option<&str>) -> Result<Reply> {
+fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
     let album = node.album(label)?;
     let (me, owner, verified) = (node.user(), album.owner(), node.verified_users());
     let mut image_counts: BTreeMap<UserId, u64> = BTreeMap::new();
@@ -89,12 +94,12 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<Reply> {
         })
         .collect();
     members.sort_by(|(a_rank, _), (b_rank, _)| a_rank.cmp(b_rank));
-    Ok(Reply::Members(MemberList {
+    Ok(MemberList {
         album: album.name().to_owned(),
         owner: owner.map(|owner| node.name_of(&owner)).unwrap_or_default(),
         members: members.into_iter().map(|(_, entry)| entry).collect(),
         published: Publication::all_of(album, |user| node.name_of(user)),
-    }))
+    })
 }
 
 impl Show for MemberList {

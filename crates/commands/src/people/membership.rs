@@ -56,6 +56,13 @@ pub struct Membership {
     /// After a removal or a lower role: the vaults that could not be read before it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unread_vaults: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) shut_out: Option<ShutOutReceipt>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) other_albums: Option<OtherAlbums>,
+    /// Whether the member gets nothing from this computer although they were let in.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) still_paused: bool,
 }
 
 /// A change of somebody's role that was written into the album.
@@ -148,25 +155,13 @@ impl RoleChange {
                 .map(|(_, it)| it.name)
                 .collect(),
             unread_vaults: Vec::new(),
+            shut_out: None,
+            other_albums: None,
+            still_paused: false,
         };
         node.with(build_reply).await
     }
 }
-
-/// The added keys of `add-user`, `set-role` and `remove-user`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct MembershipKeys {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) shut_out: Option<ShutOutReceipt>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) other_albums: Option<OtherAlbums>,
-    /// Whether the member gets nothing from this computer although they were let in.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) still_paused: bool,
-}
-
-impl ReplyKeys for MembershipKeys {}
 
 /// Gives a member another role; `Role::None` removes the member.
 pub async fn change_role(
@@ -174,7 +169,7 @@ pub async fn change_role(
     album_label: Option<String>,
     name: String,
     role: Role,
-) -> Result<Reply> {
+) -> Result<Membership> {
     let find = move |node: &mut Node| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(node, album, Role::Curator)?;
@@ -191,10 +186,7 @@ pub async fn change_role(
     let (album, user) = node.with(find).await??;
 
     let (membership, shut_out) = change_role_of(node, album, user, role).await?;
-    if role > Role::None {
-        return Ok(Reply::Membership(membership));
-    }
-    Ok(Reply::Membership(membership).with_keys(&MembershipKeys { shut_out, ..MembershipKeys::default() }))
+    Ok(Membership { shut_out, ..membership })
 }
 
 /// As [`change_role`]. After a removal it also returns the receipt.
@@ -239,7 +231,25 @@ impl Show for Membership {
         last_copies.into_iter().chain(unread).reduce(|first, second| first + &second)
     }
 
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = self.page_of_change();
+
+        if let Some(receipt) = &self.shut_out {
+            receipt.add_to(&mut page);
+        }
+        if let Some(other_albums) = &self.other_albums {
+            other_albums.add_to(&mut page, &self.user, paint);
+        }
+        if self.still_paused {
+            let user = clean(&self.user);
+            page.notes += &format!("warning: {user} gets nothing from this computer yet; /status says why\n");
+        }
+        page
+    }
+}
+
+impl Membership {
+    fn page_of_change(&self) -> Page {
         let (user, album) = (clean(&self.user), clean(&self.album));
         let (role, was) = (clean(&self.role), clean(&self.was));
         if role == was {
@@ -275,22 +285,5 @@ impl Show for Membership {
         }
         page.notes.extend(self.warning());
         page
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: MembershipKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        if let Some(receipt) = keys.shut_out {
-            receipt.add_to(&mut page);
-        }
-        if let Some(other_albums) = keys.other_albums {
-            other_albums.add_to(&mut page, &self.user, paint);
-        }
-        if keys.still_paused {
-            let user = clean(&self.user);
-            page.notes += &format!("warning: {user} gets nothing from this computer yet; /status says why\n");
-        }
-        Ok(page)
     }
 }

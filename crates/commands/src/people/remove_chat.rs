@@ -10,13 +10,6 @@ use crate::prelude::*;
 /// Most columns of a removed line that the reply repeats.
 const QUOTED_COLUMNS: usize = 40;
 
-/// It is a request of its own, because an older node refuses that, and would ignore a field of `Chat`.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct RemoveChat {
-    pub album: Option<String>,
-    pub lines: OwnLines,
-}
-
 /// Which of the user's own lines are meant.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -45,29 +38,25 @@ impl OwnLines {
     }
 }
 
-impl Command for RemoveChat {
-    const ACCESS: Access = Access::Visitor;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (done, edit) = node.with(move |node| self.remove(node)).await??;
+impl OwnLines {
+    /// Removes these lines from the chat of the album that `label` means.
+    pub(super) async fn remove(self, node: &Handle, label: Option<String>) -> Result<DoneMessage> {
+        let (done, edit) = node.with(move |node| self.write_removal(node, label.as_deref())).await??;
         stored_command(edit).await?;
         reply_done(done)
     }
-}
 
-impl RemoveChat {
     /// Returns the sentence of the reply, and the edit to wait for.
-    fn remove(self, node: &mut Node) -> Result<(String, Option<Edit>)> {
-        let album = node.album(self.album.as_deref())?;
+    fn write_removal(self, node: &mut Node, label: Option<&str>) -> Result<(String, Option<Edit>)> {
+        let album = node.album(label)?;
         rights::require_role(node, album, Role::Viewer)?;
 
         // A quit line is a part of the protocol, and nothing that the person has said.
         let is_own = |line: &crdt::ChatLine| {
             Some(line.user) == node.user() && line.text != QUIT_LINE && line.text != OWNERS_QUIT_LINE
         };
-        let newest_first = album.chat().rev().filter(|line| is_own(line) && self.lines.includes(line));
-        let lines: Vec<crdt::ChatLine> = newest_first.take(self.lines.count()).collect();
+        let newest_first = album.chat().rev().filter(|line| is_own(line) && self.includes(line));
+        let lines: Vec<crdt::ChatLine> = newest_first.take(self.count()).collect();
 
         let (what, it_stays) = match lines.as_slice() {
             [] => {

@@ -1,10 +1,10 @@
 //! `remove-user`: removes a member from an album, or from all albums.
 
 use crate::common::named::albums_in_use;
-use crate::common::removals::{RemoveUserFlags, find_removals, may_remove};
+use crate::common::removals::{find_removals, may_remove};
 use crate::common::shut_out_receipt::ShutOutReceipt;
-use crate::keep::last_copies::CutOff;
-use crate::people::membership::{Membership, MembershipKeys, change_role_of};
+use crate::keep::last_copies::{CutOff, LastCopiesConsent, secure_last_copies};
+use crate::people::membership::{Membership, change_role_of};
 use crate::prelude::*;
 use crate::selection::all_albums::ALL_ALBUMS;
 
@@ -18,16 +18,20 @@ const ALBUMS_NAMED: usize = 10;
 ///
 /// The command lists the images that only this member has, and in a terminal you can download them first. The output also
 /// lists the members' computers that have not learned of the removal yet, and your other albums that the member is still in.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype remove-user bob
   /removeUser bob --all-albums")]
-#[command(args = arguments_of::<RemoveUserFlags>())]
 pub struct RemoveUser {
     #[arg(skip)]
     pub album: Option<String>,
     /// Account name
     pub user: String,
+    /// Remove them from every album on this computer in which you may do that
+    #[arg(long)]
+    pub all_albums: bool,
+    #[arg(skip)]
+    pub last_copies: LastCopiesConsent,
 }
 
 /// What a removal says about the other albums here.
@@ -48,33 +52,42 @@ struct FurtherRemoval {
     shut_out: Option<ShutOutReceipt>,
 }
 
-impl RemoveUser {
+impl Typed for RemoveUser {
     arguments_are!([One(Member)].deleting());
 
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = context.album();
+        if !context.flags.yes && context.can_ask() {
+            self.last_copies = LastCopiesConsent::Ask;
+        }
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+impl RemoveUser {
     /// Removes a member from the current album.
     pub fn new(user: impl Into<String>) -> Self {
-        Self { album: None, user: user.into() }
-    }
-
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
-        if context.flags.yes || !context.can_ask() {
-            return Ok(DoorTask::Ask(self.into()));
-        }
-        let who = CutOff::Member { album: self.album.clone(), user: self.user.clone() };
-        Ok(DoorTask::CutOff { who, request: self.into() })
+        Self { user: user.into(), ..Self::default() }
     }
 }
 
 impl Command for RemoveUser {
+    const NAME: &str = "remove-user";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
 
-    takes_flags!();
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let find = move |node: &mut Node| find_removals(node, self.album.as_deref(), &self.user);
+    type Reply = Membership;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let label = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { self.album.clone() };
+
+        let who = CutOff::Member { album: label.clone(), user: self.user.clone() };
+        let request_with = |last_copies| RemoveUser { last_copies, ..self.clone() }.into();
+        secure_last_copies(who, self.last_copies, request_with, node, progress_sender).await?;
+
+        let find = move |node: &mut Node| find_removals(node, label.as_deref(), &self.user);
         let (user, albums) = node.with(find).await??;
 
         let mut removals = Vec::new();
@@ -89,25 +102,7 @@ impl Command for RemoveUser {
         others.also_removed = removals;
 
         let other_albums = (others != OtherAlbums::default()).then_some(others);
-        Ok(Reply::Membership(membership).with_keys(&MembershipKeys {
-            shut_out,
-            other_albums,
-            ..Default::default()
-        }))
-    }
-}
-
-impl TakesFlags for RemoveUser {
-    type Flags = RemoveUserFlags;
-
-    fn typed_flags(line: &ParsedLine) -> Option<RemoveUserFlags> {
-        line.read("remove-user")
-    }
-
-    fn apply(&mut self, flags: &RemoveUserFlags) {
-        if flags.all_albums {
-            self.album = Some(ALL_ALBUMS.to_owned());
-        }
+        Ok(Membership { shut_out, other_albums, ..membership })
     }
 }
 

@@ -19,8 +19,8 @@ pub struct Arguments {
     pub text: Vec<String>,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Ask(Say::new(context.album(), self.text.join(" ")).into()))
     }
 }
@@ -40,11 +40,15 @@ impl Say {
 }
 
 impl Command for Say {
+    const NAME: &str = "say";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ChatLine;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let bytes = self.text.len();
         if bytes > CHAT_BYTES_MAX {
             let message =
@@ -75,6 +79,6 @@ impl Command for Say {
         };
         let (chat_line, durable) = node.with(write_line).await??;
         wait_until_stored(durable).await?;
-        Ok(Reply::Said(chat_line))
+        Ok(chat_line)
     }
 }

@@ -36,11 +36,11 @@ pub struct VerifyUser {
     pub accept_new_key: bool,
 }
 
-impl VerifyUser {
+impl Typed for VerifyUser {
     arguments_are!([One(Member)]);
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.user = check::user_name(&check::without_spaces(&self.user))?;
         self.confirm = context.flags.yes;
         Ok(DoorTask::Ask(self.into()))
@@ -73,10 +73,13 @@ impl SafetyWords {
 }
 
 impl Command for VerifyUser {
+    const NAME: &str = "verify-user";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = SafetyWords;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let user_at_central = match central::wait_for_client(node, LOOKUP_WAIT).await {
             Ok(client) => client.lookup(&self.user).await.ok().map(|found| found.user),
             Err(_) => None,
@@ -86,7 +89,7 @@ impl Command for VerifyUser {
             wait_until_stored(durable).await?;
             node.with(Node::update_names).await?;
         }
-        Ok(Reply::SafetyWords(words))
+        Ok(words)
     }
 }
 
@@ -128,10 +131,7 @@ impl VerifyUser {
         {
             let words =
                 SafetyWords { changed: Some(user.hex()), ..SafetyWords::new(node, &me, &former_user, &name) };
-            return Err(Failure {
-                reply: Reply::SafetyWords(words).for_failure(),
-                ..key_changed_failure(&name)
-            });
+            return Err(key_changed_failure(&name).with_reply(words));
         }
         // What this node has noted: which user has the name, and whether their words were compared.
         let binding = node.name_binding(&name).filter(|binding| binding.user == user);

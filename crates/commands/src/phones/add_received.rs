@@ -24,9 +24,7 @@ pub struct AddReceived {
     pub folder: PathBuf,
     pub files: Vec<StagedFile>,
     /// The connection's label, and the albums whose place its album has taken.
-    #[serde(default)]
     pub label: Option<String>,
-    #[serde(default)]
     pub former_albums: Vec<String>,
 }
 
@@ -169,11 +167,15 @@ impl AddReceived {
 }
 
 impl Command for AddReceived {
+    const NAME: &str = "add-received";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_UNATTENDED: bool = true;
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ReceivedFates;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let strip_gps = node.strip_gps.is_on().await;
         let album = self.album.clone().unwrap_or_default();
         let maker = self.maker.clone();
@@ -211,7 +213,7 @@ impl Command for AddReceived {
         have_places.extend(place_comers.keys().map(|_| true));
 
         let fates = self.files.iter().map(|file| outcome.fates.remove(&file.path)).collect();
-        Ok(Reply::Fates(ReceivedFates { fates, problem: outcome.problem, have_places }))
+        Ok(ReceivedFates { fates, problem: outcome.problem, have_places })
     }
 }
 

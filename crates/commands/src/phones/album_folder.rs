@@ -12,7 +12,6 @@ pub struct AlbumFolder {
     /// Empty for the list of albums.
     pub path: Vec<String>,
     /// Lists all files beneath an album's folder in place of what is in it. Their names are paths then.
-    #[serde(default)]
     pub is_deep: bool,
 }
 
@@ -68,11 +67,14 @@ fn entries_in(node: &Snapshot, album: &Album, folder: &[String], is_deep: bool) 
 }
 
 impl Command for AlbumFolder {
+    const NAME: &str = "album-folder";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = FolderEntries;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let list = move |node: &Snapshot| {
             if node.engine.me().is_none_or(|me| me.author.user().hex() != self.maker) {
                 return Err(edit_failure(EditError::NoUser));
@@ -101,7 +103,7 @@ impl Command for AlbumFolder {
                 })
                 .unwrap_or_default())
         };
-        node.read_snapshot(list).await?.map(Reply::AlbumFolder)
+        node.read_snapshot(list).await?
     }
 }
 

@@ -29,13 +29,16 @@ const PHONE_ALBUMS_MAX: usize = 64;
 /// month. With --album, files that you put next to the folder Albums are added to that album.
 ///
 /// Both work while calotype is running on this computer. The password and the folder's address are shown only once.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype connect phone --label pixel
   calotype connect phone --album trip --see
   calotype connect phone --renew 3f2a9c1b
   /connect folder")]
-pub struct Arguments {
+pub struct Connect {
+    /// `None` never means the current album, which may be a shared one.
+    #[arg(skip)]
+    pub album: Option<String>,
     /// What to connect
     pub kind: ConnectionKind,
     /// A note for yourself, such as which phone it is
@@ -50,37 +53,26 @@ pub struct Arguments {
     /// Give this connection a new password and the current address; it keeps its files, so nothing is uploaded again
     #[arg(long, value_name = "ID", conflicts_with_all = ["label", "see"])]
     pub renew: Option<String>,
+    /// Whether the settings of who asks keep out of the local network. Those of the node count too.
+    #[arg(skip)]
+    pub no_lan: bool,
 }
 
-impl Arguments {
+impl Typed for Connect {
     /// Here `--album` would mean that a phone's photos go into that album, which others may see.
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let Arguments { kind, label, see, by_address, renew } = self;
-        let (album, no_lan) = (context.album_flag(), !context.settings.lan.value);
-        if renew.is_some() && album.is_some() {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = context.album_flag();
+        self.no_lan = !context.settings.lan.value;
+
+        if self.renew.is_some() && self.album.is_some() {
             let hint = "leave out --album, or make a new connection without --renew";
             return Err(Failure::new(Code::Usage, "a renewed connection keeps its album", hint));
         }
 
-        Ok(DoorTask::Ask(Connect { kind, album, label, see, by_address, no_lan, renew }.into()))
+        Ok(DoorTask::Ask(self.into()))
     }
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Connect {
-    pub kind: ConnectionKind,
-    /// `None` never means the current album, which may be a shared one.
-    pub album: Option<String>,
-    pub label: Option<String>,
-    pub see: bool,
-    pub by_address: bool,
-    /// Whether the settings of who asks keep out of the local network. Those of the node count too.
-    pub no_lan: bool,
-    /// Id of the connection that is to get a new secret and address, instead of a new one being made.
-    #[serde(default)]
-    pub renew: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -193,18 +185,19 @@ async fn private_album(
     if let Some(id) = private {
         return Ok(id);
     }
-    let Reply::Entered(made) = Box::pin(CreateAlbum { name }.run(node, progress_sender)).await? else {
-        return Err(Failure::new(Code::Internal, "the album was not made", "please report this"));
-    };
+    let made = Box::pin(CreateAlbum::new(name).run(node, progress_sender)).await?;
     node.with(move |node| node.set_current(current.or(node.current_album))).await?;
     Ok(made.album_id)
 }
 
 impl Command for Connect {
+    const NAME: &str = "connect";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NewConnection;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Connect { kind, album, label, see, by_address, no_lan, renew } = self;
         let strip_gps = node.strip_gps.is_on().await;
         let is_renewed = renew.is_some();
@@ -298,7 +291,7 @@ impl Command for Connect {
         let connection = entries(node, Record { connections: vec![made], ..record }).await?.swap_remove(0);
         let [files, _] = nextcloud::files_paths(&user);
         let dav = connection.url.clone() + &if is_phone { files } else { format!("/dav/{secret}/") };
-        Ok(Reply::Connected(Box::new(NewConnection {
+        Ok(NewConnection {
             id: connection.id.clone(),
             url: if is_phone { connection.url.clone() } else { dav.clone() },
             code: is_phone.then(|| {
@@ -312,7 +305,7 @@ impl Command for Connect {
             is_renewed,
             strips_places: strip_gps && connection.album.is_some(),
             connection,
-        })))
+        })
     }
 }
 

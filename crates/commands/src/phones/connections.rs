@@ -24,10 +24,10 @@ pub struct Connections {
     pub end: Option<String>,
 }
 
-impl Connections {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Connections {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // For guest links and published links, `--album` narrows `--end all`. Here it does not, so it must not be ignored.
         let ends_all = self.end.as_ref().is_some_and(|id| id.trim().eq_ignore_ascii_case("all"));
         if ends_all && context.album_flag().is_some() {
@@ -74,7 +74,6 @@ pub struct ConnectionEntry {
     /// Up to five minutes early.
     pub last_seen: Option<String>,
     /// When the last file came.
-    #[serde(default)]
     pub last_file: Option<String>,
     /// Number of files that have come, of those that wait for the album, and of those that stay outside it.
     pub received: u64,
@@ -237,15 +236,18 @@ impl ConnectionEntry {
 }
 
 impl Command for Connections {
+    const NAME: &str = "connections";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
+
+    type Reply = ConnectionList;
 
     fn only_looks(&self) -> bool {
         self.end.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = self.end.map(|which| which.to_lowercase());
         let (record, ended) = change_record(node, move |folder, record| {
             let mut ended = Vec::new();
@@ -266,7 +268,7 @@ impl Command for Connections {
             Ok((listed, ended))
         })
         .await?;
-        Ok(Reply::Connections(ConnectionList { connections: entries(node, record).await?, ended }))
+        Ok(ConnectionList { connections: entries(node, record).await?, ended })
     }
 }
 

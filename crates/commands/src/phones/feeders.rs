@@ -14,7 +14,6 @@ const NAMED_MAX: usize = 5;
 pub struct Feeders {
     pub album: Option<String>,
     /// Id of a published link, whose album is meant in place of `album`.
-    #[serde(default)]
     pub link: Option<String>,
 }
 
@@ -49,11 +48,14 @@ impl Feeders {
 }
 
 impl Command for Feeders {
+    const NAME: &str = "feeders";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ConnectionList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let find_album =
             move |node: &mut Node| node.album(self.album.as_deref()).map(|album| album.id().hex());
         let album = match &self.link {
@@ -64,9 +66,6 @@ impl Command for Feeders {
         let folder = folder_of(node).await?;
         let mut record: Record = blocking(move || folder.read()).await?;
         record.connections.retain(|connection| connection.ended.is_none() && connection.album == album);
-        Ok(Reply::Connections(ConnectionList {
-            connections: entries(node, record).await?,
-            ended: Vec::new(),
-        }))
+        Ok(ConnectionList { connections: entries(node, record).await?, ended: Vec::new() })
     }
 }

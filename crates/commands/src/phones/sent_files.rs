@@ -19,7 +19,6 @@ pub struct ReviewKept {
     pub album: String,
     pub maker: String,
     /// Ids of the albums whose place the album has taken. What was removed from them counts too.
-    #[serde(default)]
     pub former_albums: Vec<String>,
     pub files: Vec<KeptFile>,
 }
@@ -31,16 +30,18 @@ pub struct FindMoved {
     pub maker: String,
     pub hash: String,
     /// Whether any album counts, also one from which the file was removed.
-    #[serde(default)]
     pub or_removed: bool,
 }
 
 impl Command for ReviewKept {
+    const NAME: &str = "review-kept";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ReceivedFates;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let ReviewKept { album, maker, former_albums, files } = self;
         let strip_gps = node.strip_gps.is_on().await;
         let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
@@ -77,7 +78,7 @@ impl Command for ReviewKept {
             Ok::<Vec<_>, Failure>(hashes.iter().map(|hashes| hashes.iter().find_map(fate_of)).collect())
         };
         let fates = node.read_snapshot(judge).await??;
-        Ok(Reply::Fates(ReceivedFates { fates, problem: None, have_places: Vec::new() }))
+        Ok(ReceivedFates { fates, problem: None, have_places: Vec::new() })
     }
 }
 
@@ -104,11 +105,14 @@ async fn album_that_has_or_had(node: &Handle, maker: String, file: BlobHash) -> 
 }
 
 impl Command for FindMoved {
+    const NAME: &str = "find-moved";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = FolderEntries;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let FindMoved { maker, hash, or_removed } = self;
         let found = match BlobHash::from_hex(&hash) {
             Some(file) if or_removed => album_that_has_or_had(node, maker, file).await?,
@@ -123,7 +127,7 @@ impl Command for FindMoved {
                 "somebody has removed it",
             ));
         };
-        Ok(Reply::AlbumFolder(FolderEntries { album_id: album.hex(), entries: Vec::new() }))
+        Ok(FolderEntries { album_id: album.hex(), entries: Vec::new() })
     }
 }
 

@@ -9,8 +9,8 @@ pub struct DoneMessage {
 }
 
 /// The result of a command that has nothing to return but this sentence.
-pub fn reply_done(text: impl Into<String>) -> Result<Reply> {
-    Ok(Reply::Done(DoneMessage { done: text.into() }))
+pub fn reply_done(text: impl Into<String>) -> Result<DoneMessage> {
+    Ok(DoneMessage { done: text.into() })
 }
 
 impl Show for DoneMessage {

@@ -1,44 +1,33 @@
 //! Writes a value as one line of `--json`, with `"schema":1` first. Characters that would act on a terminal are escaped.
 
-use messages::{Code, Reason};
+use node::control::json_text;
 use serde::Serialize;
 use terminal::clean;
 
 /// Format version of the JSON that scripts see. It rises if a field goes or changes its meaning, not for a new one.
 pub const SCHEMA: u32 = 1;
 
-/// A printed object.
-#[derive(Serialize)]
-pub(crate) struct Envelope<'a, T: Serialize> {
-    pub(crate) schema: u32,
-    #[serde(flatten)]
-    pub(crate) content: &'a T,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) error: Option<Error<'a>>,
+/// An object with the keys of `content`, which is a struct or a map.
+pub fn to_line(content: &impl Serialize) -> String {
+    of_object(json_text(content).unwrap_or_default())
 }
 
-/// A failure as scripts see it.
-#[derive(Serialize)]
-pub(crate) struct Error<'a> {
-    pub(crate) code: Code,
-    pub(crate) message: &'a str,
-    pub(crate) hint: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) retry_after_ms: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) reason: Option<Reason>,
+/// As [`to_line`], for the text of a JSON object.
+pub fn of_object(mut object: String) -> String {
+    // The text may be long, so only its opening brace is replaced.
+    let comma = if object == "{}" { "" } else { "," };
+    object.replace_range(..object.len().min(1), &format!("{{\"schema\":{SCHEMA}{comma}"));
+
+    escape(object) + "\n"
 }
 
-/// An object with the keys of `content`.
-pub fn to_line<T: Serialize>(content: &T) -> String {
-    envelope_line(Envelope { schema: SCHEMA, content, error: None })
-}
+/// Adds the keys of `further` at the end of a line.
+pub fn add_keys(mut line: String, further: &impl Serialize) -> String {
+    let object = escape(json_text(further).unwrap_or_default());
+    let Some(keys) = object.strip_prefix('{').filter(|keys| *keys != "}") else { return line };
 
-pub(crate) fn envelope_line<T: Serialize>(envelope: Envelope<'_, T>) -> String {
-    let json = node::control::json_bytes(&envelope).unwrap_or_default();
-    let mut text = escape(String::from_utf8(json).unwrap_or_default());
-    text.push('\n');
-    text
+    line.truncate(line.len() - "}\n".len());
+    line + "," + keys + "\n"
 }
 
 /// Replaces characters that act on a terminal. In JSON they can only be inside strings, where an escape means the same.

@@ -2,7 +2,7 @@
 
 use terminal::{Paint, clean, human};
 
-use crate::registry::Reply;
+use crate::command::Reply;
 
 /// A reply as text for people.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -28,7 +28,9 @@ pub fn page_with_next(out: String, next: impl Into<String>) -> Page {
 
 /// The page of a reply, for a screen with this many columns; `None`: lines may have any width.
 pub fn render_reply(reply: &Reply, paint: Paint, columns: Option<usize>) -> Page {
-    terminal::table::with_screen_width(columns, || reply.as_show().page(paint, columns))
+    let mut page = terminal::table::with_screen_width(columns, || reply.as_show().page(paint, columns));
+    page.notes += &reply.warnings.notes();
+    page
 }
 
 /// A remark about files from which the place where they were taken should have been removed, but which may still tell it

@@ -25,7 +25,6 @@ use crate::entrances::announcements::Extent;
 use crate::entrances::{Record, checked_label, new_secret};
 use crate::outsiders::OutgoingPhoto;
 use crate::outsiders::hidden_parts::uncovered_by_files;
-use crate::outsiders::uncovering::UncoveredKeys;
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 
@@ -100,8 +99,6 @@ impl ChangeFlags {
 
     /// `None` without `--change`.
     pub(super) fn into_task(self, context: &Context<'_>) -> Result<Option<DoorTask>> {
-        self.select.require_storable()?;
-
         let Some(id) = self.change.clone() else {
             self.refuse_any_flag()?;
             return Ok(None);
@@ -125,7 +122,7 @@ impl ChangeFlags {
 
         let source = if self.no_password { None } else { context.link_password_source(self.password)? };
         if let Some(from) = source {
-            let command = PasswordCommand::ChangeLink(Box::new(request));
+            let command = PasswordCommand::OfLink(request.into());
             return Ok(Some(DoorTask::NeedsPassword { command, from }));
         }
 
@@ -156,7 +153,6 @@ pub struct ChangeLink {
     pub seconds: Option<u64>,
     pub forever: bool,
     pub label: Option<String>,
-    #[serde(default)]
     pub answers: AnswerWish,
     pub dry_run: bool,
     /// Whether the reply waits for the web space. Otherwise the keeper sends and deletes.
@@ -177,6 +173,9 @@ pub struct ChangedLink {
     pub replaces: Option<String>,
     /// Whether the files at its former address are still to be deleted.
     pub is_former_open: bool,
+    /// The photos of which visitors get to see more. They are reported among the shared warnings.
+    #[serde(skip)]
+    pub(crate) uncovered: Vec<UncoveredPhoto>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -193,18 +192,24 @@ pub enum Widening {
 }
 
 impl Command for ChangeLink {
+    const NAME: &str = "change-link";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Album(|request| {
         let chooses_photos_again = request.all_photos || request.select != SelectFlags::default();
         (chooses_photos_again && !request.dry_run).then(|| SharedAlbum::OfLink(request.id.clone()))
     });
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+
+    type Reply = ChangedLink;
 
     fn changes(&self) -> bool {
         !self.dry_run
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    fn set_password(&mut self, password: Secret) {
+        self.password = Some(password);
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let changing = CHANGING.lock().await;
         let (files, mut before) = LinkFiles::find_live(node, &self.id).await?;
         add_missing_keys(node, &files, &mut before).await?;
@@ -228,9 +233,9 @@ impl Command for ChangeLink {
         let find_uncovered = move |node: &Snapshot| {
             album_here(node, album).map(|album| uncovered_by_files(node, album, gained))
         };
-        let uncovered = UncoveredKeys { uncovered: node.read_snapshot(find_uncovered).await?? };
+        report.uncovered = node.read_snapshot(find_uncovered).await??;
         if self.dry_run {
-            return uncovered.add_to(Ok(Reply::ChangedLink(Box::new(report))));
+            return Ok(report);
         }
 
         // The links that are to be updated. A former one comes first, because deleting is more urgent than sending.
@@ -271,11 +276,10 @@ impl Command for ChangeLink {
         let link = current.link().await?.ok_or_else(has_ended)?;
         report.link =
             PublishedLink::new(&link, album_name, current.status().await).with_intake(&current).await;
-        let reply = Reply::ChangedLink(Box::new(report));
-        uncovered.add_to(match failure {
-            None => Ok(reply),
-            Some(failure) => Err(Failure { code: Code::Partial, reply: reply.for_failure(), ..failure }),
-        })
+        match failure {
+            None => Ok(report),
+            Some(failure) => Err(Failure { code: Code::Partial, ..failure }.with_reply(report)),
+        }
     }
 }
 
@@ -478,5 +482,9 @@ impl Show for ChangedLink {
 
     fn warning(&self) -> Option<String> {
         self.link.warning()
+    }
+
+    fn shared_warnings(&self) -> Warnings {
+        Warnings { uncovered: self.uncovered.clone(), ..Warnings::default() }
     }
 }

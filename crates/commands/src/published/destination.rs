@@ -2,7 +2,7 @@
 
 use node::vaults::Place;
 use platform::dirs::canonical;
-use remote::{Address, Credentials, Deletion, Options, Served, Store};
+use remote::{Address, Deletion, Options, Served, Store};
 
 use super::link::{Link, LinkFiles};
 use super::probe::check_page;
@@ -25,25 +25,17 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// What a request to publish has as its place if it names none. That field was released without an `Option`.
-    pub fn no_place() -> Box<Place> {
-        let address = Address::Folder(PathBuf::new());
-        Box::new(Place { address, credentials: Credentials::default(), is_chosen: false })
-    }
-
     /// The web space that a request names, if it names one. Errors: `usage`.
-    pub(super) fn named(place: &Place, url: &str) -> Result<Option<Self>> {
-        let has_place = *place != *Self::no_place();
-        let has_url = !url.is_empty();
-        if has_place != has_url {
-            let why = "a place and its address go together";
-            return Err(Failure::new(Code::Usage, why, "give both, or neither"));
+    pub(super) fn named(place: Option<&Place>, url: Option<&str>) -> Result<Option<Self>> {
+        match (place, url.filter(|url| !url.is_empty())) {
+            (None, None) => Ok(None),
+            (Some(place), Some(url)) => {
+                Ok(Some(Destination { place: place.clone(), address: remote::web::secure_address(url)? }))
+            }
+            _ => {
+                Err(Failure::new(Code::Usage, "a place and its address go together", "give both, or neither"))
+            }
         }
-        if !has_place {
-            return Ok(None);
-        }
-
-        Ok(Some(Destination { place: place.clone(), address: remote::web::secure_address(url)? }))
     }
 
     pub(super) fn of(link: &Link) -> Self {

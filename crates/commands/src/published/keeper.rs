@@ -17,7 +17,7 @@ use super::list_published::LinkState;
 use super::probe::probe;
 use super::update::{Care, update};
 use super::wanted::standing;
-use crate::entrances::{GalleryFolder, folder_of, guest_keeper};
+use crate::entrances::{folder_of, guest_keeper};
 use crate::prelude::*;
 
 /// Also the wait before the first look, so that the node of one quick command begins nothing.

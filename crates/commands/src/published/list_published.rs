@@ -45,7 +45,6 @@ pub struct Publications {
     pub update: bool,
     /// Upload all files of the link with this id again, if the web space has lost its folder
     #[arg(long, value_name = "ID", conflicts_with_all = ["end", "update"])]
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resend: Option<String>,
     /// End the link with this id and delete its photos from the web space; `all` ends every link of this computer that
     /// would be listed
@@ -56,11 +55,11 @@ pub struct Publications {
     pub forget: bool,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if self.list.forget && self.list.end.is_none() {
             return Err(Failure::new(Code::Usage, "--forget is for ending a link", "use --end ID --forget"));
         }
@@ -91,6 +90,8 @@ pub struct PublishedList {
     /// About the hosts of this machine's links, also of those that have just ended.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cautions: Vec<Caution>,
+    #[serde(flatten)]
+    pub(crate) outside: OutsideAnswers,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -159,10 +160,12 @@ pub enum LinkState {
 }
 
 impl Command for Publications {
+    const NAME: &str = "publications";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+
+    type Reply = PublishedList;
 
     fn only_looks(&self) -> bool {
         self.end.is_none() && !self.update && self.resend.is_none()
@@ -176,7 +179,7 @@ impl Command for Publications {
         self.album.as_deref()
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (label, which) = (self.album, self.end.map(|id| id.trim().to_lowercase()));
         let mut to_resend = self.resend.map(|id| id.trim().to_lowercase());
         let look = move |node: &mut Node| {
@@ -242,7 +245,7 @@ impl Command for Publications {
             return Err(Failure::new(Code::NotFound, why, "/published lists them"));
         }
         if let Some(failure) = failure {
-            return Err(Failure { reply: Reply::PublishedList(list).for_failure(), ..failure });
+            return Err(failure.with_reply(list));
         }
         if let Some(id) =
             which.filter(|id| id != "all" && !list.ended.contains(id) && !list.given_up.contains(id))
@@ -254,7 +257,8 @@ impl Command for Publications {
             list.elsewhere.extend(end_elsewhere(node, told, self.forget).await?);
             list.given_up.push(id);
         }
-        super::answering::outside_album::add_keys(Reply::PublishedList(list), node, chosen).await
+        list.outside = super::answering::outside_album::read(node, chosen).await?;
+        Ok(list)
     }
 }
 
@@ -482,14 +486,10 @@ impl Show for PublishedList {
         }
         notes += &Caution::lines(&self.cautions);
         let next = out.is_empty().then(|| "/publish PLACE --url ADDRESS".to_owned());
-        Page { notes: if out.is_empty() { "nothing is published\n".to_owned() } else { notes }, out, next }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: OutsideAnswers = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.out += &keys.lines();
-        Ok(page)
+        if out.is_empty() {
+            notes = "nothing is published\n".to_owned();
+        }
+        out += &self.outside.lines();
+        Page { out, notes, next }
     }
 }

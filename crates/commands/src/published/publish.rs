@@ -4,7 +4,8 @@ use node::vaults::Place;
 use publish::{Contents, Heading, Keys, Ledger, Site};
 use rand::rngs::OsRng;
 
-use super::answering::terms::{AnswerFlags, AnswerWish};
+pub use super::answering::intake::{AnswerIntake, LinkAnswers};
+pub use super::answering::terms::{AnswerFlags, AnswerWish};
 use super::answering::{intake, key};
 use super::cautions::{Plan, kept_files, near_limit};
 use super::destination::Destination;
@@ -22,7 +23,6 @@ use crate::outsiders::chosen::ChosenPhotos;
 use crate::outsiders::hidden_parts::uncovered_by_sharing;
 use crate::prelude::*;
 use crate::progress::report_progress;
-use crate::published::answering::publish_for_answers::PublishForAnswers;
 use crate::selection::select::SelectFlags;
 use crate::vaults::PlaceFlags;
 
@@ -80,20 +80,18 @@ pub struct Arguments {
     pub select: SelectFlags,
 }
 
-impl Arguments {
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+impl Typed for Arguments {
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        self.select.require_storable()?;
-
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // Flattened, they would ask for the `--place` that selects images.
         let flags = PlaceFlags { endpoint: self.endpoint, secret_file: self.secret_file };
         let url = self.url.as_deref().map(remote::web::secure_address).transpose()?;
         let place = self.space.map(|typed| flags.place(&typed, false, context)).transpose()?;
         let request = Publish {
             album: context.album(),
-            url: url.unwrap_or_default(),
-            place: place.map_or_else(Destination::no_place, Box::new),
+            url,
+            place: place.map(Box::new),
             chosen: None,
             password: None,
             originals: self.originals,
@@ -101,18 +99,13 @@ impl Arguments {
             seconds: self.lasts.map(|it| it.as_secs()),
             label: self.label,
             select: self.select,
+            answers: self.answers.into_wish(context)?,
             waits: true,
         };
-        let answers = self.answers.into_wish(context)?;
+
         Ok(match context.link_password_source(self.password)? {
-            Some(from) if answers == AnswerWish::default() => {
-                DoorTask::NeedsPassword { command: PasswordCommand::Publish(Box::new(request)), from }
-            }
-            Some(from) => {
-                let request = Box::new(PublishForAnswers { link: request, answers });
-                DoorTask::NeedsPassword { command: PasswordCommand::PublishForAnswers(request), from }
-            }
-            None => DoorTask::Ask(PublishForAnswers::request(request, answers)),
+            Some(from) => DoorTask::NeedsPassword { command: PasswordCommand::OfLink(request.into()), from },
+            None => DoorTask::Ask(request.into()),
         })
     }
 }
@@ -120,13 +113,10 @@ impl Arguments {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Publish {
     pub album: Option<String>,
-    /// [`Destination::no_place`] and an empty `url` stand for the remembered web space.
-    pub place: Box<Place>,
-    /// An empty one is left out, so that an older node refuses the request.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub url: String,
-    /// The gallery's requests set it, within the node. It never travels over the socket: an older node would publish the whole album.
-    #[serde(skip)]
+    /// Without `place` and `url`, the remembered web space is meant.
+    pub place: Option<Box<Place>>,
+    pub url: Option<String>,
+    /// The photos that were picked in the gallery. `None`: all that `select` chooses.
     pub chosen: Option<ChosenPhotos>,
     pub password: Option<Secret>,
     pub originals: bool,
@@ -134,39 +124,33 @@ pub struct Publish {
     pub seconds: Option<u64>,
     pub label: Option<String>,
     pub select: SelectFlags,
+    /// What its visitors may send back.
+    pub answers: AnswerWish,
     /// Whether the reply waits for the photos. Otherwise the keeper sends them.
     pub waits: bool,
 }
 
 impl Command for Publish {
+    const NAME: &str = "publish";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> =
         Reveals::Link { album: |request| request.album.clone(), uncovered: Self::uncovered };
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.publish(AnswerWish::default(), node, progress_sender).await
-    }
-}
+    type Reply = PublishedLink;
 
-impl Publish {
-    /// The originals of a published link are the files of its pictures, so they show nothing more.
-    pub(super) fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-        let grant = Grant { chosen: self.chosen.clone(), ..Grant::default() };
-        uncovered_by_sharing(node, self.album.as_deref(), &self.select, grant)
+    fn set_password(&mut self, password: Secret) {
+        self.password = Some(password);
     }
 
-    pub(super) async fn publish(
-        self,
-        answers: AnswerWish,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let answers = self.answers.clone();
         let waits = self.waits;
         let folder = folder_of(node).await?;
         let remembered = Destination::remembered(&folder).await.ok().flatten();
-        let named = Destination::named(&self.place, &self.url)?;
+        let named = Destination::named(self.place.as_deref(), self.url.as_deref())?;
         let destination = match &named {
             Some(named) => named.clone(),
             None => Destination::required(&folder).await?,
@@ -227,11 +211,18 @@ impl Publish {
         let mut published = PublishedLink::new(&link, album, files.status().await).with_intake(&files).await;
         published.cautions.extend(limit);
         published.cautions.extend(kept_files(&destination, link.has_versioning).await);
-        let reply = Reply::PublishedLink(Box::new(published));
         match sent {
-            Ok(()) => Ok(reply),
-            Err(failure) => Err(Failure { code: Code::Partial, reply: reply.for_failure(), ..failure }),
+            Ok(()) => Ok(published),
+            Err(failure) => Err(Failure { code: Code::Partial, ..failure }.with_reply(published)),
         }
+    }
+}
+
+impl Publish {
+    /// The originals of a published link are the files of its pictures, so they show nothing more.
+    fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+        let grant = Grant { chosen: self.chosen.clone(), ..Grant::default() };
+        uncovered_by_sharing(node, self.album.as_deref(), &self.select, grant)
     }
 
     /// Checks the request. Also returns the album's name.

@@ -6,10 +6,14 @@ use crate::selection::typed_dates::TakenChoice;
 
 /// The flags that were `told`, and of all others those that the link has.
 pub(super) fn merged(kept: SelectFlags, told: SelectFlags) -> SelectFlags {
+    // `--rating` and `--min-rating` exclude each other, so either replaces both.
+    let is_rating_told = told.rating.is_some() || told.min_rating.is_some();
+
     SelectFlags {
         sort: told.sort.or(kept.sort),
         reverse: told.reverse || (kept.reverse && told.sort.is_none()),
-        min_rating: told.min_rating.or(kept.min_rating),
+        min_rating: if is_rating_told { told.min_rating } else { kept.min_rating },
+        rating: if is_rating_told { told.rating } else { kept.rating },
         by: told.by.or(kept.by),
         name: told.name.or(kept.name),
         since: told.since.or(kept.since),
@@ -40,6 +44,7 @@ pub(super) fn flags_text(select: &SelectFlags) -> String {
 
     let mut flags = vec![
         ("min-rating", select.min_rating.map(|stars| stars.to_string())),
+        ("rating", select.rating.map(|rating| rating.to_string())),
         ("by", select.by.clone()),
         ("name", select.name.clone()),
         ("since", select.since.map(rfc3339)),

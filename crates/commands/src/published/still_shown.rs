@@ -12,6 +12,7 @@ use super::list_published::LinkState;
 use super::space::WebSpace;
 use super::wanted::Sifted;
 use crate::changes::link_notes::id_in;
+use crate::command::StillShown;
 use crate::entrances::announcements::Publication;
 use crate::entrances::folder_of;
 use crate::outsiders::{Grant, Outside};
@@ -73,15 +74,15 @@ impl ShownBefore {
         if albums.is_empty() { None } else { Some(ShownBefore { albums }) }
     }
 
-    /// Adds to the command's reply which links still show what it has taken off them. The command has succeeded, so this does not
+    /// The links that still show what the command has taken off them. The command has succeeded, so this does not
     /// fail.
-    pub async fn add_to(self, reply: Reply, node: &Handle, progress_sender: &ProgressSender) -> Reply {
+    pub async fn links_behind(self, node: &Handle, progress_sender: &ProgressSender) -> Vec<StillShown> {
         let mut links = Vec::new();
         for album in self.albums {
             let behind = album.links_behind(node, progress_sender).await;
             links.extend(behind.unwrap_or_default());
         }
-        reply.with_keys(&StillShownKeys { still_shown: links })
+        links
     }
 }
 
@@ -269,53 +270,4 @@ async fn shows_any(files: &LinkFiles, photos: &[BlobHash]) -> Result<bool> {
     let site = Site::new(WebSpace::open(&link, files)?, link.keys.clone(), files.ledger().await?);
 
     Ok(photos.iter().any(|photo| site.has_item(&link.keys.item_id(photo))))
-}
-
-/// A published link that goes on showing what a command has removed.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct StillShown {
-    /// The link's id, its maker and its host.
-    pub link: String,
-    pub by: String,
-    pub host: String,
-    /// Whether this computer keeps the link, and cannot update it now.
-    pub is_here: bool,
-    /// The name of the other computer that keeps it, if that is known.
-    pub computer: Option<String>,
-    /// False for another computer's link to a part of the album, since only that computer knows which part.
-    pub is_certain: bool,
-}
-
-impl StillShown {
-    fn line(&self) -> String {
-        let by = shorten(&self.by, USER_NAME_COLUMNS);
-        let host = shorten(&self.host, IMAGE_NAME_COLUMNS);
-        let shows = if self.is_certain { "still shows" } else { "may still show" };
-
-        let until = match &self.computer {
-            _ if self.is_here => "this computer reaches its web space".to_owned(),
-            Some(name) => {
-                format!("the computer \"{}\" is on and has synced", shorten(name, IMAGE_NAME_COLUMNS))
-            }
-            None => format!("{by}'s computer is on and has synced"),
-        };
-        format!("{by}'s link at {host} {shows} what was removed, until {until}\n")
-    }
-}
-
-/// The added key of any command that edits an album.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct StillShownKeys {
-    /// The published links that still show what the command has taken away.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub still_shown: Vec<StillShown>,
-}
-
-impl ReplyKeys for StillShownKeys {}
-
-impl StillShownKeys {
-    pub(crate) fn notes(&self) -> String {
-        self.still_shown.iter().map(StillShown::line).collect()
-    }
 }

@@ -62,11 +62,14 @@ pub struct WithheldPhoto {
 }
 
 impl Command for ViewLink {
+    const NAME: &str = "view-link";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = VisitorView;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let link = match &self.id {
             Some(id) => Some(Arc::new(LinkFiles::find_live(node, id).await?.1)),
             None => None,
@@ -79,14 +82,14 @@ impl Command for ViewLink {
         let Outgoing { heading, withheld, problem } =
             Outgoing::read(node, album, link.as_ref(), progress_sender, take).await?;
 
-        Ok(Reply::VisitorView(VisitorView {
+        Ok(VisitorView {
             album: heading.album,
             description: heading.description,
             originals: heading.originals,
             photos,
             withheld,
             problem,
-        }))
+        })
     }
 }
 

@@ -4,7 +4,7 @@ use node::vaults::Place;
 use remote::{Credentials, Deletion};
 
 use super::answering::key;
-use super::answering::sending_test::SendingTest;
+pub use super::answering::sending_test::SendingTest;
 pub use super::cautions::Caution;
 use super::cautions::{Plan, Usage, kept_files, near_limit};
 pub use super::destination::Destination;
@@ -46,13 +46,13 @@ pub struct Arguments {
     pub add_secret_file: Option<PathBuf>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(file) = &self.add_secret_file {
             let deed = WebSpaceDeed::RememberAnswerKey(key::read(file, context)?);
-            return Ok(DoorTask::Ask(ManageWebSpace { deed }.into()));
+            return Ok(DoorTask::Ask(ManageWebSpace { deed, sending_test: None }.into()));
         }
 
         let mut named = None;
@@ -67,13 +67,15 @@ impl Arguments {
             None if self.forget => WebSpaceDeed::Forget,
             None => WebSpaceDeed::Show { album: None, chosen: None },
         };
-        Ok(DoorTask::Ask(ManageWebSpace { deed }.into()))
+        Ok(DoorTask::Ask(ManageWebSpace { deed, sending_test: None }.into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ManageWebSpace {
     pub deed: WebSpaceDeed,
+    /// With this, a web space is remembered only if visitors can send to it.
+    pub sending_test: Option<SendingTest>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -110,29 +112,28 @@ pub struct WebSpaceReport {
     /// Whether a second key is remembered, which signs for the links that take answers.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_answer_key: bool,
+    /// Whether visitors can send, if that was tried.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) sending: Option<Box<SendingResult>>,
 }
 
 impl Command for ManageWebSpace {
+    const NAME: &str = "manage-web-space";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+
+    type Reply = WebSpaceReport;
 
     fn only_looks(&self) -> bool {
         matches!(self.deed, WebSpaceDeed::Show { .. })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        Box::pin(self.run_with(None, node)).await
-    }
-}
-
-impl ManageWebSpace {
-    /// With a `sending_test`, a web space is remembered only if visitors can send to it.
-    pub(crate) async fn run_with(self, sending_test: Option<SendingTest>, node: &Handle) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let ManageWebSpace { deed, sending_test } = self;
         let folder = folder_of(node).await?;
         let mut sending = None;
 
-        let report = match self.deed {
+        let report = match deed {
             WebSpaceDeed::Show { album, chosen } => {
                 let grant = Grant { chosen, ..Grant::default() };
                 let plan = album.is_some().then(|| Plan { album, select: SelectFlags::default(), grant });
@@ -196,7 +197,7 @@ impl ManageWebSpace {
                 WebSpaceReport::default()
             }
         };
-        Ok(Reply::WebSpace(Box::new(report)).with_keys(&WebSpaceKeys { sending }))
+        Ok(WebSpaceReport { sending, ..report })
     }
 }
 
@@ -244,6 +245,7 @@ async fn describe(
         problem: trial.and_then(|trial| trial.problem),
         cautions,
         has_answer_key: key::remembered(folder, &destination.place.address).await.is_some(),
+        sending: None,
     })
 }
 
@@ -254,26 +256,7 @@ pub(crate) struct SendingResult {
     pub problem: Option<Failure>,
 }
 
-/// The added keys of `web-space`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct WebSpaceKeys {
-    /// Whether visitors can send, if that was tried.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub sending: Option<Box<SendingResult>>,
-}
-
-impl ReplyKeys for WebSpaceKeys {}
-
 impl Show for WebSpaceReport {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&WebSpaceKeys::default())
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?))
-    }
-
     fn warning(&self) -> Option<String> {
         let mut lines = Caution::lines(&self.cautions);
         if let Some(Failure { message, hint, .. }) = &self.problem {
@@ -282,10 +265,8 @@ impl Show for WebSpaceReport {
         }
         (!lines.is_empty()).then_some(lines)
     }
-}
 
-impl WebSpaceReport {
-    fn render(&self, keys: &WebSpaceKeys) -> Page {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (Some(place), Some(url)) = (&self.place, &self.url) else {
             let next = Some("/webSpace PLACE --url ADDRESS".to_owned());
             return Page { out: "no web space is set up\n".to_owned(), notes: String::new(), next };
@@ -299,7 +280,7 @@ impl WebSpaceReport {
             out += "it has a second key for answers\n";
         }
 
-        let sending_problem = keys.sending.as_ref().and_then(|sending| sending.problem.as_ref());
+        let sending_problem = self.sending.as_ref().and_then(|sending| sending.problem.as_ref());
         if self.tested && self.problem.is_none() {
             let verdict = if sending_problem.is_some() { "links open" } else { "it works" };
             out += &format!("{verdict}: a test file was written, fetched and deleted\n");
@@ -312,7 +293,7 @@ impl WebSpaceReport {
             return Page { out, notes, next: None };
         }
 
-        if keys.sending.is_some() {
+        if self.sending.is_some() {
             out += "visitors can send photos there\n";
         }
         Page { out, notes, next: Some("/publish".to_owned()) }

@@ -14,10 +14,10 @@ use crate::prelude::*;
   /emptyTrash")]
 pub struct EmptyTrash {}
 
-impl EmptyTrash {
+impl Typed for EmptyTrash {
     arguments_are!([].deleting());
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Purge::task(None, context)
     }
 }

@@ -27,10 +27,14 @@ impl ExpireTrash {
 }
 
 impl Command for ExpireTrash {
+    const NAME: &str = "expire-trash";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let write = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             rights::require_role(node, album, Role::Owner)?;

@@ -1,5 +1,4 @@
-//! `purge`: deletes images for good. Without `--yes` the node first answers with a [`PurgeQuestion`]; the door asks it, and sends
-//! the request again.
+//! `purge`: deletes images for good. Without `--yes` the node first asks, with the facts in a [`PurgeQuestion`].
 
 use crdt::fact::Image;
 use crdt::purge::{PurgePlan, PurgedEntry};
@@ -58,10 +57,10 @@ pub struct Arguments {
     pub stacks: StackFlags,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(ImageOrRemoved)].deleting());
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // A file that was not named is deleted for good only if somebody has seen it listed, or has asked for it.
         let stacks = self.stacks.or(!context.flags.yes);
         let which = ImageChoice { names: self.names, select: self.select }.with_stacks(stacks);
@@ -98,6 +97,8 @@ pub struct PurgeQuestion {
     pub delay: u64,
     /// A hash of the entries that would go.
     pub fingerprint: String,
+    #[serde(flatten)]
+    pub(crate) remarks: PurgeRemarks,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -109,12 +110,13 @@ pub struct PurgedImages {
     /// Number of images that stay in the trash: the user may not purge them, or the album has them or versions of them.
     pub left: u64,
     /// How many of the chosen files no other machine is known to have.
-    #[serde(default)]
     pub last_copies: u64,
     /// This machine's `purge_delay`, in seconds.
     pub delay: u64,
     /// This machine first, then the members' devices that it knows.
     pub devices: Vec<DeviceState>,
+    #[serde(flatten)]
+    pub(crate) remarks: PurgeRemarks,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -125,7 +127,6 @@ pub struct PurgedImage {
     /// Whether it was not chosen, but goes as a version of one that was.
     pub is_version: bool,
     /// Whether it goes from the album, and not from the trash.
-    #[serde(default)]
     pub in_album: bool,
     /// Whether older programs go on showing it, because the user may not remove its entry.
     pub shown_by_older: bool,
@@ -141,13 +142,19 @@ impl Purge {
         Ok(DoorTask::Ask(Purge { album: context.album(), which, consent }.into()))
     }
 
-    /// The same request, after the user has said yes.
-    pub fn confirmed(self, question: &PurgeQuestion) -> Self {
-        Self { consent: Consent::Listed(question.fingerprint.clone()), ..self }
+    /// Asks whether to purge what `facts` lists.
+    fn question(self, facts: PurgeQuestion) -> Question {
+        let confirmed = Self { consent: Consent::Listed(facts.fingerprint.clone()), ..self };
+        Question::about(
+            facts,
+            "Delete permanently?",
+            confirmed,
+            Otherwise::Stop("nothing was deleted".to_owned()),
+        )
     }
 
-    /// Returns the reply without its id and its devices, and what is to be written.
-    fn plan(self, node: &Snapshot) -> Result<(Reply, AlbumId, Wish)> {
+    /// Also returns what is to be written.
+    fn plan(self, node: &Snapshot) -> Result<(Planned, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -167,14 +174,14 @@ impl Purge {
         let custody = Custody::of(node, album);
         let (set_aside_by, kept_here) = kept_by_adders(node, album, &user, &plans);
         let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !plans.is_empty());
-        let mut keys = PurgeKeys {
+        let mut remarks = PurgeRemarks {
             set_aside_by,
             also_in: AlsoInAlbum::find(node, album.id(), &plans),
             successions: out_of_reach.into_iter().collect(),
-            ..PurgeKeys::default()
+            ..PurgeRemarks::default()
         };
         let stays_for_other_album = |file: &BlobHash| {
-            let mut others = keys.also_in.iter().filter_map(|other| AlbumId::from_hex(&other.album_id));
+            let mut others = remarks.also_in.iter().filter_map(|other| AlbumId::from_hex(&other.album_id));
             node.engine.is_here(file)
                 && others.any(|id| node.engine.album(&id).is_some_and(|it| it.names_blob(file)))
         };
@@ -185,7 +192,7 @@ impl Purge {
             .map(|plan| plan.file)
             .collect();
         let last_copies = last_files.len() as u64;
-        keys.recoverable = Recoverable::find(node, last_files);
+        remarks.recoverable = Recoverable::find(node, last_files);
 
         let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
         let overruled = OverruledWork::in_trash(node, album, &hashes.collect());
@@ -193,9 +200,9 @@ impl Purge {
         let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
         match self.consent {
             Consent::Ask if !plans.is_empty() => {
-                let question = PurgeQuestion { album, images, last_copies, delay, fingerprint };
-                let reply = Reply::PurgeQuestion(question).with_keys(&PurgeKeys { overruled, ..keys });
-                return Ok((reply, id, Wish::draft(Vec::new(), Vec::new())));
+                let remarks = PurgeRemarks { overruled, ..remarks };
+                let question = PurgeQuestion { album, images, last_copies, delay, fingerprint, remarks };
+                return Ok((Planned::Question(question), id, Wish::draft(Vec::new(), Vec::new())));
             }
             Consent::Listed(listed) if listed != fingerprint => {
                 let message = "these images changed while you were asked; nothing was deleted";
@@ -203,17 +210,30 @@ impl Purge {
             }
             _ => {}
         }
-        let purged =
-            PurgedImages { album, id: None, purged: images, left, last_copies, delay, devices: Vec::new() };
-        let reply = Reply::Purged(purged).with_keys(&keys);
-        Ok((reply, id, Wish::Draft(draft)))
+        let purged = PurgedImages {
+            album,
+            id: None,
+            purged: images,
+            left,
+            last_copies,
+            delay,
+            devices: Vec::new(),
+            remarks,
+        };
+        Ok((Planned::Purge(purged), id, Wish::Draft(draft)))
     }
 }
 
-/// The added keys of `purge` and `empty-trash`, and of their question.
-#[derive(Default, Serialize, Deserialize)]
+enum Planned {
+    Question(PurgeQuestion),
+    /// The reply, still without its id and its devices.
+    Purge(PurgedImages),
+}
+
+/// What the reply and the question both say besides the list of images.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-struct PurgeKeys {
+pub(crate) struct PurgeRemarks {
     /// That members use another album instead, and keep there what is purged in this one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     successions: Vec<SuccessionNote>,
@@ -234,7 +254,7 @@ struct PurgeKeys {
     recoverable: Vec<Recoverable>,
 }
 
-impl PurgeKeys {
+impl PurgeRemarks {
     /// How many of the last copies have no way back.
     fn without_way_back(&self, last_copies: u64) -> u64 {
         let recoverable: usize = self.recoverable.iter().map(|found| found.files.len()).sum();
@@ -242,15 +262,16 @@ impl PurgeKeys {
     }
 }
 
-impl ReplyKeys for PurgeKeys {}
-
 impl Command for Purge {
+    const NAME: &str = "purge";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| match &request.which {
         Some(which) => uncovered_by_removal(node, node.album(request.album.as_deref())?, which),
         None => Ok(Vec::new()),
     });
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+    changes_album!();
+
+    type Reply = PurgedImages;
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Some((self.album.as_deref(), &mut self.which.as_mut()?.select))
@@ -261,32 +282,38 @@ impl Command for Purge {
         Some(names.among(Among::AlbumAndTrash).for_deletion())
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
-        let mut keys: PurgeKeys = reply.keys()?;
-        let mut reply = reply.without_keys();
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let request = self.clone();
+        let (planned, edit) = plan_edit(node, Origin::Person, move |node| request.plan(node)).await?;
+        let album = edit.album();
 
-        let (album, command) = (edit.album(), edit.write(node).await?);
-        if let Reply::PurgeQuestion(question) = &reply {
-            let files = question.images.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
-            keys.former_vaults = Box::pin(crate::vaults::continued::keeping(node, album, files)).await?;
-        }
-        if let (Reply::Purged(purged), Some(command)) = (&mut reply, command) {
-            purged.id = Some(command.hex());
-            // By name too, as the original may not be here to compare with, or was added without its place.
-            let (blobs, names) =
-                (node.blobs.clone(), purged.purged.iter().map(|it| it.name.clone()).collect());
-            // What cannot be deleted now expires within a week.
-            let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
-            let files =
-                purged.purged.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, image.size)));
-            crate::phones::sent_files::delete_purged(node, album, files.collect()).await?;
-            node::find::faces::tidy(node).await;
-            purged.devices = delete_and_ask(node, album, command).await?;
-            note_confirmed(node, album, &purged.purged, &mut keys.set_aside_by).await?;
-            keys.former_vaults = crate::vaults::continued::with_purged_files(node, album).await?;
-        }
-        Ok(reply.with_keys(&keys))
+        let mut purged = match planned {
+            Planned::Purge(purged) => purged,
+            Planned::Question(mut facts) => {
+                let files = facts.images.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
+                facts.remarks.former_vaults =
+                    Box::pin(crate::vaults::continued::keeping(node, album, files)).await?;
+                return Err(self.question(facts).into());
+            }
+        };
+
+        let Some(command) = edit.write(node).await? else { return Ok(purged) };
+        purged.id = Some(command.hex());
+
+        // By name too, as the original may not be here to compare with, or was added without its place.
+        let (blobs, names) = (node.blobs.clone(), purged.purged.iter().map(|it| it.name.clone()).collect());
+        // What cannot be deleted now expires within a week.
+        let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
+
+        let files =
+            purged.purged.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, image.size)));
+        crate::phones::sent_files::delete_purged(node, album, files.collect()).await?;
+        node::find::faces::tidy(node).await;
+
+        purged.devices = delete_and_ask(node, album, command).await?;
+        note_confirmed(node, album, &purged.purged, &mut purged.remarks.set_aside_by).await?;
+        purged.remarks.former_vaults = crate::vaults::continued::with_purged_files(node, album).await?;
+        Ok(purged)
     }
 }
 
@@ -547,29 +574,31 @@ fn images_text(images: &[PurgedImage], album: &str) -> String {
 }
 
 impl Show for PurgeQuestion {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: PurgeKeys = keys.read()?;
-        let hashes: BTreeSet<_> = keys.overruled.iter().map(|work| &work.hash).collect();
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let remarks = &self.remarks;
+        let hashes: BTreeSet<_> = remarks.overruled.iter().map(|work| &work.hash).collect();
         let names = names_of(&self.images, |image| hashes.contains(&image.hash));
 
-        let last_copies = keys.without_way_back(self.last_copies);
-        let mut page = PurgeQuestion { last_copies, ..self.clone() }.page(paint, columns);
-        page.out.extend(keys.recoverable.iter().map(Recoverable::line_for_purge));
+        let mut page = self.summary(remarks.without_way_back(self.last_copies));
+        page.out.extend(remarks.recoverable.iter().map(Recoverable::line_for_purge));
         if !names.is_empty() {
             let names = human::list_names(&names, IN_ALBUM_SHOWN);
             page.out +=
                 &format!("Somebody worked on {names} without knowing of the removal. That work goes too.\n");
         }
-        page.out.extend(keys.successions.iter().map(|note| note.line()));
-        page.out.extend(keys.set_aside_by.iter().map(KeptByAdder::line));
-        page.out.extend(keys.also_in.iter().map(AlsoInAlbum::line));
-        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
-        Ok(page)
+        page.out.extend(remarks.successions.iter().map(|note| note.line()));
+        page.out.extend(remarks.set_aside_by.iter().map(KeptByAdder::line));
+        page.out.extend(remarks.also_in.iter().map(AlsoInAlbum::line));
+        page.notes.extend(remarks.former_vaults.iter().map(FormerVault::line));
+        page
     }
+}
 
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+impl PurgeQuestion {
+    /// `gone` counts the last copies that have no way back.
+    fn summary(&self, gone: u64) -> Page {
         let delay = period::text(Duration::from_secs(self.delay));
-        let last_copies = match self.last_copies {
+        let last_copies = match gone {
             0 => String::new(),
             n => format!(
                 "No other computer is known to have {}: cancelling the purge cannot bring that back.\n",
@@ -587,30 +616,21 @@ impl Show for PurgeQuestion {
 
 impl Show for PurgedImages {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&PurgeKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
-    }
-}
-
-impl PurgedImages {
-    fn render(&self, keys: &PurgeKeys, paint: Paint) -> Page {
+        let remarks = &self.remarks;
         let have_others_gone_on =
-            keys.successions.iter().any(|note| matches!(note.kind, SuccessionKind::PurgeOutOfReach));
+            remarks.successions.iter().any(|note| matches!(note.kind, SuccessionKind::PurgeOutOfReach));
         let nobody = if have_others_gone_on {
             "no other computer that stayed in this album"
         } else {
             "no other computer"
         };
 
-        let mut page = self.report(paint, nobody, keys.without_way_back(self.last_copies));
-        page.notes.extend(keys.recoverable.iter().map(Recoverable::line_for_purge));
-        page.notes.extend(keys.successions.iter().map(|note| note.line()));
-        page.out.extend(keys.set_aside_by.iter().map(KeptByAdder::line));
-        page.out.extend(keys.also_in.iter().map(AlsoInAlbum::line));
-        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
+        let mut page = self.report(paint, nobody, remarks.without_way_back(self.last_copies));
+        page.notes.extend(remarks.recoverable.iter().map(Recoverable::line_for_purge));
+        page.notes.extend(remarks.successions.iter().map(|note| note.line()));
+        page.out.extend(remarks.set_aside_by.iter().map(KeptByAdder::line));
+        page.out.extend(remarks.also_in.iter().map(AlsoInAlbum::line));
+        page.notes.extend(remarks.former_vaults.iter().map(FormerVault::line));
         page
     }
 }

@@ -5,6 +5,7 @@ use crdt::purge::Purge;
 use engine::purge::Progress;
 
 use super::call_back;
+use super::restore::RestoredImages;
 use crate::albums::succession_notes::{of_purges_behind, of_purges_out_of_reach};
 use crate::albums::succession_texts::SuccessionNote;
 use crate::arguments::period;
@@ -39,8 +40,8 @@ pub struct Arguments {
     pub call_back: Option<String>,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = context.album();
         Ok(DoorTask::Ask(match self.call_back {
             Some(digits) => CallBack { album, digits }.into(),
@@ -66,6 +67,15 @@ pub struct PurgeList {
     pub album: String,
     pub purges: Vec<PurgeEntry>,
     pub total: u64,
+    /// The purges that do not reach an earlier or a later album.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) successions: Vec<SuccessionNote>,
+    /// The vaults from before the album was continued that have purged files.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) former_vaults: Vec<FormerVault>,
+    /// The hashes of the listed images that are edited versions.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) purged_edits: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -109,15 +119,18 @@ impl DeviceState {
 }
 
 impl Command for Purges {
+    const NAME: &str = "purges";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = PurgeList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
         node::purge::sweep(node).await;
         node::purge::ask_members(node, id, ANSWER_WAIT).await;
+        let former_vaults = crate::vaults::continued::with_purged_files(node, id).await?;
         let read_list = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             let mut commands: BTreeMap<CommandId, Vec<Purge>> = BTreeMap::new();
@@ -129,28 +142,31 @@ impl Command for Purges {
             let edits = entries.filter(|entry| entry.image.version.is_some());
             let edits: BTreeSet<String> = edits.map(|entry| entry.image.hash.hex()).collect();
 
-            let reply = Reply::Purges(PurgeList {
+            let note = node.engine.album(&node.followed(id)).and_then(|used| of_purges_behind(node, used));
+            let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !commands.is_empty());
+
+            Ok(PurgeList {
                 album: album.name().to_owned(),
                 purges: listed.map(|purges| describe(node, album, purges)).collect(),
                 total: commands.len() as u64,
-            });
-
-            let note = node.engine.album(&node.followed(id)).and_then(|used| of_purges_behind(node, used));
-            let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !commands.is_empty());
-            let successions = note.into_iter().chain(out_of_reach).collect();
-            Ok::<_, Failure>((reply, successions, edits))
+                successions: note.into_iter().chain(out_of_reach).collect(),
+                former_vaults,
+                purged_edits: edits,
+            })
         };
-        let former_vaults = crate::vaults::continued::with_purged_files(node, id).await?;
-        let (reply, successions, edits) = node.read_snapshot(read_list).await??;
-        Ok(reply.with_keys(&PurgeListKeys { successions, former_vaults, purged_edits: edits }))
+        node.read_snapshot(read_list).await?
     }
 }
 
 impl Command for CallBack {
+    const NAME: &str = "call-back";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = RestoredImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let plan = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             rights::require_role(node, album, Role::Contributor)?;
@@ -165,7 +181,7 @@ impl Command for CallBack {
         let (returning, edit) = plan_edit(node, Origin::Person, plan).await?;
         let (album, mut restored, _) = returning.write(node, edit).await?;
         without_copy::ask_members(node, album, &mut restored.restored).await?;
-        Ok(Reply::Restored(restored))
+        Ok(restored)
     }
 }
 
@@ -310,33 +326,7 @@ pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
     }
 }
 
-/// The added keys of `purges`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct PurgeListKeys {
-    /// The purges that do not reach an earlier or a later album.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    successions: Vec<SuccessionNote>,
-    /// The vaults from before the album was continued that have purged files.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    former_vaults: Vec<FormerVault>,
-    /// The hashes of the listed images that are edited versions.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    purged_edits: BTreeSet<String>,
-}
-
-impl ReplyKeys for PurgeListKeys {}
-
 impl Show for PurgeList {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: PurgeListKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes.extend(keys.successions.iter().map(SuccessionNote::line));
-        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
-        Ok(page)
-    }
-
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let entry = |purge: &PurgeEntry| {
             let names: Vec<String> = purge.images.iter().map(|image| image.name.clone()).collect();
@@ -354,13 +344,16 @@ impl Show for PurgeList {
                 device_rows(&purge.devices, paint)
             )
         };
-        let notes = match self.total {
+        let mut notes = match self.total {
             0 => format!("nothing is purged in {}\n", shorten(&self.album, 64)),
             total if total > self.purges.len() as u64 => {
                 format!("there are more; --limit {total} shows all\n")
             }
             _ => String::new(),
         };
+        notes.extend(self.successions.iter().map(SuccessionNote::line));
+        notes.extend(self.former_vaults.iter().map(FormerVault::line));
+
         let open_purge = self.purges.iter().find(|purge| purge.seconds_left > 0);
         let next = open_purge.map(|purge| format!("/purges --call-back {}", human::short_id(&purge.id)));
         Page { out: self.purges.iter().map(entry).collect(), notes, next }

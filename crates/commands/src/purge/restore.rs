@@ -41,28 +41,15 @@ pub struct Arguments {
     pub stacks: StackFlags,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Removed)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
-        let ImageChoice { names, select } = which.refuse_if_empty("/restore sunset.jpg")?;
-        let stacks = self.stacks.in_action(context);
-        Ok(DoorTask::Ask(match select == SelectFlags::default() {
-            true => Restore { album, names, stacks }.into(),
-            false => RestoreImages { album, which: ImageChoice { names, select }.with_stacks(stacks) }.into(),
-        }))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let which =
+            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/restore sunset.jpg")?;
+        let which = which.with_stacks(self.stacks.in_action(context));
+        Ok(DoorTask::Ask(RestoreImages { album: context.album(), which }.into()))
     }
-}
-
-/// The request for images that are named, without flags.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Restore {
-    pub album: Option<String>,
-    pub names: Vec<String>,
-    /// Whether what was removed with them comes back too.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub stacks: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -75,33 +62,28 @@ pub struct RestoreImages {
 pub struct RestoredImages {
     pub album: String,
     pub restored: Vec<ImageEntry>,
-}
-
-impl Command for Restore {
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    completes_names_in!(names, Trash);
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        RestoreImages {
-            album: self.album,
-            which: ImageChoice::from_names(self.names).with_stacks(self.stacks),
-        }
-        .run(node, progress_sender)
-        .await
-    }
+    /// Id of the command, hex, for the gallery's Undo. It does not leave the node.
+    #[serde(skip)]
+    pub undo_id: Option<String>,
 }
 
 impl Command for RestoreImages {
+    const NAME: &str = "restore-images";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     completes_names_in!(which.names, Trash);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album, mut restored, _) = self.restore(node).await?;
+    type Reply = RestoredImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        let (album, mut restored, command) = returning.write(node, edit).await?;
+
         ask_members(node, album, &mut restored.restored).await?;
-        Ok(Reply::Restored(restored))
+        restored.undo_id = command.map(|command| command.hex());
+        Ok(restored)
     }
 }
 
@@ -136,7 +118,11 @@ impl Returning {
             }
             Ok((
                 id,
-                RestoredImages { album: album.name().to_owned(), restored: node.image_entries(album, views) },
+                RestoredImages {
+                    album: album.name().to_owned(),
+                    restored: node.image_entries(album, views),
+                    undo_id: None,
+                },
                 command,
             ))
         };
@@ -145,11 +131,6 @@ impl Returning {
 }
 
 impl RestoreImages {
-    pub(crate) async fn restore(self, node: &Handle) -> Result<Restored> {
-        let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
-        returning.write(node, edit).await
-    }
-
     fn plan(self, node: &Snapshot) -> Result<(Returning, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
@@ -279,6 +260,10 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
 }
 
 impl Show for RestoredImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.undo_id.as_deref()
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let with_copy = self.restored.iter().filter(|image| !image.lacks_copy());
         let names: Vec<String> = with_copy.clone().map(|image| image.name.clone()).collect();

@@ -29,13 +29,16 @@ pub struct Arguments {
     pub expire: Option<String>,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = context.album();
-        Ok(DoorTask::Ask(match self.expire {
-            Some(time) => ExpireTrash::new(album, &time)?.into(),
-            None => Trash { album, limit: self.list.limit.or(context.lines_per_page()), ..self.list }.into(),
-        }))
+        if let Some(time) = self.expire {
+            return Ok(DoorTask::Ask(ExpireTrash::new(album, &time)?.into()));
+        }
+
+        let limit = self.list.limit.or(context.lines_per_page());
+        let counts_earlier_edits = context.words_at_prompt.is_some() && !context.flags.json;
+        Ok(DoorTask::Ask(Trash { album, limit, counts_earlier_edits, ..self.list }.into()))
     }
 }
 
@@ -48,21 +51,29 @@ pub struct Trash {
     pub limit: Option<usize>,
     /// Skip the first N images
     #[arg(long, value_name = "N", default_value = "0", hide_default_value = true)]
-    #[serde(default)]
     pub offset: usize,
+    /// Whether replaced edits are only counted. A few tries on an album would bury the photos that somebody has removed.
+    #[arg(skip)]
+    pub counts_earlier_edits: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TrashList {
     pub album: String,
     pub images: Vec<TrashEntry>,
-    #[serde(default)]
     pub offset: u64,
-    #[serde(default)]
     pub total: u64,
     /// After how many seconds in the trash an image is purged; `null`: never.
-    #[serde(default)]
     pub expires_after: Option<u64>,
+    /// Changes that do not show because they lost a conflict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) overruled: Vec<OverruledWork>,
+    /// The ids of the removals that only repeat what was done in an old album.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) inherited: BTreeSet<String>,
+    /// How many replaced edits are left out of the list.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) earlier_edits: Option<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -85,81 +96,36 @@ pub struct TrashEntry {
     pub local: bool,
 }
 
-/// The added keys of `trash`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct TrashKeys {
-    /// Changes that do not show because they lost a conflict.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    overruled: Vec<OverruledWork>,
-    /// The ids of the removals that only repeat what was done in an old album.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    inherited: BTreeSet<String>,
-    /// How many replaced edits are left out of the list.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    earlier_edits: Option<u64>,
-}
-
-/// What the prompt adds to the request. Nobody types it.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct TrashFlags {
-    /// Whether replaced edits are only counted. A few tries on an album would bury the photos that somebody has removed.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    counts_earlier_edits: bool,
-}
-
-impl ReplyKeys for TrashKeys {}
-
 impl Command for Trash {
+    const NAME: &str = "trash";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
-    takes_flags!();
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
-        let Reply::Trash(page) = reply else { return None };
+    type Reply = TrashList;
+
+    fn next_page(&self, page: &TrashList) -> Option<Self> {
         let offset = self.offset + page.images.len();
         (!page.images.is_empty() && (offset as u64) < page.total).then(|| Self { offset, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_with_flags(TrashFlags::default(), node, progress_sender).await
-    }
-}
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let (album_id, mut trash) = node.read_snapshot(move |node| self.read_trash(node)).await??;
 
-impl TakesFlags for Trash {
-    type Flags = TrashFlags;
-    const MAY_BE_LEFT_OUT: bool = true;
-
-    fn typed_flags(line: &ParsedLine) -> Option<TrashFlags> {
-        let wants_json = line.typed_words().iter().any(|word| word == "--json");
-        let is_for_person = line.command() == "trash" && line.is_interactive() && !wants_json;
-        Some(TrashFlags { counts_earlier_edits: is_for_person })
-    }
-
-    async fn run_with_flags(
-        self,
-        flags: TrashFlags,
-        node: &Handle,
-        _progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        let (album_id, mut trash, keys) =
-            node.read_snapshot(move |node| self.read_trash(flags, node)).await??;
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
         fill_arrival_times(node, album_id, removals).await?;
-        Ok(Reply::Trash(trash).with_keys(&keys))
+        Ok(trash)
     }
 }
 
 impl Trash {
     /// Reads the list, still without the times at which the images were removed.
-    fn read_trash(self, flags: TrashFlags, node: &Snapshot) -> Result<(AlbumId, TrashList, TrashKeys)> {
+    fn read_trash(self, node: &Snapshot) -> Result<(AlbumId, TrashList)> {
         let album = node.album(self.album.as_deref())?;
         let mut removed_images = album.gone();
 
         let count_with_edits = removed_images.len();
-        if flags.counts_earlier_edits {
+        if self.counts_earlier_edits {
             removed_images.retain(|view| !album.is_earlier_edit(&view.image));
         }
         let edit_count = (count_with_edits - removed_images.len()) as u64;
@@ -193,33 +159,27 @@ impl Trash {
                 local: node.engine.is_here(&view.image.hash),
             }
         });
+        let images: Vec<TrashEntry> = images.collect();
+        let hashes = images.iter().map(|image| image.hash.as_str()).collect();
+        let overruled = OverruledWork::in_trash(node, album, &hashes);
+
         let trash = TrashList {
             album: album.name().to_owned(),
-            images: images.collect(),
+            images,
             offset: self.offset as u64,
             total,
             expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
+            overruled,
+            inherited,
+            earlier_edits,
         };
-
-        let hashes = trash.images.iter().map(|image| image.hash.as_str()).collect();
-        let overruled = OverruledWork::in_trash(node, album, &hashes);
-        Ok((album.id(), trash, TrashKeys { overruled, inherited, earlier_edits }))
+        Ok((album.id(), trash))
     }
 }
 
 impl Show for TrashList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&TrashKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
-    }
-}
-
-impl TrashList {
-    fn render(&self, keys: &TrashKeys, paint: Paint) -> Page {
-        let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.hash, work)).collect();
+        let overruled: BTreeMap<_, _> = self.overruled.iter().map(|work| (&work.hash, work)).collect();
         let row = |image: &TrashEntry| {
             let work = overruled.get(&image.hash).map(|work| work.remark());
             let recipe = image.recipe.as_deref().map(effects::short_name);
@@ -244,7 +204,7 @@ impl TrashList {
                 let total_text = human::count(total, "image", "images");
                 format!("nothing after --offset {offset}: there are {total_text}\n")
             }
-            true if keys.earlier_edits.is_some() => String::new(),
+            true if self.earlier_edits.is_some() => String::new(),
             true => format!("the trash of {} is empty\n", clean(&self.album)),
             false if next_offset < total => {
                 let first = human::group_digits(offset.saturating_add(1));
@@ -256,7 +216,7 @@ impl TrashList {
         let expiry = self.expires_after.map(|seconds| {
             let exception =
                 if overruled.is_empty() { "" } else { ", but not those that were worked on meanwhile" };
-            let inherited = if keys.inherited.is_empty() { "" } else { "; the old album's trash stays" };
+            let inherited = if self.inherited.is_empty() { "" } else { "; the old album's trash stays" };
             format!(
                 "images are purged after {} in the trash{exception}{inherited}\n",
                 period::text(Duration::from_secs(seconds))
@@ -267,7 +227,7 @@ impl TrashList {
             self.images.iter().find(|image| overruled.contains_key(&image.hash)).or(self.images.first());
 
         let mut out = lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>());
-        if let Some(count) = keys.earlier_edits.filter(|_| offset == 0) {
+        if let Some(count) = self.earlier_edits.filter(|_| offset == 0) {
             let edits = human::count(count, "earlier edit", "earlier edits");
             out += &format!("{edits} of photos in the album; /trash --json lists all\n");
         }

@@ -1,5 +1,5 @@
 //! `quit-album`: ends the user's membership, and deletes the album on this machine (`node::albums`). Without `--yes` the node first
-//! answers with a [`QuitQuestion`]; the door asks it, and sends the request again.
+//! asks, with the facts in a [`QuitQuestion`].
 
 use engine::OtherUse;
 use node::albums::SetAside;
@@ -7,7 +7,7 @@ use node::custody::Custody;
 
 use crate::albums::entering::refresh_album_list;
 use crate::albums::list::pick_known_album;
-use crate::albums::only_here::OnlyHereKey;
+use crate::albums::only_here::OnlyHere;
 use crate::common::transfers::has_other_members;
 use crate::prelude::*;
 use crate::system::sync::Sync;
@@ -34,17 +34,13 @@ pub struct Arguments {
     pub name: Vec<String>,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Album)].deleting());
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = crate::albums::named_album(&self.name, context)?;
-        let consent = match (context.flags.yes, context.can_ask()) {
-            (true, _) => QuitConsent::All,
-            (false, true) => QuitConsent::Ask,
-            (false, false) => QuitConsent::CannotAsk,
-        };
+        let consent = if context.flags.yes { QuitConsent::All } else { QuitConsent::Ask };
         Ok(DoorTask::Ask(QuitAlbum { album, consent }.into()))
     }
 }
@@ -61,8 +57,6 @@ pub struct QuitAlbum {
 pub enum QuitConsent {
     /// Nothing yet.
     Ask,
-    /// Nothing, and nobody can be asked.
-    CannotAsk,
     /// That this many last copies go.
     LastCopies(u64),
     All,
@@ -80,13 +74,14 @@ pub struct QuitQuestion {
     /// The names of the images, also in the trash, that no other member's machine is known to have. They would be set aside.
     pub last_copies: Vec<String>,
     /// So would these: other machines had them, but too few of those can prove it now.
-    #[serde(default)]
     pub unconfirmed: Vec<String>,
     /// Those of both kinds that stay here, in another album.
     pub unsent: Vec<String>,
     /// The vaults that have originals of which no machine is known to have a copy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub only_in_vaults: Vec<String>,
+    #[serde(flatten)]
+    pub only_here: OnlyHere,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -98,10 +93,8 @@ pub struct QuitReport {
     /// The names of the images that were set aside, and that no other member's machine was known to have.
     pub last_copies: Vec<String>,
     /// All originals that too few members have proved, but for those in `unsent`.
-    #[serde(default)]
     pub set_aside: Vec<SetAside>,
     /// The names of those that stay here, in another album.
-    #[serde(default)]
     pub unsent: Vec<String>,
     /// As in the question.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -112,24 +105,19 @@ pub struct QuitReport {
     pub still_member: bool,
 }
 
-impl QuitAlbum {
-    /// The request after the user has said yes.
-    pub fn confirmed(question: &QuitQuestion) -> Self {
-        let consent = QuitConsent::LastCopies(question.last_copies.len() as u64);
-        Self { album: Some(question.album_id.clone()), consent }
-    }
-}
-
 impl Command for QuitAlbum {
+    const NAME: &str = "quit-album";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
+
+    type Reply = QuitReport;
 
     fn album(&self) -> Option<&str> {
         self.album.as_deref()
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // The heir may have taken the album on while this computer was off.
         let label = self.album.clone();
         let handed_over = move |node: &mut Node| {
@@ -150,14 +138,8 @@ impl Command for QuitAlbum {
         let question = node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
             QuitConsent::Ask => {
-                return Ok(Reply::QuitQuestion(question).with_keys(&OnlyHereKey::read(node, id).await?));
-            }
-            QuitConsent::CannotAsk => {
-                let mut failure = question.unasked_failure();
-                let offer = OnlyHereKey::read(node, id).await?.offer(&question.album);
-
-                failure.hint.extend(offer.lines().map(|line| format!("; {line}")));
-                return Err(failure);
+                let only_here = OnlyHere::read(node, id).await?;
+                return Err(QuitQuestion { only_here, ..question }.into_failure());
             }
             QuitConsent::LastCopies(count) if count < question.last_copies.len() as u64 => {
                 let message = "more last copies have come while you were asked; nothing was changed";
@@ -183,7 +165,7 @@ impl Command for QuitAlbum {
         quit.unsent.sort();
         let QuitQuestion { album, album_id, here, mut last_copies, only_in_vaults, .. } = question;
         last_copies.retain(|name| quit.set_aside.binary_search_by(|file| file.name.cmp(name)).is_ok());
-        Ok(Reply::Quit(QuitReport {
+        Ok(QuitReport {
             album,
             album_id,
             bytes: quit.bytes,
@@ -193,7 +175,7 @@ impl Command for QuitAlbum {
             only_in_vaults,
             pending: !quit.is_finished,
             still_member: !here,
-        }))
+        })
     }
 }
 
@@ -316,6 +298,18 @@ impl QuitQuestion {
         }
     }
 
+    /// The question for a person, with the failure for everybody else.
+    fn into_failure(self) -> Failure {
+        let mut failure = self.unasked_failure();
+        let offer = self.only_here.offer(&self.album);
+        failure.hint.extend(offer.lines().map(|line| format!("; {line}")));
+
+        let consent = QuitConsent::LastCopies(self.last_copies.len() as u64);
+        let confirmed = QuitAlbum { album: Some(self.album_id.clone()), consent };
+        let otherwise = Otherwise::Stop("nothing was changed".to_owned());
+        Question::about(self, "Quit the album?", confirmed, otherwise).attached_to(failure)
+    }
+
     fn unasked_failure(&self) -> Failure {
         let mut message = format!("this deletes {} on this computer", self.album);
         if !self.last_copies.is_empty() {
@@ -344,10 +338,11 @@ fn only_in_vaults_note(names: &[String]) -> String {
 impl Show for QuitQuestion {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, bytes) = (clean(&self.album), human::bytes(self.bytes));
+        let offer = self.only_here.offer(&self.album);
         if !self.here {
             return format!(
                 "This takes {album} off your list. It is not on this computer, so its members cannot be told, and you stay one \
-                 of them.\nTo end your membership, first /enterAlbum {}.\n",
+                 of them.\nTo end your membership, first /enterAlbum {}.\n{offer}",
                 as_argument(&self.album)
             )
             .into();
@@ -379,15 +374,8 @@ impl Show for QuitQuestion {
         if self.deleted {
             out += "The album is deleted, so the other members may delete their copies too.\n";
         }
+        out += &offer;
         out.into()
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let only_here: OnlyHereKey = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.out += &only_here.offer(&self.album);
-        Ok(page)
     }
 }
 

@@ -1,38 +1,38 @@
 //! Plugs the commands into the node, the part of calotype that keeps the albums and talks to other members.
 //!
 //! The crate `node` knows no command. It reads requests of any type that implements its trait `Requests` from a local socket, and
-//! calls `carry_out` for each. This file implements that trait for [`Request`], and starts a node with it.
+//! calls `carry_out` for each. This file implements that trait, with the steps that come before and after every command.
 
 use std::pin::Pin;
 
+use messages::{Code, Failure};
 use node::loading::{Need, OneAlbum};
-use node::run::Handle;
+use node::run::{Handle, Snapshot};
 use node::{ProgressSender, Requests, RunningNode};
+use serde::Deserialize;
 
-use super::{Reply, Request};
-use crate::account::new_device::RecoveryKeys;
+use super::typed_extension;
 use crate::albums::heir_warning::WarningsBefore;
-use crate::api::{Code, Failure, Result};
+use crate::command::{
+    Command as _, Otherwise, PartlyDone as _, Question, Reply, Request, Result, SentRequest,
+};
+use crate::control::{Watch, lines};
 use crate::editing::filter::merging;
-use crate::extension::AddedFlags;
+use crate::outsiders::uncovering::{uncovered_by_request, uncovered_lines};
+use crate::page_command::PageCommand;
+use crate::people::invite::Invite;
+use crate::phones::feeders::Feeders;
 use crate::published::still_shown::ShownBefore;
+use crate::reveals::{Revealed, UncoveredPhoto};
 use crate::selection::shared_names::SharedNames;
 use crate::selection::short_names;
-use crate::system::uncovers::Uncovers;
+use crate::system::unsent::Unsent;
 
-/// Starts a node that has these commands.
+/// Starts a node that has these commands. With `need`, it loads the other albums only when something asks for them.
 ///
 /// The future is boxed because an unboxed one would be compiled in each crate that polls it. With the box it is compiled
 /// once, in this crate and with this crate's optimisation.
 pub fn start(
-    config: node::Config,
-    start_choices: node::StartChoices,
-) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
-    start_for(config, start_choices, None)
-}
-
-/// As [`start`], for a command that may need only one album.
-pub(crate) fn start_for(
     config: node::Config,
     start_choices: node::StartChoices,
     need: Option<OneAlbum>,
@@ -46,134 +46,172 @@ pub(crate) fn start_for(
         crate::vaults::account_files::TASK,
         merging::TASK,
     ];
-    Box::pin(node::start_for::<Request>(config, start_choices, need, tasks))
+    Box::pin(node::start::<ReceivedRequest>(config, start_choices, need, tasks))
 }
 
-impl Request {
-    /// For a request that another one carries out. Boxed, as the future of all requests contains that of the other one.
-    pub(crate) fn carry_out_boxed(
-        self,
-        node: Handle,
-        progress_sender: ProgressSender,
-    ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
-        self.carry_out_with_flags(AddedFlags::default(), node, progress_sender)
-    }
+/// A request that has come over the socket.
+#[derive(Deserialize)]
+#[serde(try_from = "SentRequest")]
+struct ReceivedRequest(Request);
 
-    pub(super) fn carry_out_with_flags(
-        self,
-        flags: AddedFlags,
-        node: Handle,
-        progress_sender: ProgressSender,
-    ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
-        Box::pin(self.check_and_run(flags, node, progress_sender))
-    }
+impl TryFrom<SentRequest> for ReceivedRequest {
+    type Error = Failure;
 
-    /// The reply may have added keys.
-    async fn check_and_run(
-        mut self,
-        flags: AddedFlags,
-        node: Handle,
-        progress_sender: ProgressSender,
-    ) -> Result<Reply> {
-        if let Request::Invite(invite) = &mut self {
-            invite.name_current_album(&node).await?;
-        }
-        if self.changes() {
-            crate::rights::refuse_if_revoked(&node).await?;
-        }
-
-        short_names::complete_names(&mut self, &node).await?;
-        let shared_names = match SharedNames::before(&mut self) {
-            Some(names) => Some(Box::pin(names.find(&node)).await?),
-            None => None,
-        };
-        let typed_file = self.typed_file();
-        let shown_before =
-            if self.changes() { Box::pin(ShownBefore::read(&node, &progress_sender)).await } else { None };
-        let warnings_before = if self.changes() { Some(WarningsBefore::read(&node).await?) } else { None };
-        let uncovered = match Uncovers::before(&self) {
-            Some(uncovers) => Some(Box::pin(uncovers.find(&node)).await?),
-            None => None,
-        };
-
-        let run_with_flags =
-            self.flag_receiver().map(|receiver| receiver.start(&flags, &node, &progress_sender));
-        let mut result = match run_with_flags {
-            Some(run) => run?.await,
-            None => self.run(&node, &progress_sender).await,
-        };
-        if let Some(uncovered) = uncovered {
-            result = uncovered.add_to(result);
-        }
-        let mut reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
-        if let Some(shared_names) = shared_names {
-            reply = reply.with_keys(&shared_names);
-        }
-        if let Some(warnings_before) = warnings_before {
-            reply = Box::pin(warnings_before.add_to(reply, &node)).await;
-        }
-        if let Some(typed_file) = typed_file {
-            reply = Box::pin(typed_file.add_to(reply, &node)).await;
-        }
-
-        match shown_before {
-            Some(shown_before) => Ok(Box::pin(shown_before.add_to(reply, &node, &progress_sender)).await),
-            None => Ok(reply),
-        }
+    fn try_from(sent: SentRequest) -> Result<Self> {
+        super::read_request(&sent).map(ReceivedRequest)
     }
 }
 
-impl Requests for Request {
+impl Requests for ReceivedRequest {
     type Reply = Reply;
 
-    /// `Watch` gets a stream of news instead of one reply.
+    fn last_lines(result: Result<Reply>) -> Vec<u8> {
+        lines::last_lines(result)
+    }
+
     fn watches(&self) -> bool {
-        *self == Request::Watch
+        self.0.is::<Watch>()
     }
 
     fn is_work(&self) -> bool {
-        match self {
-            Request::Extended(extended) => extended.request.pauses_background_work(),
-            request => request.pauses_background_work(),
-        }
+        self.0.pauses_background_work()
     }
 
     fn need(&self) -> Need {
-        match self {
-            Request::Extended(extended) if matches!(*extended.request, Request::Unsent(_)) => {
-                extended.request.need()
-            }
-            Request::Unsent(unsent) if unsent.only_new => Need::WhateverIsLoaded,
-            request => request.only_album().map_or(Need::WholeHome, Need::OneAlbum),
+        if self.0.get::<Unsent>().is_some_and(|unsent| unsent.only_new) {
+            return Need::WhateverIsLoaded;
         }
+        self.0.only_album().map_or(Need::WholeHome, Need::OneAlbum)
     }
 
     async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
-        // This is not in `check_and_run`, since a succession carries out requests of its own.
-        let request: &Request = match &self {
-            Request::Extended(extended) => &extended.request,
-            request => request,
-        };
-        Box::pin(crate::succession::before_edit::follow_hand_overs(&node, request)).await?;
-
-        match self {
-            // Nearly every typed command comes in this envelope. It skips `Request::run`, whose frame is large without optimisation.
-            Request::Extended(extended) => crate::command::run_boxed(extended, &node, &progress_sender).await,
-            request => request
-                .carry_out_boxed(node, progress_sender)
-                .await
-                .map(Reply::without_keys)
-                .map_err(without_keys),
+        match self.0.get::<PageCommand>().cloned() {
+            // It makes an ordinary request, which takes the usual steps.
+            Some(page_command) => {
+                Box::pin(page_command.run_with(carry_out, &node, &progress_sender)).await.map(Reply::new)
+            }
+            None => carry_out(self.0, node, progress_sender).await,
         }
     }
 }
 
-/// The failure with the reply that it carries as that was released.
-fn without_keys(mut failure: Failure) -> Failure {
-    if let Some(reply @ Reply::Extended(_)) = Reply::from_failure(&failure) {
-        let recovery: RecoveryKeys = reply.keys().unwrap_or_default();
-        failure.hint.extend(recovery.links_warning().map(|warning| format!("; also, {warning}")));
-        failure.reply = reply.without_keys().for_failure();
+/// Carries a request out, with the steps that come before and after every command.
+pub fn carry_out(
+    request: Request,
+    node: Handle,
+    progress_sender: ProgressSender,
+) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
+    Box::pin(async move { check_and_run(request, &node, &progress_sender).await })
+}
+
+async fn check_and_run(
+    mut request: Request,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<Reply> {
+    // 1. Find out what the request means, and whether it may go on. Another album may become the current one meanwhile, but a code
+    // has to be for the one that was meant.
+    if let Some(Invite { album: album @ None, .. }) = request.get_mut() {
+        *album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
+    }
+    Box::pin(crate::succession::before_edit::follow_hand_overs(node, &request)).await?;
+    if let Some((album, select)) = request.selection() {
+        let album = album.map(str::to_owned);
+        Box::pin(select.look_up_place(node, album, progress_sender)).await?;
+    }
+    let changes = request.changes();
+    if changes {
+        crate::rights::refuse_if_revoked(node).await?;
+    }
+    short_names::complete_names(&mut request, node).await?;
+
+    // 2. Ask before it reveals something.
+    let feeders = Box::pin(check_feeders(&request, node, progress_sender)).await?;
+    let uncovered = Box::pin(check_uncovering(&request, node)).await?;
+
+    // 3. Note what the warnings will be compared with.
+    let shared_names = match SharedNames::before(&mut request) {
+        Some(names) => Box::pin(names.find(node)).await?,
+        None => Vec::new(),
+    };
+    let typed_file = request.typed_file();
+    let shown_before = if changes { Box::pin(ShownBefore::read(node, progress_sender)).await } else { None };
+    let heirs_before = if changes { Some(WarningsBefore::read(node).await?) } else { None };
+
+    // 4. Run it.
+    let mut reply = match request.run(node, progress_sender).await {
+        Ok(reply) => reply,
+        Err(failure) => {
+            let failure = with_uncovered_hint(failure, &uncovered);
+            return Err(with_offline_hint(with_privacy_hint(failure), node));
+        }
+    };
+
+    // 5. Add the warnings to those that the command has found itself.
+    reply.warnings.feeders = feeders;
+    reply.warnings.uncovered.extend(uncovered);
+    reply.warnings.shared_names = shared_names;
+    if let Some(heirs_before) = heirs_before
+        && let Some(warning) = Box::pin(heirs_before.of_written_album(node)).await
+    {
+        reply.warnings.heir_warning = Some(warning);
+    }
+    if let Some(typed_file) = typed_file {
+        reply.warnings.wrong_extension = Box::pin(typed_extension::check(typed_file, &reply, node)).await;
+    }
+    if let Some(shown_before) = shown_before {
+        reply.warnings.still_shown.extend(Box::pin(shown_before.links_behind(node, progress_sender)).await);
+    }
+    Ok(reply)
+}
+
+/// The warning that phones add to the album which the request shares. A person is asked instead.
+async fn check_feeders(request: &Request, node: &Handle, progress_sender: &ProgressSender) -> Result<String> {
+    let Some(feeders) = Feeders::before(request).filter(|_| !request.ask_before.has_agreed_to_share) else {
+        return Ok(String::new());
+    };
+
+    // The command itself reports a wrong album.
+    let connections = feeders.run(node, progress_sender).await.ok();
+    let Some(warning) = connections.as_ref().and_then(Feeders::warning) else {
+        return Ok(String::new());
+    };
+    if !request.ask_before.sharing {
+        return Ok(warning);
+    }
+
+    let mut confirmed = request.clone();
+    confirmed.ask_before.has_agreed_to_share = true;
+    Err(Question::new(warning, "Share it?", confirmed, Otherwise::Stop("nothing was shared".to_owned()))
+        .into())
+}
+
+/// The photos of which the request shows more than is seen so far. A person is asked first. Where nobody can be asked, the name
+/// that was typed counts as the answer.
+async fn check_uncovering(request: &Request, node: &Handle) -> Result<Vec<UncoveredPhoto>> {
+    if matches!(request.revealed(), Revealed::Nothing) {
+        return Ok(Vec::new());
+    }
+
+    let judged = request.clone();
+    let uncovered = node.read_snapshot(move |node: &Snapshot| uncovered_by_request(&judged, node)).await?;
+    if uncovered.is_empty() || !request.ask_before.uncovering {
+        return Ok(uncovered);
+    }
+
+    let mut confirmed = request.clone();
+    confirmed.ask_before.uncovering = false;
+    let text = uncovered_lines(&uncovered, "would show");
+    Err(Question::new(text, "Uncover it?", confirmed, Otherwise::Stop("nothing was changed".to_owned()))
+        .into())
+}
+
+/// It is not known whether the part that was done has uncovered something.
+fn with_uncovered_hint(mut failure: Failure, uncovered: &[UncoveredPhoto]) -> Failure {
+    if failure.code == Code::Partial {
+        for line in uncovered_lines(uncovered, "may show").lines() {
+            failure.hint += &format!("; {line}");
+        }
     }
     failure
 }
@@ -192,7 +230,7 @@ fn with_offline_hint(mut failure: Failure, node: &Handle) -> Failure {
 
 /// A node that runs as a service may be kept from files that the user's terminal can read, whichever command names them.
 fn with_privacy_hint(mut failure: Failure) -> Failure {
-    let of_files = failure.reply.iter().filter_map(|reply| serde_json::to_string(reply).ok());
+    let of_files = failure.any_reply().map(Reply::content_json).into_iter();
     if let Some(hint) =
         of_files.chain([failure.message.clone()]).find_map(|text| platform::sandbox::privacy_hint(&text))
     {

@@ -13,6 +13,8 @@ use node::import::IMAGE_ENDINGS;
 
 use crate::arguments::offered_line::{flag_with_value, offered_line};
 use crate::arguments::spaced_names::file_extension;
+use crate::command::WrongExtension;
+use crate::images::save::SavedFile;
 use crate::prelude::*;
 
 /// Extensions that promise a format, besides those of photos and videos. The `Peter` of `St.Peter` promises nothing.
@@ -23,51 +25,15 @@ const WRITABLE_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
 /// A recipe that leaves every pixel as it is.
 const NEUTRAL_RECIPE: &str = "brightness:0";
 
-/// The added key of every command that is given the name of a new file or entry.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct ExtensionKeys {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    wrong_extension: Option<WrongExtension>,
-}
-
-impl ReplyKeys for ExtensionKeys {}
-
-#[derive(Serialize, Deserialize)]
-struct WrongExtension {
-    /// The name of the entry, or the path.
-    name: String,
-    /// What it really is, such as `WebP`, `ZIP` or `folder`.
-    format: String,
-    fix: String,
-}
-
-impl ExtensionKeys {
-    pub(super) fn notes(&self) -> String {
-        let Some(WrongExtension { name, format, fix }) = &self.wrong_extension else {
-            return String::new();
-        };
-
-        let what =
-            if format == FOLDER { "a folder".to_owned() } else { format!("in the format {}", clean(format)) };
-        format!("warning: despite its file extension, {} is {what}; {}\n", clean(name), clean(fix))
-    }
-}
-
-const FOLDER: &str = "folder";
-
-impl TypedFile {
-    /// The reply of the request, with a warning if the name is misleading.
-    pub(super) async fn add_to(self, reply: Reply, node: &Handle) -> Reply {
-        let wrong_extension = match (self, reply.clone().without_keys()) {
-            (TypedFile::Entry { album, name }, _) => check_entry(node, album, name).await,
-            // The typed path may be the folder into which the file was saved.
-            (TypedFile::Path(_), Reply::Saved(saved)) => {
-                blocking(move || check_path(Path::new(&saved.path), Some(&saved.name))).await
-            }
-            (TypedFile::Path(path), _) => blocking(move || check_path(&path, None)).await,
-        };
-        reply.with_keys(&ExtensionKeys { wrong_extension })
+/// The warning for a command that has made this entry or file, if its name is misleading.
+pub(super) async fn check(typed: TypedFile, reply: &Reply, node: &Handle) -> Option<WrongExtension> {
+    match (typed, reply.get::<SavedFile>().cloned()) {
+        (TypedFile::Entry { album, name }, _) => check_entry(node, album, name).await,
+        // The typed path may be the folder into which the file was saved.
+        (TypedFile::Path(_), Some(saved)) => {
+            blocking(move || check_path(Path::new(&saved.path), Some(&saved.name))).await
+        }
+        (TypedFile::Path(path), None) => blocking(move || check_path(&path, None)).await,
     }
 }
 
@@ -130,7 +96,7 @@ fn check_path(path: &Path, image: Option<&str>) -> Option<WrongExtension> {
 
     if path.is_dir() {
         let fix = "/export --zip FILE writes the images into one file".to_owned();
-        return Some(WrongExtension { name, format: FOLDER.to_owned(), fix });
+        return Some(WrongExtension { name, format: WrongExtension::FOLDER.to_owned(), fix });
     }
 
     let content = Content::read(path).filter(|content| !content.extensions.contains(&extension.as_str()))?;

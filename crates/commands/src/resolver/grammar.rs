@@ -1,6 +1,6 @@
 //! What the arguments of a typed line are, by what its command declares (`arguments/slots.rs`) and by the line's flags.
 
-use self::Slot::{Many, One};
+use self::Slot::Many;
 use self::Thing::*;
 use super::line::Line;
 use crate::arguments::slots::Signature;
@@ -8,45 +8,18 @@ pub(super) use crate::arguments::slots::{Slot, Thing};
 use crate::cli::properties::signature;
 use crate::system::meanings::NamedKind;
 
-impl Thing {
-    /// The kinds of names that fit, the most likely first.
-    pub(super) fn kinds(self) -> &'static [NamedKind] {
-        match self {
-            // A removed image does not fit, but it is recognised so that the failure can say what became of it.
-            Image | ImageOrRemoved => &[NamedKind::Image, NamedKind::Removed],
-            Removed => &[NamedKind::Removed],
-            Album => &[NamedKind::Album],
-            Member | NewMember => &[NamedKind::Member],
-            Tag | NewTag => &[NamedKind::Tag],
-            Person | NewPerson => &[NamedKind::Person],
-            Path | Target => &[NamedKind::Path],
-            NewName | Recipe | Stars | Degrees | Role | Word | Text => &[],
-        }
-    }
-
-    pub(crate) fn is_image(self) -> bool {
-        matches!(self, Image | Removed | ImageOrRemoved)
-    }
-
-    /// Whether a name that nothing has yet fits too.
-    pub(super) fn may_be_new(self) -> bool {
-        matches!(self, Target | NewTag | NewPerson | NewMember | NewName)
-    }
-}
-
-impl Slot {
-    pub(crate) fn thing(self) -> Thing {
-        match self {
-            One(thing) | Many(thing) | Slot::Any(thing) => thing,
-        }
-    }
-
-    /// The slot as it is if a flag chooses the images.
-    pub(super) fn with_selection(self) -> Slot {
-        match self {
-            Many(thing) if thing.is_image() => Slot::Any(thing),
-            slot => slot,
-        }
+/// The kinds of names that fit, the most likely first.
+pub(super) fn kinds_of(thing: Thing) -> &'static [NamedKind] {
+    match thing {
+        // A removed image does not fit, but it is recognised so that the failure can say what became of it.
+        Image | ImageOrRemoved => &[NamedKind::Image, NamedKind::Removed],
+        Removed => &[NamedKind::Removed],
+        Album => &[NamedKind::Album],
+        Member | NewMember => &[NamedKind::Member],
+        Tag | NewTag => &[NamedKind::Tag],
+        Person | NewPerson => &[NamedKind::Person],
+        Path | Target => &[NamedKind::Path],
+        NewName | Recipe | Stars | Degrees | Role | Word | Text => &[],
     }
 }
 
@@ -77,7 +50,7 @@ impl Grammar {
             slots = slots.into_iter().map(Slot::with_selection).collect();
         }
 
-        let destination = signature.destination.and_then(|thing| thing.kinds().first().copied());
+        let destination = signature.destination.and_then(|thing| kinds_of(thing).first().copied());
         Some(Grammar { slots, deletes: signature.deletes, destination })
     }
 
@@ -87,13 +60,13 @@ impl Grammar {
 
     /// Whether a name of this kind fits one of the arguments.
     pub(super) fn takes_kind(&self, kind: NamedKind) -> bool {
-        self.slots.iter().any(|slot| slot.thing().kinds().contains(&kind))
+        self.slots.iter().any(|slot| kinds_of(slot.thing()).contains(&kind))
     }
 
     /// Whether an argument names something within an album.
     pub(super) fn needs_album(&self) -> bool {
         let is_within_album = |kind: &NamedKind| !matches!(kind, NamedKind::Album | NamedKind::Path);
-        self.slots.iter().any(|slot| slot.thing().kinds().iter().any(is_within_album))
+        self.slots.iter().any(|slot| kinds_of(slot.thing()).iter().any(is_within_album))
     }
 
     /// What the value of a flag names, if that may have spaces.

@@ -6,11 +6,9 @@ use std::path::Path;
 use super::grammar::Grammar;
 use super::line::Line;
 use crate::control::Control;
-use crate::extension::AddedFlags;
 use crate::prelude::*;
 use crate::selection::image_choice::looks_like_pattern;
-use crate::system::complete::{NameKind, Names};
-use crate::system::meanings::{MeaningFlags, MeaningKeys, NamedKind, WordMeaning};
+use crate::system::meanings::{LookUpWords, NamedKind, WordMeaning, WordMeanings};
 
 /// Longest text that the node is asked about, in bytes. No name in an album is longer.
 const NAME_BYTES_MAX: usize = 300;
@@ -47,7 +45,7 @@ impl Knowledge {
         let album = line.flag_value("album").map(str::to_owned).or_else(|| context.album());
         let answer = match control {
             Some(control) => ask_node(control, album, texts).await.unwrap_or_default(),
-            None => MeaningKeys::default(),
+            None => WordMeanings::default(),
         };
 
         let mut meanings = BTreeMap::<String, Vec<WordMeaning>>::new();
@@ -73,11 +71,7 @@ pub(super) fn file_name(path: &str) -> Option<&str> {
     Path::new(path).file_name()?.to_str()
 }
 
-/// `None` if the node does not answer, or is too old for the question.
-async fn ask_node(control: &Control, album: Option<String>, texts: BTreeSet<String>) -> Option<MeaningKeys> {
-    let names = Names { album, kind: NameKind::Image, begin: String::new() };
-    let request = Request::from(names).with_flags(AddedFlags::of(&MeaningFlags { look_up: texts }));
-
-    let reply = tokio::time::timeout(ANSWER_WAIT, Box::pin(control.ask_at_once(request))).await.ok()?.ok()?;
-    reply.keys().ok()
+/// `None` if the node does not answer.
+async fn ask_node(control: &Control, album: Option<String>, texts: BTreeSet<String>) -> Option<WordMeanings> {
+    tokio::time::timeout(ANSWER_WAIT, control.get(LookUpWords { album, texts })).await.ok()?.ok()
 }

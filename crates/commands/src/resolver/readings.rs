@@ -178,7 +178,9 @@ impl<'a> Reader<'a> {
             removed_image: None,
         };
 
-        if let Some(meaning) = thing.kinds().iter().find_map(|kind| self.knowledge.meaning(&text, *kind)) {
+        if let Some(meaning) =
+            super::grammar::kinds_of(thing).iter().find_map(|kind| self.knowledge.meaning(&text, *kind))
+        {
             meaning.name().clone_into(&mut group.value);
             if meaning.whole_name.is_some() {
                 group.fit = Fit::Short;

@@ -15,14 +15,13 @@ use node::view::HoldingAlbum;
 use crate::prelude::*;
 use crate::selection::select::placed_entries;
 
-/// The label that stands for all albums. No album can have this name, so a command that does not know it refuses, and so does an
-/// older node. A field of its own they would ignore, and answer for the current album.
+/// The label that stands for all albums. No album can have this name, so a command that does not know it refuses.
 pub const ALL_ALBUMS: &str = "\0all albums";
 
 /// What replies then have in place of an album's name.
 const NAME: &str = "All photos";
 
-// A command flattens this into its arguments or its added flags. In an envelope it is sent as a plain `true`.
+// A command flattens this into its arguments.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct AllAlbumsFlag {
@@ -32,22 +31,6 @@ pub struct AllAlbumsFlag {
 }
 
 impl AllAlbumsFlag {
-    /// The flag's id in clap.
-    pub(crate) const ID: &str = "all_albums";
-
-    /// The flag alone, for a released struct that has no field for it. `help` says what it means for that command.
-    pub(crate) fn argument(help: &'static str) -> clap::Arg {
-        arguments_of::<Self>().remove(0).help(help)
-    }
-
-    pub(crate) fn is_set(&self) -> bool {
-        self.all_albums
-    }
-
-    pub(crate) fn is_unset(&self) -> bool {
-        !self.all_albums
-    }
-
     /// The request's field `album`. The flag goes before `--album`, which a script may have been given for all its lines.
     pub(crate) fn label(self, context: &Context<'_>) -> Option<String> {
         if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() }

@@ -1,7 +1,5 @@
 //! The flag `--place`. Commands select their images in one step on the node's loop, where nothing may wait, and places may have
-//! to be read first. So a request with this flag travels inside an [`AtPlace`], which finds the files and then runs it.
-//!
-//! An older node refuses that. The bare request it would carry out without the flag, on all images.
+//! to be read first. So the registry looks up the files of the place before it runs a request with this flag.
 
 use std::sync::Arc;
 
@@ -11,33 +9,6 @@ use node::find::places::{self, Atlas};
 use super::all_albums::Meant;
 use crate::prelude::*;
 use crate::selection::select::{PlaceChoice, SelectFlags};
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct AtPlace {
-    pub request: Box<Request>,
-}
-
-impl AtPlace {
-    /// The request as it is sent to the node.
-    pub(crate) fn around(mut request: Request) -> Request {
-        match request.selection().is_some_and(|(_, select)| select.place.is_some()) {
-            true => AtPlace { request: Box::new(request) }.into(),
-            false => request,
-        }
-    }
-}
-
-impl Command for AtPlace {
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
-
-    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        if let Some((album, select)) = self.request.selection() {
-            select.look_up_place(node, album.map(str::to_owned), progress_sender).await?;
-        }
-        self.request.carry_out_boxed(node.clone(), progress_sender.clone()).await
-    }
-}
 
 impl SelectFlags {
     pub(crate) async fn look_up_place(

@@ -25,24 +25,15 @@ pub struct SharedNames {
     are_for_deletion: bool,
 }
 
-/// The added key of each command that has changed an image by a shared name.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct SharedNameKeys {
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    shared_names: Vec<SharedName>,
-}
-
-impl ReplyKeys for SharedNameKeys {}
-
-#[derive(Serialize, Deserialize)]
-struct SharedName {
+/// A typed name that several images have.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SharedName {
     name: String,
     /// The image that the name means comes first.
     images: Vec<Namesake>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Namesake {
     /// A name that means only this image.
     name: String,
@@ -64,7 +55,7 @@ impl SharedNames {
     }
 
     /// What is wrong with the album is for the request itself to say.
-    pub(crate) async fn find(self, node: &Handle) -> Result<SharedNameKeys> {
+    pub(crate) async fn find(self, node: &Handle) -> Result<Vec<SharedName>> {
         let read_names = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref()).ok()?;
             let trash = LazyCell::new(|| album.gone());
@@ -96,17 +87,20 @@ impl SharedNames {
             Some(shared.collect())
         };
 
-        Ok(SharedNameKeys { shared_names: node.read_snapshot(read_names).await?.unwrap_or_default() })
+        Ok(node.read_snapshot(read_names).await?.unwrap_or_default())
     }
 }
 
 impl Command for SharedNames {
+    const NAME: &str = "shared-names";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let Some(shared) = self.find(node).await?.shared_names.into_iter().next() else {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let Some(shared) = self.find(node).await?.into_iter().next() else {
             return reply_done("each name means one image");
         };
 
@@ -154,16 +148,14 @@ fn list(images: &[Namesake]) -> String {
     texts.join(", ")
 }
 
-impl SharedNameKeys {
-    pub(crate) fn notes(&self) -> String {
-        let mut notes = String::new();
-        for SharedName { name, images } in self.shared_names.iter().take(LISTED_MAX) {
-            if let Some((meant, others)) = images.split_first() {
-                let name = shorten(name, IMAGE_NAME_COLUMNS);
-                notes +=
-                    &format!("warning: {name} was taken to mean {}, not {}\n", meant.text(), list(others));
-            }
+/// One warning for each name, as whole lines.
+pub(crate) fn notes(shared_names: &[SharedName]) -> String {
+    let mut notes = String::new();
+    for SharedName { name, images } in shared_names.iter().take(LISTED_MAX) {
+        if let Some((meant, others)) = images.split_first() {
+            let name = shorten(name, IMAGE_NAME_COLUMNS);
+            notes += &format!("warning: {name} was taken to mean {}, not {}\n", meant.text(), list(others));
         }
-        notes
     }
+    notes
 }

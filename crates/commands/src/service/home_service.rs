@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use launcher::{Launcher, Target};
+use messages::{Code, Failure};
 use platform::dirs::{UserFolders, canonical};
 use platform::service::{Installed, Service, Starts};
 
-use super::answer::{as_typed, install_line};
-use super::{Launch, ServiceAnswer, ServiceFolder, ServiceReport, ServiceStart, ServiceState};
-use crate::api::{Code, Failure, Result};
+use super::{Launch, ServiceFolder, ServiceReport, ServiceStart, ServiceState, as_typed, install_line};
+use crate::command::Result;
 use crate::control::Control;
 use crate::settings::Settings;
 
@@ -19,30 +19,25 @@ const KEEPER_WAIT: Duration = Duration::from_secs(20);
 /// Time between two looks at it meanwhile.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Installs the service and starts it. Returns when its node runs, or waits for the home. A service that was removed gets its flags
-/// again, besides the new ones.
-pub async fn install(settings: &Settings, album: Option<&str>) -> Result<ServiceReport> {
-    Ok(install_and_name_flags(settings, album).await?.report)
-}
-
 /// For a switch, by which nobody can give flags: a service that is installed already keeps those that it has.
-pub async fn switch_on(settings: &Settings) -> Result<ServiceAnswer> {
+pub async fn switch_on(settings: &Settings) -> Result<ServiceReport> {
     let own = HomeService::of(settings);
     let (service, launch) = match own.kind()? {
         Kind::Own(service, launch) => (service, launch),
         Kind::Damaged(failure) => return Err(failure),
         Kind::None | Kind::Packaged | Kind::HomeMissing => {
-            return install_and_name_flags(settings, None).await;
+            return install(settings, None).await;
         }
     };
 
     let launch = Launch { program: own_program()?, ..launch };
     own.register(service, &launch)?;
-    Ok(own.answer_with(own.start_again(service, &launch).await?))
+    own.start_again(service, &launch).await
 }
 
-/// As [`install`], and says which flags of an earlier installation are gone.
-pub async fn install_and_name_flags(settings: &Settings, album: Option<&str>) -> Result<ServiceAnswer> {
+/// Installs the service and starts it. Returns when its node runs, or waits for the home. A service that was removed gets its flags
+/// again, besides the new ones. The report says which flags of an earlier installation are gone.
+pub async fn install(settings: &Settings, album: Option<&str>) -> Result<ServiceReport> {
     let Some(service) = HomeService::of(settings).service else {
         let home = terminal::as_argument(&settings.home.value.to_string_lossy()).to_string();
         let flags = as_typed(&Launch::new(String::new(), settings, album).flags);
@@ -85,7 +80,7 @@ pub async fn install_and_name_flags(settings: &Settings, album: Option<&str>) ->
 
     own.register(&*service, &launch)?;
     let mut failure = match own.start_again(&*service, &launch).await {
-        Ok(report) => return Ok(ServiceAnswer { dropped, remark, ..own.answer_with(report) }),
+        Ok(report) => return Ok(ServiceReport { dropped, remark, ..report }),
         Err(failure) => failure,
     };
 
@@ -187,11 +182,11 @@ impl HomeService {
         self.end_keeper().await?;
         if !service.start(&self.keeper_words(&launch.program)?).map_err(failed)? {
             let next = Some("it starts when you log in at this computer's screen".to_owned());
-            return Ok(ServiceReport { next, ..self.report().await? });
+            return Ok(ServiceReport { next, ..self.status().await? });
         }
 
         wait_until(|| !matches!(self.folder.state().0, ServiceState::Stopped | ServiceState::Starting)).await;
-        let report = self.report().await?;
+        let report = self.status().await?;
         if !matches!(report.state, ServiceState::Stopped | ServiceState::Failing) {
             return Ok(report);
         }
@@ -202,7 +197,7 @@ impl HomeService {
     }
 
     /// Starts the service again, with the flags and variables that it has. `settings` are those of this command.
-    pub async fn restart(&self, settings: &Settings) -> Result<ServiceAnswer> {
+    pub async fn restart(&self, settings: &Settings) -> Result<ServiceReport> {
         let (service, mut launch) = match self.kind()? {
             Kind::Own(service, launch) => (service, launch),
             Kind::None => return Err(not_installed()),
@@ -227,41 +222,22 @@ impl HomeService {
                 "a restart takes no new flags; to change them: calotype service install FLAGS".to_owned(),
             );
         }
-        Ok(ServiceAnswer { dropped, remark, ..self.answer_with(report) })
+        Ok(ServiceReport { dropped, remark, ..report })
     }
 
     /// Ends the service's node. The system starts it again when it next starts its services.
-    pub async fn stop(&self) -> Result<ServiceAnswer> {
+    pub async fn stop(&self) -> Result<ServiceReport> {
         match self.kind()? {
             Kind::None | Kind::Own(..) | Kind::Damaged(_) => self.end_keeper().await?,
             Kind::Packaged => return Err(belongs_to_package()),
             Kind::HomeMissing => return Err(self.missing_home()),
         }
 
-        let mut answer = self.status().await?;
+        let mut report = self.status().await?;
         if Control::for_home(&self.home).is_reachable().await {
-            answer.remark = Some("another calotype still runs in this home, such as a prompt".to_owned());
+            report.remark = Some("another calotype still runs in this home, such as a prompt".to_owned());
         }
-        Ok(answer)
-    }
-
-    /// As [`HomeService::report`], with the flags.
-    pub async fn status(&self) -> Result<ServiceAnswer> {
-        Ok(self.answer_with(self.report().await?))
-    }
-
-    /// As [`HomeService::remove`], with the flags that are gone.
-    pub async fn remove_and_name_flags(&self) -> Result<ServiceAnswer> {
-        let dropped = self.flags();
-        let report = self.remove().await?;
-
-        let remark = "other commands do not get its flags; the next installation has them again";
-        let remark = (!dropped.is_empty()).then(|| remark.to_owned());
-        Ok(ServiceAnswer { dropped, remark, ..self.answer_with(report) })
-    }
-
-    fn answer_with(&self, report: ServiceReport) -> ServiceAnswer {
-        ServiceAnswer { report, flags: self.flags(), dropped: Vec::new(), remark: None }
+        Ok(report)
     }
 
     fn flags(&self) -> Vec<String> {
@@ -324,13 +300,17 @@ impl HomeService {
         Err(Failure::new(Code::Unreachable, format!("the service does not run: {why}"), hint))
     }
 
-    pub async fn report(&self) -> Result<ServiceReport> {
+    pub async fn status(&self) -> Result<ServiceReport> {
         let (state, problem) = self.folder.state();
-        let manager = self.service.as_ref().map(|service| service.manager());
+        let manager = self.service.as_ref().map(|service| service.manager().to_owned());
         let home = self.home.display().to_string();
-        let mut report = ServiceReport { home, state, problem, manager, ..ServiceReport::default() };
+        let mut report =
+            ServiceReport { home, state, problem, manager, flags: self.flags(), ..ServiceReport::default() };
         let Some(installed) = self.installed()? else {
-            report.next = manager.map(|_| "to keep calotype running: calotype service install".to_owned());
+            report.next = report
+                .manager
+                .as_ref()
+                .map(|_| "to keep calotype running: calotype service install".to_owned());
             return Ok(report);
         };
         let kind = self.kind_of(Some(&installed));
@@ -372,7 +352,9 @@ impl HomeService {
         Ok(report)
     }
 
+    /// The report names the flags that are gone.
     pub async fn remove(&self) -> Result<ServiceReport> {
+        let dropped = self.flags();
         let removed = self.installed()?.is_some() || self.folder.keeper().is_some();
 
         // These two come first, because removing the service may end this process.
@@ -388,7 +370,10 @@ impl HomeService {
         }
         self.end_keeper().await?;
         self.folder.write_launch(None).map_err(failed)?;
-        Ok(ServiceReport { removed, next: None, ..self.report().await? })
+
+        let remark = "other commands do not get its flags; the next installation has them again";
+        let remark = (!dropped.is_empty()).then(|| remark.to_owned());
+        Ok(ServiceReport { removed, dropped, remark, next: None, ..self.status().await? })
     }
 
     async fn end_keeper(&self) -> Result<()> {

@@ -1,16 +1,13 @@
 //! `service`: has the system keep a node running in this home. This file has the arguments and shows the report;
 //! `home_service.rs` does the work, and `peer/src/doors/service` has what the system starts.
 
-mod answer;
 mod folder;
 mod home_service;
 
 use clap::Subcommand;
 
-pub use self::answer::ServiceAnswer;
 pub use self::folder::{Launch, ServiceFolder};
-pub use self::home_service::{HomeService, install};
-pub use self::home_service::{install_and_name_flags, switch_on};
+pub use self::home_service::{HomeService, install, switch_on};
 use crate::arguments::flags::NodeFlags;
 use crate::prelude::*;
 
@@ -20,7 +17,7 @@ use crate::prelude::*;
 /// It uses systemd on Linux and launchd on macOS. On Windows, it starts when you log in. Each home has its own service. On
 /// Linux and macOS, a launcher that opens the gallery is installed too.
 #[derive(Debug, Args)]
-#[command(subcommands = AddedAction::definitions(), after_help = "Example:
+#[command(after_help = "Example:
   calotype service install
   calotype --home ~/attic service install --listen 0.0.0.0:7441
   calotype service restart
@@ -36,8 +33,12 @@ pub struct Service {
 pub enum ServiceAction {
     /// Start the service now and automatically from now on, with these flags in place of its earlier ones
     Install(NodeFlags),
+    /// Start the service again with the flags that it has, as after an upgrade or a new setting
+    Restart,
     /// Show whether the service is installed and running, and its flags
     Status,
+    /// Stop the service until it or the computer is restarted
+    Stop,
     /// Stop the service permanently; your albums are kept
     #[command(alias = "uninstall")]
     Remove,
@@ -47,39 +48,9 @@ pub enum ServiceAction {
     Open,
 }
 
-/// The actions that [`ServiceAction`] lacks, because it is released and cannot get more variants. For these, [`Service::action`] is
-/// `None`.
-#[derive(Debug, Clone, Copy)]
-pub enum AddedAction {
-    Restart,
-    Stop,
-}
-
-impl AddedAction {
-    fn definitions() -> [clap::Command; 2] {
-        let actions = [
-            clap::Command::new("restart").about(
-                "Start the service again with the flags that it has, as after an upgrade or a new setting",
-            ),
-            clap::Command::new("stop").about("Stop the service until it or the computer is restarted"),
-        ];
-
-        // The help lists them beside `status`, the second action.
-        actions.map(|action| action.display_order(1))
-    }
-
-    /// The one that was typed in this line of `service`, if any.
-    pub fn of(line: &ParsedLine) -> Option<Self> {
-        match line.subcommand()? {
-            "restart" => Some(Self::Restart),
-            "stop" => Some(Self::Stop),
-            _ => None,
-        }
-    }
-}
-
-/// The answer to each action.
-#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+/// The answer to each action. It says what became of the service's flags: those such as `--no-lan` protect the user's privacy, so
+/// none may get lost unnoticed.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct ServiceReport {
     pub home: String,
     pub installed: bool,
@@ -89,7 +60,7 @@ pub struct ServiceReport {
     /// `None` if it is not installed.
     pub starts: Option<ServiceStart>,
     /// `systemd`, `launchd` or `windows`; `None` if nothing here runs services.
-    pub manager: Option<&'static str>,
+    pub manager: Option<String>,
     /// The file or the value in the registry that describes it.
     pub place: Option<String>,
     pub program: Option<String>,
@@ -101,6 +72,16 @@ pub struct ServiceReport {
     pub problem: Option<String>,
     /// What the user can do.
     pub next: Option<String>,
+    /// The flags with which the service starts its node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub flags: Vec<String>,
+    /// The flags, and the names of the variables, that the service had before this command or that the command was given, and that
+    /// the service does not have now.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub dropped: Vec<String>,
+    /// A line that follows the report.
+    #[serde(skip)]
+    pub remark: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,7 +97,7 @@ pub enum ServiceState {
     Failing,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ServiceStart {
     Boot,
@@ -154,10 +135,32 @@ impl Show for ServiceReport {
         for (name, value) in rows {
             out.extend(value.map(|value| row(name, value, paint)));
         }
-        Page { out, notes: self.next.iter().map(|next| format!("{}\n", clean(next))).collect(), next: None }
+        for (name, words) in [("flags", &self.flags), ("dropped", &self.dropped)] {
+            if !words.is_empty() {
+                out.push_str(&row(name, &as_typed(words), paint));
+            }
+        }
+
+        let mut notes: String = self.next.iter().map(|next| format!("{}\n", clean(next))).collect();
+        // Without the service, each command starts a node of its own.
+        if self.state == ServiceState::Stopped && !self.flags.is_empty() {
+            notes.push_str("while it does not run, other commands do not get its flags\n");
+        }
+        notes.extend(self.remark.iter().map(|remark| format!("{remark}\n")));
+        Page { out, notes, next: None }
     }
 }
 
 fn row(name: &str, value: &str, paint: Paint) -> String {
     format!("  {} {}\n", paint.dim(&format!("{name:8}")), clean(value))
+}
+
+/// The line that installs the service with these flags.
+fn install_line(flags: &[String]) -> String {
+    format!("calotype service install {}", as_typed(flags)).trim_end().to_owned()
+}
+
+fn as_typed(words: &[String]) -> String {
+    let quoted: Vec<String> = words.iter().map(|word| quote_if_needed(word)).collect();
+    quoted.join(" ")
 }

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 
 use messages::{Code, Failure};
 use platform::disk::{self, Synced};
-use serde::Serialize;
-use terminal::clean;
+use serde::{Deserialize, Serialize};
+use terminal::{Paint, clean};
 use toml::de::DeTable;
 
 use super::file::{ConfigFile, read_text};
@@ -20,7 +20,7 @@ use super::{Origin, Settings};
 use crate::arguments::context::Context;
 use crate::arguments::flags::{NodeFlags, ProcessFlags};
 use crate::arguments::paths;
-use crate::command::Result;
+use crate::command::{Result, Show};
 use crate::printing::page::Page;
 use terminal::did_you_mean;
 
@@ -40,9 +40,9 @@ pub struct SettingChange {
 }
 
 /// The reply to a change.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ChangedSetting {
-    pub key: &'static str,
+    pub key: String,
     /// The value that the file gives now, as `config show` prints it.
     pub value: String,
     /// Whether the file has the setting; if not, `value` is the default.
@@ -128,7 +128,7 @@ impl SettingChange {
         }
 
         Ok(ChangedSetting {
-            key: self.key,
+            key: self.key.to_owned(),
             value,
             is_set: self.value.is_some(),
             file: self.file.display().to_string(),
@@ -296,9 +296,9 @@ fn replace_file(path: &Path, text: &str) -> io::Result<()> {
     disk::write_whole_through(new_file, &path, text.as_bytes(), Synced::Content)
 }
 
-impl ChangedSetting {
-    pub(crate) fn page(&self) -> Page {
-        let key = self.key;
+impl Show for ChangedSetting {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let key = clean(&self.key);
         let value = clean(&self.value);
         let out = if self.is_set {
             format!("set {key} to {value} in {}\n", clean(&self.file))

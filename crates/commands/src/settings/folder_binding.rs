@@ -1,7 +1,6 @@
 //! Notes to which home the settings `watch_folder` and `export_folder` belong, and which album the first one feeds.
 //!
-//! All homes of a user read the same config.toml, so the note is a file beside it. It is not a key of config.toml, because released
-//! versions refuse a key that they do not know.
+//! All homes of a user read the same config.toml, so the note is a file beside it.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};

@@ -51,7 +51,7 @@ fn kept_of(text: &str) -> Option<SettingValues> {
 }
 
 /// What has become of the settings in a vault.
-#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct RecoveredSettings {
     /// The keys that config.toml has got, each with its value.
     pub added: Vec<String>,

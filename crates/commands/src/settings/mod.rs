@@ -93,8 +93,7 @@ impl Settings {
         self.list_with(self.export_folder())
     }
 
-    /// The folder in which all albums are kept as plain files. It is read from the file at each call, because this struct was
-    /// released and cannot get another field.
+    /// The folder in which all albums are kept as plain files. It is read from the file at each call.
     pub(crate) fn export_folder(&self) -> Option<PathBuf> {
         // All homes of a household read the same file, but the others' albums are not for the user of the first home.
         if node::household::Household::person_of(&self.home.value).is_some() {

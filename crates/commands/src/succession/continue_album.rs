@@ -74,10 +74,14 @@ pub struct ContinuedAlbum {
 }
 
 impl Command for ContinueAlbum {
+    const NAME: &str = "continue-album";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ContinuedAlbums;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // A hand-over, a removal or the last photos may be waiting at a member or in a vault.
         let request = self.clone();
         let candidates = node.with(move |node| request.candidates(node)).await??;
@@ -108,19 +112,21 @@ impl Command for ContinueAlbum {
                 sleep(exchange::POLL_INTERVAL).await;
             }
         }
-        Ok(Reply::Continued(reply))
+        Ok(reply)
     }
 }
 
 /// The old albums with their names, and the users to leave out.
 type Chosen = (Vec<(AlbumId, String)>, BTreeSet<UserId>);
 
-impl ContinueAlbum {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for ContinueAlbum {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = if self.all_albums { context.album_flag() } else { context.album() };
         Ok(DoorTask::Ask(ContinueAlbum { album, ..self }.into()))
     }
+}
 
+impl ContinueAlbum {
     /// The old albums that the command may mean.
     fn candidates(&self, node: &Snapshot) -> Result<Vec<AlbumId>> {
         node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;

@@ -2,44 +2,16 @@
 
 use crdt::succession::Unfit;
 
+use super::enter_album::EnterAlbum;
 use super::exchange;
 use super::follow_albums::{FollowConsent, check_fit, explain, follow, replaced_by, wait_for_ops};
-use crate::albums::enter_album::EnterAlbum;
-use crate::albums::entering::EnteringKeys;
-use crate::albums::heir_warning::{self, HeirWarning};
+use crate::albums::entering::EnteredAlbum;
+use crate::albums::heir_warning;
 use crate::albums::list::known_albums;
 use crate::prelude::*;
 
-/// `enter-album --yes`, for which the released struct has no field.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct EnteringFlags {
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    follow: bool,
-}
-
-impl TakesFlags for EnterAlbum {
-    type Flags = EnteringFlags;
-
-    // An older node knows no successors, and so asks no question.
-    const MAY_BE_LEFT_OUT: bool = true;
-
-    fn typed_flags(line: &ParsedLine) -> Option<EnteringFlags> {
-        Some(EnteringFlags { follow: line.says_yes_to("enter-album") })
-    }
-
-    async fn run_with_flags(
-        self,
-        flags: EnteringFlags,
-        node: &Handle,
-        _progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        enter(self, flags.follow, node).await
-    }
-}
-
 /// Carries out each `enter-album`.
-pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) -> Result<Reply> {
+pub(super) async fn enter(request: EnterAlbum, node: &Handle) -> Result<EnteredAlbum> {
     let mut id = request.find(node).await?;
     if !request.may_return {
         // No person has typed it: a service or a page still names the old album.
@@ -52,7 +24,7 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
         Box::pin(exchange::hear_about(node, namesakes)).await?;
     }
 
-    let consent = FollowConsent::of(says_yes, request.at_once);
+    let consent = FollowConsent::of(request.says_yes, request.at_once);
     let read = move |node: &mut Node| {
         (replaced_by(node, id).is_some(), node.engine.albums().any(|album| album.id() == id))
     };
@@ -64,12 +36,12 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
         let (replaces_another, _) = node.with(read).await?;
         if !replaces_another {
             // A script may say yes to everything, so staying also takes the owner's name.
-            let stays = says_yes && request.may_return && request.album.contains('@');
+            let stays = request.says_yes && request.may_return && request.album.contains('@');
             let warning = match stays {
                 true => heir_warning::stay(node, id).await?,
                 false => heir_warning::warning_for(node, Some(id.hex())).await?,
             };
-            return Ok(entered.with_keys(&HeirWarning { heir_warning: warning }));
+            return Ok(EnteredAlbum { heir_warning: warning, ..entered });
         }
 
         if consent == FollowConsent::CannotAsk {
@@ -86,19 +58,15 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
         _ => {}
     }
 
-    match Box::pin(follow(node, vec![id], consent)).await? {
-        Reply::Followed(done) => {
-            let entered = request.open(node, id).await?;
-            Ok(entered.with_keys(&EnteringKeys { followed: done.albums, ..EnteringKeys::default() }))
-        }
-        question => Ok(question),
-    }
+    let done = Box::pin(follow(node, vec![id], consent)).await?;
+    let entered = request.open(node, id).await?;
+    Ok(EnteredAlbum { followed: done.albums, ..entered })
 }
 
 /// Adds that the album looks like one of the user's, but belongs to somebody who was shut out of that.
-fn warn_of_disowned(entered: Reply) -> Reply {
+fn warn_of_disowned(entered: EnteredAlbum) -> EnteredAlbum {
     let why = format!("{}; what you add to it goes to its owner", explain(Unfit::Disowned).message);
-    entered.with_keys(&EnteringKeys { not_followed: Some(why), ..EnteringKeys::default() })
+    EnteredAlbum { not_followed: Some(why), ..entered }
 }
 
 /// If an album is not here: those here that have its name.

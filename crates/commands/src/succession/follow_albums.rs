@@ -1,5 +1,5 @@
 //! A member's yes to a successor, to another one, or to going back. The album's ops are fetched first, so that the question
-//! shows who really is in it. Without `--yes` the node answers with that question; the door asks it, and sends the request again.
+//! shows who really is in it. With `--yes` nothing is asked.
 
 use crdt::succession::Unfit;
 use engine::Shelf;
@@ -8,13 +8,11 @@ use node::succession;
 use tokio::time::{Instant, sleep};
 
 use super::{exchange, keeper, names_of};
-use crate::albums::enter_album;
 use crate::albums::entering::ENTER_WAIT;
 use crate::albums::list::pick_known_album;
 use crate::albums::succession_notes::{has_lost_member, leaves_me_out, open_offers};
 use crate::albums::succession_texts::FollowedAlbum;
 use crate::prelude::*;
-use crate::selection::all_albums::AllAlbumsFlag;
 use crate::selection::page_image::PageImage;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -47,25 +45,18 @@ pub struct FollowedAlbums {
     pub failed: Vec<String>,
 }
 
+reply_forms! {
+    #[derive(Debug)]
+    pub enum FollowReply {
+        Followed(FollowedAlbums),
+        /// Only in a failure: what following would change, where nobody can be asked.
+        Unasked(FollowQuestion),
+    }
+}
+
 impl FollowAlbums {
-    /// This command is typed as `enter-album --all-albums`.
-    pub(crate) fn from_line(line: &ParsedLine) -> Result<Option<Self>, clap::Error> {
-        let Some(typed) = line.read::<enter_album::Arguments>("enter-album") else { return Ok(None) };
-        if line.read::<AllAlbumsFlag>("enter-album").unwrap_or_default().is_unset() {
-            return Ok(None);
-        }
-
-        let albums = Vec::from_iter((!typed.album.is_empty()).then(|| typed.album.join(" ")));
-        Ok(Some(FollowAlbums { albums, all_albums: true, ..FollowAlbums::default() }))
-    }
-
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let consent = FollowConsent::of(context.flags.yes, context.can_ask());
-        Ok(DoorTask::Ask(FollowAlbums { consent, ..self }.into()))
-    }
-
     /// The request after the user has said yes. It names just the albums that were shown.
-    pub fn confirmed(question: &FollowQuestion) -> Self {
+    fn confirmed(question: &FollowQuestion) -> Self {
         let albums = question.albums.iter().map(|album| album.album_id.clone()).collect();
         FollowAlbums { albums, all_albums: false, consent: FollowConsent::Yes }
     }
@@ -111,14 +102,17 @@ impl FollowConsent {
 }
 
 impl Command for FollowAlbums {
+    const NAME: &str = "follow-albums";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = FollowReply;
 
     fn changes(&self) -> bool {
         true
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if self.all_albums {
             let albums = node.with(|node| node.engine.albums().map(Album::id).collect()).await?;
             Box::pin(exchange::hear_about(node, albums)).await?;
@@ -127,7 +121,7 @@ impl Command for FollowAlbums {
         let consent = self.consent;
         let albums = node.with(move |node| self.find(node)).await??;
         wait_for_ops(node, albums.clone()).await?;
-        Box::pin(follow(node, albums, consent)).await
+        Box::pin(follow(node, albums, consent)).await.map(FollowReply::Followed)
     }
 }
 
@@ -200,7 +194,11 @@ pub(super) async fn wait_for_ops(node: &Handle, albums: Vec<AlbumId>) -> Result<
 }
 
 /// Asks, or follows. Albums that the user follows already are passed over.
-pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: FollowConsent) -> Result<Reply> {
+pub(super) async fn follow(
+    node: &Handle,
+    albums: Vec<AlbumId>,
+    consent: FollowConsent,
+) -> Result<FollowedAlbums> {
     let mut moved = node.successions().turn().await;
     let mut question = FollowQuestion::default();
 
@@ -220,11 +218,14 @@ pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: FollowC
     }
 
     match consent {
-        FollowConsent::Ask if !question.albums.is_empty() => return Ok(Reply::FollowQuestion(question)),
+        FollowConsent::Ask if !question.albums.is_empty() => {
+            let confirmed = FollowAlbums::confirmed(&question);
+            let otherwise = Otherwise::Stop("you have not followed".to_owned());
+            return Err(Question::about(question, "Follow?", confirmed, otherwise).into());
+        }
         FollowConsent::CannotAsk if !question.albums.is_empty() => {
             let why = "following needs your yes, and nobody can be asked here";
-            let reply = Reply::FollowQuestion(question).for_failure();
-            return Err(Failure { reply, ..Failure::new(Code::Usage, why, "say so with --yes") });
+            return Err(Failure::new(Code::Usage, why, "say so with --yes").with_reply(question));
         }
         _ => Box::pin(keeper::settle_in_turn(node, &mut moved)).await?,
     }
@@ -232,7 +233,7 @@ pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: FollowC
     if let [only] = albums[..] {
         node.with(move |node| node.enter_album(only)).await?;
     }
-    Ok(Reply::Followed(FollowedAlbums { albums: question.albums, failed: question.failed }))
+    Ok(FollowedAlbums { albums: question.albums, failed: question.failed })
 }
 
 /// The album that the user would leave, and what would change. `None` if they use this one already.

@@ -2,12 +2,9 @@
 
 use messages::Elsewhere;
 
-use crate::arguments::context::PasswordSource;
 use crate::common::named::{albums_in_use, find_member, find_member_of_any};
 use crate::common::password::{own_account, unlock_account, with_password};
-use crate::people::set_role::OWNER;
 use crate::prelude::*;
-use crate::selection::all_albums::AllAlbumsFlag;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct HandOver {
@@ -16,9 +13,6 @@ pub struct HandOver {
     pub user: String,
     pub all_albums: bool,
     pub password: Secret,
-    /// Where the door reads the password before it sends the request.
-    #[serde(skip)]
-    pub password_from: Option<PasswordSource>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -32,28 +26,6 @@ pub struct HandedOver {
 }
 
 impl HandOver {
-    /// This command is typed as `set-role NAME owner`.
-    pub(crate) fn from_line(line: &ParsedLine) -> Result<Option<Self>, clap::Error> {
-        let Some(flag) = line.read::<AllAlbumsFlag>("set-role") else { return Ok(None) };
-
-        if line.word("role") == Some(OWNER) {
-            let user = line.word("user").unwrap_or_default().to_owned();
-            return Ok(Some(HandOver { user, all_albums: flag.is_set(), ..HandOver::default() }));
-        }
-        if flag.is_set() {
-            let why = "--all-albums goes only with the role owner";
-            return Err(clap::Error::raw(clap::error::ErrorKind::ValueValidation, why));
-        }
-        Ok(None)
-    }
-
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let flag = if self.all_albums { " --all-albums" } else { "" };
-        let line = format!("/setRole {} owner{flag}", quote_if_needed(&self.user));
-        let password_from = Some(context.own_password_source(&line)?);
-        Ok(DoorTask::Ask(HandOver { album: context.album(), password_from, ..self }.into()))
-    }
-
     /// Returns the heir, the albums, and the reply.
     fn plan(&self, node: &Snapshot) -> Result<(UserId, Vec<AlbumId>, HandedOver)> {
         let mut albums = albums_in_use(node);
@@ -81,7 +53,7 @@ impl HandOver {
         Ok((heir, albums.into_iter().map(Album::id).collect(), reply))
     }
 
-    async fn sign(self, node: &Handle, password: Secret) -> Result<Reply> {
+    async fn sign(self, node: &Handle, password: Secret) -> Result<HandedOver> {
         let (heir, albums, reply) = node.with(move |node| self.plan(node)).await??;
         let root = unlock_account(node, &own_account(node).await?, &password).await?;
 
@@ -98,15 +70,23 @@ impl HandOver {
             };
             wait_until_stored(node.with(write).await??).await?;
         }
-        Ok(Reply::HandedOver(reply))
+        Ok(reply)
     }
 }
 
 impl Command for HandOver {
+    const NAME: &str = "hand-over";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = HandedOver;
+
+    fn set_password(&mut self, password: Secret) {
+        self.password = password;
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         with_password(self.password.clone(), |password| self.clone().sign(node, password)).await
     }
 }

@@ -2,8 +2,10 @@
 //!
 //! | file | its job |
 //! |---|---|
+//! | `set_role` | the words of `set-role`, which may mean a hand-over |
 //! | `hand_over` | `set-role NAME owner` |
 //! | `continue_album` | `continue-album` |
+//! | `enter_album` | `enter-album` |
 //! | `entering`, `follow_albums` | `enter-album`, where it means to follow |
 //! | `successions` | the gallery's request for what there is to know |
 //! | `splits` | with whom the user no longer shares an album |
@@ -18,7 +20,8 @@
 pub(crate) mod before_edit;
 mod carrying;
 pub(crate) mod continue_album;
-pub(crate) mod entering;
+pub(crate) mod enter_album;
+mod entering;
 pub(crate) mod exchange;
 pub(crate) mod follow_albums;
 pub(crate) mod hand_over;
@@ -26,6 +29,7 @@ pub(crate) mod keeper;
 mod late_purges;
 mod moves;
 mod removals;
+pub(crate) mod set_role;
 mod splits;
 pub(crate) mod successions;
 

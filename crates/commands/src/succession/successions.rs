@@ -5,6 +5,7 @@ pub use super::splits::AlbumSplit;
 use crate::albums::succession_texts::SuccessionNote;
 use crate::prelude::*;
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Successions {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -20,12 +21,15 @@ pub struct SuccessionNotes {
 }
 
 impl Command for Successions {
+    const NAME: &str = "successions";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = SuccessionNotes;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read = |node: &mut Node| {
             let archives = node.engine.shelves().map(|(id, _)| id).filter(|id| node.followed(*id) != *id);
             let followed = archives.map(|id| (id.hex(), node.followed(id).hex())).collect();
@@ -37,7 +41,7 @@ impl Command for Successions {
                 owners_heard: owners_heard(node),
             }
         };
-        node.with(read).await.map(Reply::Successions)
+        node.with(read).await
     }
 }
 

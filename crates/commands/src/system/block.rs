@@ -16,15 +16,20 @@ pub struct Block {
     pub peer: String,
 }
 
-impl Block {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Block {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Block {
+    const NAME: &str = "block";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let peer = self.peer;
         blocked::block(node, &peer).await?;
         reply_done(format!(
@@ -42,10 +47,13 @@ pub struct BlockAccount {
 }
 
 impl Command for BlockAccount {
+    const NAME: &str = "block-account";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let no_id = || Failure::new(Code::Usage, format!("{:?} is not the id of a user", self.user), "");
         let user = UserId::from_hex(&self.user).ok_or_else(no_id)?;
 

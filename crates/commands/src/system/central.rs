@@ -98,11 +98,17 @@ impl CentralAtPrompt {
 }
 
 /// The key of a central server, as `central words` shows it.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CentralKey {
     pub key: String,
     /// The first 66 bits of the key's hash, as six words.
     pub words: String,
+}
+
+impl Show for CentralKey {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("{}\n", clean(&self.words)).into()
+    }
 }
 
 /// Trusts the key that the central has now, if it has these words.
@@ -122,11 +128,14 @@ pub struct TrustedCentral {
 }
 
 impl Command for TrustCentral {
+    const NAME: &str = "trust-central";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = TrustedCentral;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let usage_failure = |message: String| {
             let hint =
                 "`calotype central words` on the server's computer shows them: six words, in their order";
@@ -169,12 +178,12 @@ impl Command for TrustCentral {
             changed
         };
         let changed = node.with(pin).await?;
-        Ok(Reply::Trusted(TrustedCentral {
+        Ok(TrustedCentral {
             address,
             words: typed_words,
             changed,
             connected: central::wait_for_client(node, CENTRAL_WAIT).await.is_ok(),
-        }))
+        })
     }
 }
 

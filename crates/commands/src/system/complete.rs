@@ -38,12 +38,14 @@ pub struct NameList {
 }
 
 impl Command for Names {
+    const NAME: &str = "names";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
-    takes_flags!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NameList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let begin = self.begin.to_lowercase();
         let mut names = match self.kind {
             NameKind::Place => place_names(node, self.album).await?,
@@ -51,7 +53,7 @@ impl Command for Names {
         };
         names.retain(|name| name.to_lowercase().starts_with(&begin));
         let names = limit_names(names, NAMES_MAX);
-        Ok(Reply::Names(NameList { names }))
+        Ok(NameList { names })
     }
 }
 

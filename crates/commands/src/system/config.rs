@@ -1,11 +1,9 @@
 //! `config`: shows the settings and where each comes from, or changes one (`settings/change.rs`).
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 
-use crate::arguments::context::Context;
-use crate::command::{AlbumInHints, Result};
-use crate::registry::{DoorTask, LocalAnswer};
-use crate::settings::SettingChange;
+use crate::prelude::*;
+use crate::settings::{SettingChange, Settings};
 
 /// Show or change the settings
 ///
@@ -47,19 +45,57 @@ enum ConfigCommand {
     },
 }
 
-impl Config {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Config {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(match self.subcommand {
-            ConfigCommand::Show { origin } => DoorTask::Local(LocalAnswer::Config {
-                settings: context.settings.list(),
-                with_origins: origin,
-            }),
+            ConfigCommand::Show { origin } => {
+                DoorTask::Local(Reply::new(SettingList::of(context.settings, origin)))
+            }
             ConfigCommand::Set { key, value } => {
                 DoorTask::ChangeSetting(SettingChange::new(&key, &value, context)?)
             }
             ConfigCommand::Unset { key } => DoorTask::ChangeSetting(SettingChange::new(&key, &[], context)?),
         })
+    }
+}
+
+/// The answer to `config show`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SettingList {
+    pub settings: Vec<ListedSetting>,
+    /// Whether the page shows where each value comes from. The JSON always does.
+    #[serde(skip)]
+    pub with_origins: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ListedSetting {
+    pub key: String,
+    pub value: String,
+    pub origin: String,
+}
+
+impl SettingList {
+    fn of(settings: &Settings, with_origins: bool) -> Self {
+        let listed = settings.list().into_iter().map(|setting| ListedSetting {
+            key: setting.key.to_owned(),
+            value: setting.value,
+            origin: setting.origin,
+        });
+        SettingList { settings: listed.collect(), with_origins }
+    }
+}
+
+impl Show for SettingList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        // A value may contain control characters. Cells remove them, so `clean` is not needed here.
+        let row = |setting: &ListedSetting| {
+            let origin = if self.with_origins { setting.origin.as_str() } else { "" };
+            vec![left(&setting.key), left(&setting.value), left(origin).paint(|t| paint.dim(t))]
+        };
+        let rows: Vec<_> = self.settings.iter().map(row).collect();
+        lay_out_rows("", &rows).into()
     }
 }

@@ -5,8 +5,6 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::extension::{ParsedLine, arguments_of};
-
 /// Play a story with several real peers, or the built-in demo
 ///
 /// The peers run on this computer in a temporary folder, with their own central server. Your homes are not touched. The
@@ -23,7 +21,6 @@ use crate::extension::{ParsedLine, arguments_of};
 /// that. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`. `/strategy op`, `delta` or `state` sets
 /// how the peer at the prompt sends its changes.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<StoryFlags>())]
 #[command(after_help = "Example:
   calotype demo
   calotype demo add-wins
@@ -52,11 +49,6 @@ pub struct Demo {
     /// Keep the temporary folder with the peers' homes
     #[arg(long)]
     pub keep: bool,
-}
-
-/// The added arguments of `demo`.
-#[derive(Debug, Default, Args)]
-pub struct StoryFlags {
     /// A story's file, or a built-in story: add-wins, two-cameras, filter, edits-merge, ratings, partition, crash,
     /// lost-central, removed-member, strategies
     #[arg(value_name = "FILE", conflicts_with_all = ["gallery", "photos"])]
@@ -64,10 +56,4 @@ pub struct StoryFlags {
     /// Type for all peers at one prompt, after the story if one is given
     #[arg(long, short, conflicts_with_all = ["gallery", "photos"])]
     pub interactive: bool,
-}
-
-impl StoryFlags {
-    pub fn of_line(line: &ParsedLine) -> Self {
-        line.read("demo").unwrap_or_default()
-    }
 }

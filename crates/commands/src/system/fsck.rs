@@ -29,13 +29,38 @@ pub fn homes_checked_with(home: &std::path::Path) -> Result<Vec<node::household:
     crate::common::covering::covered_homes(home)
 }
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CheckHome {}
 
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct CheckedHome {
+    #[serde(flatten)]
+    pub report: HomeReport,
+    /// In the first home of a household: the other homes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub household: Vec<PersonsReport>,
+    /// The originals that the home is to keep and does not have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_originals: Vec<MissingOriginal>,
+    /// What was done about lost edits, and what could not be done.
+    #[serde(default, skip_serializing_if = "Rescue::is_empty")]
+    pub rescue: Rescue,
+}
+
+impl From<HomeReport> for CheckedHome {
+    fn from(report: HomeReport) -> Self {
+        CheckedHome { report, ..CheckedHome::default() }
+    }
+}
+
 impl Command for CheckHome {
+    const NAME: &str = "check-home";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = CheckedHome;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let missing = node::missing::in_running_home(node).await;
         let rescue = Box::pin(node::rescue::in_running_home(node)).await;
         let report = node::fsck::check_running(node, progress_sender).await?;
@@ -46,27 +71,9 @@ impl Command for CheckHome {
         let missing = if is_database_sound { missing? } else { missing.unwrap_or_default() };
         let rescue = if is_database_sound { rescue? } else { rescue.unwrap_or_default() };
 
-        let keys = CheckKeys { missing_originals: missing, rescue, household: Vec::new() };
-        Ok(Reply::Checked(report).with_keys(&keys))
+        Ok(CheckedHome { report, household: Vec::new(), missing_originals: missing, rescue })
     }
 }
-
-/// The added keys of `fsck`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct CheckKeys {
-    /// In the first home of a household: the other homes.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub household: Vec<PersonsReport>,
-    /// The originals that the home is to keep and does not have.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub missing_originals: Vec<MissingOriginal>,
-    /// What was done about lost edits, and what could not be done.
-    #[serde(skip_serializing_if = "Rescue::is_empty")]
-    pub rescue: Rescue,
-}
-
-impl ReplyKeys for CheckKeys {}
 
 fn missing_lines(missing: &[MissingOriginal]) -> String {
     let mut groups: BTreeMap<(&str, bool, bool), Vec<String>> = BTreeMap::new();
@@ -129,17 +136,16 @@ fn rescue_lines(rescue: &Rescue) -> String {
     lines.iter().map(|line| format!("  {}\n", clean(line))).collect()
 }
 
-impl Show for HomeReport {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: CheckKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-        page.out += &rescue_lines(&keys.rescue);
-        page.out += &missing_lines(&keys.missing_originals);
+impl Show for CheckedHome {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut out = report_lines(&self.report);
+        out += &rescue_lines(&self.rescue);
+        out += &missing_lines(&self.missing_originals);
 
-        for person in &keys.household {
+        for person in &self.household {
             let outcome = match &person.checked {
                 Some(report) => {
-                    report.page(paint, columns).out
+                    report_lines(report)
                         + &rescue_lines(&person.rescue)
                         + &missing_lines(&person.missing_originals)
                 }
@@ -148,50 +154,50 @@ impl Show for HomeReport {
                     shorten(person.error.as_deref().unwrap_or_default(), REASON_COLUMNS)
                 ),
             };
-            page.out += &format!("{}: {outcome}", shorten(&person.name, USER_NAME_COLUMNS));
-        }
-        Ok(page)
-    }
-
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let images = human::count(self.images, "image", "images");
-        let bytes = human::bytes(self.image_bytes);
-        let edits = human::count(self.ops + self.bad_ops, "edit", "edits");
-        let settings = human::count(self.settings + self.bad_settings.len() as u64, "setting", "settings");
-
-        let mut out = format!("checked {images} ({bytes}), {edits}, {settings}\n");
-        let mut add_line = |text: String| out.push_str(&format!("  {}\n", clean(&text)));
-        for hash in &self.bad_images {
-            add_line(format!("damaged image {hash}, moved to bad/"));
-        }
-        for file in &self.unreadable {
-            add_line(format!("image {} cannot be read: {}; left there", file.hash, file.why));
-        }
-        for path in &self.strays {
-            add_line(format!("{path} does not belong to calotype; left there"));
-        }
-        if self.bad_ops > 0 {
-            add_line(human::count(self.bad_ops, "damaged edit", "damaged edits"));
-        }
-        for key in &self.bad_settings {
-            add_line(format!("damaged setting {key}"));
-        }
-        for problem in &self.problems {
-            add_line(format!("database: {problem}"));
-        }
-        if self.rebuilt {
-            add_line("the database was rebuilt from its undamaged parts; the old one is in bad/".into());
-
-            // Checkpoints have no settings, and those on a page that cannot be read cannot even be counted.
-            if !self.problems.is_empty() || !self.bad_settings.is_empty() {
-                add_line(SETTINGS_WARNING.into());
-            }
-        }
-        if self.stopped {
-            add_line("stopped before the end".into());
+            out += &format!("{}: {outcome}", shorten(&person.name, USER_NAME_COLUMNS));
         }
         out.into()
     }
+}
+
+fn report_lines(report: &HomeReport) -> String {
+    let images = human::count(report.images, "image", "images");
+    let bytes = human::bytes(report.image_bytes);
+    let edits = human::count(report.ops + report.bad_ops, "edit", "edits");
+    let settings = human::count(report.settings + report.bad_settings.len() as u64, "setting", "settings");
+
+    let mut out = format!("checked {images} ({bytes}), {edits}, {settings}\n");
+    let mut add_line = |text: String| out.push_str(&format!("  {}\n", clean(&text)));
+    for hash in &report.bad_images {
+        add_line(format!("damaged image {hash}, moved to bad/"));
+    }
+    for file in &report.unreadable {
+        add_line(format!("image {} cannot be read: {}; left there", file.hash, file.why));
+    }
+    for path in &report.strays {
+        add_line(format!("{path} does not belong to calotype; left there"));
+    }
+    if report.bad_ops > 0 {
+        add_line(human::count(report.bad_ops, "damaged edit", "damaged edits"));
+    }
+    for key in &report.bad_settings {
+        add_line(format!("damaged setting {key}"));
+    }
+    for problem in &report.problems {
+        add_line(format!("database: {problem}"));
+    }
+    if report.rebuilt {
+        add_line("the database was rebuilt from its undamaged parts; the old one is in bad/".into());
+
+        // Checkpoints have no settings, and those on a page that cannot be read cannot even be counted.
+        if !report.problems.is_empty() || !report.bad_settings.is_empty() {
+            add_line(SETTINGS_WARNING.into());
+        }
+    }
+    if report.stopped {
+        add_line("stopped before the end".into());
+    }
+    out
 }
 
 #[cfg(test)]
@@ -202,7 +208,7 @@ mod tests {
     fn a_single_thing_is_counted_in_the_singular() {
         let report = HomeReport { images: 1, ops: 1, settings: 1, ..HomeReport::default() };
 
-        let out = report.page(Paint::Plain, None).out;
+        let out = CheckedHome::from(report).page(Paint::Plain, None).out;
         assert!(out.starts_with("checked 1 image ("), "{out}");
         assert!(out.ends_with("), 1 edit, 1 setting\n"), "{out}");
     }

@@ -1,13 +1,10 @@
 //! Tells the door what the words of a refused line name in the node: images, removed images, albums, members, tags and people.
-//!
-//! The question travels as an added flag of [`Names`], the request for Tab completion, and the answer as added keys of its reply.
 //! `resolver` draws the conclusions.
 
 use crdt::Found;
 use crdt::story::GoneView;
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::complete::{NameList, Names};
 use crate::albums::list::known_albums;
 use crate::prelude::*;
 use crate::selection::short_names::{Among, whole_name};
@@ -15,7 +12,7 @@ use crate::selection::short_names::{Among, whole_name};
 /// What a text can name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum NamedKind {
+pub enum NamedKind {
     Image,
     /// An image in the trash.
     Removed,
@@ -29,17 +26,14 @@ pub(crate) enum NamedKind {
 
 /// One thing that a text names.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct WordMeaning {
+pub struct WordMeaning {
     pub text: String,
     pub kind: NamedKind,
     /// For an image whose file extension was left out: its whole name.
-    #[serde(default)]
     pub whole_name: Option<String>,
     /// For a removed image: who removed it.
-    #[serde(default)]
     pub removed_by: Option<String>,
     /// For a removed image: how to get it back.
-    #[serde(default)]
     pub hint: Option<String>,
 }
 
@@ -53,51 +47,45 @@ impl WordMeaning {
     }
 }
 
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct MeaningFlags {
-    /// The texts to look up, in place of the beginning to complete.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub look_up: BTreeSet<String>,
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LookUpWords {
+    pub album: Option<String>,
+    pub texts: BTreeSet<String>,
 }
 
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct MeaningKeys {
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct WordMeanings {
     /// The name of the album in which the texts were looked up. Without one, only albums were looked for.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub looked_in: Option<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub meanings: Vec<WordMeaning>,
 }
 
-impl ReplyKeys for MeaningKeys {}
+impl Command for LookUpWords {
+    const NAME: &str = "look-up-words";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+    const PAUSES_BACKGROUND_WORK: bool = false;
 
-impl TakesFlags for Names {
-    type Flags = MeaningFlags;
+    type Reply = WordMeanings;
 
-    async fn run_with_flags(
-        self,
-        flags: MeaningFlags,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        if flags.look_up.is_empty() {
-            return crate::command::run_boxed(self, node, progress_sender).await;
-        }
-
-        let find = move |node: &Snapshot| find_meanings(node, self.album.as_deref(), &flags.look_up);
-        let keys = node.read_snapshot(find).await?;
-        Ok(Reply::Names(NameList { names: Vec::new() }).with_keys(&keys))
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        node.read_snapshot(move |node| find_meanings(node, self.album.as_deref(), &self.texts)).await
     }
 }
 
-fn find_meanings(node: &Snapshot, label: Option<&str>, texts: &BTreeSet<String>) -> MeaningKeys {
+impl Show for WordMeanings {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.meanings.iter().map(|meaning| format!("{}\n", clean(meaning.name()))).collect::<String>().into()
+    }
+}
+
+fn find_meanings(node: &Snapshot, label: Option<&str>, texts: &BTreeSet<String>) -> WordMeanings {
     let albums = known_albums(node).into_iter();
     let album_names = albums.flat_map(|album| [format!("{}@{}", album.name, album.owner), album.name]);
     let mut meanings = find_among(texts, album_names, NamedKind::Album);
 
-    let Ok(album) = node.album(label) else { return MeaningKeys { looked_in: None, meanings } };
+    let Ok(album) = node.album(label) else { return WordMeanings { looked_in: None, meanings } };
 
     let members = album.members().filter(|member| member.role > Role::None);
     let member_names = members.map(|member| node.name_of(&member.user));
@@ -109,7 +97,7 @@ fn find_meanings(node: &Snapshot, label: Option<&str>, texts: &BTreeSet<String>)
     meanings.extend(find_among(texts, member_names, NamedKind::Member));
     meanings.extend(find_among(texts, tags, NamedKind::Tag));
     meanings.extend(find_among(texts, people, NamedKind::Person));
-    MeaningKeys { looked_in: Some(album.name().to_owned()), meanings }
+    WordMeanings { looked_in: Some(album.name().to_owned()), meanings }
 }
 
 /// Names are stored in this form. A name that was copied on macOS may have another one.

@@ -1,6 +1,5 @@
 //! Commands about the node, its connections and the program itself.
 
-pub(crate) mod at_prompt;
 pub(crate) mod block;
 pub(crate) mod blocked;
 pub mod central;
@@ -18,7 +17,6 @@ pub(crate) mod net;
 pub(crate) mod notices;
 pub(crate) mod offline;
 pub(crate) mod online;
-pub(crate) mod other_version;
 pub(crate) mod peers;
 pub(crate) mod prompt;
 pub(crate) mod replicas;
@@ -27,6 +25,5 @@ pub(crate) mod shutdown;
 pub(crate) mod status;
 pub(crate) mod sync;
 pub(crate) mod unblock;
-pub(crate) mod uncovers;
 pub(crate) mod unsent;
 pub mod up;

@@ -11,7 +11,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// This computer then exchanges nothing with members, vaults or published links, even after a restart. You can keep
 /// editing, and later watch how concurrent changes are merged. The central server, the gallery and your phones stay
 /// connected.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype offline
   /offline")]
@@ -28,15 +28,20 @@ pub(super) struct Mark {
 /// By the album's id in hex.
 pub(super) type Marks = BTreeMap<String, Mark>;
 
-impl Offline {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Offline {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Offline {
+    const NAME: &str = "offline";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if !node.with(|node| node.signed_in).await? {
             return Err(Failure::new(Code::Auth, "nobody is logged in, so nothing syncs", "/login NAME"));
         }
@@ -72,29 +77,12 @@ pub(super) async fn stored_marks(node: &Handle) -> Result<Marks> {
     Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
 }
 
-/// The added key of `status`, `peers` and the prompt.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct OfflineKey {
-    /// Whether `offline` has cut all syncing.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub offline: bool,
-}
-
-impl ReplyKeys for OfflineKey {}
-
-impl OfflineKey {
-    pub(super) fn of(node: &Handle) -> Self {
-        OfflineKey { offline: node.is_offline() }
+/// The page, beginning with a notice if this peer is offline.
+pub(super) fn with_offline_notice(page: Page, is_offline: bool) -> Page {
+    if !is_offline {
+        return page;
     }
 
-    /// The page, beginning with a notice if this peer is offline.
-    pub(super) fn mark(&self, page: Page) -> Page {
-        if !self.offline {
-            return page;
-        }
-
-        let out = format!("OFFLINE: this peer syncs with nobody\n{}", page.out);
-        Page { out, notes: page.notes, next: Some("/online".to_owned()) }
-    }
+    let out = format!("OFFLINE: this peer syncs with nobody\n{}", page.out);
+    Page { out, notes: page.notes, next: Some("/online".to_owned()) }
 }

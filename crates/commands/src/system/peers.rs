@@ -7,7 +7,7 @@ use engine::Standing;
 use tokio::time::{Instant, sleep};
 
 use crate::prelude::*;
-use crate::system::offline::OfflineKey;
+use crate::system::offline::with_offline_notice;
 
 /// How long linked peers may take to compare their albums with ours. Then the list shows what is known.
 const COMPARE_WAIT: Duration = Duration::from_millis(300);
@@ -20,16 +20,22 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// and the amount of data exchanged. It also shows whether both devices have the same albums, or how many changes are still
 /// to be received and sent. For any other device, it shows when the device was last linked. The last column is the version
 /// of calotype that the device runs.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype peers
   /peers")]
 pub struct Peers {}
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct PeerList {
     /// Devices of members of this user's albums, without this one; and others while they are linked or blocked.
     pub peers: Vec<PeerEntry>,
+    /// Whether `offline` has cut all syncing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
+    /// The version of calotype that each device ran when it was linked last, by the device's id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub program_versions: BTreeMap<String, String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -37,7 +43,6 @@ pub struct PeerEntry {
     pub user: String,
     pub device: String,
     /// What the device calls itself, if its user has several; else `null`.
-    #[serde(default)]
     pub label: Option<String>,
     pub address: Option<String>,
     /// For a connected device, how it is reached: `lan`, `direct` (across the internet) or `relayed`.
@@ -47,7 +52,6 @@ pub struct PeerEntry {
     /// `away`, `blocked`.
     pub state: String,
     /// Whether the connection goes through a relay; the address is then the relay's.
-    #[serde(default)]
     pub relayed: bool,
     pub albums: Vec<String>,
     pub bytes_in: u64,
@@ -73,16 +77,20 @@ pub struct Lag {
     pub missing_there: Option<u64>,
 }
 
-impl Peers {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Peers {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Peers {
+    const NAME: &str = "peers";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = PeerList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let deadline = Instant::now() + COMPARE_WAIT;
         node.with(start_comparing_albums).await?;
         while Instant::now() < deadline && !node.with(|node| are_all_equal(node)).await? {
@@ -97,8 +105,7 @@ impl Command for Peers {
         };
         let program_versions = peers.iter().filter_map(version_of).collect();
 
-        let keys = PeerKeys { offline: OfflineKey::of(node), program_versions };
-        Ok(Reply::Peers(PeerList { peers }).with_keys(&keys))
+        Ok(PeerList { peers, offline: node.is_offline(), program_versions })
     }
 }
 
@@ -187,32 +194,14 @@ fn lag_in_album(node: &Node, album: &Album, device: &PublicKey) -> Option<Lag> {
     })
 }
 
-/// The added keys of `peers`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct PeerKeys {
-    #[serde(flatten)]
-    offline: OfflineKey,
-    /// The version of calotype that each device ran when it was linked last, by the device's id.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    program_versions: BTreeMap<String, String>,
-}
-
-impl ReplyKeys for PeerKeys {}
-
 impl Show for PeerList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&PeerKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        let keys: PeerKeys = keys.read()?;
-        Ok(keys.offline.mark(self.render(&keys, paint)))
+        with_offline_notice(self.table(paint), self.offline)
     }
 }
 
 impl PeerList {
-    fn render(&self, keys: &PeerKeys, paint: Paint) -> Page {
+    fn table(&self, paint: Paint) -> Page {
         let row = |peer: &PeerEntry| {
             let state = left(match &*peer.state {
                 "away" => "offline",
@@ -243,8 +232,8 @@ impl PeerList {
                 left(human::short_id(&peer.device)).paint(|t| paint.dim(t)),
             ];
 
-            if !keys.program_versions.is_empty() {
-                let version = keys.program_versions.get(&peer.device).map_or("", String::as_str);
+            if !self.program_versions.is_empty() {
+                let version = self.program_versions.get(&peer.device).map_or("", String::as_str);
                 cells.push(left(clean(version)).paint(|t| paint.dim(t)));
             }
             cells

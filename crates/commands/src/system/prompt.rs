@@ -2,16 +2,18 @@
 //! for them before each line, so the answer has to be cheap.
 
 use crate::prelude::*;
-use crate::system::offline::OfflineKey;
-use crate::system::other_version::VersionKey;
+use crate::system::offline::with_offline_notice;
 
-pub struct Prompt {}
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Prompt {
+    /// The prompt's album. `None` while it has not settled on one: the current album.
+    pub album: Option<String>,
+}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct PromptFacts {
     pub user: Option<String>,
     pub album: Option<String>,
-    /// An older node does not say.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub album_id: Option<String>,
     /// Connected devices of the album's members.
@@ -23,25 +25,26 @@ pub struct PromptFacts {
     pub making: Option<u64>,
     /// The connection with the central server: `connected`, `down`, `none`.
     pub central: String,
-    /// The central server that the node uses, as `--central` would name it. An older node does not say.
+    /// The central server that the node uses, as `--central` would name it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub central_name: Option<String>,
+    /// Whether `offline` has cut all syncing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
 }
 
 impl Command for Prompt {
+    const NAME: &str = "prompt";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let current = node.with(|node| node.current_album).await?;
-        Self::in_album(node, current).await
-    }
-}
+    type Reply = PromptFacts;
 
-impl Prompt {
-    /// The facts for a prompt that is in this album.
-    pub(crate) async fn in_album(node: &Handle, album_id: Option<AlbumId>) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let album_id = album_of_prompt(node, self.album).await?;
+        let offline = node.is_offline();
         let fetching = match node.with(|node| node.engine.pending()).await? {
             (0, _) => 0,
             _ => node.read_snapshot(|node| node.engine.images_coming()).await?,
@@ -61,20 +64,22 @@ impl Prompt {
                 // The prompt would call the central away, although it only refuses a revoked computer.
                 central: node.central.state_name(node.signed_in && !node.is_revoked()).into(),
                 central_name: Some(node.config.central.name().to_owned()),
+                offline,
             }
         };
-        let facts = node.with(read_facts).await?;
-        Ok(Reply::Prompt(facts).with_keys(&OfflineKey::of(node)).with_keys(&VersionKey::own()))
+        node.with(read_facts).await
     }
+}
+
+/// Each prompt keeps its own album, so that nothing typed in another window changes where a line goes. An album that is not here any
+/// more, because the user has quit it, counts as none.
+pub(super) async fn album_of_prompt(node: &Handle, label: Option<String>) -> Result<Option<AlbumId>> {
+    node.with(move |node| node.album_id(label.as_deref()).ok().map(|id| node.followed(id))).await
 }
 
 impl Show for PromptFacts {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        format!("{}\n", clean(self.user.as_deref().unwrap_or("nobody"))).into()
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let key: OfflineKey = keys.read()?;
-        Ok(key.mark(self.page(paint, columns)))
+        let line = format!("{}\n", clean(self.user.as_deref().unwrap_or("nobody")));
+        with_offline_notice(line.into(), self.offline)
     }
 }

@@ -45,19 +45,22 @@ pub struct Replica {
 }
 
 impl Command for ReadReplicas {
+    const NAME: &str = "read-replicas";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = Replicas;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_offline = node.is_offline();
         let (replicas, writes) =
             node.with(move |node| (read_replicas(node, is_offline), node.queued_writes())).await?;
 
         // A change becomes news only when it is on the disk, and a story shows the news of a line before it goes on.
         let _ = writes.await;
-        Ok(Reply::Replicas(replicas))
+        Ok(replicas)
     }
 }
 

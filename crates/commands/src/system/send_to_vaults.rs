@@ -12,10 +12,13 @@ use crate::vaults::waiting::{self, Until};
 pub struct SendToVaults {}
 
 impl Command for SendToVaults {
+    const NAME: &str = "send-to-vaults";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = SyncReport;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let albums: BTreeSet<AlbumId> = node.vaults.all().iter().map(|vault| vault.album()).collect();
         let all = waiting::exchange_all(node, albums, Until::Sent, progress_sender).await?;
 
@@ -25,7 +28,7 @@ impl Command for SendToVaults {
         failed.extend(send_for_people(node, progress_sender).await?);
         failed.retain(|vault| named.insert(vault.library.clone().or(vault.place.clone())));
 
-        Ok(Reply::Synced(SyncReport { synced: failed.is_empty(), vaults: failed, ..SyncReport::default() }))
+        Ok(SyncReport { synced: failed.is_empty(), vaults: failed, ..SyncReport::default() })
     }
 }
 
@@ -34,8 +37,8 @@ async fn send_for_people(node: &Handle, progress_sender: &ProgressSender) -> Res
     let mut failed = Vec::new();
     for person in covering::people_of(node).await? {
         // A home that does not answer was named when the vault was added.
-        let reply = covering::ask(&person, SendToVaults {}.into(), progress_sender).await;
-        if let Ok(report) = reply.and_then(SyncReport::try_from) {
+        let reply = covering::ask(&person, SendToVaults {}, progress_sender).await;
+        if let Ok(report) = reply {
             failed.extend(report.vaults);
         }
     }

@@ -1,17 +1,21 @@
-//! Ends the node. There is no command for it, and no door of this program asks for it: it is for other programs of this
-//! user, which can send it to the control socket.
+//! Ends the node. There is no command for it: `household remove` sends it to the home that goes.
 
 use node::run::Input;
 
 use crate::prelude::*;
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Shutdown {}
 
 impl Command for Shutdown {
+    const NAME: &str = "shutdown";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // Replies that are under way, such as this one, are still sent before the node's process ends.
         node.send(Input::Stop);
         reply_done("the node ends")

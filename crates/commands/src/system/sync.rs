@@ -104,6 +104,17 @@ pub struct SyncReport {
     /// Number of this user's images that other homes on this computer have, and no other computer or vault.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub only_on_this_computer: u64,
+    /// The user's albums that this computer lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_albums: Vec<AbsentAlbum>,
+}
+
+reply_forms! {
+    pub enum SyncReply {
+        Report(SyncReport),
+        /// A quiet `sync` has found nothing that it could wait for.
+        Skipped(DoneMessage),
+    }
 }
 
 fn is_zero(count: &u64) -> bool {
@@ -127,19 +138,27 @@ impl MemberBehind {
     }
 }
 
+impl Typed for Sync {
+    asks_in_album!();
+}
+
 impl Command for Sync {
+    const NAME: &str = "sync";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
+
+    type Reply = SyncReply;
 
     fn one_album(&self) -> Option<OneAlbum> {
         // A quiet `sync` is the wait after an edit. A typed one reports on all albums.
         self.quiet.then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::Edits })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let quiet = self.quiet;
         if quiet && node.is_offline() {
-            return reply_done("nothing syncs while this peer is offline");
+            return reply_done("nothing syncs while this peer is offline").map(SyncReply::Skipped);
         }
         node.require_online()?;
         if !quiet {
@@ -159,12 +178,12 @@ impl Command for Sync {
         }
 
         let (mut report, failure) = match outcome {
-            Ok(Reply::Synced(report)) => (report, None),
-            Err(failure) => match Reply::from_failure(&failure) {
-                Some(Reply::Synced(report)) => (report, Some(failure)),
-                _ => return Err(failure),
+            Ok(SyncReply::Report(report)) => (report, None),
+            Err(failure) => match failure.reply::<SyncReport>() {
+                Some(report) => (report, Some(failure)),
+                None => return Err(failure),
             },
-            other => return other,
+            Ok(skipped) => return Ok(skipped),
         };
 
         // Asking the jobs takes all albums. After an edit in one, that is done only if a last report is bad.
@@ -192,26 +211,15 @@ impl Command for Sync {
 
         // The sync after a change only warns of a job, since the change itself has succeeded.
         let failure = if quiet { failure } else { failure.or_else(|| attention_failure(&report.jobs)) };
-        let missing_albums =
-            if quiet { Vec::new() } else { AbsentAlbum::read_without_connecting(node).await? };
-        let reply = Reply::Synced(report).with_keys(&SyncKeys { missing_albums });
+        if !quiet {
+            report.missing_albums = AbsentAlbum::read_without_connecting(node).await?;
+        }
         match failure {
-            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
-            None => Ok(reply),
+            Some(failure) => Err(failure.with_reply(report)),
+            None => Ok(SyncReply::Report(report)),
         }
     }
 }
-
-/// The added keys of `sync`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct SyncKeys {
-    /// The user's albums that this computer lacks.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    missing_albums: Vec<AbsentAlbum>,
-}
-
-impl ReplyKeys for SyncKeys {}
 
 /// The failure that names the first job that needs attention. The report lists all of them.
 fn attention_failure(statuses: &[JobStatus]) -> Option<Failure> {
@@ -222,7 +230,7 @@ fn attention_failure(statuses: &[JobStatus]) -> Option<Failure> {
 
 impl Sync {
     /// Waits for the members, vaults and links of one album.
-    async fn wait(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn wait(self, node: &Handle, progress_sender: &ProgressSender) -> Result<SyncReply> {
         let Self { album: album_label, timeout_ms, one_copy, quiet } = self;
         let deadline = Instant::now() + Duration::from_millis(timeout_ms);
         let start_comparing = move |node: &mut Node| {
@@ -238,7 +246,7 @@ impl Sync {
         let id = match node.with(start_comparing).await? {
             Ok(id) => id,
             // After a change, a command syncs whatever there is. Without an album there is nothing to do.
-            Err(_) if quiet => return reply_done("nothing to sync"),
+            Err(_) if quiet => return reply_done("nothing to sync").map(SyncReply::Skipped),
             Err(failure) => return Err(failure),
         };
         let links_due = deadline.min(Instant::now() + LINK_WAIT);
@@ -280,7 +288,7 @@ impl Sync {
                 !state.is_anybody_online && (!state.is_anybody_reachable || Instant::now() >= links_due);
             if let Some(failure) = vault_failure.clone().filter(|_| is_alone) {
                 let report = SyncReport { synced: false, ..state.report };
-                return Err(Failure { reply: Reply::Synced(report).for_failure(), ..failure });
+                return Err(failure.with_reply(report));
             }
             let is_nobody_online =
                 state.has_other_members && !state.is_anybody_online && !(has_vault && is_alone);
@@ -297,7 +305,7 @@ impl Sync {
                     if quiet { PUBLISH_WAIT } else { deadline.saturating_duration_since(Instant::now()) };
                 state.report.stale_links =
                     Box::pin(keeper::catch_up(node, id, wait, progress_sender)).await?;
-                return Ok(Reply::Synced(state.report));
+                return Ok(SyncReply::Report(state.report));
             }
             if is_late && state.report.synced && !is_nobody_online {
                 return Err(no_copy_failure(state));
@@ -443,7 +451,7 @@ fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u
         let message = format!("{} is not in sync yet after {} s", report.album, timeout_ms.div_ceil(1000));
         Failure::new(Code::Partial, message, "it goes on while calotype runs; --timeout 10min waits longer")
     };
-    Failure { reply: Reply::Synced(report).for_failure(), ..failure }
+    failure.with_reply(report)
 }
 
 /// The failure of `--one-copy` when all are in sync, and yet nobody has taken the originals.
@@ -456,7 +464,7 @@ fn no_copy_failure(state: SyncState) -> Failure {
         ),
         false => (Code::Unreachable, "switch on another computer of yours, or add a member with /invite"),
     };
-    Failure { reply: Reply::Synced(state.report).for_failure(), ..Failure::new(code, message, hint) }
+    Failure::new(code, message, hint).with_reply(state.report)
 }
 
 /// Nothing is left to send of a lost image, and no copy of it is out either. Errors: `partial` if one is the user's.
@@ -539,6 +547,7 @@ fn read_state(node: &Snapshot, id: AlbumId) -> SyncState {
         behind: Vec::new(),
         to_send: None,
         vaults: Vec::new(),
+        missing_albums: Vec::new(),
     };
     let is_anybody_online = !standing.is_empty();
     let has_address = node.known_devices.values().any(|known| !known.addresses_to_try().is_empty());
@@ -589,16 +598,10 @@ impl Show for SyncReport {
         let vaults: String =
             self.vaults.iter().map(|it| format!("vault {}\n", crate::vaults::state_line(it))).collect();
         let out = format!("{out}{images}\n{behind}{to_send}{vaults}{}", self.stale_links_note());
-        let notes = jobs::needing_attention(&self.jobs).iter().map(|group| group.line() + "\n").collect();
+        let mut notes: String =
+            jobs::needing_attention(&self.jobs).iter().map(|group| group.line() + "\n").collect();
+        notes += &absent_albums::notes(&self.missing_albums);
         Page { out, notes, next: None }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: SyncKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes += &absent_albums::notes(&keys.missing_albums);
-        Ok(page)
     }
 
     fn shortfall(&self) -> Option<Failure> {
@@ -611,9 +614,10 @@ impl Show for SyncReport {
 
 #[cfg(test)]
 mod tests {
+    use clap::{Args as _, FromArgMatches as _};
     use node::vaults::{VaultState, VaultStatus};
 
-    use super::{Amount, SyncReport};
+    use super::{Amount, Sync, SyncReport};
     use crate::prelude::{Paint, Show};
 
     /// The report of an album whose other members, if it has any, are offline.
@@ -652,10 +656,8 @@ mod tests {
     #[test]
     fn the_timeout_is_a_time_with_its_unit() {
         for (line, ms) in [(&["sync"][..], 30_000), (&["sync", "--timeout", "500ms"], 500)] {
-            let parsed = crate::cli::parse::parse_line(line).unwrap().command;
-            let crate::cli::PromptCommand::Common(crate::registry::CommonCommand::Sync(sync)) = parsed else {
-                panic!("{line:?}")
-            };
+            let parser = Sync::augment_args(clap::Command::new("sync"));
+            let sync = Sync::from_arg_matches(&parser.try_get_matches_from(line).unwrap()).unwrap();
             assert_eq!(sync.timeout_ms, ms);
         }
     }

@@ -6,7 +6,6 @@ use node::delivery::{Delivery, ImageFilter, is_new};
 use tokio::time::{Instant, sleep};
 
 use crate::prelude::*;
-use crate::system::offline::OfflineKey;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -22,6 +21,9 @@ pub struct Unsent {
 pub struct UnsentImages {
     /// The albums that have such images.
     pub albums: Vec<UnsentInAlbum>,
+    /// Whether `offline` has cut all syncing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -31,11 +33,14 @@ pub struct UnsentInAlbum {
 }
 
 impl Command for Unsent {
+    const NAME: &str = "unsent";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = UnsentImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
         let filter: ImageFilter = if self.only_new {
             |node, view| is_new(node, view) && may_be_unsent(node, view)
@@ -55,7 +60,7 @@ impl Command for Unsent {
                 albums.extend((images > 0).then(|| UnsentInAlbum { album: album.clone(), images }));
             }
             if !may_change || Instant::now() >= deadline {
-                return Ok(Reply::NotSent(UnsentImages { albums }).with_keys(&OfflineKey::of(node)));
+                return Ok(UnsentImages { albums, offline: node.is_offline() });
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -79,9 +84,14 @@ fn may_be_unsent(node: &Snapshot, view: &ImageView) -> bool {
         && !node::custody::is_in_any_vault(node, &view.image.hash)
 }
 
-impl UnsentImages {
+impl Show for UnsentImages {
     /// A line for each album, and then the advice. Empty if all is sent.
-    fn page_with_advice(&self, advice: &str) -> Page {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let advice = if self.offline {
+            "no file leaves while this computer is offline: calotype online\n"
+        } else {
+            "files leave only while calotype runs here: calotype up, or calotype sync --timeout 1h\n"
+        };
         let line = |UnsentInAlbum { album, images }: &UnsentInAlbum| {
             let images = human::count(*images, "image", "images");
             format!("{}: nobody else is known to have {images} of yours yet\n", clean(album))
@@ -92,23 +102,5 @@ impl UnsentImages {
             notes.push_str(advice);
         }
         Page { notes, ..Page::default() }
-    }
-}
-
-impl Show for UnsentImages {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        self.page_with_advice(
-            "files leave only while calotype runs here: calotype up, or calotype sync --timeout 1h\n",
-        )
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let key: OfflineKey = keys.read()?;
-        if key.offline {
-            return Ok(
-                self.page_with_advice("no file leaves while this computer is offline: calotype online\n")
-            );
-        }
-        Ok(self.page(paint, columns))
     }
 }

@@ -41,8 +41,8 @@ pub struct Arguments {
     pub label: Option<String>,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if self.digits.is_empty() {
             let no_lan = !context.settings.lan.value;
             let is_album_named = context.album_flag().is_some();
@@ -67,7 +67,6 @@ pub struct InviteTv {
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     pub no_lan: bool,
     /// Whether the user has named the album. If it was only the current one, they may enter another before they type the digits.
-    #[serde(default)]
     pub is_album_named: bool,
 }
 
@@ -84,10 +83,13 @@ pub struct TvAddress {
 }
 
 impl Command for InviteTv {
+    const NAME: &str = "invite-tv";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = TvAddress;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let InviteTv { album, no_lan, is_album_named } = self;
         let album = AlbumToShow::resolve(node, album).await?;
         let lan = node.with(|node| node.lan_address).await?.filter(|_| !no_lan);
@@ -109,13 +111,13 @@ impl Command for InviteTv {
         let own_folder = folder.clone();
         blocking(move || own_folder.invite_tv_at_other_homes(entrance.address.ip())).await;
 
-        Ok(Reply::TvAddress(TvAddress {
+        Ok(TvAddress {
             url: entrance.origin(),
             album: album.name,
             reach: if entrance.is_in_lan() { "lan" } else { "machine" }.to_owned(),
             served: blocking(move || folder.wait_until_served(entrance.address)).await,
             until: rfc3339(until),
-        }))
+        })
     }
 }
 
@@ -194,10 +196,13 @@ impl TvEntry {
 }
 
 impl Command for AdmitTv {
+    const NAME: &str = "admit-tv";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = TvEntry;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let AdmitTv { album, digits, seconds, label } = self;
         let digits = checked_digits(&digits)?;
         let label = checked_label(label)?;
@@ -254,7 +259,7 @@ impl Command for AdmitTv {
             served
         };
         let served = blocking(take_over).await;
-        Ok(Reply::Tv(TvEntry::new(&tv, name, served)))
+        Ok(TvEntry::new(&tv, name, served))
     }
 }
 
@@ -352,17 +357,20 @@ pub struct TvAlbum {
 }
 
 impl Command for CheckTvAlbum {
+    const NAME: &str = "check-tv-album";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = TvAlbum;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let look = move |node: &mut Node| {
             let album = shared_album(node, &self.album, &self.maker)?;
             Ok::<_, Failure>(TvAlbum { name: album.name().to_owned(), mark: album.received().to_string() })
         };
-        Ok(Reply::TvAlbum(node.with(look).await??))
+        Ok(node.with(look).await??)
     }
 }
 

@@ -91,10 +91,7 @@ fn failures_in_both_spellings_and_as_json() {
 #[test]
 fn a_partial_failure_carries_what_was_done() {
     let (_, added) = replies().into_iter().find(|(name, _)| *name == "added in part").unwrap();
-    let it = Failure {
-        reply: added.for_failure(),
-        ..Failure::new(Code::Partial, "1 could not be added", "the others were")
-    };
+    let it = added.attached_to(Failure::new(Code::Partial, "1 could not be added", "the others were"));
     let line = json::failure(&it, Spelling::Shell);
     let parsed: serde_json::Value = serde_json::from_str(&line).unwrap();
     assert_eq!(parsed["schema"], 1);
@@ -176,7 +173,7 @@ fn long_texts_of_others_stay_short_in_tables() {
     entry.author = long.clone();
     entry.recipe = Some(long.clone());
     entry.version_of = Some(long.clone());
-    let reply = Reply::Images(crate::api::Images {
+    let reply = Reply::new(crate::api::Images {
         album: "trip".into(),
         images: vec![entry],
         stacked: None,
@@ -184,6 +181,7 @@ fn long_texts_of_others_stay_short_in_tables() {
         offset: 0,
         in_album: 1,
         held: 0,
+        recoverable: Vec::new(),
     });
     let page = render_reply(&reply, Paint::Plain, None);
     // One line with a few shortened texts, where they would have 40,000 characters.

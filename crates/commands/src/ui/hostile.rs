@@ -2,17 +2,21 @@
 //! be endless, or be wider than the terminal. New kinds are covered by their samples, and a kind without a sample makes
 //! a test fail.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::samples::{HOSTILE_TEXT, failures, notices, replies};
 use super::{Paint, failure, fold, json, notice};
-use crate::api::{Code, Failure, News, Notice, Reply, Request};
+use crate::api::{Code, Failure, News, Notice, Reply};
 use crate::cli::names::Spelling;
 use crate::printing::page::render_reply;
+use crate::registry;
 
-/// Longest line that others can cause, in columns. Chat is excepted, as it is shown whole.
+/// Longest line that others can cause, in columns. Chat is excepted, as it is shown whole, and so is the JSON for the
+/// gallery's page.
 const LINE_COLUMNS_MAX: usize = 2_500;
 
 /// The names of an enum's variants, taken from serde's error about an unknown one.
@@ -24,12 +28,14 @@ fn variant_names<T: DeserializeOwned>(unknown: Value) -> Vec<String> {
 
 #[test]
 fn every_kind_has_a_sample() {
-    let tag = |value: Value| value.as_object().unwrap().keys().next().unwrap().clone();
-    let replies: Vec<String> =
-        replies().iter().map(|(_, it)| tag(serde_json::to_value(it).unwrap())).collect();
-    for kind in variant_names::<Reply>(serde_json::json!({"?": {}})) {
-        assert!(replies.contains(&kind), "samples/mod.rs has no reply {kind}");
-    }
+    let sampled: Vec<&str> = replies().iter().map(|(_, reply)| reply.form().kind).collect();
+    let forms = registry::requests().flat_map(|request| (request.reply_forms)());
+    let kinds: BTreeSet<&str> = forms.map(|form| form.kind).collect();
+    assert!(kinds.len() > 20, "the way to list kinds works");
+
+    let lacking: Vec<&str> = kinds.into_iter().filter(|kind| !sampled.contains(kind)).collect();
+    assert!(lacking.is_empty(), "samples/mod.rs has no reply of these types: {lacking:?}");
+
     let news: Vec<Value> =
         notices().iter().map(|it| serde_json::to_value(&it.news).unwrap()["kind"].clone()).collect();
     for kind in variant_names::<News>(serde_json::json!({"kind": "?"})) {
@@ -39,19 +45,35 @@ fn every_kind_has_a_sample() {
     for kind in variant_names::<Code>("?".into()) {
         assert!(codes.contains(&Value::from(kind.as_str())), "samples/mod.rs has no failure {kind}");
     }
-    assert!(variant_names::<Request>(serde_json::json!({"?": {}})).len() > 20, "the way to list kinds works");
 }
 
 /// Copies of a thing with hostile text: one copy for each of its texts and each key of its maps, then one with all texts
 /// but no key replaced. Texts of which only certain words are allowed (a code) stay.
 fn with_hostile_texts<T: Serialize + DeserializeOwned>(thing: &T, hostile: &str) -> Vec<T> {
     let plain = serde_json::to_value(thing).unwrap();
+    hostile_copies(&plain, hostile, serde_json::from_value)
+}
+
+/// As [`with_hostile_texts`], for a reply's own keys and its warnings.
+fn hostile_replies(reply: &Reply, hostile: &str) -> Vec<Reply> {
+    let content: Value = serde_json::from_str(&reply.content_json()).unwrap();
+    let plain = serde_json::json!([content, reply.warnings]);
+
+    hostile_copies(&plain, hostile, |json| {
+        let mut copy = reply.with_content_json(&json[0].to_string())?;
+        copy.warnings = serde_json::from_value(json[1].clone())?;
+        Ok(copy)
+    })
+}
+
+/// `read` makes a thing of its changed JSON, and fails if a text must not be replaced.
+fn hostile_copies<T>(plain: &Value, hostile: &str, read: impl Fn(Value) -> serde_json::Result<T>) -> Vec<T> {
     let mut all_replaced = plain.clone();
     let mut copies = Vec::new();
-    for index in 0..count_texts(&plain) {
+    for index in 0..count_texts(plain) {
         let mut copy = plain.clone();
         let is_key = replace_text(&mut copy, &mut index.clone(), hostile) == Some(Replaced::Key);
-        let Ok(changed) = serde_json::from_value(copy) else {
+        let Ok(changed) = read(copy) else {
             continue;
         };
         copies.push(changed);
@@ -59,7 +81,7 @@ fn with_hostile_texts<T: Serialize + DeserializeOwned>(thing: &T, hostile: &str)
             replace_text(&mut all_replaced, &mut index.clone(), hostile);
         }
     }
-    copies.push(serde_json::from_value(all_replaced).unwrap());
+    copies.push(read(all_replaced).unwrap());
     copies
 }
 
@@ -128,7 +150,7 @@ struct Printout {
 fn print_everything(hostile: &str) -> Vec<Printout> {
     let mut printouts = Vec::new();
     for (name, reply) in replies() {
-        for reply in with_hostile_texts(&reply, hostile) {
+        for reply in hostile_replies(&reply, hostile) {
             let mut texts = Vec::new();
             // Without a width, and on small terminals.
             for columns in [None, Some(20), Some(80)] {
@@ -179,6 +201,7 @@ fn hostile_text_makes_no_endless_line() {
             assert!(
                 length <= LINE_COLUMNS_MAX
                     || name == "said"
+                    || name == "page answer"
                     || name.ends_with("chat")
                     || name.starts_with("Chat"),
                 "{name}: a line of {length}"

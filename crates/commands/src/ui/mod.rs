@@ -9,16 +9,15 @@ use serde::de::DeserializeOwned;
 
 use crate::api::{Failure, Notice, Reply};
 use crate::cli::names::{self, Spelling};
-use crate::extension::AddedKeys;
+use crate::command::PartlyDone as _;
+use crate::control::WrittenReply;
 use crate::printing::terminal_size::is_for_person;
-use crate::registry::LocalAnswer;
 
 pub mod failure;
 mod folding;
 pub mod help;
 pub mod json;
 mod lanes;
-mod local;
 mod news_summary;
 pub mod notice;
 pub mod offers;
@@ -30,7 +29,6 @@ mod verbatim;
 
 pub use crate::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
 pub use crate::printing::terminal_size::imitate_terminal;
-pub use json::WrittenReply;
 pub use progress::{Meter, progress_eraser};
 pub use screen::{Screen, lines_per_page, screen_columns};
 pub use terminal::{Paint, bytes, clean, fold, human, quote_if_needed, shorten, write_last_message};
@@ -74,10 +72,8 @@ impl Ui {
         offers::follow_renaming(reply);
 
         if self.json {
-            if reply.as_show().warning().is_some() {
-                let warning = |reply: &Reply| reply.as_show().warning().unwrap_or_default();
-                self.print_message(&self.spell_offers_about(reply, warning));
-            }
+            let warning = reply.as_show().warning().unwrap_or_default();
+            self.print_message(&self.spell_offers(&(warning + &reply.warnings.feeders)));
             return write_out(&reply.json());
         }
 
@@ -96,22 +92,6 @@ impl Ui {
         write_out(&reply.0)
     }
 
-    /// Prints an answer that needed no node.
-    pub fn print_local_answer(&self, answer: &LocalAnswer) -> io::Result<()> {
-        if self.json {
-            return write_out(&json::local_answer(answer));
-        }
-        self.print_page(&local::render(answer, self.out))
-    }
-
-    /// Prints the answer to an action of `service`.
-    pub fn print_service_answer(&self, answer: &crate::service::ServiceAnswer) -> io::Result<()> {
-        if self.json {
-            return write_out(&json::to_line(answer));
-        }
-        self.print_page(&answer.page(self.out))
-    }
-
     /// Shows a failure, and the part of the work that was done.
     pub fn print_failure(&self, failure: &Failure) -> io::Result<()> {
         let failure = &Failure { hint: self.scope().apply(&failure.hint), ..failure.clone() };
@@ -119,8 +99,8 @@ impl Ui {
         if self.json {
             return write_out(&json::failure(failure, self.spelling));
         }
-        if let Some(reply) = Reply::from_failure(failure) {
-            let page = self.render_with_masked_values(&reply);
+        if let Some(reply) = failure.any_reply() {
+            let page = self.render_with_masked_values(reply);
             write_folded(&page.out)?;
             self.print_message(&self.spell_offers(&page.notes));
         }
@@ -195,7 +175,7 @@ impl Ui {
             return page;
         }
 
-        let Some(masked_reply) = verbatim::mask_values(reply) else { return page };
+        let Some(masked_reply) = verbatim::mask_reply(reply) else { return page };
         let masked = self.render(&masked_reply);
         if has_offers_in_out { masked } else { Page { out: page.out, ..masked } }
     }
@@ -205,7 +185,7 @@ impl Ui {
 
         // A pipe gets everything, since scripts read it.
         if !self.is_verbose && is_for_person() {
-            let brief = || reply.as_show().brief_page(&AddedKeys::default(), self.out);
+            let brief = || reply.as_show().brief_page(self.out);
             if let Some(page) = terminal::table::with_screen_width(columns, brief) {
                 return page;
             }

@@ -16,7 +16,7 @@ use crate::arguments::offered_line::flag_with_value;
 use crate::cli::names::{CommandName, commands_in};
 use crate::cli::properties::album_in_hints;
 use crate::command::AlbumInHints;
-use crate::registry::DoorTask;
+use crate::command::DoorTask;
 
 /// What offered commands have to name.
 #[derive(Debug, Clone, Default)]
@@ -43,7 +43,7 @@ pub fn set_album(label: Option<String>) {
 
 /// Notes an album that is named by an argument, as in `/deleteAlbum old`. `usual` is the one that a line gets if it names none.
 pub fn note_album_argument(task: &DoorTask, usual: Option<&str>) {
-    let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. }) = task else { return };
+    let DoorTask::Ask(request) = task else { return };
 
     if request.takes_album_as_argument() && request.album() != usual {
         set_album(request.album().map(str::to_owned));

@@ -29,6 +29,11 @@ pub(super) fn mask_values<T: Serialize + DeserializeOwned>(reply: &T) -> Option<
     mask(reply, &|key| !ADVICE_KEYS.contains(&key))
 }
 
+pub(super) fn mask_reply(reply: &crate::command::Reply) -> Option<crate::command::Reply> {
+    let content: Value = serde_json::from_str(&reply.content_json()).ok()?;
+    reply.with_content_json(&mask_values(&content)?.to_string()).ok()
+}
+
 /// As [`mask_values`], for data that holds no advice under any key.
 pub(super) fn mask_all<T: Serialize + DeserializeOwned>(data: &T) -> Option<T> {
     mask(data, &|_| true)

@@ -9,9 +9,10 @@ use vault::LibraryMarker;
 
 use super::add_vault::{closed_note, facts_of, open_closed_files, vault_name};
 use super::for_household;
-use super::reaching::{self, CertificateFlag, NamesPlace};
+use super::reaching::{self, NamesPlace};
 use super::second_place::SecondPlace;
 use crate::common::covering;
+use crate::common::safety::SafetyCaution;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -22,6 +23,8 @@ pub struct AddLibrary {
     pub previews_only: Option<bool>,
     /// The account's password, for log files that were not written for this machine.
     pub password: Option<Secret>,
+    /// That of the server's certificate, if a person has confirmed it.
+    pub fingerprint: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -48,43 +51,42 @@ pub struct AddedLibrary {
     /// The other people of the household. `albums` and `bytes` do not count theirs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub household: Vec<CoveredPerson>,
+    /// That nobody has shown to have the words which open the vault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) cautions: Vec<SafetyCaution>,
+}
+
+impl Command for AddLibrary {
+    const NAME: &str = "add-library";
+    const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = AddedLibrary;
+
+    fn access(&self) -> Access {
+        if self.password.is_some() { Self::ACCESS } else { Access::Paired }
+    }
+
+    fn set_password(&mut self, password: Secret) {
+        self.password = Some(password);
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        reaching::run(self, node, progress_sender).await
+    }
 }
 
 impl NamesPlace for AddLibrary {
     fn named_place(&mut self) -> Option<&mut Place> {
         Some(&mut self.place)
     }
-}
 
-impl TakesFlags for AddLibrary {
-    type Flags = CertificateFlag;
-
-    fn typed_flags(line: &ParsedLine) -> Option<CertificateFlag> {
-        line.read("add-vault")
+    fn fingerprint(&mut self) -> &mut Option<String> {
+        &mut self.fingerprint
     }
 
-    async fn run_with_flags(
-        self,
-        flag: CertificateFlag,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        reaching::run(self, flag, node, progress_sender).await
-    }
-}
-
-impl Command for AddLibrary {
-    const ACCESS: Access = Access::Local;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-
-    takes_flags!();
-
-    fn access(&self) -> Access {
-        if self.password.is_some() { Self::ACCESS } else { Access::Paired }
-    }
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { mut place, name, previews_only, password } = self;
+    async fn run_at_place(self, node: &Handle, progress_sender: &ProgressSender) -> Result<AddedLibrary> {
+        let Self { mut place, name, previews_only, password, .. } = self;
         let name = vault_name(name)?;
         rights::refuse_if_revoked(node).await?;
         let me = node.with(|node| node.user()).await?.ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -187,7 +189,7 @@ impl Command for AddLibrary {
         let household = for_household::add_for_people(node, &library, progress_sender).await?;
 
         let new_secret = old_credentials.is_some_and(|old| !old.is_same_login(&library.place.credentials));
-        let reply = Reply::LibraryAdded(AddedLibrary {
+        Ok(AddedLibrary {
             name: library.name,
             kind: library.place.address.kind().to_owned(),
             place: library.place.address.to_string(),
@@ -200,8 +202,8 @@ impl Command for AddLibrary {
             moved_from,
             closed: closed_files + closed_albums,
             household,
-        });
-        super::words::with_warning(node, reply).await
+            cautions: super::words::cautions(node).await?,
+        })
     }
 }
 
@@ -331,10 +333,6 @@ async fn replace_shared_secret(node: &Handle, library: &Library, old: &Credentia
 }
 
 impl Show for AddedLibrary {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        Ok(super::words::page_with_warning(self.page(paint, columns), &keys.read()?))
-    }
-
     fn warning(&self) -> Option<String> {
         closed_note(self.closed)
     }
@@ -383,6 +381,7 @@ impl Show for AddedLibrary {
             );
         }
         notes.extend(self.warning());
+        notes += &super::words::lines(&self.cautions);
 
         Page { out, notes, next: Some("/status, /vaults --all-albums".to_owned()) }
     }

@@ -11,6 +11,7 @@ use super::PlaceFlags;
 use super::add_library::AddLibrary;
 use super::reaching::{self, CertificateFlag, NamesPlace};
 use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::common::safety::SafetyCaution;
 use crate::prelude::*;
 
 /// Keep encrypted copies of albums in a folder, S3 or WebDAV
@@ -27,7 +28,6 @@ use crate::prelude::*;
 /// use a bucket or a share automatically. For a folder, an http address or an address in a private network, each member
 /// must run this command too.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<CertificateFlag>())]
 #[command(after_help = "Example:
   calotype add-vault /media/usb/photos --all-albums
   calotype add-vault s3://family/trip --endpoint https://s3.example.org --secret-file key
@@ -52,21 +52,25 @@ pub struct Arguments {
     /// Store originals again, after --previews-only
     #[arg(long, conflicts_with = "previews_only")]
     pub with_originals: bool,
+    #[command(flatten)]
+    pub certificate: CertificateFlag,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Target)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let place = self.flags.place(&self.place, true, context)?;
         let Self { name, previews_only, with_originals, share, .. } = self;
+        let fingerprint = self.certificate.fingerprint;
 
         let request = if self.all_albums {
             let previews_only = (previews_only || with_originals).then_some(previews_only);
-            AddLibrary { place, name, previews_only, password: None }.into()
+            AddLibrary { place, name, previews_only, password: None, fingerprint }.into()
         } else {
             let album = context.album();
-            AddVault { album, place, name, previews_only, with_originals, share, password: None }.into()
+            AddVault { album, place, name, previews_only, with_originals, share, password: None, fingerprint }
+                .into()
         };
 
         let password_from = context.own_password_source("/addVault PLACE").ok();
@@ -80,14 +84,13 @@ pub struct AddVault {
     pub place: Place,
     pub name: Option<String>,
     pub previews_only: bool,
-    #[serde(default)]
     pub with_originals: bool,
     /// Whether the members may get the secret of a place that has all albums.
-    #[serde(default)]
     pub share: bool,
     /// The account's password, for log files that were not written for this machine.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<Secret>,
+    /// That of the server's certificate, if a person has confirmed it.
+    pub fingerprint: Option<String>,
 }
 
 impl AddVault {
@@ -101,6 +104,7 @@ impl AddVault {
             with_originals: false,
             share: false,
             password: None,
+            fingerprint: None,
         }
     }
 }
@@ -116,6 +120,9 @@ pub struct AddedVault {
     /// The place where this machine looked for it before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moved_from: Option<String>,
+    /// That nobody has shown to have the words which open the vault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) cautions: Vec<SafetyCaution>,
 }
 
 /// Checks the name that the user has given a vault.
@@ -144,9 +151,9 @@ pub(super) async fn open_closed_files(node: &Handle, vaults: &[Arc<Vault>], pass
             vault.look().await?;
         }
         node::vaults::search_for_own_albums(node, node::vaults::Effort::Thorough, super::SEARCH_WAIT).await;
-        reply_done("read")
+        Ok(())
     };
-    with_password(password, attempt).await.map(drop)
+    with_password(password, attempt).await
 }
 
 pub(super) fn closed_note(count: u64) -> Option<String> {
@@ -180,41 +187,39 @@ fn folder_in_library(node: &Handle, album: AlbumId, place: Place, share: bool) -
     Ok(Place { address, ..place })
 }
 
-impl NamesPlace for AddVault {
-    fn named_place(&mut self) -> Option<&mut Place> {
-        Some(&mut self.place)
-    }
-}
-
-impl TakesFlags for AddVault {
-    type Flags = CertificateFlag;
-
-    fn typed_flags(line: &ParsedLine) -> Option<CertificateFlag> {
-        line.read("add-vault")
-    }
-
-    async fn run_with_flags(
-        self,
-        flag: CertificateFlag,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        reaching::run(self, flag, node, progress_sender).await
-    }
-}
-
 impl Command for AddVault {
+    const NAME: &str = "add-vault";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    takes_flags!();
+    changes_album!();
+
+    type Reply = AddedVault;
 
     fn access(&self) -> Access {
         if self.password.is_some() { Self::ACCESS } else { Access::Paired }
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { album, place, name, previews_only, with_originals, share, password } = self;
+    fn set_password(&mut self, password: Secret) {
+        self.password = Some(password);
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        reaching::run(self, node, progress_sender).await
+    }
+}
+
+impl NamesPlace for AddVault {
+    fn named_place(&mut self) -> Option<&mut Place> {
+        Some(&mut self.place)
+    }
+
+    fn fingerprint(&mut self) -> &mut Option<String> {
+        &mut self.fingerprint
+    }
+
+    async fn run_at_place(self, node: &Handle, progress_sender: &ProgressSender) -> Result<AddedVault> {
+        let Self { album, place, name, previews_only, with_originals, share, password, .. } = self;
         let name = vault_name(name)?;
         let read = move |node: &mut Node| {
             let album = node.album(album.as_deref())?;
@@ -301,14 +306,8 @@ impl Command for AddVault {
             .find(|it| it.0 == id)
             .map(|it| it.1)
             .unwrap_or_default();
-        let reply = Reply::VaultAdded(AddedVault {
-            album: album_name,
-            vault: Box::new(vault),
-            created,
-            shared,
-            moved_from,
-        });
-        super::words::with_warning(node, reply).await
+        let cautions = super::words::cautions(node).await?;
+        Ok(AddedVault { album: album_name, vault: Box::new(vault), created, shared, moved_from, cautions })
     }
 }
 
@@ -318,10 +317,6 @@ pub(super) fn facts_of(album: &Album, id: crdt::id::VaultId) -> Vec<crdt::FactId
 }
 
 impl Show for AddedVault {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        Ok(super::words::page_with_warning(self.page(paint, columns), &keys.read()?))
-    }
-
     fn warning(&self) -> Option<String> {
         closed_note(self.vault.closed)
     }
@@ -369,6 +364,7 @@ impl Show for AddedVault {
             "{others}\n{who}\nwrite down {paper}, beside your 24 words: calotype recover NAME --vault PLACE brings all back\n"
         );
         notes.extend(self.warning());
+        notes += &super::words::lines(&self.cautions);
         Page { out, notes, next: Some("/vaults, /invite --link".to_owned()) }
     }
 }

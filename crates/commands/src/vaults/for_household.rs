@@ -6,10 +6,8 @@ use node::jobs::{Job, JobHealth, JobKind};
 use node::vaults::Library;
 
 use super::add_library::AddLibrary;
-use super::remove_vault::{ONLY_THERE, RemoveVault};
-use super::remove_vault::{OnlyCopies, RemovalFlags};
+use super::remove_vault::{ONLY_THERE, OnlyCopies, RemoveVault};
 use crate::common::covering;
-use crate::extension::AddedFlags;
 use crate::prelude::*;
 
 /// Gives a new person's home the vaults for all albums that this one has. `household add` sends it to the first home.
@@ -21,10 +19,13 @@ pub struct PassOnVaults {
 }
 
 impl Command for PassOnVaults {
+    const NAME: &str = "pass-on-vaults";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let person = PersonsHome { name: self.name, path: self.home };
 
         let mut first_failure = None;
@@ -65,8 +66,9 @@ async fn pass_on(
         name: Some(library.name.clone()),
         previews_only: Some(library.previews_only),
         password: None,
+        fingerprint: None,
     };
-    covering::ask(person, request.into(), progress_sender).await.map(drop)
+    covering::ask(person, request, progress_sender).await.map(drop)
 }
 
 /// Has each person's home use this library, with its present secret and settings.
@@ -95,15 +97,14 @@ pub(super) async fn remove_for_people(
     let mut names = Vec::new();
     for person in covering::people_of(node).await? {
         let name = library.place.address.to_string();
-        let request = RemoveVault { album: None, name, delete: false, all_albums: true };
-        let flags = AddedFlags::of(&RemovalFlags { only_copies: Some(only_copies) });
+        let request =
+            RemoveVault { name, all_albums: true, only_copies: Some(only_copies), ..RemoveVault::default() };
 
-        match covering::ask(&person, Request::from(request).with_flags(flags), progress_sender).await {
-            Ok(Reply::Done(message)) => names.push(match message.done.rsplit_once(ONLY_THERE) {
+        match covering::ask(&person, request, progress_sender).await {
+            Ok(message) => names.push(match message.done.rsplit_once(ONLY_THERE) {
                 Some((_, originals)) => format!("{} (of whom it has{originals})", person.name),
                 None => person.name,
             }),
-            Ok(_) => return Err(crate::control::unexpected_reply()),
             Err(failure) if failure.code == Code::NotFound => {}
             Err(failure) => {
                 let message = format!("{} still uses the vault: {}", person.name, failure.message);

@@ -29,7 +29,6 @@ pub struct Vaults {
     pub album: Option<String>,
     /// List the vaults of all albums
     #[arg(long)]
-    #[serde(default)]
     pub all_albums: bool,
     /// Download and check everything, and repair any damage
     #[arg(long)]
@@ -42,19 +41,38 @@ pub struct Vaults {
     pub cached: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct VaultList {
     /// Empty for all albums; then each vault names its own.
     pub album: String,
     pub vaults: Vec<VaultStatus>,
+    /// The vaults from before an album was continued.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) former_vaults: Vec<FormerVault>,
+    /// The albums that `--all-albums` does not list, because they have no vault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) albums_without_vault: Vec<String>,
+    /// The user's albums that this computer lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) missing_albums: Vec<AbsentAlbum>,
+    /// The other people of the household, whose vaults their own homes list and check.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) people_left_out: Vec<String>,
 }
 
 /// The numbers of the files that `--check` has found damaged, and that `--tidy` has deleted.
 type Counts = (Option<u64>, Option<u64>);
 
+impl Typed for Vaults {
+    asks_in_album!();
+}
+
 impl Command for Vaults {
+    const NAME: &str = "vaults";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = VaultList;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }
@@ -64,7 +82,7 @@ impl Command for Vaults {
         !self.check && !self.tidy
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if !self.cached && (self.all_albums || self.check) {
             let effort = if self.check { node::vaults::Effort::Thorough } else { node::vaults::Effort::Now };
             node::vaults::search_for_own_albums(node, effort, super::SEARCH_WAIT).await;
@@ -91,13 +109,12 @@ impl Command for Vaults {
         let ids = albums.iter().map(|(_, id)| *id).collect();
         let former_vaults = super::continued::list_former(node, ids).await?;
 
-        let mut list = VaultList { album: String::new(), vaults: Vec::new() };
-        let mut keys = VaultListKeys { former_vaults, ..VaultListKeys::default() };
+        let mut list = VaultList { former_vaults, ..VaultList::default() };
         let mut loss = None;
         for (name, album) in albums {
             let statuses = super::statuses(node, album).await?;
             if self.all_albums && statuses.is_empty() {
-                keys.albums_without_vault.push(name.clone());
+                list.albums_without_vault.push(name.clone());
             }
             if self.check && loss.is_none() && !statuses.is_empty() {
                 loss = node.read_snapshot(move |node| loss_in(node, album)).await?;
@@ -115,19 +132,17 @@ impl Command for Vaults {
         }
 
         if self.all_albums || self.check {
-            keys.missing_albums = AbsentAlbum::read(node).await?;
+            list.missing_albums = AbsentAlbum::read(node).await?;
         }
         if self.all_albums {
             let people = covering::people_of(node).await?;
-            keys.people_left_out = people.into_iter().map(|person| person.name).collect();
+            list.people_left_out = people.into_iter().map(|person| person.name).collect();
         }
 
         let unrepaired = list.vaults.iter().filter(|_| self.check).find_map(unrepaired);
         match results.into_values().find_map(Result::err).or(unrepaired).or(loss) {
-            Some(failure) => {
-                Err(Failure { reply: Reply::Vaults(list).with_keys(&keys).for_failure(), ..failure })
-            }
-            None => Ok(Reply::Vaults(list).with_keys(&keys)),
+            Some(failure) => Err(failure.with_reply(list)),
+            None => Ok(list),
         }
     }
 }
@@ -295,28 +310,8 @@ impl VaultList {
     }
 }
 
-/// The added keys of `vaults`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct VaultListKeys {
-    /// The vaults from before an album was continued.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    former_vaults: Vec<FormerVault>,
-    /// The albums that `--all-albums` does not list, because they have no vault.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    albums_without_vault: Vec<String>,
-    /// The user's albums that this computer lacks.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    missing_albums: Vec<AbsentAlbum>,
-    /// The other people of the household, whose vaults their own homes list and check.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    people_left_out: Vec<String>,
-}
-
-impl ReplyKeys for VaultListKeys {}
-
-impl Show for VaultList {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+impl VaultList {
+    fn page_of_vaults(&self, paint: Paint) -> Page {
         if self.album.is_empty() {
             return self.page_of_all_albums();
         }
@@ -332,22 +327,23 @@ impl Show for VaultList {
         });
         texts.collect::<String>().into()
     }
+}
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: VaultListKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
+impl Show for VaultList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = self.page_of_vaults(paint);
 
-        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
-        if !keys.albums_without_vault.is_empty() && !self.vaults.is_empty() {
-            page.notes += &format!("in no vault: {}\n", human::list_names(&keys.albums_without_vault, 10));
+        page.notes.extend(self.former_vaults.iter().map(FormerVault::line));
+        if !self.albums_without_vault.is_empty() && !self.vaults.is_empty() {
+            page.notes += &format!("in no vault: {}\n", human::list_names(&self.albums_without_vault, 10));
         }
-        page.notes += &absent_albums::notes(&keys.missing_albums);
-        if !keys.people_left_out.is_empty() {
-            let people = human::list_names(&keys.people_left_out, 10);
+        page.notes += &absent_albums::notes(&self.missing_albums);
+        if !self.people_left_out.is_empty() {
+            let people = human::list_names(&self.people_left_out, 10);
             page.notes += &format!(
                 "left out: the vaults of {people}; give this command in their homes too, with --home\n"
             );
         }
-        Ok(page)
+        page
     }
 }

@@ -1,25 +1,36 @@
 //! Works out how the server of a typed place is reached: with which certificate, and for a bucket in which region.
 //!
 //! The certificate that a person confirms becomes a part of the place's credentials, so it counts for that vault alone. The node
-//! only refuses an unknown certificate. The terminal or the gallery then asks the person, and sends the request again.
+//! refuses an unknown certificate with a question. After a yes the request comes again, with the certificate's fingerprint.
 
 use node::vaults::Place;
 use remote::{Address, Fingerprint};
 
 use crate::prelude::*;
 
-#[derive(Default, Args, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct CertificateFlag {
+const ADVICE: &str = "Compare this fingerprint with the one that the server itself shows, for example in the settings of your NAS.\n\
+                      If they differ, somebody may be between you and the server, and would get its password.";
+
+#[derive(Debug, Args)]
+pub struct CertificateFlag {
     /// Trust the server's certificate for this vault if it has this SHA-256 fingerprint
     #[arg(long, value_name = "HEX", requires = "place")]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    fingerprint: Option<String>,
+    pub fingerprint: Option<String>,
 }
 
-/// A request that may name the place of a vault.
-pub(crate) trait NamesPlace: Command + Clone + Sync {
+/// A request that may name the place of a vault. Its `Command::run` calls [`run`].
+pub(crate) trait NamesPlace: Command {
     fn named_place(&mut self) -> Option<&mut Place>;
+
+    /// The fingerprint of the certificate that a person has confirmed.
+    fn fingerprint(&mut self) -> &mut Option<String>;
+
+    /// Does the command's work with the place as it is.
+    fn run_at_place(
+        self,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> impl Future<Output = Result<Self::Reply>> + Send;
 }
 
 /// Has a place trust the certificate whose fingerprint a person has given.
@@ -38,29 +49,29 @@ pub(crate) fn confirm(place: &mut Place, typed: &str) -> Result<()> {
 }
 
 /// Runs a request, and once more if the object store names another region.
-pub(crate) async fn run(
-    mut request: impl NamesPlace,
-    flag: CertificateFlag,
+pub(crate) async fn run<R: NamesPlace>(
+    mut request: R,
     node: &Handle,
     progress_sender: &ProgressSender,
-) -> Result<Reply> {
+) -> Result<R::Reply> {
+    let fingerprint = request.fingerprint().clone();
     if let Some(place) = request.named_place() {
-        if let Some(typed) = &flag.fingerprint {
+        if let Some(typed) = &fingerprint {
             confirm(place, typed)?;
         }
         add_what_is_known(node, place);
     }
 
-    let mut result = Box::pin(request.clone().run(node, progress_sender)).await;
+    let mut result = Box::pin(request.clone().run_at_place(node, progress_sender)).await;
 
     if let Some(Cause::OtherRegion { region: named }) = result.as_ref().err().and_then(Failure::cause)
         && let Some(Place { address: Address::Bucket { region, .. }, .. }) = request.named_place()
     {
         named.clone_into(region);
-        result = Box::pin(request.run(node, progress_sender)).await;
+        result = Box::pin(request.clone().run_at_place(node, progress_sender)).await;
     }
 
-    result.map_err(|failure| with_next_step(failure, &flag))
+    result.map_err(|failure| with_next_step(failure, request))
 }
 
 /// Takes the region and the certificate from the vault that is at this place already, or from the library around it.
@@ -83,11 +94,11 @@ fn add_what_is_known(node: &Handle, place: &mut Place) {
     }
 }
 
-fn with_next_step(failure: Failure, flag: &CertificateFlag) -> Failure {
+fn with_next_step(failure: Failure, mut request: impl NamesPlace) -> Failure {
     let Some(Cause::RefusedCertificate { fingerprint }) = failure.cause() else { return failure };
 
     // This is worded differently, so that nobody is asked to overrule the flag.
-    if flag.fingerprint.is_some() {
+    if request.fingerprint().is_some() {
         let why = format!("the server's certificate has another fingerprint: {fingerprint}");
         let hint = "check the address and the fingerprint; somebody may be between you and the server";
         return Failure::new(Code::Denied, why, hint);
@@ -96,5 +107,12 @@ fn with_next_step(failure: Failure, flag: &CertificateFlag) -> Failure {
     let hint = format!(
         "compare it with the fingerprint that the server itself shows; if they are the same, add --fingerprint {fingerprint}"
     );
-    Failure { hint, ..failure }
+    if request.named_place().is_none() {
+        return Failure { hint, ..failure };
+    }
+
+    *request.fingerprint() = Some(fingerprint.clone());
+    let text = format!("{}\n{ADVICE}", clean(&failure.message));
+    let question = Question::new(text, "Trust this certificate for this vault?", request, Otherwise::Fail);
+    question.attached_to(Failure { hint, ..failure })
 }

@@ -33,11 +33,11 @@ pub struct Arguments {
     pub dir: Option<OsString>,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
     arguments_are!([One(Path)]);
 
-    pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let dir = self.dir.map(|dir| paths::resolve_path(&dir, context)).transpose()?;
         Ok(DoorTask::Ask(Rehearse { dir }.into()))
     }
@@ -58,10 +58,13 @@ pub struct RehearsalReport {
 }
 
 impl Command for Rehearse {
+    const NAME: &str = "rehearse";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = RehearsalReport;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if let Some(dir) = self.dir.clone() {
             let folder = dir.clone();
             if blocking(move || store::backup::is_backup(&folder)).await {
@@ -72,7 +75,7 @@ impl Command for Rehearse {
     }
 }
 
-async fn rehearse_backup(dir: PathBuf, progress_sender: ProgressSender) -> Result<Reply> {
+async fn rehearse_backup(dir: PathBuf, progress_sender: ProgressSender) -> Result<RehearsalReport> {
     let mut copy = RehearsedCopy::new("backup", dir.display().to_string());
     let hint = format!("`calotype backup {} --verify` copies it again", quote_if_needed(&copy.name));
 
@@ -98,7 +101,7 @@ async fn rehearse_vaults(
     node: &Handle,
     dir: Option<PathBuf>,
     progress_sender: &ProgressSender,
-) -> Result<Reply> {
+) -> Result<RehearsalReport> {
     node.load_whole_home().await?;
     node::vaults::refresh(node).await?;
 
@@ -214,9 +217,8 @@ fn nothing_to_rehearse(dir: Option<PathBuf>) -> Failure {
 
 impl RehearsalReport {
     /// A fault matters more than the `failure` of a vault that could not be judged.
-    fn into_reply(self, hint_for_faults: &str, failure: Option<Failure>) -> Result<Reply> {
+    fn into_reply(self, hint_for_faults: &str, failure: Option<Failure>) -> Result<RehearsalReport> {
         let faults: Vec<String> = self.copies.iter().flat_map(|copy| copy.faults.clone()).collect();
-        let reply = Reply::Rehearsed(self);
 
         let failure = if faults.is_empty() {
             failure
@@ -229,8 +231,8 @@ impl RehearsalReport {
         };
 
         match failure {
-            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
-            None => Ok(reply),
+            Some(failure) => Err(failure.with_reply(self)),
+            None => Ok(self),
         }
     }
 }

@@ -18,12 +18,14 @@ pub(super) const ONLY_THERE: &str = "; it has";
 ///
 /// --delete asks you to confirm. It is refused if the vault has an original that this computer does not have, or a log file
 /// that this computer cannot read.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype remove-vault attic --delete
   calotype remove-vault usb --all-albums
   /removeVault attic")]
-pub struct Arguments {
+pub struct RemoveVault {
+    #[arg(skip)]
+    pub album: Option<String>,
     /// Name of the vault, as /vaults shows it
     pub name: String,
     /// Also delete the vault's files
@@ -32,56 +34,30 @@ pub struct Arguments {
     /// Stop using the vault for all albums, if it was added with --all-albums
     #[arg(long)]
     pub all_albums: bool,
+    #[arg(skip)]
+    pub only_copies: Option<OnlyCopies>,
+    /// Whether a person has yet to confirm that the files are deleted.
+    #[arg(skip)]
+    pub asks_first: bool,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let Self { name, delete, all_albums } = self;
-        let scope = if all_albums { "all albums" } else { "this album" };
-        let text = format!(
-            "This deletes the files of the vault {} for {scope}. That cannot be undone.",
-            clean(&name)
-        );
-
-        let request = RemoveVault { album: context.album(), name, delete, all_albums }.into();
-        if delete && !context.flags.yes && context.can_ask() {
-            return Ok(DoorTask::Confirm { text, request });
-        }
-        Ok(DoorTask::Ask(request))
+impl Typed for RemoveVault {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = context.album();
+        self.only_copies = context.flags.yes.then_some(OnlyCopies::GiveUp);
+        self.asks_first = self.delete && !context.flags.yes && context.can_ask();
+        Ok(DoorTask::Ask(self.into()))
     }
-}
-
-// `Args` is for other programs, which parse this request directly.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
-pub struct RemoveVault {
-    #[arg(skip)]
-    pub album: Option<String>,
-    /// The vault's name
-    pub name: String,
-    /// Also delete its files
-    #[arg(long)]
-    pub delete: bool,
-    #[arg(skip)]
-    #[serde(default)]
-    pub all_albums: bool,
 }
 
 /// What `remove-vault` does about originals that only the vault has. Without this it refuses.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum OnlyCopies {
+pub enum OnlyCopies {
     /// It goes on, as `--yes` was given.
     GiveUp,
     /// It refuses, and changes nothing even if there are none.
     CheckOnly,
-}
-
-/// The flag for which the released struct has no field.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct RemovalFlags {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub only_copies: Option<OnlyCopies>,
 }
 
 /// What has come of removing one album's vault.
@@ -94,47 +70,22 @@ struct Removal {
 }
 
 impl Command for RemoveVault {
+    const NAME: &str = "remove-vault";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    takes_flags!();
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        Box::pin(self.run_with(None, node, progress_sender)).await
-    }
-}
+    type Reply = DoneMessage;
 
-impl TakesFlags for RemoveVault {
-    type Flags = RemovalFlags;
-
-    // An older node does not refuse in the first place.
-    const MAY_BE_LEFT_OUT: bool = true;
-
-    fn typed_flags(line: &ParsedLine) -> Option<RemovalFlags> {
-        line.says_yes_to("remove-vault").then_some(RemovalFlags { only_copies: Some(OnlyCopies::GiveUp) })
-    }
-
-    async fn run_with_flags(
-        self,
-        flags: RemovalFlags,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        self.run_with(flags.only_copies, node, progress_sender).await
-    }
-}
-
-impl RemoveVault {
-    pub(crate) async fn run_with(
-        self,
-        only_copies: Option<OnlyCopies>,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if self.asks_first {
+            return Err(self.question().into());
+        }
         if node.with(|node| node.is_revoked()).await? {
             return Err(edit_failure(EditError::Author(crdt::AuthorError::Revoked)));
         }
 
-        let Self { album, name, delete, all_albums } = self;
+        let Self { album, name, delete, all_albums, only_copies, .. } = self;
         let library = if all_albums { Some(super::library_named(node, &name)?) } else { None };
         let name = library.as_ref().map_or(name, |library| library.name.clone());
         let vaults = match &library {
@@ -232,6 +183,17 @@ impl RemoveVault {
             format!("; it has ended for {} too, and the files of their own albums stay", people.join(", "))
         };
         reply_done(format!("{who} the vault {name}; {files}{absent}{of_people}{former}"))
+    }
+}
+
+impl RemoveVault {
+    fn question(self) -> Question {
+        let scope = if self.all_albums { "all albums" } else { "this album" };
+        let name = clean(&self.name);
+        let text = format!("This deletes the files of the vault {name} for {scope}. That cannot be undone.");
+
+        let confirmed = RemoveVault { asks_first: false, ..self };
+        Question::new(text, "Go on?", confirmed, Otherwise::Stop("nothing was changed".to_owned()))
     }
 }
 

@@ -12,11 +12,13 @@ pub struct TrustVault {
 }
 
 impl Command for TrustVault {
+    const NAME: &str = "trust-vault";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    takes_flags!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, name, trusted } = self;
 
         let scope = if album.as_deref() == Some(ALL_ALBUMS) {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use node::household::{FIRST_PASSWORD, Household};
 
-use crate::common::safety::{CautionKeys, SafetyCaution, SafetyCautionKind};
+use crate::common::safety::{SafetyCaution, SafetyCautionKind};
 use crate::entrances::GalleryFolder;
 use crate::prelude::*;
 
@@ -29,16 +29,16 @@ pub(crate) fn unconfirmed_words(node: &Snapshot) -> Option<SafetyCaution> {
     Some(SafetyCaution { kind: SafetyCautionKind::WordsUnconfirmed, name, date: None, fix })
 }
 
-/// The reply of a command that has added a vault, with that warning if it is due.
-pub(super) async fn with_warning(node: &Handle, reply: Reply) -> Result<Reply> {
+/// That warning if it is due, for the reply of a command that has added a vault.
+pub(super) async fn cautions(node: &Handle) -> Result<Vec<SafetyCaution>> {
     let caution = node.read_snapshot(unconfirmed_words).await?;
-    Ok(reply.with_keys(&CautionKeys { cautions: Vec::from_iter(caution) }))
+    Ok(Vec::from_iter(caution))
 }
 
-/// The page of such a reply.
-pub(super) fn page_with_warning(mut page: Page, keys: &CautionKeys) -> Page {
-    for caution in &keys.cautions {
-        page.notes += &format!("warning: {}\n{}\n", caution.text(), shorten(&caution.fix, REASON_COLUMNS));
-    }
-    page
+/// What the page of such a reply adds to its notes.
+pub(super) fn lines(cautions: &[SafetyCaution]) -> String {
+    let warning = |caution: &SafetyCaution| {
+        format!("warning: {}\n{}\n", caution.text(), shorten(&caution.fix, REASON_COLUMNS))
+    };
+    cautions.iter().map(warning).collect()
 }

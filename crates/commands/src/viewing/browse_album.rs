@@ -43,10 +43,10 @@ pub struct Arguments {
     pub stacks: NoStacksFlag,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if !has_full_terminal(context) {
             let why = "browse needs a person at a terminal that can move its cursor, and prints no JSON";
             return Err(Failure::new(
@@ -58,7 +58,7 @@ impl Arguments {
 
         let select = SelectFlags { twins: true, ..self.stacks.apply(self.select) };
         let which = ImageChoice { names: self.names, select };
-        Ok(DoorTask::Browse(ContactSheet { album: context.album(), which, ..ContactSheet::default() }))
+        Ok(DoorTask::Browse(ContactSheet { album: context.album(), which, ..ContactSheet::default() }.into()))
     }
 }
 
@@ -68,7 +68,6 @@ pub(crate) fn has_full_terminal(context: &Context<'_>) -> bool {
 
 /// Asks for the part of a list of images that lies around one of them.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct ContactSheet {
     pub album: Option<String>,
     pub which: ImageChoice,
@@ -101,6 +100,7 @@ pub struct SheetPage {
 }
 
 impl Command for ContactSheet {
+    const NAME: &str = "contact-sheet";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
@@ -108,7 +108,9 @@ impl Command for ContactSheet {
 
     selects_by!(which.select);
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = SheetPage;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
 
         let mut hits: Option<Vec<BlobHash>> = None;
@@ -122,7 +124,7 @@ impl Command for ContactSheet {
             let not_one = || Failure::new(Code::Usage, "browse shows one album", "name it with --album");
             self.read_page(shelf.node, shelf.single().ok_or_else(not_one)?, hits.as_deref())
         };
-        meant.read(node, read_page).await.map(Reply::ContactSheet)
+        meant.read(node, read_page).await
     }
 }
 

@@ -46,10 +46,10 @@ pub struct Arguments {
     pub width: Option<u16>,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;
         let picture = Picture {
             album: context.album(),

@@ -4,6 +4,7 @@
 use codec::Media;
 
 use crate::editing::versions::{open_clip, read_image_bytes};
+use crate::images::cut_warning::CutWarning;
 use crate::images::files::{LocalImage, find_local_image, lend_copy, with_fitting_ending, write_failure};
 use crate::images::save::SavedFile;
 use crate::images::turning::turned;
@@ -26,22 +27,25 @@ pub struct Locate {
     pub name: String,
 }
 
-impl Locate {
+impl Typed for Locate {
     arguments_are!([One(Image)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         Ok(DoorTask::Open(self.into()))
     }
 }
 
 impl Command for Locate {
+    const NAME: &str = "locate";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = SavedFile;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let image = find_local_image(node, self.album, self.name, progress_sender).await?;
         let turned_copy = match image.turn {
             0 => None,
@@ -57,13 +61,14 @@ impl Command for Locate {
             }
             None => lend_copy(node, &image.file_name, image.hash, Some(progress_sender)).await?,
         };
-        Ok(Reply::Saved(SavedFile {
+        Ok(SavedFile {
             name: image.name,
             path: path.display().to_string(),
             size: path.metadata().map_or(0, |about| about.len()),
             lacks_turn,
             left: Vec::new(),
-        }))
+            cuts: CutWarning::default(),
+        })
     }
 }
 

@@ -22,10 +22,13 @@ pub struct PictureOf {
 }
 
 impl Command for PictureOf {
+    const NAME: &str = "picture-of";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = ShownImage;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let recipe = match &self.recipe {
             Some(text) => Some(read_open_recipe(node, self.album.as_deref(), text).await?),
             None => None,
@@ -49,12 +52,12 @@ impl Command for PictureOf {
             crate::common::transfers::download(node, vec![blob], &view.name, progress_sender).await?;
         }
         let file_choice = FileChoice { whole: self.whole, copy: false };
-        Ok(Reply::Shown(ShownImage {
+        Ok(ShownImage {
             album,
             image: picture_file(node, &view, turn, file_choice).await?,
             source: None,
             recipe,
-        }))
+        })
     }
 }
 

@@ -40,10 +40,10 @@ pub struct Preview {
     pub source: bool,
 }
 
-impl Preview {
+impl Typed for Preview {
     arguments_are!([One(Image), One(Recipe)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // Checked here too, so that a wrong recipe is refused at once.
         let parsed_recipe = vocabulary::outline(&open_form(&self.recipe)?);
         let recipe =
@@ -73,6 +73,8 @@ pub struct PreviewReport {
     pub path: Option<String>,
     pub size: Option<u64>,
     pub damaged: Option<String>,
+    #[serde(flatten)]
+    pub nobody: NobodyFound,
 }
 
 impl Show for PreviewReport {
@@ -93,6 +95,7 @@ impl Show for PreviewReport {
         let hint = offer_stronger(&self.recipe, size, "/preview", &[self.source.as_str()], &[]);
         let mut notes = damage_note(&self.source, self.damaged.as_deref());
         notes.extend(hint.map(|hint| format!("{hint}\n")));
+        notes.extend(self.nobody.line());
 
         Page {
             out,
@@ -104,14 +107,6 @@ impl Show for PreviewReport {
                 format!("/filter {source} {recipe} adds it to the album")
             }),
         }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: NobodyFound = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.notes.extend(keys.line());
-        Ok(page)
     }
 }
 

@@ -38,10 +38,10 @@ pub struct Arguments {
     pub source: bool,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Image)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(name) = self.name else {
             if !browse_album::has_full_terminal(context) {
                 let hint = "name it, as in /show sunset.jpg; only at a terminal does it open /browse";
@@ -70,16 +70,12 @@ pub struct Picture {
     /// Whether the second image is the one that this one was made of.
     pub source: bool,
     /// Another image to show beside it.
-    #[serde(default)]
     pub beside: Option<String>,
     /// Whether to return the images themselves instead of their previews.
-    #[serde(default)]
     pub whole: bool,
     /// A recipe to apply. The answer has the recipe with numbers in place of images' names.
-    #[serde(default)]
     pub recipe: Option<String>,
     /// Whether the files are for another program. It then gets read-only copies, not the stored files.
-    #[serde(default)]
     pub copy: bool,
     /// Whether to return a photo itself if it is here, and its preview otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -108,20 +104,22 @@ pub struct PictureFile {
     /// Whether the file is the preview, with at most 512 pixels a side, and not the image itself.
     pub preview: bool,
     /// Degrees by which it is to be shown turned, clockwise. The file, `width` and `height` are not turned.
-    #[serde(default)]
     pub turn: u16,
 }
 
 impl Command for Picture {
+    const NAME: &str = "picture";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
+
+    type Reply = ShownImage;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         Some(TypedNames::new(&self.album, std::iter::once(&mut self.name).chain(&mut self.beside)))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let file_choice = FileChoice { whole: self.whole, copy: self.copy };
         let detailed = self.detailed;
         let choice_for = move |view: &ImageView| {
@@ -173,7 +171,7 @@ impl Command for Picture {
         if let Some(preview) = files.find(|file| file_choice.whole && file.preview) {
             return Err(not_downloaded(&preview.name));
         }
-        Ok(Reply::Shown(ShownImage { album, image, source, recipe }))
+        Ok(ShownImage { album, image, source, recipe })
     }
 }
 

@@ -12,10 +12,8 @@ pub struct AddUploads {
     pub paths: Vec<PathBuf>,
     /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
     pub from_folder: bool,
-    #[serde(default)]
     pub folders: SentFolders,
     /// Id and label of the link by which a guest has sent them.
-    #[serde(default)]
     pub guest_link: Option<(String, String)>,
 }
 
@@ -36,10 +34,14 @@ pub struct AddedUploads {
 }
 
 impl Command for AddUploads {
+    const NAME: &str = "add-uploads";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = AddedUploads;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let AddUploads { album, paths, from_folder, folders, guest_link } = self;
         let found_by = match guest_link {
             Some((link, label)) => FoundBy::Guest { link, label },
@@ -63,7 +65,7 @@ impl Command for AddUploads {
         for (reason, paths) in unsupported.chain(report.passed_over) {
             paths.into_iter().for_each(|path| leave_out(path, reason.clone(), ""));
         }
-        Ok(Reply::AddedUploads(AddedUploads {
+        Ok(AddedUploads {
             added: report.added.len() as u64,
             command: command.map(|command| command.hex()),
             hashes,
@@ -71,7 +73,7 @@ impl Command for AddUploads {
             location_unsure: report.location_unsure.into_iter().map(|file| file.path).collect(),
             words_left_out: report.words_left_out,
             failed,
-        }))
+        })
     }
 }
 

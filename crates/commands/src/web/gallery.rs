@@ -1,10 +1,9 @@
 //! `gallery`: shows an album in a browser. The crate `web` serves the page. This file has the command's arguments,
-//! its reply with the link, and the request by which the page reads about one image: [`Details`]. The requests
-//! that change something are in `gallery_acts/mod.rs`. A version is an image that a recipe of filters made of another one.
-
-use std::net::IpAddr;
+//! its reply with the link, and the request by which the page reads about one image: [`Details`].
 
 use crate::arguments::when;
+use crate::browsers::PhonePage;
+use crate::command::LinkWish;
 use crate::entrances::PAIRING_LIFE;
 use crate::images::details::details_of;
 use crate::outsiders::{Grant, Outside};
@@ -58,30 +57,12 @@ fn parse_lifetime(text: &str) -> Result<Duration, String> {
     })
 }
 
-/// What kind of link is to be made.
-#[derive(Debug, Clone, PartialEq)]
-pub struct LinkWish {
-    pub home: PathBuf,
-    /// The address that the settings allow in the local network.
-    pub lan: Option<IpAddr>,
-    /// The album that the page opens with; `None`: the current one.
-    pub album: Option<String>,
-    /// 0: the usual one.
-    pub port: u16,
-    pub phone: bool,
-    /// `None`: the pairing lasts until somebody ends it.
-    pub lasts: Option<Duration>,
-    /// Whether the home's local name is offered.
-    pub by_name: bool,
-}
-
-impl LinkWish {
-    pub fn for_phone(settings: &Settings) -> Self {
+impl Gallery {
+    /// The wish for a link that pairs a phone until somebody ends that.
+    pub fn wish_for_phone(settings: &Settings) -> LinkWish {
         Gallery { port: 0, phone: true, lasts: PAIRING_LIFE, by_address: false }.wish(settings, None)
     }
-}
 
-impl Gallery {
     pub fn wish(&self, settings: &Settings, album: Option<String>) -> LinkWish {
         LinkWish {
             home: settings.home.value.clone(),
@@ -110,26 +91,11 @@ pub struct GalleryPage {
     pub phone: Option<PhonePage>,
 }
 
-/// How a browser on a phone can recognise the page.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct PhonePage {
-    /// SHA-256 of the certificate, as browsers show it.
-    pub fingerprint: String,
-    /// When the pairing ends, RFC 3339 UTC. Without `--for`, each visit puts that off.
-    pub until: String,
-    /// The same link by the home's local name. A phone that is paired by it stays so when the address changes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub lasting_url: Option<String>,
-}
-
 /// Asks for everything that the page shows about one image.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Details {
     pub album: Option<String>,
     pub hash: String,
-    /// Leaves out people, and the tags that are their names. It is all that an older gallery or node knows of `guest`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub without_names: bool,
     /// For a guest: what the link grants. All else is left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guest: Option<Grant>,
@@ -169,25 +135,28 @@ impl Show for GalleryPage {
 }
 
 impl Command for Details {
+    const NAME: &str = "details";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = ImageDetails;
 
     fn access(&self) -> Access {
         if self.guest.is_some() { Access::Guest } else { Access::Visitor }
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read_details = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_with_hash(album, &self.hash)?;
             let mut details = details_of(node, album, &view);
-            if self.without_names {
-                details.take_names_off(album);
-            }
             if let Some(grant) = self.guest {
+                if !grant.names {
+                    details.take_names_off(album);
+                }
                 details.limit_to(&Outside::of(node, album, grant.clone()), &grant);
             }
-            Ok(Reply::Details(Box::new(details)))
+            Ok(details)
         };
         node.read_snapshot(read_details).await?
     }
@@ -196,6 +165,6 @@ impl Command for Details {
 impl Details {
     /// Asks only for what a link grants.
     pub fn for_guest(album: String, hash: String, grant: Grant) -> Self {
-        Details { album: Some(album), hash, without_names: !grant.names, guest: Some(grant) }
+        Details { album: Some(album), hash, guest: Some(grant) }
     }
 }

@@ -5,7 +5,8 @@
 use node::purge::keepers::kept_for_others;
 use store::{AsideFile, AsideFolder};
 
-use super::gallery_acts::{GalleryAct, GalleryChange};
+use super::change_report::ChangeReport;
+use crate::images::add_image::{AddImage, FoundBy};
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
 
@@ -63,15 +64,18 @@ async fn visible_folders(node: &Handle, with_other_people: bool) -> Vec<AsideFol
 }
 
 impl Command for ListSetAside {
+    const NAME: &str = "list-set-aside";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
+
+    type Reply = SetAsideList;
 
     fn access(&self) -> Access {
         access_for(self.with_other_people)
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let folders = visible_folders(node, self.with_other_people).await;
         let kept_for = kept_for_others(node).await?;
 
@@ -98,25 +102,29 @@ impl Command for ListSetAside {
                     name: folder.name,
                 });
             }
-            Reply::SetAsideList(list)
+            list
         };
         node.read_snapshot(describe).await
     }
 }
 
 impl Command for RestoreSetAside {
+    const NAME: &str = "restore-set-aside";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
+
+    type Reply = ChangeReport;
 
     fn access(&self) -> Access {
         access_for(self.with_other_people)
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // A name could also mean another owner's album, and no label would mean the current one.
-        if self.album.as_deref().and_then(AlbumId::from_hex).is_none() {
+        let Some(id) = self.album.as_deref().and_then(AlbumId::from_hex) else {
             return Err(Failure::new(Code::Usage, "no album is chosen for these files", "choose one first"));
-        }
+        };
 
         let folders = visible_folders(node, self.with_other_people).await;
         let is_named = |folder: &AsideFolder| folder.path.file_name().is_some_and(|it| *it == *self.folder);
@@ -134,8 +142,9 @@ impl Command for RestoreSetAside {
             return Err(Failure::new(Code::NotAnImage, "only comments are set aside here", hint));
         }
 
-        let deed = GalleryChange::Add { paths, from_folder: false };
-        let reply = Box::pin(GalleryAct { album: self.album, deed }.run(node, progress_sender)).await?;
+        let add = AddImage { album: self.album, paths, ..AddImage::default() };
+        let (added, _) = add.add_files(FoundBy::User, node, progress_sender).await?;
+        let reply = ChangeReport::default().complete(node, id, added.into_result().map(Reply::new)).await?;
 
         // Files that have returned to an album of their folder's name leave the folder. If that fails, it is tried again later.
         let _ = Box::pin(node::keep::aside::take_back(node)).await;

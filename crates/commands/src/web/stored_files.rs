@@ -60,10 +60,13 @@ pub struct StoredFile {
 }
 
 impl Command for FindFiles {
+    const NAME: &str = "find-files";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = StoredFiles;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let (mut views, mut absent) = (lookalikes(album, &self.like), BTreeSet::new());
@@ -105,7 +108,7 @@ impl Command for FindFiles {
             copy_path: node.blobs.playing_copy_path(&hash.0).display().to_string(),
             ..file
         });
-        Ok(Reply::StoredFiles(StoredFiles { files: files.collect() }))
+        Ok(StoredFiles { files: files.collect() })
     }
 }
 
@@ -147,10 +150,13 @@ pub struct CheckedRange {
 }
 
 impl Command for ReadRange {
+    const NAME: &str = "read-range";
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = CheckedRange;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let ReadRange { album, hash, offset, len } = self;
         let find = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
@@ -183,7 +189,7 @@ impl Command for ReadRange {
                 "add it again",
             ));
         }
-        Ok(Reply::CheckedRange(CheckedRange { path: path.display().to_string(), len, checksum }))
+        Ok(CheckedRange { path: path.display().to_string(), len, checksum })
     }
 }
 

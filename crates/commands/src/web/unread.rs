@@ -63,12 +63,15 @@ pub struct UnreadComment {
 }
 
 impl Command for ListUnread {
+    const NAME: &str = "list-unread";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = UnreadList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read = move |node: &Snapshot| {
             let albums = node.engine.albums().map(|album| {
                 // A mark lies in the future if the album was downloaded anew, or restored from a backup.
@@ -76,7 +79,7 @@ impl Command for ListUnread {
                 let seen = kept.unwrap_or_else(|| first_mark(album, node.user(), clock_ms()));
                 unread_in(node, album, seen)
             });
-            Reply::Unread(UnreadList { albums: albums.collect() })
+            UnreadList { albums: albums.collect() }
         };
         node.read_snapshot(read).await
     }

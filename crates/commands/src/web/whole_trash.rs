@@ -42,7 +42,6 @@ pub struct TrashOfAlbum {
     pub removed: u64,
     pub moved: u64,
     /// How many edits it has that newer ones have replaced. They are not listed, since they would bury the photos.
-    #[serde(default)]
     pub earlier_edits: u64,
     /// After how many seconds in the trash a photo is purged.
     pub expires_after: Option<u64>,
@@ -70,12 +69,15 @@ pub struct TrashedPhoto {
 }
 
 impl Command for WholeTrash {
+    const NAME: &str = "whole-trash";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        node.read_snapshot(move |node| Reply::WholeTrash(self.read(node))).await
+    type Reply = TrashContents;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        node.read_snapshot(move |node| self.read(node)).await
     }
 }
 

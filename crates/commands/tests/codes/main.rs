@@ -22,7 +22,6 @@ use tokio::sync::mpsc;
 use commands::api::{
     ApproveDevice, CancelInvite, CreateAlbum, Failure, Join, Register, RemoveUser, Reply, Request,
 };
-use node::Requests as _;
 use node::account::Account;
 use node::code::exchange::{Joiner, OpenedOffer};
 use node::code::invite::Invite;
@@ -70,7 +69,7 @@ async fn start_peer_at(dir: &Path, servers: &[&Server], name: &str) -> Peer {
         watchdog: node::watchdog::Pace::default(),
     };
     let choices = StartChoices { is_central_chosen: true, lan_address: None };
-    let running = commands::start(config, choices).await.unwrap();
+    let running = commands::start(config, choices, None).await.unwrap();
     let handle = running.handle().clone();
     let peer = Peer { running, handle };
     if !node::has_account(&dir.join(name)) {
@@ -93,8 +92,7 @@ impl Peer {
 
     async fn ask(&self, request: Request) -> Result<Reply, Failure> {
         let (steps, _hears) = mpsc::channel(8);
-        // Without optimisation this future has 130 kB, and a few of them overflow the stack of a test's thread.
-        Box::pin(request.carry_out(self.handle.clone(), steps)).await
+        commands::carry_out(request, self.handle.clone(), steps).await
     }
 
     async fn with<T: Send + 'static>(&self, step: impl FnOnce(&mut Node) -> T + Send + 'static) -> T {
@@ -108,10 +106,8 @@ impl Peer {
     async fn invite(&self, role: &str) -> SpokenCode {
         let request =
             commands::api::Invite { album: Some("trip".to_owned()), role: role.to_owned(), uses: 1 };
-        match self.ask(request.into()).await.unwrap() {
-            Reply::Invite(it) => SpokenCode::parse(&it.code).unwrap(),
-            other => panic!("{other:?}"),
-        }
+        let it: commands::api::InviteCode = self.ask(request.into()).await.unwrap().take().unwrap();
+        SpokenCode::parse(&it.code).unwrap()
     }
 
     async fn join(&self, code: &SpokenCode, seconds: u64) -> Result<Reply, Failure> {
@@ -131,10 +127,9 @@ impl Peer {
     }
 
     async fn invites(&self) -> Vec<String> {
-        match self.ask(Request::Invites).await.unwrap() {
-            Reply::Invites(it) => it.invites.into_iter().map(|one| one.state).collect(),
-            other => panic!("{other:?}"),
-        }
+        let it: commands::api::InviteList =
+            self.ask(commands::api::Invites {}.into()).await.unwrap().take().unwrap();
+        it.invites.into_iter().map(|one| one.state).collect()
     }
 
     /// An invite that `signer` signed, sealed for this device.
@@ -210,7 +205,7 @@ impl HandClient {
 }
 
 fn create_trip() -> Request {
-    CreateAlbum { name: "trip".to_owned() }.into()
+    CreateAlbum::new("trip").into()
 }
 
 /// Alice enters another album while the command for a code is under way.
@@ -221,7 +216,7 @@ async fn a_code_is_for_the_album_that_was_current_at_first() {
     let alice = start_peer(dir.path(), &server, "alice").await;
     alice.ask(create_trip()).await.unwrap();
     let trip = alice.album().await;
-    alice.ask(CreateAlbum { name: "club".to_owned() }.into()).await.unwrap();
+    alice.ask(CreateAlbum::new("club").into()).await.unwrap();
     let invite = commands::api::Invite { album: None, role: "viewer".to_owned(), uses: 1 };
     // The command looks for its album first, and the other one is entered right after that.
     let (made, ()) = tokio::join!(
@@ -229,10 +224,8 @@ async fn a_code_is_for_the_album_that_was_current_at_first() {
         alice.ask(invite.into()),
         alice.with(move |node| node.enter_album(trip))
     );
-    match made.unwrap() {
-        Reply::Invite(made) => assert_eq!(made.album, "club"),
-        other => panic!("{other:?}"),
-    }
+    let made: commands::api::InviteCode = made.unwrap().take().unwrap();
+    assert_eq!(made.album, "club");
     alice.stop().await;
 }
 
@@ -248,10 +241,9 @@ async fn the_newest_code_of_a_number_is_cancelled() {
     let new_code = alice.with(|node| own_codes::all(node).remove(0)).await;
     let (id, words, until) = (InviteId([9; 16]), "carpet-monkey-lamp".to_owned(), new_code.until - 1);
     own_codes::store(&alice.handle, &OwnCode { id, words, until, ..new_code }).await.unwrap();
-    match alice.ask(CancelInvite { number: code.number }.into()).await.unwrap() {
-        Reply::Done(message) => assert!(message.done.contains(&code.to_string()), "{message:?}"),
-        other => panic!("{other:?}"),
-    }
+    let message: commands::api::DoneMessage =
+        alice.ask(CancelInvite { number: code.number }.into()).await.unwrap().take().unwrap();
+    assert!(message.done.contains(&code.to_string()), "{message:?}");
     alice.stop().await;
 }
 
@@ -311,7 +303,7 @@ async fn a_node_answers_for_real_invites_only_and_one_guess() {
         tokio::join!(start_peer(dir.path(), &server, "alice"), start_peer(dir.path(), &server, "carol"));
     alice.ask(create_trip()).await.unwrap();
     let code = alice.invite("viewer").await;
-    assert!(matches!(carol.join(&code, 30).await, Ok(Reply::Joined(_))));
+    carol.join(&code, 30).await.unwrap();
     let album = alice.album().await;
     let words = "carpet-monkey-lamp";
     let invite =
@@ -346,7 +338,8 @@ async fn a_node_answers_for_real_invites_only_and_one_guess() {
     let closed_invite = alice.sealed_invite(&alice, &invite(3, Role::Viewer)).await;
     answer::stop_answering(&alice.handle, InviteId([3; 16]), u64::MAX >> 12).await.unwrap();
     assert!(!is_answered(&alice, closed_invite, first_message(1)).await);
-    let Ok(Reply::Status(status)) = alice.ask(Request::Status).await else { panic!("no status") };
+    let status: commands::api::NodeState =
+        alice.ask(commands::api::Status::default().into()).await.unwrap().take().unwrap();
     assert_eq!(status.refused.get("central_code"), Some(&2));
     alice.stop().await;
     carol.stop().await;
@@ -481,7 +474,7 @@ async fn members_with_similar_names_are_told_apart() {
         tokio::join!(start_peer(dir.path(), &server, "alice"), start_peer(dir.path(), &server, "bob"));
     alice.ask(create_trip()).await.unwrap();
     let code = alice.invite("viewer").await;
-    assert!(matches!(bob.join(&code, 30).await, Ok(Reply::Joined(_))));
+    bob.join(&code, 30).await.unwrap();
     let album = alice.album().await;
     let names_stated = [
         (7, "al\u{200b}ice", "al\u{200b}ice~07070707"),
@@ -544,7 +537,7 @@ async fn a_join_that_was_cut_off_goes_on() {
     }
     if bob.with(|node| node.current_album.is_none()).await {
         let joined = bob.join(&code, 30).await;
-        assert!(matches!(joined, Ok(Reply::Joined(_))), "{joined:?}");
+        joined.unwrap();
     }
     assert_eq!(alice.members().await, ["alice", "bob"]);
     alice.stop().await;
@@ -554,12 +547,14 @@ async fn a_join_that_was_cut_off_goes_on() {
 /// Starts `approve-device`. Returns its code, and the task that waits until a new device has used it.
 async fn start_approval(peer: &Peer) -> (SpokenCode, tokio::task::JoinHandle<Result<Reply, Failure>>) {
     let password = commands::api::Secret("a password".to_owned());
-    let code = match peer.ask(ApproveDevice { password }.into()).await.unwrap() {
-        Reply::Approving(it) => SpokenCode::parse(&it.code).unwrap(),
-        other => panic!("{other:?}"),
+    let code = {
+        let it: commands::api::DeviceCode =
+            peer.ask(ApproveDevice { password }.into()).await.unwrap().take().unwrap();
+        SpokenCode::parse(&it.code).unwrap()
     };
     let (steps, _hears) = mpsc::channel(8);
-    let approval = tokio::spawn(Request::Approval.carry_out(peer.handle.clone(), steps));
+    let approval =
+        tokio::spawn(commands::carry_out(commands::api::Approval {}.into(), peer.handle.clone(), steps));
     wait_until("the wait", || peer.with(|node| node.codes.approval_outcome.is_none())).await;
     (code, approval)
 }

@@ -97,7 +97,7 @@ async fn a_removed_member_is_told_so_when_entering() {
         tokio::join!(start_peer(dir.path(), &server, "alice"), start_peer(dir.path(), &server, "bob"));
     alice.ask(create_trip()).await.unwrap();
     let code = alice.invite("viewer").await;
-    assert!(matches!(bob.join(&code, 30).await, Ok(Reply::Joined(_))));
+    bob.join(&code, 30).await.unwrap();
     let album = alice.album().await;
     alice.ask(RemoveUser::new("bob").into()).await.unwrap();
     let read_ops = move |node: &mut Node| {
@@ -127,12 +127,11 @@ async fn a_logout_ends_the_sessions_at_all_centrals() {
     let session = &sessions[&second_address];
     session.lookup("alice").await.unwrap();
     third.shutdown().await;
-    match alice.ask(Request::Logout).await.unwrap() {
-        Reply::Done(message) => {
-            assert!(message.done.contains(&format!("no answer from {third_address}:")), "{message:?}");
-        }
-        other => panic!("{other:?}"),
-    }
+    let message: commands::api::DoneMessage =
+        alice.ask(commands::api::Logout {}.into()).await.unwrap().take().unwrap();
+
+    assert!(message.done.contains(&format!("no answer from {third_address}:")), "{message:?}");
+
     let refusal = session.lookup("alice").await.unwrap_err();
     assert_eq!(refusal.code(), Some(central::proto::Code::Auth), "{refusal}");
     alice.stop().await;

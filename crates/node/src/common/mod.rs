@@ -24,7 +24,7 @@ pub use listed_album::ListedAlbum;
 pub(crate) use own_computers::is_own_computer;
 pub(crate) use quits::{Step, step_of, was_deleted_by_quitting};
 pub use quits::{has_quit, quitters};
-pub use restart::{RESTART_ADVICE, other_version_hint};
+pub use restart::RESTART_ADVICE;
 pub use whole_home::WholeHome;
 pub(crate) use whole_home::{Loading, Stage};
 

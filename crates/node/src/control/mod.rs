@@ -3,7 +3,7 @@
 //! `serve` accepts connections on each socket that `sockets` makes. The socket's folder belongs to this user alone, and the
 //! other end's user id is checked as well. Each request has a connection of its own, with JSON Lines:
 //!
-//! 1. The door sends a [`RequestLine`], and the node answers `Accepted`.
+//! 1. The door sends a [`RequestLine`], and the node answers `Accepted`, unless the door is of another version.
 //! 2. The node sends any number of progress reports, then the reply or a failure (all are an [`Answer`]). A request that
 //!    *watches* gets news instead, until the door hangs up.
 //!
@@ -15,10 +15,10 @@ mod sockets;
 use std::io;
 use std::time::Duration;
 
-use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
+use messages::{Answer, Code, Failure, Notice, Progress, RequestLine, VERSION};
 use platform::{local, private};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::sync::{broadcast, mpsc};
 use tokio::task::JoinSet;
@@ -34,13 +34,13 @@ pub(crate) use sockets::NewListeners;
 pub use crate::common::ProgressSender;
 pub use sockets::Sockets;
 
-/// Is part of the message of a node that does not know a request, or one of its flags.
-pub const NOT_UNDERSTOOD: &str = "does not understand this request";
-
 /// The requests that doors may send. The commands are defined in a crate above this one, so whoever starts a node
 /// passes their type.
 pub trait Requests: DeserializeOwned + Send + 'static {
-    type Reply: Serialize + Send + Sync;
+    type Reply: Send + 'static;
+
+    /// The lines that end a request with this result.
+    fn last_lines(result: Result<Self::Reply, Failure>) -> Vec<u8>;
 
     /// Whether the request asks for news until the door hangs up.
     fn watches(&self) -> bool;
@@ -143,13 +143,9 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
     if matches!(limited_reader.read_line(&mut line).await, Ok(0) | Err(_)) {
         return;
     }
-    let request: R = match serde_json::from_slice(line.as_bytes()) {
-        Ok(RequestLine { request }) => request,
-        Err(error) => {
-            let message = format!("the calotype that runs here {NOT_UNDERSTOOD}: {error}");
-            let failure = Failure::new(Code::Usage, message, crate::common::other_version_hint());
-            return drop(send_answer(&mut write_half, &Answer::<R::Reply>::Failure(failure)).await);
-        }
+    let request: R = match read_request(&line) {
+        Ok(request) => request,
+        Err(failure) => return drop(send_answer(&mut write_half, &Answer::Failure(failure)).await),
     };
     // This comes before `Accepted`. If the node ends meanwhile, the door knows that nothing was done, and asks the next node.
     if handle.is_partly_loaded() {
@@ -161,7 +157,7 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
 
     // Subscribed before the door hears that it watches, so that it misses nothing.
     let notices = request.watches().then(|| handle.notices());
-    if send_answer(&mut write_half, &Answer::<R::Reply>::Accepted).await.is_err() {
+    if send_answer(&mut write_half, &Answer::Accepted).await.is_err() {
         return;
     }
     if let Some(notices) = notices {
@@ -176,6 +172,29 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
         return send_notices(notices, &mut write_half, &mut reader).await;
     }
     carry_out(request, handle, &mut write_half, &mut reader).await;
+}
+
+/// Errors: `usage` for a door of another version; `internal` for a line that cannot be read.
+fn read_request<R: Requests>(line: &str) -> Result<R, Failure> {
+    #[derive(Deserialize)]
+    struct Head {
+        version: Option<String>,
+    }
+
+    let unreadable = |error: serde_json::Error| {
+        let message = format!("the calotype that runs here cannot read this request: {error}");
+        Failure::new(Code::Internal, message, "name fewer files at once, or report this")
+    };
+
+    // The version is read by itself, because the rest of the line may have any form in another one.
+    let head: Head = serde_json::from_str(line).map_err(unreadable)?;
+    if head.version.as_deref() != Some(VERSION) {
+        let message = format!("the calotype that runs here is version {VERSION}, and this one is not");
+        return Err(Failure::new(Code::Usage, message, crate::common::RESTART_ADVICE));
+    }
+
+    let line: RequestLine<R> = serde_json::from_str(line).map_err(unreadable)?;
+    Ok(line.call)
 }
 
 /// Carries a request out, and sends the door its progress and then its result.
@@ -194,9 +213,8 @@ async fn carry_out<R: Requests>(
     loop {
         tokio::select! {
             result = &mut work => {
-                let answer = result.map_or_else(Answer::Failure, Answer::Reply);
                 // A list of all images takes long to write, and the loop may be waiting for this very thread.
-                let line = crate::common::blocking(move || line_of(&answer)).await;
+                let line = crate::common::blocking(move || R::last_lines(result)).await;
                 let _ = write_half.write_all(&line).await;
                 if line.len() > LARGE_ANSWER_BYTES {
                     tokio::task::spawn_blocking(platform::process::release_free_memory);
@@ -204,7 +222,7 @@ async fn carry_out<R: Requests>(
                 return;
             }
             Some(progress) = progress_receiver.recv() => {
-                if send_answer(write_half, &Answer::<R::Reply>::Progress(progress)).await.is_err() {
+                if send_answer(write_half, &Answer::Progress(progress)).await.is_err() {
                     return;
                 }
             }
@@ -230,7 +248,7 @@ async fn send_notices(
         tokio::select! {
             notice = notices.recv() => match notice {
                 Ok(notice) => {
-                    if send_answer(write_half, &Answer::<()>::Notice(notice)).await.is_err() {
+                    if send_answer(write_half, &Answer::Notice(notice)).await.is_err() {
                         return;
                     }
                 }
@@ -244,22 +262,23 @@ async fn send_notices(
     }
 }
 
-async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer<impl Serialize>) -> io::Result<()> {
+async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer) -> io::Result<()> {
     write_half.write_all(&line_of(answer)).await
 }
 
-fn line_of(answer: &Answer<impl Serialize>) -> Vec<u8> {
-    let mut line = json_bytes(answer).expect("plain data has a JSON text");
-    line.push(b'\n');
-    line
+/// An answer as one line, with its end.
+pub fn line_of(answer: &Answer<impl Serialize, impl Serialize>) -> Vec<u8> {
+    let mut line = json_text(answer).expect("plain data has a JSON text");
+    line.push('\n');
+    line.into_bytes()
 }
 
-/// Does what `serde_json::to_vec` does. Whoever writes a reply uses this function, because the code that writes all replies
+/// Does what `serde_json::to_string` does. Whoever writes a reply uses this function, because the code that writes a reply
 /// is compiled once for each type of writer.
-pub fn json_bytes(value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
+pub fn json_text(value: &impl Serialize) -> serde_json::Result<String> {
     let mut line = Line(Vec::new());
     serde_json::to_writer(&mut line, value)?;
-    Ok(line.0)
+    Ok(String::from_utf8(line.0).expect("JSON is UTF-8"))
 }
 
 /// Collects JSON. Most writes are a single quote, colon or comma, for which a `Vec` that is optimised for size would call `memcpy`.

@@ -49,6 +49,8 @@ pub struct Handle {
     pub(crate) loading: crate::common::Loading,
     pub(crate) successions: crate::succession::Successions,
     pub edit_turns: Arc<super::EditTurns>,
+    /// How this node serves its control socket, for [`Handle::start_another`].
+    pub(crate) serve: Option<crate::startup::Serve>,
 }
 
 impl Handle {

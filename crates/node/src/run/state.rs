@@ -252,6 +252,7 @@ impl Node {
             offline: crate::access::offline::OfflineSwitch::load(&db),
             successions: Default::default(),
             edit_turns: Arc::default(),
+            serve: None,
             loading: Loading::default(),
         };
         let engine_config =

@@ -7,7 +7,7 @@ import { progress, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { section } from "./fields.js";
 
-/** @typedef {import("../../replies.js").ServiceAnswer} Report */
+/** @typedef {import("../../replies.js").ServiceReport} Report */
 
 export async function serviceSection() {
   const element = h("div", { class: "column" });

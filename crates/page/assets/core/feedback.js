@@ -132,7 +132,7 @@ function withAudience(text, answer) {
     text += ` · ${t("The links of {names} may still give out what is hidden, if an older calotype serves them.", { names })}`;
   }
 
-  const { still_shown: links = [] } = /** @type {import("../../replies.js").AddedKeys} */ (answer);
+  const { still_shown: links = [] } = /** @type {import("../../replies.js").Warnings} */ (answer);
   text = [text, ...new Set(links.map(stillShownText))].join(" · ");
 
   if (!("replacement_seen_by" in answer)) return text;

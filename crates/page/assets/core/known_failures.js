@@ -4,14 +4,14 @@
 import { t } from "./language.js";
 import { nameOf } from "./names.js";
 
-/** @typedef {{kind: string} & Record<string, string>} Reason */
+/** @typedef {{kind: string} & Record<string, string | number>} Reason */
 
 /** @type {Record<string, (values: Reason) => string>} */
 const TEXTS = {
   // Albums and photos.
   album_exists: ({ name }) => t("You already have an album “{name}”. Choose another name.", { name }),
   image_exists: ({ name }) => t("The album already has a photo “{name}”. Choose another name.", { name }),
-  album_deleted: ({ album, by }) => t("{who} has deleted “{album}”, so it cannot be changed. Your copy stays.", { album, who: nameOf(by) }),
+  album_deleted: ({ album, by }) => t("{who} has deleted “{album}”, so it cannot be changed. Your copy stays.", { album, who: nameOf(String(by)) }),
   album_deleted_by_you: ({ album }) => t("You have deleted “{album}”. To change it, restore it from the Trash.", { album }),
   image_removed: () => t("This photo was removed meanwhile. Activity shows by whom."),
   same_album: ({ album }) => t("These photos are already in “{album}”.", { album }),
@@ -26,7 +26,7 @@ const TEXTS = {
   image_of_other_member: () => t("Another member added this photo. Ask them, or somebody who can remove and invite. Members shows who that is."),
   role_too_low: () => t("Your role in this album does not allow this. Ask its owner, whom you find under Members."),
   not_a_member: () => t("You are not a member of this album. Ask its owner for a code."),
-  removed_from_album: ({ album, by }) => t("{who} has removed you from “{album}”. The photos that you have stay here.", { album, who: nameOf(by) }),
+  removed_from_album: ({ album, by }) => t("{who} has removed you from “{album}”. The photos that you have stay here.", { album, who: nameOf(String(by)) }),
   no_member_online: ({ album }) => t("No member of “{album}” is online. Try again when one of them has calotype running.", { album }),
 
   // Codes.

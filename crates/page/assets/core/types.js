@@ -1,19 +1,20 @@
 // The shapes of what the server sends, and of what a view is given. Types only.
-// `scripts/lint.sh javascript` writes replies.ts from the structs in Rust, whose comments explain the keys.
+// `scripts/lint.sh javascript` writes replies.ts from the structs in Rust, whose comments explain the keys. A browser gets only the keys
+// that `page_command/keys/table.rs` lists.
 
 /** @import * as Rust from "../../replies.js" */
 
 /**
  * The reply to each command of `api/command`.
  * @typedef {{
- *   "stage": Rust.StageState & Pick<Rust.AddedKeys, "keep_id">,
- *   "info": Rust.ImageInfo & Rust.AddedKeys,
+ *   "stage": Rust.StageState,
+ *   "info": Rust.ImageInfo,
  *   "verify": Rust.VersionVerdict,
  *   "set-name": Rust.ChosenName,
  *   "tags": Rust.TagList,
  *   "comments": Rust.CommentList,
- *   "find": Rust.HitList & Pick<Rust.AddedKeys, "unreadable_words">,
- *   "tiles": Rust.TilePage & {favourites?: string[]},
+ *   "find": Rust.HitList,
+ *   "tiles": Rust.TilePage,
  *   "only-here": Rust.TilePage,
  *   "index": Rust.IndexQuestion | Rust.IndexReport,
  *   "index-faces": Rust.IndexedFaces,
@@ -32,9 +33,9 @@
  *   "change-password": Rust.ChangedPassword,
  *   "approve-device": Rust.DeviceCode,
  *   "approval": Rust.ApprovedDevice,
- *   "revoke-device": Rust.RevokedDevice & Pick<Rust.AddedKeys, "shut_out" | "also_revoked" | "not_revoked">,
+ *   "revoke-device": Rust.RevokedDevice,
  *   "link": Rust.RecoveredAccount,
- *   "recover": Rust.RecoveredAccount & {distinct_photos?: number, vault_settings?: {computer: string, protections_off: string[]}, vault_central?: {address: string, is_connected: boolean}},
+ *   "recover": Rust.RecoveredAccount,
  *   "notices": Rust.NoticeSwitches,
  *   "devices": Rust.DeviceList,
  *   "join": Rust.JoinedAlbum | Rust.RecoveredAccount,
@@ -52,18 +53,18 @@
  *   "connect": Rust.NewConnection,
  *   "connections": Rust.ConnectionList,
  *   "feeders": Rust.ConnectionList,
- *   "uncovers": Pick<Rust.AddedKeys, "uncovered">,
+ *   "uncovers": Pick<Rust.Warnings, "uncovered">,
  *   "invite-tv": Rust.TvAddress,
  *   "admit-tv": Rust.TvEntry,
  *   "storage": Rust.StorageUse,
- *   "holders": Rust.HolderList & Pick<Rust.AddedKeys, "verdicts" | "counts_further_copies"> & {gone_on?: unknown[]},
- *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household" | "missing_albums" | "further_copies" | "unlisted_files" | "access" | "rehearsals">,
+ *   "holders": Rust.HolderList,
+ *   "health": Rust.LibraryHealth,
  *   "publish": Rust.PublishedLink,
- *   "web-space": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,
- *   "test-place": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,
+ *   "web-space": Rust.WebSpaceReport,
+ *   "test-place": Rust.WebSpaceReport,
  *   "guest-link": Rust.GuestLinkEntry,
- *   "published": Rust.PublishedList & Pick<Rust.AddedKeys, "over_limit">,
- *   "change-link": Rust.ChangedLink & Pick<Rust.AddedKeys, "uncovered">,
+ *   "published": Rust.PublishedList,
+ *   "change-link": Rust.ChangedLink & Pick<Rust.Warnings, "uncovered">,
  *   "answers": Rust.AnswerList,
  *   "view-link": Rust.VisitorView,
  *   "vaults": Rust.VaultList,
@@ -71,15 +72,15 @@
  *   "add-library": Rust.AddedLibrary,
  *   "pin": Rust.PinnedImages,
  *   "free-space": Rust.FreedSpace,
- *   "purge": Rust.PurgedImages & Pick<Rust.AddedKeys, "still_shown">,
- *   "purges": Rust.PurgeList & Pick<Rust.AddedKeys, "former_vaults" | "successions" | "purged_edits">,
+ *   "purge": Rust.PurgedImages & Pick<Rust.Warnings, "still_shown">,
+ *   "purges": Rust.PurgeList,
  *   "call-back": Rust.RestoredImages,
- *   "filter": Rust.ChangeReport & Partial<Pick<Rust.AddedKeys, "unchanged">>,
+ *   "filter": Rust.ChangeReport,
  *   "whole-trash": Rust.TrashContents,
  *   "set-aside": Rust.SetAsideList,
  *   "restore-set-aside": Rust.ChangeReport,
  *   "delete-set-aside": Rust.DeletedSetAside,
- *   "log": Rust.AddedKeys & Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
+ *   "log": Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
  * }
  * & Record<"add" | "rate" | "take-heart-back" | "remove" | "restore" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
@@ -89,14 +90,14 @@
  * & Record<"rename-album" | "describe-album" | "set-cover" | "delete-album", Rust.ChangedAlbum>
  * & Record<"register" | "login" | "begin", Rust.Session>
  * & Record<"create-album" | "enter-album", Rust.EnteredAlbum>
- * & Record<"set-role" | "remove-user", Rust.Membership & Pick<Rust.AddedKeys, "shut_out">>
+ * & Record<"set-role" | "remove-user", Rust.Membership>
  * & Record<"remove-vault" | "trust-vault", Rust.DoneMessage>
  * } Commands
  */
 
 /**
  * What these commands reply as long as they have no `consent`. A purge of nothing has no `fingerprint`.
- * @typedef {{"purge": Rust.PurgeQuestion & Rust.AddedKeys, "quit-album": Rust.QuitQuestion, "follow-albums": Rust.FollowQuestion}} Questions
+ * @typedef {{"purge": Rust.PurgeQuestion, "quit-album": Rust.QuitQuestion, "follow-albums": Rust.FollowQuestion}} Questions
  */
 
 /**
@@ -124,9 +125,9 @@
  *   "api/me": Rust.StandingAnswer,
  *   "api/images": Rust.Images,
  *   "api/months": Rust.MonthCounts,
- *   "api/tiles": Rust.TilePage & {favourites?: string[]},
+ *   "api/tiles": Rust.TilePage,
  *   "api/members": Rust.MemberList,
- *   "api/stage": Rust.StageAnswer,
+ *   "api/stage": Rust.StageState & {now: string},
  *   "api/filters": Rust.FilterList,
  *   "api/recipe-words": RecipeWords,
  *   "api/recipe": {recipe: string},
@@ -137,7 +138,7 @@
  *   "api/browsers/away": {url: string},
  *   "api/browsers/end": Rust.BrowserList,
  *   "api/computer/words-kept": {},
- *   "api/computer/service": Rust.ServiceAnswer,
+ *   "api/computer/service": Rust.ServiceReport,
  *   "api/computer/folders": {folders: string[]},
  *   "api/computer/last-backup": {last: {folder: string, at: string} | null},
  *   "api/computer/backup": Rust.BackupReport,

@@ -1,4 +1,4 @@
-// Before a command shows what a crop or a box has left out: says so, and asks. `system/uncovers.rs` has the same list for the shell.
+// Before a command shows what a crop or a box has left out: says so, and asks. `page_command/uncovering.rs` finds it out.
 
 import { confirm } from "./dialogs.js";
 import { t, tn } from "./language.js";
@@ -24,7 +24,7 @@ function canUncover(command, fields, images) {
 
 /** @type {(api: Api, question: object, images: ImageId[] | null) => Promise<UncoveredPhotos>} */
 async function findUncovered(api, question, images) {
-  // The command itself reports what is wrong with its fields.
+  // The command itself reports what is wrong with it.
   const answer = await api.run("uncovers", question, images).catch((error) => (error.code === "usage" ? null : Promise.reject(error)));
   return answer?.uncovered ?? [];
 }

@@ -62,7 +62,7 @@ function placeFact(api, place, source) {
  */
 function safety({ local, copies: homes, computers, verdict, lost, holders, vaults, mayHaveMoreCopies }, me) {
   const copies = computers ?? homes;
-  // An older node sends no verdict.
+  // Without a verdict, the copies are counted.
   const { places, safe } = verdict ?? { places: copies, safe: copies > 1 };
   const others = holders.map((holder) => holderName(holder, me) + (holder.online ? "" : ` (${ago(holder.confirmed)})`));
   const where = listed(local ? [t("This computer"), ...others] : others);

@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 
 use super::as_json;
 use crate::GalleryState;
-use crate::changes::read_json;
+use crate::json_body::read_json;
 use crate::progress::{Reporter, answer_with_progress};
 use crate::responses::Answer;
-use commands::api::{Access, Backup, Code, Failure, Progress, Reply, RestoreBackup, Result};
+use commands::api::{Access, Backup, Code, Failure, Progress, RestoreBackup, RestoredBackup, Result};
 use commands::host::run_blocking;
 use node::run::{clock_ms, rfc3339};
 
@@ -97,19 +97,18 @@ pub async fn show_last(State(gallery): GalleryState) -> Answer {
 pub async fn make(State(gallery): GalleryState, body: Body) -> Answer {
     let work = |reporter: Reporter| async move {
         let dir = read_json::<Chosen>(body).await?.path()?;
-        let backup = Backup { dir, settings: gallery.node.settings().file.clone(), verify: false };
-        let reply = reporter.ask(&gallery.node.for_sender(Access::Local), backup.into()).await?;
-        if let Reply::BackedUp(report) = &reply
-            && !report.stopped
-        {
-            let last = json!({"folder": report.dir, "at": rfc3339(clock_ms())}).to_string();
+        let backup =
+            Backup { dir, settings: gallery.node.settings().file.clone(), verify: false, moving_out: false };
+        let made = reporter.ask(&gallery.node.for_sender(Access::Local), backup).await?;
+        if !made.report.stopped {
+            let last = json!({"folder": made.report.dir, "at": rfc3339(clock_ms())}).to_string();
             // The backup is good also if this disk is too full for the note.
             let _ =
                 run_blocking(move || gallery.guard.records.folder.write(LAST_BACKUP, last.as_bytes())).await;
         }
-        Ok(reply)
+        Ok(made)
     };
-    answer_with_progress(work, Reply::json).await
+    answer_with_progress(work).await
 }
 
 /// Goes on to the end if the browser leaves, since no node starts in a home that is half restored.
@@ -123,7 +122,7 @@ pub async fn restore(State(gallery): GalleryState, body: Body) -> Answer {
                 true
             })
         });
-        gallery.node.while_paused(async { restore.await? }).await.map(Reply::RestoredBackup)
+        gallery.node.while_paused(async { restore.await? }).await.map(RestoredBackup::from)
     };
-    answer_with_progress(work, Reply::json).await
+    answer_with_progress(work).await
 }

@@ -13,12 +13,12 @@ use axum::{Extension, Router};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::backups::Chosen;
-use crate::changes::read_json;
-use crate::responses::{Answer, json_response, or_failure, response};
+use crate::json_body::read_json;
+use crate::responses::{Answer, failure_response, or_failure, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{Access, Result};
 use commands::host::run_blocking;
-use commands::service::{HomeService, ServiceAnswer, switch_on};
+use commands::service::{HomeService, ServiceReport, switch_on};
 use commands::sharing::Browser;
 use commands::ui::json::to_line;
 
@@ -36,7 +36,7 @@ pub fn routes() -> Router<Arc<Gallery>> {
 async fn admit(Extension(browser): Extension<Browser>, request: Request, next: Next) -> Answer {
     match browser.access().require(Access::Local) {
         Ok(()) => next.run(request).await,
-        Err(failure) => json_response(Err(failure)),
+        Err(failure) => failure_response(failure),
     }
 }
 
@@ -67,12 +67,12 @@ async fn switch_service(State(gallery): GalleryState, body: Body) -> Answer {
 }
 
 /// On a thread of its own: it waits for the system's programs, and must not stop halfway if the browser goes.
-async fn service(gallery: Arc<Gallery>, on: Option<bool>) -> Result<ServiceAnswer> {
+async fn service(gallery: Arc<Gallery>, on: Option<bool>) -> Result<ServiceReport> {
     run_blocking(move || {
         let (settings, runtime) = (gallery.node.settings(), tokio::runtime::Handle::current());
         match on {
             Some(true) => runtime.block_on(switch_on(settings)),
-            Some(false) => runtime.block_on(HomeService::of(settings).remove_and_name_flags()),
+            Some(false) => runtime.block_on(HomeService::of(settings).remove()),
             None => runtime.block_on(HomeService::of(settings).status()),
         }
     })

@@ -97,7 +97,7 @@ impl AlbumFiles {
 
 async fn ask(node: &NodeConnection, maker: &str, path: Vec<String>) -> Result<FolderEntries> {
     let folder = AlbumFolder { maker: maker.to_owned(), path, is_deep: true };
-    let reply = node.for_sender(Access::Visitor).ask(folder.into()).await;
+    let reply = node.for_sender(Access::Visitor).ask(folder).await;
 
-    reply.and_then(TryInto::try_into).map_err(refusal)
+    reply.map_err(refusal)
 }

@@ -24,8 +24,8 @@ pub(super) async fn review(node: &NodeConnection, connection: &DavConnection, tr
             former_albums: connection.former_albums.clone(),
             files: files.clone(),
         };
-        let reply = node.ask(request.into()).await;
-        let Ok(ReceivedFates { fates, .. }) = reply.and_then(TryInto::try_into) else { return false };
+        let reply = node.ask(request).await;
+        let Ok(ReceivedFates { fates, .. }) = reply else { return false };
 
         let tree = tree.clone();
         if blocking(move || tree.settle_kept(&files, fates)).await.is_err() {

@@ -76,7 +76,7 @@ impl Library<'_> {
 
         let request =
             FindMoved { maker: self.connection.maker.clone(), hash: hash.to_owned(), or_removed: false };
-        let reply = self.node.ask(request.into()).await.and_then(FolderEntries::try_from);
+        let reply = self.node.ask(request).await;
         reply.map_or(own, |found| found.album_id)
     }
 
@@ -97,7 +97,7 @@ impl dav::Library for Library<'_> {
             (self.connection.album.clone().unwrap_or_default(), self.connection.maker.clone());
         Box::pin(async {
             self.node
-                .ask(AdmitGuest { album, maker, ..AdmitGuest::default() }.into())
+                .ask(AdmitGuest { album, maker, ..AdmitGuest::default() })
                 .await
                 .map(drop)
                 .map_err(refusal)
@@ -113,8 +113,8 @@ impl dav::Library for Library<'_> {
             if let Some(listing) = listings.iter().find(|listing| listing.folder == folder) {
                 return Ok(listing.resources.clone());
             }
-            let reply = self.node.for_sender(Access::Visitor).ask(folder.clone().into()).await;
-            let FolderEntries { album_id, entries } = reply.and_then(TryInto::try_into).map_err(refusal)?;
+            let reply = self.node.for_sender(Access::Visitor).ask(folder.clone()).await;
+            let FolderEntries { album_id, entries } = reply.map_err(refusal)?;
             let resources: Arc<[Resource]> =
                 entries.into_iter().map(|entry| resource_of(entry, &album_id)).collect();
             listings.push_front(Listing { folder, made: Instant::now(), resources: resources.clone() });
@@ -135,7 +135,7 @@ impl dav::Library for Library<'_> {
         let request =
             FindMoved { maker: self.connection.maker.clone(), hash: hash.to_owned(), or_removed: true };
         Box::pin(async move {
-            match self.node.ask(request.into()).await {
+            match self.node.ask(request).await {
                 Ok(_) => Ok(true),
                 Err(failure) if failure.code == Code::NotFound => Ok(false),
                 Err(failure) => Err(refusal(failure)),

@@ -26,8 +26,7 @@ pub async fn note_missing(node: &NodeConnection, album: Option<&str>, tree: &Arc
 
         let hashes = missing.iter().map(|(_, hash)| hash.clone()).collect();
         let request = FindFiles { album: Some(album.to_owned()), hashes, like: Vec::new() };
-        let StoredFiles { files } =
-            node.ask(request.into()).await.and_then(TryInto::try_into).map_err(refusal)?;
+        let StoredFiles { files } = node.ask(request).await.map_err(refusal)?;
         let known: BTreeMap<_, _> =
             files.into_iter().filter_map(|file| Some((file.hash, file.sides?))).collect();
 

@@ -244,12 +244,11 @@ impl Trees {
             label: connection.label.clone(),
             former_albums: connection.former_albums.clone(),
         };
-        let reply = self.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await;
+        let reply = self.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await;
         let explain = |it: Failure| {
             Refusal::unavailable(if it.code == Code::Denied { ALBUM_CLOSED } else { &it.message })
         };
-        let ReceivedFates { fates, problem, have_places } =
-            reply.and_then(TryInto::try_into).map_err(explain)?;
+        let ReceivedFates { fates, problem, have_places } = reply.map_err(explain)?;
         for has_place in have_places {
             tree.note(|summary| {
                 summary.without_place = if has_place { 0 } else { summary.without_place + 1 }

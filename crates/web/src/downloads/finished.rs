@@ -27,7 +27,7 @@ impl Download {
         done: Option<String>,
     ) -> Result<()> {
         let file = self.originals.files[index].clone();
-        gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }.into()).await?;
+        gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
         let bytes = self.make(gallery, &file, file.size, &finishing).await?;
 
         self.originals.files[index].size = bytes.len() as u64;

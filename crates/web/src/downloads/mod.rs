@@ -21,9 +21,9 @@ use parking_lot::Mutex;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
-use super::changes::read_json;
 use super::guests::names::mask_for;
 use super::in_album::InAlbum;
+use super::json_body::read_json;
 use super::limits::DOWNLOADS_MAX;
 use super::ranges::{self, Content, Output};
 use super::responses::{Answer, QUERY_HINT, or_failure, response, set_header};
@@ -307,10 +307,7 @@ impl Download {
             if self.crcs[index].get().is_none() && (has_header || needs_directory) || !data.is_empty() {
                 // A file that was fetched only for this download may be freed when the next one is needed.
                 let done = last_read.replace(file.hash.clone());
-                gallery
-                    .node
-                    .ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }.into())
-                    .await?;
+                gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
             }
             if has_header || needs_directory {
                 let header = archive::file_header(file, self.crc(gallery, index).await?);
@@ -351,15 +348,10 @@ impl DownloadRequest {
         }
         if self.finished {
             let Self { jpegs, strip_gps, among_all, .. } = *self;
-            let request = ListFinished { originals: originals.clone(), jpegs, strip_gps, among_all };
-            match gallery.node.ask(request.into()).await {
-                // Above an older node the files are given as they are stored, as in that release.
-                Err(failure) if commands::control::was_not_understood(&failure) => {}
-                reply => return reply?.try_into(),
-            }
+            return gallery.node.ask(ListFinished { originals, jpegs, strip_gps, among_all }).await;
         }
 
-        let stored = gallery.node.ask(originals.into()).await?.try_into()?;
+        let stored = gallery.node.ask(originals).await?;
         Ok(FinishedList { stored, finishings: BTreeMap::new() })
     }
 }

@@ -21,7 +21,7 @@ use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Site, text_response};
 use crate::in_album::InAlbum;
 use crate::refusal_page::{RefusalPage, refuse};
-use crate::responses::{Answer, json_response};
+use crate::responses::{Answer, failure_response};
 use commands::api::{AdmitGuest, Code, Failure, Result};
 use commands::sharing::{Audience, Guest, Record, secret_hash};
 use node::run::clock_ms;
@@ -104,10 +104,10 @@ impl Gate {
             hash,
             asks_only_words: WORDS_OF_IMAGE.iter().any(|begin| route.starts_with(begin)),
         };
-        match self.gallery.node.ask(question.into_request()).await {
+        match self.gallery.node.ask(question).await {
             Ok(_) => {}
             Err(failure) if failure.code == Code::Denied => return Ok(link_has_ended()),
-            Err(failure) if failure.code == Code::NotFound => return Ok(json_response(Err(failure))),
+            Err(failure) if failure.code == Code::NotFound => return Ok(failure_response(failure)),
             Err(failure) => return Err(failure),
         }
         let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
@@ -124,7 +124,7 @@ impl Gate {
         }
         // The real reason may name members who have the file, or paths of this machine.
         let code = if status == StatusCode::NOT_FOUND { Code::NotFound } else { Code::Busy };
-        Ok(json_response(Err(Failure::new(code, "this cannot be shown now", "try again later"))))
+        Ok(failure_response(Failure::new(code, "this cannot be shown now", "try again later")))
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) async fn mask_for(
     let Some(guest) = request.extensions.get::<Guest>() else { return Ok(NameMask::default()) };
 
     let question = Details::for_guest(album.to_owned(), hash.to_owned(), guest.grant());
-    let details: Box<ImageDetails> = gallery.node.ask(question.into()).await?.try_into()?;
+    let details: ImageDetails = gallery.node.ask(question).await?;
     let is_edit = details.image.recipe.is_some();
     let with_names = guest.sees_names;
     if with_names && !is_edit {

@@ -18,7 +18,7 @@ use crate::guard::single_value;
 use crate::in_album::InAlbum;
 use crate::limits::GUEST_PIECE_BYTES_MIN;
 use crate::page_files::page_file;
-use crate::responses::{Answer, QUERY_HINT, json_response, or_failure, response};
+use crate::responses::{Answer, QUERY_HINT, failure_response, or_failure, response};
 use crate::{Gallery, GalleryState, downloads, films, picture_routes, timeline, uploads};
 use commands::api::{Code, Details, Failure, ImageDetails, ImageEntry, MyStanding, Result, Standing};
 use commands::sharing::Guest;
@@ -62,18 +62,17 @@ async fn send_page_file(request: Request) -> Answer {
         name => Some(name),
     };
     name.and_then(page_file).unwrap_or_else(|| {
-        json_response(Err(Failure::new(
+        failure_response(Failure::new(
             Code::NotFound,
             "there is no such page",
             "the album begins at its link",
-        )))
+        ))
     })
 }
 
 async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Guest>) -> Answer {
     let answer = async {
-        let standing: MyStanding =
-            gallery.node.ask(Standing { album: Some(guest.album.clone()) }.into()).await?.try_into()?;
+        let standing: MyStanding = gallery.node.ask(Standing { album: Some(guest.album.clone()) }).await?;
         let may_add = guest.bytes_left.is_some();
         let me = json!({
             "album": standing.album,
@@ -99,8 +98,7 @@ async fn show_image(
     Path(hash): Path<String>,
 ) -> Answer {
     let answer = async {
-        let details: Box<ImageDetails> =
-            gallery.node.ask(Details::for_guest(album, hash, guest.grant()).into()).await?.try_into()?;
+        let details: ImageDetails = gallery.node.ask(Details::for_guest(album, hash, guest.grant())).await?;
         let all = |entries: &[ImageEntry]| entries.iter().map(for_guests).collect::<Vec<_>>();
         let mut shown = json!({
             "album": details.album,
@@ -175,11 +173,11 @@ async fn only_if_given(Extension(guest): Extension<Guest>, request: Request, nex
 }
 
 fn not_given(what: &str) -> Answer {
-    json_response(Err(Failure::new(
+    failure_response(Failure::new(
         Code::Denied,
         format!("this link does not let you {what}"),
         "ask whoever sent it",
-    )))
+    ))
 }
 
 /// Lets uploads pass if the link allows them, and takes the bytes of each piece from what the link may still send.
@@ -199,7 +197,7 @@ async fn only_within_allowance(
             Err(failure) => Err(failure),
         };
         if let Err(failure) = charged {
-            return json_response(Err(failure));
+            return failure_response(failure);
         }
     }
     next.run(request).await

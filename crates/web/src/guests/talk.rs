@@ -45,7 +45,7 @@ pub async fn talk(
             charged.ok_or_else(|| refusal(Code::TooLarge, "this link takes no more comments"))?;
         }
         let Guest { album, id: link, maker, .. } = guest;
-        gallery.node.ask(GuestTalk { album, link, maker, hash, browser, deed }.into()).await
+        gallery.node.ask(GuestTalk { album, link, maker, hash, browser, deed }).await
     };
     json_response(answer.await)
 }

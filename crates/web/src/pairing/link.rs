@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use crate::limits::SCAN_WAIT;
+use commands::LinkWish;
 use commands::api::{GalleryPage, PhonePage, Reply, Result};
-use commands::gallery::LinkWish;
 use commands::sharing::{
     Audience, GalleryFolder, Holder, OpenedPort, PAIRING_LIFE, PairingLink, Record, THIS_MACHINE,
     lan_address, new_secret, secret_hash,
@@ -65,7 +65,7 @@ pub fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Resu
 
 /// Prints a link to the album with this name, and starts a browser with it if a person sits at this machine's screen.
 pub fn show_link(link: &NewLink, wish: &LinkWish, album: String, ui: &Ui) -> std::io::Result<()> {
-    ui.print_reply(&Reply::Gallery(GalleryPage { album, url: link.url.clone(), phone: link.phone.clone() }))?;
+    ui.print_reply(&Reply::new(GalleryPage { album, url: link.url.clone(), phone: link.phone.clone() }))?;
     if let Some(port) = link.port.moved_from {
         ui.print_message(&format!(
             "another program has port {port}, so the gallery is at a new address; old bookmarks work again when the port is free\n"

@@ -22,14 +22,13 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::make_link;
-use crate::changes::read_json;
 use crate::in_album::InAlbum;
+use crate::json_body::read_json;
 use crate::responses::{Answer, json_response, or_failure, refuse_query, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{
     Access, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinks, MakeGuestLink, Result,
 };
-use commands::gallery::LinkWish;
 use commands::host::run_blocking;
 use commands::sharing::{Browser, Holder};
 use commands::ui::json::to_line;
@@ -57,7 +56,7 @@ struct Which {
 
 async fn list_browsers(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
     let answer = async {
-        let list: BrowserList = gallery.node.ask(Browsers::default().into()).await?.try_into()?;
+        let list: BrowserList = gallery.node.ask(Browsers::default()).await?;
         let record = gallery.guard.records.read()?;
         let away = record.proxy_for_browsers().map(|proxy| &proxy.url);
         let list = json!({"browsers": list.browsers, "this": browser.id, "away": away});
@@ -70,8 +69,10 @@ async fn pair_phone(State(gallery): GalleryState, Extension(browser): Extension<
     let answer = async {
         // The server makes the link itself, so there is no request to check.
         browser.access().require(Access::Paired)?;
-        let (wish, folder) =
-            (LinkWish::for_phone(gallery.node.settings()), gallery.guard.records.folder.clone());
+        let (wish, folder) = (
+            commands::gallery::Gallery::wish_for_phone(gallery.node.settings()),
+            gallery.guard.records.folder.clone(),
+        );
         let make = move || {
             let link = make_link(&wish, None, Holder::Other)?;
             folder.wait_until_served(link.port.entrance.address);
@@ -93,7 +94,7 @@ async fn end_browser(
         let Which { id } = read_json(body).await?;
         // Any browser may end its own pairing.
         let sender = if id == browser.id { Access::Paired } else { browser.access() };
-        gallery.node.for_sender(sender).ask(Browsers { end: Some(id) }.into()).await
+        gallery.node.for_sender(sender).ask(Browsers { end: Some(id) }).await
     };
     json_response(answer.await)
 }
@@ -104,7 +105,7 @@ async fn list_guest_links(
     InAlbum(album): InAlbum,
 ) -> Answer {
     let node = gallery.node.for_sender(browser.access());
-    json_response(node.ask(GuestLinks { album: Some(album), end: None }.into()).await)
+    json_response(node.ask(GuestLinks { album: Some(album), end: None }).await)
 }
 
 async fn make_guest_link(
@@ -130,20 +131,17 @@ async fn make_guest_link(
         let Wish { seconds, add, originals, names, comment, label } = read_json(body).await?;
         let bytes = add.then_some(GUEST_BYTES_DEFAULT);
         let no_lan = !gallery.node.settings().lan.value;
-        node.ask(
-            MakeGuestLink {
-                album: Some(album),
-                seconds,
-                bytes,
-                originals,
-                names,
-                chosen: None,
-                comment,
-                label,
-                no_lan,
-            }
-            .into(),
-        )
+        node.ask(MakeGuestLink {
+            album: Some(album),
+            seconds,
+            bytes,
+            originals,
+            names,
+            chosen: None,
+            comment,
+            label,
+            no_lan,
+        })
         .await
     };
     json_response(answer.await)
@@ -158,7 +156,7 @@ async fn end_guest_link(
     let answer = async {
         let node = gallery.node.for_sender(browser.access());
         let Which { id } = read_json(body).await?;
-        node.ask(GuestLinks { album: Some(album), end: Some(id) }.into()).await
+        node.ask(GuestLinks { album: Some(album), end: Some(id) }).await
     };
     json_response(answer.await)
 }

@@ -224,7 +224,7 @@ impl Pictures {
             whole: false,
             recipe: Some(text),
         };
-        final_recipe(node, &node.ask(request.into()).await?.try_into()?, &self.decoder).await
+        final_recipe(node, &node.ask(request).await?, &self.decoder).await
     }
 
     /// A picture of an image with a recipe applied. With `side` it is made quickly, from a shrunk copy of the image. Without, it
@@ -320,7 +320,7 @@ fn encode(raster: &Raster, turn: u16, side_max: u32, icc: Option<&[u8]>) -> Resu
 
 /// The recipe in an answer of the node, ready to be applied.
 pub async fn final_recipe(node: &NodeConnection, shown: &ShownImage, decoder: &Decoder) -> Result<Recipe> {
-    let ask_node = |request: PictureOf| async move { ShownImage::try_from(node.ask(request.into()).await?) };
+    let ask_node = |request: PictureOf| async move { node.ask(request).await };
     commands::load_recipe(shown.recipe.as_deref().unwrap_or_default(), &shown.album, decoder, ask_node).await
 }
 
@@ -333,5 +333,5 @@ async fn find_file(
     whole: bool,
 ) -> Result<PictureFile> {
     let request = PictureOf { album: Some(album.to_owned()), hash: image.hash.clone(), whole, recipe: None };
-    Ok(ShownImage::try_from(node.ask(request.into()).await?)?.image)
+    Ok(node.ask(request).await?.image)
 }

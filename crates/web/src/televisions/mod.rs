@@ -17,8 +17,8 @@ use axum::{Extension, Router};
 use crate::Gallery;
 use crate::entrances::Connection;
 use crate::guard::{self, Site, not_for_other_pages, text_response};
-use crate::responses::{Answer, json_response};
-use commands::api::{AdmitByGrant, AdmitGuest, Code, Failure, Result};
+use crate::responses::{Answer, failure_response};
+use commands::api::{AdmitGuest, Code, Failure, Result};
 use commands::sharing::{Record, Television};
 use node::run::clock_ms;
 
@@ -86,7 +86,7 @@ impl FromRequestParts<Arc<Gallery>> for Admitted {
 
         let secret = names.remove("secret").unwrap_or_default();
         let admitted = admit(gallery, connection, &secret, names.remove("hash")).await;
-        admitted.map_err(|failure| json_response(Err(failure)))
+        admitted.map_err(failure_response)
     }
 }
 
@@ -106,7 +106,7 @@ async fn admit(
         hash: hash.clone(),
         ..AdmitGuest::default()
     };
-    gallery.node.ask(AdmitByGrant(question).into()).await?;
+    gallery.node.ask(question).await?;
 
     connection.set_visitor(Some(&tv.id));
     Ok(Admitted { album: tv.album.clone(), hash: hash.unwrap_or_default() })

@@ -20,8 +20,7 @@ use crate::pictures::Size;
 use crate::responses::{Answer, or_failure, response};
 use crate::{Gallery, GalleryState, films};
 use commands::api::{
-    CheckTvAlbum, Code, MonthCounts, Months, Result, Tile, TileKind, TilePage, Tiles, TilesFrom,
-    TimelineView, TvAlbum,
+    CheckTvAlbum, Code, Months, Result, Tile, TileKind, TilePage, Tiles, TilesFrom, TimelineView,
 };
 use commands::host::run_blocking;
 use commands::sharing::{Grant, new_secret};
@@ -112,7 +111,7 @@ async fn state_of(gallery: &Gallery, connection: &Connection, secret: &str) -> R
     };
 
     let question = CheckTvAlbum { album: tv.album.clone(), maker: tv.maker.clone() };
-    match gallery.node.ask(question.into()).await.and_then(TvAlbum::try_from) {
+    match gallery.node.ask(question).await {
         Ok(album) => state["album"] = json!({"id": tv.id, "name": album.name, "mark": album.mark}),
         Err(failure) if failure.code == Code::Denied => {}
         Err(failure) => return Err(failure),
@@ -127,7 +126,7 @@ fn outside_view() -> TimelineView {
 
 async fn count_months(State(gallery): GalleryState, tv: Admitted) -> Answer {
     let question = Months { album: Some(tv.album), view: outside_view() };
-    let counts = gallery.node.ask(question.into()).await.and_then(MonthCounts::try_from);
+    let counts = gallery.node.ask(question).await;
 
     json_or_failure(counts.map(|counts| json!({"months": counts.months})))
 }
@@ -152,7 +151,7 @@ async fn find_position(State(gallery): GalleryState, tv: Admitted) -> Answer {
 
 async fn read_tiles(gallery: &Gallery, album: String, from: TilesFrom, limit: usize) -> Result<TilePage> {
     let question = Tiles { album: Some(album), view: outside_view(), from, limit };
-    gallery.node.ask(question.into()).await?.try_into()
+    gallery.node.ask(question).await
 }
 
 /// What a TV learns of a photo. It names each key, so that one which is added to tiles stays with the members.

@@ -26,17 +26,15 @@ use super::inbox::Inbox;
 use super::{busy_failure, check_name, write_failure};
 use crate::away::PageRoutes;
 use crate::away::Works::Anywhere;
-use crate::changes::read_json;
 use crate::in_album::InAlbum;
+use crate::json_body::read_json;
 use crate::limits::{
     UPLOAD_FILE_BYTES_MAX, UPLOAD_GROUP_FILES_MAX, UPLOAD_PATH_BYTES_MAX, UPLOAD_PIECE_BYTES_MAX,
 };
 use crate::responses::{Answer, QUERY_HINT, or_failure, response};
 use crate::stored_files::film_kind;
 use crate::{Gallery, GalleryState};
-use commands::api::{
-    AddUploads, AddedUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles,
-};
+use commands::api::{AddUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles};
 use commands::host::run_blocking;
 use commands::sharing::{Audience, Guest};
 use commands::ui::json;
@@ -208,7 +206,7 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
             hashes: added.values().flatten().cloned().collect(),
             like: offers.iter().map(|offer| (offer.name.clone(), offer.size)).collect(),
         };
-        let StoredFiles { files } = gallery.node.ask(request.into()).await?.try_into()?;
+        let StoredFiles { files } = gallery.node.ask(request).await?;
         // Comparing may read whole films.
         let permit = gallery.change_permits.clone().acquire_owned().await;
         let judge = move || {
@@ -307,8 +305,7 @@ async fn add_files(
     }
     let guest_link = guest.map(|it| (it.id.clone(), it.label.unwrap_or(it.id)));
     let request = AddUploads { album: Some(album), paths, from_folder, folders, guest_link };
-    let reply = gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await?;
-    let mut report = AddedUploads::try_from(reply)?;
+    let mut report = gallery.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await?;
     for file in report.failed.iter_mut().filter(|file| is_guest && file.code == Code::Denied) {
         (file.message, file.hint) = ("the album does not take this file".to_owned(), String::new());
     }

@@ -2,7 +2,7 @@
 //! `in_pieces.rs`. This file has `POST api/upload`, which takes a whole file in one request.
 //!
 //! Adding such files to the album takes two steps. First the sender uploads each file and gets a number for it; the file is written to a
-//! temporary folder while it arrives, and is never held in memory. Then it asks to add these numbers (`changes.rs`), which
+//! temporary folder while it arrives, and is never held in memory. Then it asks to add these numbers (`command.rs`), which
 //! takes the files out with [`Uploads::take`]. The number and the size of the waiting files are limited, and old ones are deleted.
 
 mod fingerprint;
@@ -31,7 +31,7 @@ use super::Gallery;
 use super::limits::{
     UPLOAD_KEEP_TIME, UPLOAD_PAUSE_MAX, UPLOADS_AT_ONCE_MAX, UPLOADS_BYTES_MAX, UPLOADS_MAX,
 };
-use super::responses::{Answer, QUERY_HINT, json_response, response};
+use super::responses::{Answer, QUERY_HINT, failure_response, response};
 use commands::api::{Code, Failure, Result};
 use commands::ui::json;
 use inbox::Inbox;
@@ -97,7 +97,7 @@ pub async fn upload(
     };
     match result {
         Ok(upload) => response("application/json", Body::from(json::to_line(&UploadAnswer { upload }))),
-        Err(failure) => json_response(Err(failure)),
+        Err(failure) => failure_response(failure),
     }
 }
 

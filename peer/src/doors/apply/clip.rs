@@ -161,6 +161,8 @@ fn filter(
         filter_ms: ms_since(filter_start),
         encode_ms: 0.0,
         peak_bytes: Memory::of_this_process().peak(),
+        nobody: Default::default(),
+        hint: None,
     })))
 }
 

@@ -24,7 +24,7 @@ use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
 use commands::NobodyFound;
 use commands::api::{self, ApplyReport, Code, Failure, Reply, Result};
-use commands::apply::{Apply, ApplyKeys, explain_missing_background, explain_missing_style};
+use commands::apply::{Apply, explain_missing_background, explain_missing_style};
 use commands::paths;
 use commands::ui::Ui;
 use decoder::Decoder;
@@ -91,9 +91,9 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
     }
 
     let nobody_found = Vec::from_iter(found_nobody.then(|| flags.from.display().to_string()));
-    let keys = ApplyKeys::new(flags, &report);
-    let reply = Reply::Applied(report).with_keys(&NobodyFound { nobody_found }).with_keys(&keys);
-    Ok(exit_code_of_output(ui.print_reply(&reply)))
+    report.nobody = NobodyFound { nobody_found };
+    report.hint = flags.hint_for(&report);
+    Ok(exit_code_of_output(ui.print_reply(&Reply::new(report))))
 }
 
 /// Applies the recipe and writes the file. Returns `None` if it was cancelled.
@@ -140,7 +140,6 @@ fn still_format(from: &Path, to: &Path, clip_kind: Option<ClipKind>) -> Result<O
     }
     if from.is_file() && !clip_source::may_be_clip(from) {
         let why = format!("cannot write {}: {} is not a clip", to.display(), from.display());
-        // Scripts may rely on this code: released programs refuse these endings with it.
         return Err(Failure::new(Code::Usage, why, "use a name that ends in .png, .jpg or .webp"));
     }
     Ok(None)

@@ -125,6 +125,8 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
         filter_ms: round_ms(filter_ms),
         encode_ms: round_ms(encode_ms),
         peak_bytes: source.peak_bytes,
+        nobody: Default::default(),
+        hint: None,
     };
     Ok(Some(Applied { report, found_nobody: source.found_nobody }))
 }

@@ -80,8 +80,7 @@ pub async fn run(
     browser.set_narrowed(!album.sheet.which.names.is_empty() || album.sheet.which.select.narrows());
 
     let request = browser.take_page_request().expect("a new browser has no page");
-    let page: SheetPage =
-        ask_with_progress(album.page_request(&request), control, ui, stop).await?.try_into()?;
+    let page: SheetPage = ask_with_progress(album.page_request(&request), control, ui, stop).await?.take()?;
 
     album.sheet.album = Some(page.album_id.clone());
     album.sheet.allows_missing = true;

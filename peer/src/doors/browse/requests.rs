@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use browse::{Action, Detail, Kind, Outcome, Page, PageRequest, Photo, Scope, Stars, Target};
 use commands::api::{
-    self, Code, ContactSheet, Failure, Filter, History, ImageChoice, ImageEntry, Info, Locate, Log,
-    MyStanding, RateImage, RateImages, RemoveImage, RemoveImages, Reply, Request, Result, Say, SelectFlags,
-    SheetPage, Standing, Turn, Undo,
+    self, Code, ContactSheet, Failure, Filter, FilteredImage, History, ImageChoice, ImageEntry, Info, Locate,
+    Log, MyStanding, NotedImages, RateImage, RemoveImage, Reply, Request, Result, SavedFile, Say,
+    SelectFlags, SheetPage, Standing, Turn, Undo,
 };
 use commands::bare;
 use commands::control::Control;
@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use tokio::time::timeout;
 
 use crate::doors::perform::{fail_if_incomplete, open_viewer};
-use crate::doors::recipe_names::with_image_names;
+use crate::doors::recipe_names::with_image_names_in_reply;
 use crate::doors::repl::slips;
 
 /// How long the system's viewer gets to fail. Some run until their window is closed, and must not hold up the next keys.
@@ -58,8 +58,8 @@ impl BrowsedAlbum {
     }
 
     pub async fn read_page(&self, request: &PageRequest) -> Result<Page> {
-        let page: SheetPage = self.control.get(self.page_request(request)).await?;
-        let page = with_image_names(page, &self.control).await;
+        let reply = self.control.ask_at_once(self.page_request(request)).await?;
+        let page: SheetPage = with_image_names_in_reply(reply, &self.control).await.take()?;
         Ok(self.to_page(page, &request.scope))
     }
 
@@ -75,7 +75,7 @@ impl BrowsedAlbum {
             |mut names: Vec<String>| Request::from(Info { album: self.label(), name: names.remove(0) });
         match self.ask_about(std::slice::from_ref(target), &request).await {
             Ok(reply) => {
-                let reply = with_image_names(reply, &self.control).await;
+                let reply = with_image_names_in_reply(reply, &self.control).await;
                 to_details(&render_reply(&reply, Paint::Plain, None).out)
             }
             Err(failure) => vec![Detail { label: String::new(), text: failure.message }],
@@ -115,6 +115,8 @@ impl BrowsedAlbum {
     async fn newest_own_command(&self) -> Result<Option<String>> {
         let standing: MyStanding = self.control.get(Standing { album: self.label() }).await?;
         let log = Log {
+            graph: false,
+            overruled: false,
             album: self.label(),
             limit: Some(1),
             offset: 0,
@@ -135,16 +137,15 @@ impl BrowsedAlbum {
 
         let page = render_reply(&reply, Paint::Plain, None);
         let text = page.out.lines().chain(page.notes.lines()).map(str::trim).collect::<Vec<_>>().join("; ");
-        match (action, reply.without_keys()) {
-            (Action::Open(_), Reply::Saved(saved)) => {
-                match timeout(VIEWER_WAIT, open_viewer(&saved.path)).await {
-                    Ok(Err(failure)) => failed(&failure),
-                    _ => Outcome::Done(format!("the system's viewer has a copy of {}", saved.name)),
-                }
-            }
+        let has_changed_nothing = reply.get::<FilteredImage>().is_some_and(|filtered| !filtered.new)
+            || reply.get::<NotedImages>().is_some_and(|noted| noted.id.is_none());
+        match (action, reply.get::<SavedFile>()) {
+            (Action::Open(_), Some(saved)) => match timeout(VIEWER_WAIT, open_viewer(&saved.path)).await {
+                Ok(Err(failure)) => failed(&failure),
+                _ => Outcome::Done(format!("the system's viewer has a copy of {}", saved.name)),
+            },
             (Action::Say(_), _) => Outcome::Done(String::new()),
-            (_, Reply::Filtered(filtered)) if !filtered.new => Outcome::Done(text),
-            (_, Reply::Noted(noted)) if noted.id.is_none() => Outcome::Done(text),
+            _ if has_changed_nothing => Outcome::Done(text),
             (Action::Remove(_), _) => Outcome::Changed(format!("{text}; u undoes it")),
             _ => Outcome::Changed(text),
         }
@@ -160,24 +161,22 @@ impl BrowsedAlbum {
         };
 
         match action {
-            Action::Rate(_, stars) if names.len() == 1 => {
-                RateImage { album, name: names.remove(0), stars: api::Stars(Some(*stars)) }.into()
-            }
             Action::Rate(_, stars) => {
-                RateImages { album, which: ImageChoice::from_names(names), stars: api::Stars(Some(*stars)) }
+                RateImage { album, which: ImageChoice::from_names(names), stars: api::Stars(Some(*stars)) }
                     .into()
             }
-            Action::Remove(_) if names.len() == 1 => {
-                RemoveImage { album, name: names.remove(0), stacks, twins: true }.into()
+            Action::Remove(_) => RemoveImage { album, which: which(names) }.into(),
+            Action::Turn(_, quarters) => {
+                Turn { album, which: which(names), quarters: *quarters, in_sight: Default::default() }.into()
             }
-            Action::Remove(_) => RemoveImages { album, which: which(names) }.into(),
-            Action::Turn(_, quarters) => Turn { album, which: which(names), quarters: *quarters }.into(),
             Action::Filter(_, recipe) => Filter {
                 album,
                 name: names.remove(0),
                 recipe: recipe.clone(),
                 new_name: None,
                 together: false,
+                lab: None,
+                wording: Default::default(),
             }
             .into(),
             Action::Open(_) => Locate { album, name: names.remove(0) }.into(),
@@ -194,7 +193,7 @@ impl BrowsedAlbum {
         request: &(dyn Fn(Vec<String>) -> Request + Sync),
     ) -> Result<Reply> {
         let hashes = targets.iter().map(|target| target.hash.clone()).collect();
-        let control = self.control.reading_keys();
+        let control = &self.control;
         let reply = match control.ask_at_once(request(hashes)).await {
             Err(failure) if failure.code == Code::Ambiguous && !targets.is_empty() => {
                 let names = targets.iter().map(|target| target.name.clone()).collect();

@@ -7,7 +7,7 @@ use super::peer::Peer;
 use super::process::io_failure;
 use super::settling::{PeerState, read_states};
 use super::world::{list, short};
-use commands::api::{Code, Export, Failure, GetImages, ImageEntry, Images, Replica, Result};
+use commands::api::{Code, Export, Failure, GetImages, ImageEntry, Replica, Result};
 use terminal::human;
 
 /// Compares the copies of the albums that `is_chosen` picks by their names. The peers must have settled. Returns a sentence
@@ -86,7 +86,7 @@ async fn compare_copies(
 /// What a peer shows of the images, as far as it must be the same on all peers.
 async fn shown_images(peer: &Peer, album_id: &str) -> Result<Vec<impl PartialEq + use<>>> {
     let request = GetImages { album: Some(album_id.to_owned()), ..GetImages::default() };
-    let images = peer.get::<Images>(request).await?.images;
+    let images = peer.get(request).await?.images;
 
     let shared_parts = |image: ImageEntry| {
         let ImageEntry { name, hash, version_of, rating, caption, .. } = image;

@@ -93,7 +93,7 @@ const STEPS: [StepText; 11] = [
 ];
 
 pub fn run(invocation: &Invocation, flags: Demo) -> Result<u8> {
-    let code = match Performance::prepare(invocation) {
+    let code = match Performance::prepare(invocation, &flags) {
         Ok(None) => return block_on(run_demo(invocation, &flags, invocation.ui())),
         Ok(Some(performance)) => {
             // An interactive session may end while its prompt has the terminal in raw mode.

@@ -11,7 +11,7 @@ use tokio::process::Command;
 use super::process::{Process, io_failure, own_command};
 use crate::doors::script::{AS_ON_TERMINAL, STORY_VARIABLE, failed_line_note};
 use commands::api::{
-    AddImage, AddedImages, Code, Failure, GetImages, GetOrSet, ImageEntry, Images, NodeState, OrSet,
+    AddImage, AddedImages, Code, Failure, GetImages, GetOrSet, ImageEntry, NodeState, OrSet, PartlyDone as _,
     ReadReplicas, Replicas, Reply, Request, Result,
 };
 use commands::control::Control;
@@ -161,8 +161,8 @@ impl Peer {
     }
 
     /// Like [`Peer::ask`], for a request whose reply has a known type.
-    pub async fn get<T: TryFrom<Reply, Error = Failure>>(&self, request: impl Into<Request>) -> Result<T> {
-        self.ask(request).await?.try_into()
+    pub async fn get<C: commands::api::Command>(&self, request: C) -> Result<C::Reply> {
+        self.ask(request).await?.take()
     }
 
     /// The inner state of the album (an OR-set, a kind of CRDT), with its digest: a hash that is equal on peers that agree.
@@ -171,7 +171,7 @@ impl Peer {
     }
 
     pub async fn images(&self) -> Result<Vec<ImageEntry>> {
-        Ok(self.get::<Images>(GetImages::default()).await?.images)
+        Ok(self.get(GetImages::default()).await?.images)
     }
 
     pub async fn image(&self, name: &str) -> Result<Option<ImageEntry>> {
@@ -179,7 +179,7 @@ impl Peer {
     }
 
     pub async fn status(&self) -> Result<NodeState> {
-        self.get(Request::Status).await
+        self.get(commands::api::Status::default()).await
     }
 
     pub async fn replicas(&self) -> Result<Replicas> {
@@ -188,18 +188,18 @@ impl Peer {
 
     /// Adds files to the album. Files that cannot be added are left out; it fails only if none can be added.
     pub async fn add_all(&self, paths: Vec<PathBuf>) -> Result<AddedImages> {
-        match self.control.get(AddImage { paths, ..AddImage::default() }).await {
-            Err(failure) => match Reply::from_failure(&failure) {
-                Some(Reply::Added(images)) if !images.added.is_empty() => Ok(images),
+        match self.control.ask_at_once(AddImage { paths, ..AddImage::default() }.into()).await {
+            Err(failure) => match failure.reply::<AddedImages>() {
+                Some(images) if !images.added.is_empty() => Ok(images),
                 _ => Err(failure),
             },
-            result => result,
+            Ok(reply) => reply.take(),
         }
     }
 
     pub async fn add(&self, path: &Path, name: &str) -> Result<ImageEntry> {
         let (paths, name) = (vec![path.to_owned()], Some(name.to_owned()));
-        let images: AddedImages = self.get(AddImage { paths, name, ..AddImage::default() }).await?;
+        let images: AddedImages = self.ask(AddImage { paths, name, ..AddImage::default() }).await?.take()?;
         let not_added = || Failure::new(Code::Internal, format!("{} did not add the file", self.name), "");
         images.added.into_iter().next().ok_or_else(not_added)
     }

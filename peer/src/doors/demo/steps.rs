@@ -9,7 +9,7 @@ use super::story::files::StoryFiles;
 use super::story::format::Action;
 use super::story::player::Player;
 use super::world::World;
-use commands::api::{AddUser, Code, CreateAlbum, EnterAlbum, Failure, PromptFacts, Request, Result};
+use commands::api::{AddUser, Code, CreateAlbum, EnterAlbum, Failure, PromptFacts, Result};
 use commands::ui::bytes;
 
 /// Name of the album of the steps that are no stories.
@@ -34,7 +34,7 @@ pub async fn share_album(world: &mut World, report: &mut Report) -> Result<()> {
     } else {
         world.photos.clone()
     };
-    alice.ask(CreateAlbum { name: ALBUM.into() }).await?;
+    alice.ask(CreateAlbum::new(ALBUM)).await?;
     let added = alice.add_all(paths).await?.added;
     let size = bytes(added.iter().map(|image| image.size).sum());
     report.action(format!("alice made the album {ALBUM} and added {} images, {size}", added.len()));
@@ -91,7 +91,7 @@ pub async fn kill_central(world: &mut World, report: &mut Report) -> Result<()> 
 
 /// Compares all copies of the album that alice is in.
 pub async fn compare_current_album(world: &World, report: &mut Report) -> Result<()> {
-    let facts: PromptFacts = world.cast.peer("alice")?.get(Request::Prompt).await?;
+    let facts: PromptFacts = world.cast.peer("alice")?.get(commands::api::Prompt::default()).await?;
     for sentence in compare_albums(&world.cast, |album| facts.album.as_deref() == Some(album)).await? {
         report.check_passed(sentence);
     }

@@ -43,7 +43,7 @@ pub async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()>
     let coordinator = opened.coordinator.map(|member| member.user).unwrap_or_default();
     let recipes = vec![RECIPE_OF_MALLORY.to_owned(), RECIPE_OF_OTHERS.to_owned()];
     let vote_ms = VOTE_DURATION.as_millis() as u64;
-    act(alice, StageAct::Propose { recipes, vote_ms }).await?;
+    act(alice, StageAct::Propose { recipes, vote_ms, lab: None }).await?;
 
     for peer in [alice, bob] {
         // A peer refuses a vote until the proposal has reached it.
@@ -108,11 +108,11 @@ async fn kill_coordinator(world: &mut World, report: &mut Report, coordinator: &
     Ok(())
 }
 
-async fn act(peer: &Peer, act: StageAct) -> Result<Box<StageState>> {
-    peer.get(Stage { album: None, act }).await
+async fn act(peer: &Peer, act: StageAct) -> Result<StageState> {
+    peer.get(Stage { album: None, act, wording: Default::default() }).await
 }
 
-async fn stage_state(peer: &Peer) -> Result<Box<StageState>> {
+async fn stage_state(peer: &Peer) -> Result<StageState> {
     act(peer, StageAct::Look).await
 }
 
@@ -133,7 +133,7 @@ async fn wait_for_same_state(
             let most_events = states.iter().map(|state| state.events.len()).max().unwrap_or(0);
             return Err(format!("{most_events} events"));
         }
-        Ok(*states.swap_remove(0))
+        Ok(states.swap_remove(0))
     })
     .await
 }

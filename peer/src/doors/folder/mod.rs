@@ -25,10 +25,8 @@ use self::tree::{Findings, Tree};
 use self::waiting::WaitingFiles;
 use super::folder_job::FolderJob;
 use super::perform::CommandError;
-use commands::api::{
-    Code, Failure, FindWatchedAlbum, PromptFacts, Request, Result, WatchedAlbum, WatchedFolder,
-};
-use commands::control::{Control, was_not_understood};
+use commands::api::{Failure, FindWatchedAlbum, Result, WatchedAlbum, WatchedFolder};
+use commands::control::Control;
 use commands::host::run_blocking;
 use commands::ui::Ui;
 use crdt::id::AlbumId;
@@ -52,19 +50,7 @@ pub async fn run(
 
 /// The album that a typed `watch-folder` is to feed.
 async fn find_album(folder: &WatchedFolder, control: &Control) -> Result<WatchedAlbum> {
-    let request = FindWatchedAlbum { dir: folder.dir.clone(), album: folder.album.clone() };
-    match control.reading_keys().ask_at_once(request.into()).await {
-        Ok(reply) => return reply.keys(),
-        Err(failure) if !was_not_understood(&failure) => return Err(failure),
-        Err(_) => {}
-    }
-
-    // An older node can only say which album is current. It takes a name in place of an id.
-    let current: PromptFacts = control.get(Request::Prompt).await?;
-    let no_album = || Failure::new(Code::Usage, "no album is entered", "name one with --album NAME");
-    let album = folder.album.clone().or(current.album).ok_or_else(no_album)?;
-    let album_id = folder.album.clone().or(current.album_id).unwrap_or_else(|| album.clone());
-    Ok(WatchedAlbum { album_id, album })
+    control.get(FindWatchedAlbum { dir: folder.dir.clone(), album: folder.album.clone() }).await
 }
 
 /// Fixes the folder's album by its id, so that entering or renaming albums changes nothing. Tells the user, and makes the job.

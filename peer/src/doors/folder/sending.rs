@@ -6,11 +6,10 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use commands::api::{
-    AddedImages, Appeared, Code, Failure, FileVerdict, FileVerdicts, JudgeWatchedFiles, Reply, WatchedFolder,
+    AddedImages, Appeared, Code, Failure, FileVerdict, JudgeWatchedFiles, PartlyDone as _, WatchedFolder,
     is_fault_of_file,
 };
-use commands::control::{Control, was_not_understood};
-use commands::host::run_blocking;
+use commands::control::Control;
 use commands::ui::Ui;
 use tokio_util::sync::CancellationToken;
 
@@ -85,13 +84,6 @@ impl Sender<'_> {
             };
             let verdicts = match answer {
                 Ok(verdicts) => verdicts,
-                // An older node cannot judge files.
-                Err(failure) if was_not_understood(&failure) => {
-                    let group = group.to_vec();
-                    let judge_all =
-                        move || Vec::from_iter(group.iter().map(|path| FileVerdict::without_notes(path)));
-                    run_blocking(judge_all).await?
-                }
                 Err(failure) => {
                     self.note_refusal(group, &failure, retries)?;
                     continue;
@@ -123,8 +115,7 @@ impl Sender<'_> {
 
     async fn ask_for_verdicts(&self, paths: &[PathBuf]) -> Result<Vec<FileVerdict>, Failure> {
         let request = JudgeWatchedFiles { album: self.folder.album.clone(), paths: paths.to_vec() };
-        let reply = self.control.reading_keys().ask_at_once(request.into()).await?;
-        Ok(reply.keys::<FileVerdicts>()?.verdicts)
+        Ok(self.control.get(request).await?.verdicts)
     }
 
     /// Returns the failure if it is of no use to send further files now.
@@ -140,10 +131,10 @@ impl Sender<'_> {
         let failure = match ask_with_progress(appeared.into(), self.control, self.ui, self.stop).await {
             Ok(reply) => {
                 paths.iter().for_each(|path| retries.remove(path));
-                if let Reply::Added(report) = &reply {
+                if let Some(report) = reply.get() {
                     count_imported(paths, report, not_added);
                 }
-                if !matches!(&reply, Reply::Added(report) if has_nothing_to_tell(report)) {
+                if !reply.get().is_some_and(has_nothing_to_tell) {
                     self.ui.print_reply(&reply)?;
                 }
                 return Ok(None);
@@ -152,7 +143,7 @@ impl Sender<'_> {
         };
 
         // A failure with a report names the files that failed, and the others are done.
-        if let Some(Reply::Added(report)) = Reply::from_failure(&failure) {
+        if let Some(report) = failure.reply::<AddedImages>() {
             count_imported(paths, &report, not_added);
             if note_report(paths, &report, retries) {
                 self.ui.print_failure(&failure)?;

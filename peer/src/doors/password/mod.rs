@@ -12,6 +12,8 @@ use std::fs::File;
 use std::io::{BufRead as _, Read as _};
 use std::path::Path;
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use encoding_rs::{Encoding, UTF_8};
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -19,11 +21,11 @@ pub(super) use self::recovery_words::read_recovery_words;
 use self::tty::{Echo, ask_line, print_line};
 use super::encoding;
 use commands::api::{
-    ApproveDevice, Begin, ChangeLink, ChangePassword, Code, CutOff, EscrowOn, Failure, Login, Publish,
-    Recover, RecoveryWords, Register, Request, Result, RevokeDevice, RootKeySource, Secret,
+    Begin, ChangeLink, ChangePassword, Code, Failure, Login, Recover, Register, Result, RevokeDevice,
+    RootKeySource, Secret,
 };
 use commands::ui::Ui;
-use commands::{DoorTask, Newcomer, OwnerProof, PasswordCommand, PasswordSource};
+use commands::{DoorTask, OwnerProof, PasswordCommand, PasswordSource};
 
 /// Longest password, and longest text with recovery words, in bytes.
 const BYTES_MAX: u64 = 1024;
@@ -91,7 +93,7 @@ pub fn complete_typed_task(
         Err(failure) if matches!(failure.code, Code::Exists | Code::Unreachable) => {
             return Err(failure.into());
         }
-        // Any other failure is left to the command itself. An older node cannot check names, for example.
+        // Any other failure is left to the command itself.
         _ if is_login => {
             let text =
                 format!("There is no account in {} yet. Say no if you have one elsewhere.", home.display());
@@ -122,19 +124,11 @@ type ReadInput<'a> = &'a mut dyn FnMut() -> Result<Secret>;
 pub(super) fn source_of(task: &DoorTask) -> Option<&PasswordSource> {
     match task {
         DoorTask::NeedsPassword { from, .. } => Some(from),
-        DoorTask::Ask(Request::HandOver(request)) => request.password_from.as_ref(),
         _ => None,
     }
 }
 
-fn complete_task_from(mut task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorTask, NoPassword> {
-    if let DoorTask::Ask(Request::HandOver(request)) = &mut task
-        && let Some(from) = request.password_from.take()
-    {
-        let is_new = false;
-        request.password = read_password(&from, "Your password: ", is_new, read_input)?;
-    }
-
+fn complete_task_from(task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorTask, NoPassword> {
     let DoorTask::NeedsPassword { mut command, from } = task else { return Ok(task) };
     // Ask for the password last, so that nobody types it before learning that something else is wrong.
     let mut words = Secret(String::new());
@@ -169,35 +163,25 @@ fn complete_task_from(mut task: DoorTask, read_input: ReadInput<'_>) -> Result<D
     Ok(DoorTask::Ask(match command {
         PasswordCommand::Register(user) => Register { user, password }.into(),
         PasswordCommand::Login(user) => Login { user, password }.into(),
-        PasswordCommand::Recover { user, anew, vault, .. } => {
-            Recover { user, words, password, anew, vault, host: None }.into()
+        PasswordCommand::Recover { user, anew, vault, fingerprint, .. } => {
+            Recover { user, words, password, anew, vault, fingerprint, host: None }.into()
         }
         PasswordCommand::Join { code, host, user, timeout_ms } => {
             let account = Register { user: user.unwrap_or_default(), password };
-            return Ok(DoorTask::Join(Newcomer {
-                begin: Begin { code, host, account, timeout_ms },
-                was_asked_for_name,
-                timeout_ms,
-            }));
+            let begin = Begin { code, host, account, timeout_ms }.into();
+            return Ok(DoorTask::Join { begin, was_asked_for_name });
         }
         PasswordCommand::ChangePassword(_) => {
             let root_key_from = old_password.map_or(RootKeySource::Words(words), RootKeySource::Password);
             ChangePassword { root_key_from, new_password: password }.into()
         }
-        PasswordCommand::RecoveryWords => RecoveryWords { password }.into(),
-        PasswordCommand::Publish(request) => Publish { password: Some(password), ..*request }.into(),
-        PasswordCommand::PublishForAnswers(mut request) => {
-            request.link.password = Some(password);
-            (*request).into()
+        PasswordCommand::OfAccount(mut request) | PasswordCommand::OfLink(mut request) => {
+            request.set_password(password);
+            request
         }
-        PasswordCommand::ChangeLink(request) => ChangeLink { password: Some(password), ..*request }.into(),
-        PasswordCommand::EscrowOn => EscrowOn { password }.into(),
-        PasswordCommand::ApproveDevice => ApproveDevice { password }.into(),
-        PasswordCommand::RevokeDevice { device, is_confirmed: false } => {
-            let who = CutOff::Device(device.clone());
-            return Ok(DoorTask::CutOff { who, request: RevokeDevice { device, password }.into() });
+        PasswordCommand::RevokeDevice { device, is_confirmed } => {
+            RevokeDevice::new(device, password, is_confirmed).into()
         }
-        PasswordCommand::RevokeDevice { device, .. } => RevokeDevice { device, password }.into(),
     }))
 }
 
@@ -242,17 +226,31 @@ pub fn ask_other_name(why: &str) -> Option<String> {
     ask_name().ok()
 }
 
+/// Whether a question stands on the terminal, of which a process has only one.
+static IS_QUESTION_OPEN: AtomicBool = AtomicBool::new(false);
+
+pub(super) fn is_question_open() -> bool {
+    IS_QUESTION_OPEN.load(Ordering::Relaxed)
+}
+
+/// Shows a text on the terminal, and returns the answer to a question in lower case. `None` after Ctrl-C or Ctrl-D.
+fn ask_after(text: &str, question: &str) -> Option<String> {
+    IS_QUESTION_OPEN.store(true, Ordering::Relaxed);
+    text.lines().for_each(print_line);
+    let answer = ask_line(question, Echo::On);
+    IS_QUESTION_OPEN.store(false, Ordering::Relaxed);
+
+    Some(answer.ok()?.0.trim().to_lowercase())
+}
+
 /// Shows a text on the terminal, and asks a question that is answered with yes. Anything else is a no.
 pub fn is_confirmed(text: &str, question: &str) -> bool {
-    text.lines().for_each(print_line);
-    ask_line(question, Echo::On).is_ok_and(|answer| ["yes", "y"].contains(&&*answer.0.trim().to_lowercase()))
+    ask_after(text, question).is_some_and(|answer| ["yes", "y"].contains(&&*answer))
 }
 
 /// As [`is_confirmed`], for something harmless: Enter alone is a yes. `None` after Ctrl-C or Ctrl-D.
 pub(super) fn offer(text: &str, question: &str) -> Option<bool> {
-    text.lines().for_each(print_line);
-    let answer = ask_line(question, Echo::On).ok()?;
-    Some(["yes", "y", ""].contains(&&*answer.0.trim().to_lowercase()))
+    ask_after(text, question).map(|answer| ["yes", "y", ""].contains(&&*answer))
 }
 
 fn confirm_revocation(device: &str) -> Result<(), NoPassword> {
@@ -333,10 +331,10 @@ fn question_for(command: &PasswordCommand) -> String {
     let label = if matches!(command, PasswordCommand::Recover { .. }) { "New password" } else { "Password" };
     match command.user() {
         Some(user) => format!("{label} of {}: ", commands::ui::clean(user)),
-        None if matches!(command, PasswordCommand::Publish(_) | PasswordCommand::PublishForAnswers(_)) => {
-            "A password for the link: ".to_owned()
+        None if matches!(command, PasswordCommand::OfLink(request) if request.is::<ChangeLink>()) => {
+            "The link's new password: ".to_owned()
         }
-        None if matches!(command, PasswordCommand::ChangeLink(_)) => "The link's new password: ".to_owned(),
+        None if matches!(command, PasswordCommand::OfLink(_)) => "A password for the link: ".to_owned(),
         None if command.sets_new_password() => "Your new password: ".to_owned(),
         None => "Your password: ".to_owned(),
     }

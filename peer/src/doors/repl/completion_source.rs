@@ -6,7 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::super::Invocation;
-use commands::api::{NameKind, Names, Reply};
+use commands::api::{NameKind, Names};
 use commands::control::Control;
 
 /// How long a key press waits for the node's answer.
@@ -63,10 +63,10 @@ impl CompletionSource {
     pub fn names(&self, kind: NameKind, album: Option<String>, begin: String) -> Vec<String> {
         let control = self.control.lock().clone();
         let album = album.or_else(|| self.album.lock().clone());
-        let request = Names { album, kind, begin }.into();
-        let answer = async { tokio::time::timeout(ANSWER_TIMEOUT, control.ask_at_once(request)).await };
+        let request = Names { album, kind, begin };
+        let answer = async { tokio::time::timeout(ANSWER_TIMEOUT, control.get(request)).await };
         match self.runtime.block_on(answer) {
-            Ok(Ok(Reply::Names(list))) => list.names,
+            Ok(Ok(list)) => list.names,
             _ => Vec::new(),
         }
     }

@@ -26,9 +26,9 @@ use self::recent_chat::RecentChat;
 use super::interrupt::Interrupt;
 use super::line_meaning::NextPage;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
+use commands::ParsedLine;
 use commands::api::{Code, Failure, News, Notice, PromptFacts, Reply, Result, Seen};
 use commands::control::suspended_failure;
-use commands::extension::ParsedLine;
 use commands::host::Host;
 use commands::names::Spelling;
 use commands::ui::{Ui, notice, render_reply, screen_columns};
@@ -96,12 +96,11 @@ struct Prompt<'a> {
     suspended_node: Option<u32>,
     /// What the node has said last. The prompt goes on showing it while the node is suspended.
     last_facts: PromptFacts,
-    is_offline: bool,
     /// Whether the node has ended, no other could be started, and the person was told.
     is_node_lost: bool,
     /// What `/more` shows.
     next_page: Option<NextPage>,
-    /// The line that is being carried out, for its added flags.
+    /// The line that is being carried out.
     parsed_line: ParsedLine,
     /// The user and the album for which missed changes were shown last.
     user_and_album: Option<(String, String)>,
@@ -117,6 +116,10 @@ enum AfterLine {
 
 impl<'a> Prompt<'a> {
     async fn open(invocation: &'a Invocation, host: Host, ui: Ui) -> Result<Self> {
+        if !host.is_own() {
+            commands::host::refuse_other_version(&host.control).await?;
+        }
+
         let completion_source = CompletionSource::new(host.control.clone(), invocation);
         let history = invocation.settings.home.value.join("history");
         let (reader, printer) = Reader::start(completion_source, &history, ui.out)?;
@@ -133,7 +136,6 @@ impl<'a> Prompt<'a> {
             start: Instant::now(),
             suspended_node: None,
             last_facts: PromptFacts::default(),
-            is_offline: false,
             is_node_lost: false,
             next_page: None,
             parsed_line: ParsedLine::default(),
@@ -151,9 +153,6 @@ impl<'a> Prompt<'a> {
         self.ui.print_remark(&format!(
             "calotype {version}, home {home}{node_note}. /help lists the commands, Ctrl-D ends."
         ));
-        if let Some(other) = commands::OtherVersion::of(&self.host.control).await {
-            self.ui.print_message(&other.warning());
-        }
 
         let facts = self.prompt_facts().await.unwrap_or_default();
         match (&facts.user, &facts.album) {
@@ -279,7 +278,7 @@ impl<'a> Prompt<'a> {
     async fn print_missed_changes(&self) {
         if let Some(missed_changes) = self.mark_seen().await.filter(|_| !self.ui.json) {
             let missed_changes =
-                super::recipe_names::with_image_names(missed_changes, &self.host.control).await;
+                super::recipe_names::with_image_names_in_reply(missed_changes, &self.host.control).await;
             let columns = None;
             self.ui.print_message(&render_reply(&missed_changes, self.ui.err, columns).out);
         }
@@ -290,7 +289,7 @@ impl<'a> Prompt<'a> {
         // Without a user and an album there is nothing to mark.
         self.user_and_album.as_ref()?;
         let album = self.album.label();
-        let control = self.host.control.reading_keys();
+        let control = &self.host.control;
         let reply = control.ask_at_once(Seen { album }.into());
         tokio::time::timeout(CHECK_TIMEOUT, reply).await.ok()?.ok()
     }
@@ -310,9 +309,7 @@ impl<'a> Prompt<'a> {
             return Some(self.last_facts.clone());
         }
 
-        let (facts, keys) = self.album.read_facts(&self.host.control).await?;
-        self.last_facts = facts;
-        self.is_offline = keys.offline;
+        self.last_facts = self.album.read_facts(&self.host.control).await?;
         Some(self.last_facts.clone())
     }
 
@@ -323,7 +320,7 @@ impl<'a> Prompt<'a> {
         }
         self.news.set_user(facts.user.clone());
         self.news.set_album(facts.album.clone());
-        format_prompt(&facts, self.is_offline, screen_columns().unwrap_or(80))
+        format_prompt(&facts, screen_columns().unwrap_or(80))
     }
 
     /// Checks the state while a line is being typed. Changes the prompt if needed, and starts a node if the old one has ended.

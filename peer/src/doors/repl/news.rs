@@ -6,7 +6,7 @@
 //! | [`TerminalUse`] | a line of news |
 //! |---|---|
 //! | `Typing` | goes through readline's printer, which puts it above the line that is being typed |
-//! | `Command` | is printed at once, between the lines of the command |
+//! | `Command` | is printed at once, between the lines of the command, unless that has asked a question |
 //! | `Exclusive` | is kept until the terminal is free again |
 
 use std::io;
@@ -19,6 +19,7 @@ use tokio::task::JoinHandle;
 use super::live_prompt;
 use super::news_feed::{NewsFeed, PendingNews};
 use super::reader::Printer;
+use crate::doors::password::is_question_open;
 use commands::control::Control;
 use commands::ui::{self, Ui};
 
@@ -172,6 +173,7 @@ fn print_outputs(
                 let text = line.map_or_else(|| live_prompt::REDRAW.to_owned(), |line| line + "\n");
                 let _ = printer.print(text);
             }
+            (TerminalUse::Command, _, Some(line)) if is_question_open() => state.postponed_lines.push(line),
             (TerminalUse::Command, _, Some(line)) => terminal.print(&line),
             // If the terminal's cursor cannot be moved, printing would tear the line that is being typed. So wait too.
             (TerminalUse::Exclusive | TerminalUse::Typing, _, Some(line)) => state.postponed_lines.push(line),

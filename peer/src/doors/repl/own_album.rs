@@ -4,15 +4,13 @@
 //! it opens, and from then on changes its album only by a command that is typed there. Each of its requests names the album by
 //! its id, so that a half-typed line goes where the prompt says.
 
-use commands::OfflineKey;
-use commands::api::{AtPrompt, Code, PromptFacts, PromptRequest, Request};
+use commands::api::{EnterAlbum, Join, Link, Prompt, PromptFacts, Recover};
 use commands::control::Control;
 use commands::{DoorTask, GlobalFlags};
 use node::view::NO_ALBUM;
 
 pub struct OwnAlbum {
-    /// The album's id, or [`NO_ALBUM`]. `None` while the prompt follows the current album: until somebody is logged in, and with an
-    /// older node.
+    /// The album's id, or [`NO_ALBUM`]. `None` while the prompt follows the current album: until somebody is logged in.
     label: Option<String>,
     /// The program's `--album`. It goes first, until another album is entered here.
     flag: Option<String>,
@@ -39,25 +37,12 @@ impl OwnAlbum {
     }
 
     /// Asks the node for the state that the prompt shows, and settles on the album that it names. `None` if it does not answer.
-    pub async fn read_facts(&mut self, control: &Control) -> Option<(PromptFacts, OfflineKey)> {
-        let request = AtPrompt { album: self.label(), request: PromptRequest::Prompt };
-        match control.reading_keys().ask_at_once(request.into()).await {
-            Ok(reply) => {
-                let keys = reply.keys().ok()?;
-                let facts = PromptFacts::try_from(reply).ok()?;
+    pub async fn read_facts(&mut self, control: &Control) -> Option<PromptFacts> {
+        let facts = control.get(Prompt { album: self.label() }).await.ok()?;
 
-                let album = facts.album_id.clone().unwrap_or_else(|| NO_ALBUM.to_owned());
-                self.label = facts.user.is_some().then_some(album);
-                Some((facts, keys))
-            }
-            // An older node does not know the request.
-            Err(failure) if failure.code == Code::Usage => {
-                self.label = None;
-                let facts = control.get(Request::Prompt).await.ok()?;
-                Some((facts, OfflineKey::default()))
-            }
-            Err(_) => None,
-        }
+        let album = facts.album_id.clone().unwrap_or_else(|| NO_ALBUM.to_owned());
+        self.label = facts.user.is_some().then_some(album);
+        Some(facts)
     }
 
     /// Goes to the album with this id, after a command at this prompt has entered it.
@@ -76,17 +61,13 @@ impl OwnAlbum {
         self.enter(NO_ALBUM.to_owned());
     }
 
-    /// Makes a task mean this album also where its request has no field for one.
+    /// Leaves this album out of a link to the gallery, if it is the current one.
     pub async fn apply_to(&self, task: DoorTask, control: &Control) -> DoorTask {
-        let (Some(own_label), Some(label)) = (&self.label, self.label()) else { return task };
+        let Some(own_label) = &self.label else { return task };
         match task {
-            DoorTask::Ask(request) => DoorTask::Ask(AtPrompt::around(request, &label)),
-            DoorTask::Repeat { every, line, request, json } => {
-                DoorTask::Repeat { every, line, request: AtPrompt::around(request, &label), json }
-            }
             // The page opens differently for an album that was named, so ours is named only if it is not the current one.
             DoorTask::Gallery(mut wish) if wish.album.as_ref() == Some(own_label) => {
-                let facts: PromptFacts = control.get(Request::Prompt).await.unwrap_or_default();
+                let facts: PromptFacts = control.get(Prompt::default()).await.unwrap_or_default();
                 if own_label == NO_ALBUM || facts.album_id == wish.album {
                     wish.album = None;
                 }
@@ -99,13 +80,13 @@ impl OwnAlbum {
 
 /// Whether a task that succeeds has made some album the current one, without a reply that the prompt reads.
 pub fn changes_current_album(task: &DoorTask) -> bool {
-    matches!(
-        task,
-        DoorTask::Join(_) | DoorTask::Ask(Request::Join(_) | Request::Link(_) | Request::Recover(_))
-    )
+    matches!(task, DoorTask::Join { .. })
+        || task.asks::<Join>()
+        || task.asks::<Link>()
+        || task.asks::<Recover>()
 }
 
 /// Whether a task may download an album that the prompt then goes to.
 pub fn enters_album(task: &DoorTask) -> bool {
-    changes_current_album(task) || matches!(task, DoorTask::Ask(Request::EnterAlbum(_)))
+    changes_current_album(task) || task.asks::<EnterAlbum>()
 }

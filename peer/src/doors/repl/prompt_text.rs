@@ -7,9 +7,9 @@ use commands::api::PromptFacts;
 use commands::ui::shorten;
 
 /// The prompt for a terminal that is `columns` wide. It is shortened until a third of the columns is left for typing.
-pub fn format_prompt(facts: &PromptFacts, is_offline: bool, columns: usize) -> String {
+pub fn format_prompt(facts: &PromptFacts, columns: usize) -> String {
     let Some(user) = &facts.user else { return "calotype > ".to_owned() };
-    let state = if is_offline { "offline".to_owned() } else { format_state(facts) };
+    let state = if facts.offline { "offline".to_owned() } else { format_state(facts) };
     let with_names_of = |name_columns_max| {
         let user = shorten(user, name_columns_max);
         match &facts.album {
@@ -80,8 +80,9 @@ mod tests {
                 making: (fetching == 9).then_some(40),
                 central: central.into(),
                 central_name: None,
+                offline: false,
             };
-            assert_eq!(format_prompt(&now, false, columns), expect);
+            assert_eq!(format_prompt(&now, columns), expect);
         };
         let check = |user, album, peers, fetching, central, expect| {
             at(80, user, album, peers, fetching, central, expect);

@@ -4,7 +4,7 @@
 //! prompt remembers the commands that its lines have written. It learns their ids by asking the node before and after each change.
 
 use commands::DoorTask;
-use commands::api::{LastChange, Request, Undo, UndoTarget};
+use commands::api::{CreateAlbum, EnterAlbum, Join, LastChange, Logout, Say, Undo, UndoTarget};
 use commands::control::Control;
 
 /// The commands that this prompt has written and not taken back, the newest last.
@@ -23,21 +23,16 @@ impl RecentChanges {
 
     /// Call this before a task runs. If the task may change an album, it returns the last change there, for [`Self::note`].
     pub async fn look_before(&mut self, task: &DoorTask, control: &Control) -> Option<UndoTarget> {
+        // After these, nobody who types `/undo` means an earlier line of this prompt.
+        let changes_place = task.asks::<CreateAlbum>() || task.asks::<Join>() || task.asks::<Logout>();
+        if changes_place || matches!(task, DoorTask::Browse(_) | DoorTask::Join { .. }) {
+            self.0.clear();
+            return None;
+        }
+
         match task {
-            // After these, nobody who types `/undo` means an earlier line of this prompt.
-            DoorTask::Browse(_)
-            | DoorTask::Join(_)
-            | DoorTask::Ask(Request::CreateAlbum(_) | Request::Join(_) | Request::Logout) => {
-                self.0.clear();
-                None
-            }
-            DoorTask::Ask(Request::Say(_) | Request::EnterAlbum(_)) => None,
-            DoorTask::Ask(request)
-            | DoorTask::CutOff { request, .. }
-            | DoorTask::Confirm { request, .. }
-            | DoorTask::AddVault { request, .. }
-                if request.changes() =>
-            {
+            _ if task.asks::<Say>() || task.asks::<EnterAlbum>() => None,
+            DoorTask::Ask(request) | DoorTask::AddVault { request, .. } if request.changes() => {
                 last_change(request.album(), control).await
             }
             _ => None,
@@ -49,7 +44,7 @@ impl RecentChanges {
         let Some(after) = last_change(Some(&before.album_id), control).await else { return };
         let has_changed = after.command != before.command;
 
-        if let DoorTask::Ask(Request::Undo(undo)) = task {
+        if let Some(undo) = task.request::<Undo>() {
             let Some(digits) = undo.command.as_ref().or(before.command.as_ref()) else { return };
             let digits = digits.to_lowercase();
             let is_undone =
@@ -68,7 +63,7 @@ impl RecentChanges {
     }
 }
 
-/// `None` if there is no such album, or if an older node does not know the request.
+/// `None` if there is no such album.
 async fn last_change(album: Option<&str>, control: &Control) -> Option<UndoTarget> {
     control.get(LastChange { album: album.map(str::to_owned) }).await.ok()
 }

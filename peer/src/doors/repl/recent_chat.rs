@@ -4,7 +4,7 @@
 //! out by mistake would lose the rating or the import before it instead.
 
 use commands::DoorTask;
-use commands::api::{OwnLines, RemoveChat, Request, Say};
+use commands::api::{Chat, OwnLines, Say};
 
 /// The chat lines that this prompt has sent since its last other change, the newest last.
 #[derive(Default)]
@@ -20,14 +20,17 @@ impl RecentChat {
             .clone();
 
         let lines = OwnLines::Exactly { text: said.text, at: None };
-        Some(DoorTask::Ask(RemoveChat { album: said.album, lines }.into()))
+        Some(DoorTask::Ask(Chat::removing(said.album, lines).into()))
     }
 
     /// Notes a task that has run, wholly or in part.
     pub fn note(&mut self, task: &DoorTask) {
+        if let Some(say) = task.request::<Say>() {
+            return self.0.push(say.clone());
+        }
+
         match task {
-            DoorTask::Ask(Request::Say(say)) => self.0.push(say.clone()),
-            DoorTask::Ask(Request::RemoveChat(RemoveChat { lines: OwnLines::Exactly { .. }, .. })) => {
+            _ if matches!(task.request(), Some(Chat { remove: Some(OwnLines::Exactly { .. }), .. })) => {
                 self.0.pop();
             }
             DoorTask::Ask(request) if !request.changes() => {}

@@ -20,8 +20,8 @@ pub async fn draw_winner(
     recipe: &str,
     ui: Ui,
 ) -> Result<Option<String>> {
-    let stage_request = Stage { album: album.clone(), act: StageAct::Look };
-    let stage: Box<StageState> = control.get(stage_request).await?;
+    let stage_request = Stage { album: album.clone(), act: StageAct::Look, wording: Default::default() };
+    let stage: StageState = control.get(stage_request).await?;
     let Some(name) = stage.image else { return Ok(None) };
     let shown: ShownImage = control.get(Picture { album, name, ..Picture::default() }).await?;
     let recipe = load_recipe(recipe, &shown.album, &Decoder::own(), |file| control.get(file)).await?;

@@ -9,14 +9,18 @@ use crate::doors::interrupt::Interrupt;
 use crate::doors::line_meaning::{LineMeaning, LineReader, Source, refuse_shared_names};
 use crate::doors::password::{self, NoPassword};
 use crate::doors::perform::{CommandError, ask_with_progress, run_until_interrupt};
+use crate::doors::question::ask_and_confirm;
 use crate::doors::report_failure;
 use crate::doors::second_reading::{Place, next_try};
 use crate::doors::service::offer;
 use commands::DoorTask;
-use commands::api::{Code, Failure, News, Notice, Reply, Request, Say};
+use commands::ParsedLine;
+use commands::api::{
+    Code, CreateAlbum, Duplicates, EnterAlbum, EnteredAlbum, Failure, GetImages, GetMetadata, LeaveAlbum,
+    Log, News, Notice, Online, Request, Say, Search, Similar, Trash, Undo,
+};
 use commands::command_line::{self, TypedLine};
 use commands::control::was_ending;
-use commands::extension::ParsedLine;
 use commands::ui::{Screen, Ui, notice, offers};
 use tokio_util::sync::CancellationToken;
 
@@ -66,27 +70,12 @@ impl Prompt<'_> {
             Ok(Some(remark)) => self.ui.print_remark(remark),
             Err(failure) => return report_and_stop(&ui, &failure),
         }
-        if let Err(failure) = self.host.control.wait_while_suspended(&ui).await {
+        if let Err(failure) = commands::host::wait_while_suspended(&self.host.control, &ui).await {
             return report_and_stop(&ui, &failure);
         }
 
-        // `/watch 2s /status` takes the whole screen, and some commands ask a question, so news has to wait.
-        let asks = matches!(
-            &task,
-            DoorTask::Ask(
-                Request::Purge(_) | Request::Index(_) | Request::IndexFaces(_) | Request::Recover(_)
-            ) | DoorTask::CutOff { .. }
-                | DoorTask::Confirm { .. }
-                | DoorTask::AddVault { .. }
-                | DoorTask::Browse(_)
-        );
-        let may_name_feeders =
-            matches!(&task, DoorTask::Ask(request) if commands::api::Feeders::before(request).is_some());
-        let may_uncover =
-            matches!(&task, DoorTask::Ask(request) if commands::api::Uncovers::before(request).is_some());
-        if asks
-            || may_name_feeders
-            || may_uncover
+        // These take the whole screen, so news has to wait.
+        if matches!(&task, DoorTask::Browse(_))
             || (matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui))
         {
             self.news.use_terminal(TerminalUse::Exclusive);
@@ -137,7 +126,7 @@ impl Prompt<'_> {
         let own_task = self.album.apply_to(task.clone(), &self.host.control).await;
 
         // `show_missed_changes` lets the news go on.
-        let goes_online = matches!(task, DoorTask::Ask(Request::Online(_)));
+        let goes_online = task.asks::<Online>();
         if goes_online || own_album::enters_album(&task) {
             self.news.feed.hold_back();
         }
@@ -175,7 +164,7 @@ impl Prompt<'_> {
         if matches!(result, Some(Ok(()))) {
             if own_album::changes_current_album(&task) {
                 self.album.take_over_current(&self.host.control).await;
-            } else if matches!(task, DoorTask::Ask(Request::LeaveAlbum)) {
+            } else if task.asks::<LeaveAlbum>() {
                 self.album.leave();
             }
         }
@@ -184,7 +173,7 @@ impl Prompt<'_> {
 
     /// What an `/undo` without digits means, if the last thing done at this prompt was a chat line, or a change in another album.
     fn own_undo(&mut self, task: &DoorTask) -> Option<DoorTask> {
-        if !matches!(task, DoorTask::Ask(Request::Undo(undo)) if undo.command.is_none()) {
+        if task.request::<Undo>()?.command.is_some() {
             return None;
         }
 
@@ -202,7 +191,7 @@ impl Prompt<'_> {
     /// After the invitation that `line` has made. While the question stands, no news appears.
     async fn offer_service(&self, line: &str, ui: &Ui) {
         let Ok(TypedLine::Command(words)) = command_line::read(line) else { return };
-        let Ok(parsed) = commands::parse_line(&words) else { return };
+        let Ok((parsed, _)) = commands::parse_line(&words) else { return };
         let settings = &self.invocation.settings;
         if offer::is_due(settings, &self.invocation.line_flags(parsed.flags), &self.host, ui) {
             self.news.use_terminal(TerminalUse::Exclusive);
@@ -220,7 +209,9 @@ impl Prompt<'_> {
 
         let home = self.invocation.settings.home.value.clone();
         let name_check = match password::new_name_of(&task, &home) {
-            Some(user) => self.host.control.check_new_name(&user).await,
+            Some(user) => {
+                self.host.control.get(commands::api::CheckNewName { user: user.clone() }).await.map(drop)
+            }
             None => Ok(()),
         };
         // A node that has just ended is replaced before the command runs.
@@ -246,9 +237,9 @@ impl Prompt<'_> {
         interrupt: &mut Interrupt,
     ) -> Option<Result<(), CommandError>> {
         // `control` is the connection to the node. `ask_at_once` asks it without showing progress.
-        let control = &self.host.control.with_flags(&self.parsed_line);
+        let control = &self.host.control;
         tokio::select! {
-            result = refuse_shared_names(&mut task, control) => if let Err(failure) = result {
+            result = refuse_shared_names(&mut task, &self.parsed_line, control) => if let Err(failure) = result {
                 return Some(Err(failure.into()));
             },
             () = interrupt.pressed() => return None,
@@ -259,50 +250,41 @@ impl Prompt<'_> {
                 reply = control.ask_at_once(say) => Some(reply.map(drop).map_err(CommandError::from)),
                 () = interrupt.pressed() => None,
             },
-            DoorTask::Ask(
-                list @ (Request::GetImages(_)
-                | Request::GetMetadata(_)
-                | Request::Search(_)
-                | Request::Similar(_)
-                | Request::Duplicates(_)
-                | Request::Log { .. }
-                | Request::Trash { .. }),
-            ) if !ui.json => {
+            DoorTask::Ask(list) if has_pages(&list) && !ui.json => {
                 tokio::select! {
                     result = self.show_page(list, ui) => Some(result),
                     () = interrupt.pressed() => None,
                 }
             }
-            DoorTask::Ask(request @ (Request::EnterAlbum(_) | Request::CreateAlbum(_))) => tokio::select! {
-                result = self.enter_album(request, ui) => Some(result),
-                () = interrupt.pressed() => None,
-            },
+            DoorTask::Ask(request) if request.is::<EnterAlbum>() || request.is::<CreateAlbum>() => {
+                tokio::select! {
+                    result = self.enter_album(request, ui) => Some(result),
+                    () = interrupt.pressed() => None,
+                }
+            }
             task => run_until_interrupt(task, control, ui, interrupt).await,
         }
     }
 
     /// The album is taken from the reply, since another window may have changed the current one again.
-    async fn enter_album(&mut self, request: Request, ui: &Ui) -> Result<(), CommandError> {
-        let control = self.host.control.with_flags(&self.parsed_line);
-        let reply =
-            crate::doors::perform::confirm_and_enter(request, &control, ui, &CancellationToken::new())
-                .await?;
+    async fn enter_album(&mut self, mut request: Request, ui: &Ui) -> Result<(), CommandError> {
+        let control = &self.host.control;
+        let reply = ask_and_confirm(&mut request, control, ui, &CancellationToken::new()).await?;
         let Some(reply) = reply else { return Ok(()) };
 
-        match reply.clone().without_keys() {
-            Reply::Entered(entered) => self.album.enter(entered.album_id),
-            _ => self.album.take_over_current(&control).await,
+        match reply.get::<EnteredAlbum>() {
+            Some(entered) => self.album.enter(entered.album_id.clone()),
+            None => self.album.take_over_current(control).await,
         }
         Ok(ui.print_reply(&reply)?)
     }
 
     /// Shows a page of a list, and remembers the request for the next one.
     async fn show_page(&mut self, list: Request, ui: &Ui) -> Result<(), CommandError> {
-        let control = self.host.control.with_flags(&self.parsed_line).reading_keys();
-        let page = ask_with_progress(list.clone(), &control, ui, &CancellationToken::new()).await?;
+        let page = ask_with_progress(list.clone(), &self.host.control, ui, &CancellationToken::new()).await?;
         ui.print_reply(&page)?;
 
-        let next_request = list.next_page(&page.without_keys());
+        let next_request = list.next_page(&page);
         self.next_page =
             next_request.map(|request| (request, offers::Scope::of_line().album, self.parsed_line.clone()));
         if self.next_page.is_some() {
@@ -310,6 +292,13 @@ impl Prompt<'_> {
         }
         Ok(())
     }
+}
+
+fn has_pages(list: &Request) -> bool {
+    let of_images = list.is::<GetImages>() || list.is::<GetMetadata>() || list.is::<Trash>();
+    let of_hits = list.is::<Search>() || list.is::<Similar>() || list.is::<Duplicates>();
+
+    of_images || of_hits || list.is::<Log>()
 }
 
 fn report_and_stop(ui: &Ui, failure: &Failure) -> AfterLine {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use crate::doors::oneshot::SYNC_MS;
 use crate::doors::perform::CommandError;
 use commands::DoorTask;
-use commands::api::{Cause, Code, MemberList, Members, Request, Result, Sync, SyncReport};
+use commands::api::{AddUser, Cause, Code, EnterAlbum, Members, Result, Sync, SyncReport};
 use commands::control::Control;
 use commands::ui::{Ui, clean};
 
@@ -27,15 +27,13 @@ pub fn awaited_step(task: &DoorTask, error: &CommandError) -> Option<String> {
 
     let lacks_account = matches!(failure.cause(), Some(Cause::NoAccount { .. }));
 
-    match (task, failure.code) {
-        (DoorTask::Ask(Request::AddUser(add)), _) if lacks_account => {
-            Some(format!("{} to register", clean(&add.user)))
-        }
-        (DoorTask::Ask(Request::EnterAlbum(enter)), Code::NotFound | Code::Unreachable) => {
-            Some(format!("a member of {} to let you in", clean(&enter.album)))
-        }
-        _ => None,
+    if let Some(add) = task.request::<AddUser>().filter(|_| lacks_account) {
+        return Some(format!("{} to register", clean(&add.user)));
     }
+
+    let enter = task.request::<EnterAlbum>()?;
+    let may_come = matches!(failure.code, Code::NotFound | Code::Unreachable);
+    may_come.then(|| format!("a member of {} to let you in", clean(&enter.album)))
 }
 
 pub fn tell_of_wait(awaited: &str, ui: &Ui) {
@@ -44,7 +42,7 @@ pub fn tell_of_wait(awaited: &str, ui: &Ui) {
 
 /// Waits until each member of the current album has been online, and the album has come to rest.
 pub async fn wait_for_members(control: &Control, ui: &Ui) -> Result<()> {
-    let read_members = || control.get::<MemberList>(Members { album: None });
+    let read_members = || control.get(Members { album: None });
     if read_members().await?.members.len() < 2 {
         return Ok(());
     }
@@ -62,7 +60,7 @@ pub async fn wait_for_members(control: &Control, ui: &Ui) -> Result<()> {
         let has_met_all = members.iter().all(|member| met.contains(&member.user_id));
 
         let sync = Sync { album: None, timeout_ms: SYNC_MS, quiet: true, one_copy: false };
-        let report: SyncReport = control.get(sync).await?;
+        let report: SyncReport = control.ask_at_once(sync.into()).await?.take()?;
         if !has_met_all || !report.synced || report.digest != digest {
             quiet_since = Instant::now();
         }

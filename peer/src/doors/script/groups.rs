@@ -10,9 +10,9 @@ use super::Script;
 use crate::doors::line_meaning::{LineMeaning, LineReader, Source};
 use crate::doors::oneshot::exit_code_without_answer;
 use crate::doors::{CANCELLED, Invocation, report_failure};
-use commands::api::{AddClassic, AddClassics, AddedImages, Failure, Reply, Request};
+use commands::ParsedLine;
+use commands::api::{AddClassic, AddClassics, AddedImages, Failure, PartlyDone as _};
 use commands::control;
-use commands::extension::ParsedLine;
 use commands::ui::{Ui, offers};
 use commands::{DoorTask, command_line};
 
@@ -47,9 +47,8 @@ impl Script<'_> {
         while !group.is_empty() {
             let (control, request) =
                 (host.control.clone(), AddClassics { album: album.clone(), entries: group.clone() });
-            let reply = AbortOnDropHandle::new(platform::tasks::spawn(async move {
-                control.get::<AddedImages>(request).await
-            }));
+            let reply =
+                AbortOnDropHandle::new(platform::tasks::spawn(async move { control.get(request).await }));
             print(answers, ui);
             let next_group: Vec<_> = std::iter::from_fn(&mut next_entry).take(GROUP_MAX).collect();
             let reply = tokio::select! {
@@ -60,14 +59,14 @@ impl Script<'_> {
             };
             let (added_images, failure) = match reply {
                 Ok(added_images) => (added_images, None),
-                // The node belongs to another process, and has done nothing: it is just ending, or too old to know the request.
-                Err(failure) if control::was_ending(&failure) || control::was_not_understood(&failure) => {
+                // The node belongs to another process, and has done nothing: it is just ending.
+                Err(failure) if control::was_ending(&failure) => {
                     group.extend(next_group);
                     return self.run_one_by_one(group, ui).await;
                 }
                 // One entry failed. The failure has the reply for those before it.
                 Err(failure) => {
-                    let reply = Reply::from_failure(&failure).and_then(|reply| reply.try_into().ok());
+                    let reply = failure.reply::<AddedImages>();
                     (reply.unwrap_or_default(), Some(Failure { reply: None, ..failure }))
                 }
             };
@@ -116,15 +115,14 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
     let meaning = LineReader { invocation, ui: *ui, source: Source::Script }.read_as_typed(line);
     offers::set_album(scope.album);
 
-    let LineMeaning::Task(DoorTask::Ask(Request::AddClassic(entry)), line_ui, _) = meaning.ok()? else {
-        return None;
-    };
+    let LineMeaning::Task(task, line_ui, _) = meaning.ok()? else { return None };
+    let entry = task.request::<AddClassic>()?.clone();
     (line_ui.json == ui.json && entry.album.as_deref() == album).then_some(entry)
 }
 
 fn print(answers: Vec<AddedImages>, ui: &Ui) {
     for answer in answers {
         // An error means that nobody reads the output, which is no failure.
-        drop(ui.print_reply(&answer.into_reply_for_entry()));
+        drop(ui.print_reply(&commands::api::Reply::new(answer.into_reply_for_entry())));
     }
 }

@@ -27,9 +27,9 @@ use super::oneshot::{exit_code_of_ended_task, exit_code_with_note, sync_request}
 use super::repl::slips;
 use super::second_reading::{Place, run_typed_task};
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
-use commands::api::{Request, Result, Say};
+use commands::ParsedLine;
+use commands::api::{AddClassic, Doctor, ExportTree, Reply, Request, Result, Say, Status};
 use commands::control::Control;
-use commands::extension::ParsedLine;
 use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
 use commands::ui::{Ui, offers};
@@ -199,20 +199,20 @@ impl<'a> Script<'a> {
             self.sync = Some(sync);
         }
         match task {
-            DoorTask::Local(answer) => exit_code_of_output(ui.print_local_answer(&answer)),
+            DoorTask::Local(answer) => exit_code_of_output(ui.print_reply(&answer)),
             // Only a node can check a named album, so such a change goes the usual way.
             DoorTask::ChangeSetting(change) if change.typed_album().is_none() => {
                 // The rest of the script keeps the settings with which it began.
                 let is_calotype_running = true;
-                match change.write(is_calotype_running).map(commands::LocalAnswer::ChangedSetting) {
-                    Ok(answer) => exit_code_of_output(ui.print_local_answer(&answer)),
+                match change.write(is_calotype_running).map(Reply::new) {
+                    Ok(answer) => exit_code_of_output(ui.print_reply(&answer)),
                     Err(failure) => report_failure(ui, &failure),
                 }
             }
-            DoorTask::Ask(Request::AddClassic(entry)) if self.may_group_entries() => {
-                self.run_groups(entry, ui).await
-            }
-            task => self.run_with_node(task, parsed_line, ui).await,
+            task => match task.request::<AddClassic>() {
+                Some(entry) if self.may_group_entries() => self.run_groups(entry.clone(), ui).await,
+                _ => self.run_with_node(task, parsed_line, ui).await,
+            },
         }
     }
 
@@ -259,18 +259,17 @@ impl<'a> Script<'a> {
 
             // The homes end with this line, which is too early for a command that gives them something to send.
             let mut people = household::Gathering::default();
-            if matches!(task, DoorTask::Ask(Request::Status | Request::Doctor | Request::Export(_))) {
+            if task.asks::<Status>() || task.asks::<Doctor>() || task.asks::<ExportTree>() {
                 people = tokio::select! {
-                    people = Box::pin(household::Gathering::for_line(&task, parsed_line, settings)) => people,
+                    people = Box::pin(household::Gathering::for_task(&task, settings)) => people,
                     () = self.interrupt.pressed() => return CANCELLED,
                 };
             }
 
-            let control = host.control.with_flags(parsed_line);
             let result = tokio::select! {
                 // An answer that has arrived counts, even if the node has ended.
                 biased;
-                result = run_typed_task(self.invocation, task.clone(), &control, ui, &mut self.interrupt) => result,
+                result = run_typed_task(self.invocation, task.clone(), parsed_line, &host.control, ui, &mut self.interrupt) => result,
                 ended = host.ended() => return exit_code_of_ended_task(&task, ended, ui),
             };
             Box::pin(people.leave()).await;

@@ -15,9 +15,9 @@ use household::FirstPassword;
 use super::Script;
 use crate::doors::password::{self, NoPassword};
 use crate::doors::{CANCELLED, Invocation, report_failure};
-use commands::api::{Cause, Code, Failure, PromptFacts, Register, Request, Result, Secret};
+use commands::ParsedLine;
+use commands::api::{Cause, Code, Failure, PromptFacts, Register, Result, Secret};
 use commands::command_line::TypedLine;
-use commands::extension::ParsedLine;
 use commands::ui::{Ui, clean};
 use commands::{
     DoorTask, GlobalFlags, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource,
@@ -58,7 +58,9 @@ impl Question {
             return None;
         }
 
-        let PromptCommand::Common(command) = commands::parse_line(words).ok()?.command else { return None };
+        let PromptCommand::Common(command) = commands::parse_line(words).ok()?.0.command else {
+            return None;
+        };
         let flags_with_input =
             GlobalFlags { password_stdin: true, password_is_inherited: false, ..flags.clone() };
         let mut if_answered = command.into_task(&invocation.context(&flags_with_input));
@@ -276,7 +278,7 @@ impl Script<'_> {
         let register = Register { user: user.to_owned(), password: Secret::default() };
         let control = self.connect_for(&DoorTask::Ask(register.into())).await?;
 
-        let facts: PromptFacts = control.get(Request::Prompt).await?;
+        let facts: PromptFacts = control.get(commands::api::Prompt::default()).await?;
         Ok(facts.central_name.as_deref() == Some(node::account::EMBEDDED))
     }
 
@@ -293,14 +295,14 @@ impl Script<'_> {
 
         // The line above has opened the home.
         let Some(host) = &self.host else { return Ok(None) };
-        match host.control.check_new_name(&user).await {
+        match host.control.get(commands::api::CheckNewName { user: user.clone() }).await.map(drop) {
             Ok(()) => return Ok(Some(user)),
             Err(failure) if failure.code == Code::Exists => {
                 let message = format!("{}, but not in this home", failure.message);
                 question.otherwise = Err(Failure::new(Code::Auth, message, failure.hint));
             }
             Err(failure) if failure.code == Code::Unreachable => return Err(failure),
-            // An older node cannot check names.
+            // The command itself reports it.
             Err(_) => {}
         }
         Ok(None)

@@ -11,7 +11,7 @@ use crate::doors::lasting_news::LastingNews;
 use crate::doors::recipe_names::with_image_names;
 use crate::doors::repl::news_feed::{collect_notices, is_own_action};
 use crate::doors::{CANCELLED, report_failure};
-use commands::api::{PromptFacts, Request, Result};
+use commands::api::{PromptFacts, Result};
 use commands::control::Control;
 use commands::host::Host;
 use commands::ui::{Ui, notice};
@@ -94,7 +94,7 @@ async fn print_news(control: Control, ui: Ui) {
     let mut news = LastingNews::new(stream);
 
     while let Some(mut notices) = collect_notices(&mut news).await {
-        let facts: PromptFacts = control.get(Request::Prompt).await.unwrap_or_default();
+        let facts: PromptFacts = control.get(commands::api::Prompt::default()).await.unwrap_or_default();
         notices.retain(|notice| !is_own_action(notice, facts.user.as_deref()));
 
         let notices = with_image_names(notices, &control).await;

@@ -8,12 +8,10 @@ mod keeper;
 pub mod offer;
 mod open;
 
-use commands::OtherVersion;
-use commands::api::Result;
+use commands::api::{Reply, Result};
 use commands::control::Control;
-use commands::service::{
-    AddedAction, HomeService, Service as Arguments, ServiceAction, install_and_name_flags,
-};
+use commands::host::refuse_other_version;
+use commands::service::{HomeService, Service as Arguments, ServiceAction, install};
 
 use super::{Invocation, block_on, exit_code_of_output};
 
@@ -22,22 +20,22 @@ pub fn run(invocation: &Invocation, arguments: Arguments) -> Result<u8> {
     let service = || HomeService::of(settings);
 
     block_on(async {
-        let answer = match (arguments.action, AddedAction::of(&invocation.parsed_line)) {
-            (_, Some(AddedAction::Restart)) => service().restart(settings).await?,
-            (_, Some(AddedAction::Stop)) => service().stop().await?,
-            (Some(ServiceAction::Install(_)), _) => {
-                install_and_name_flags(settings, invocation.flags.album.as_deref()).await?
-            }
-            (Some(ServiceAction::Status) | None, _) => {
-                if let Some(other) = OtherVersion::of(&Control::for_home(&settings.home.value)).await {
-                    ui.print_message(&ui.spell_offers(&other.warning()));
+        let report = match arguments.action.unwrap_or(ServiceAction::Status) {
+            ServiceAction::Install(_) => install(settings, invocation.flags.album.as_deref()).await?,
+            ServiceAction::Restart => service().restart(settings).await?,
+            ServiceAction::Stop => service().stop().await?,
+            ServiceAction::Status => {
+                // No action of `service` needs a request, so they all work with a node of any version.
+                if let Err(failure) = refuse_other_version(&Control::for_home(&settings.home.value)).await {
+                    let warning = "warning: the calotype that runs here is another version than this one";
+                    ui.print_message(&ui.spell_offers(&format!("{warning}; {}\n", failure.hint)));
                 }
                 service().status().await?
             }
-            (Some(ServiceAction::Remove), _) => service().remove_and_name_flags().await?,
-            (Some(ServiceAction::Open), _) => return open::run(invocation).await.map(|()| 0),
-            (Some(ServiceAction::Run), _) => return keeper::run(&settings.home.value).await.map(|()| 0),
+            ServiceAction::Remove => service().remove().await?,
+            ServiceAction::Open => return open::run(invocation).await.map(|()| 0),
+            ServiceAction::Run => return keeper::run(&settings.home.value).await.map(|()| 0),
         };
-        Ok(exit_code_of_output(ui.print_service_answer(&answer)))
+        Ok(exit_code_of_output(ui.print_reply(&Reply::new(report))))
     })
 }

@@ -3,7 +3,7 @@
 
 use std::io::IsTerminal as _;
 
-use commands::api::{Request, Result};
+use commands::api::Result;
 use commands::host::{Host, run_blocking};
 use commands::settings::Settings;
 use commands::ui::Ui;
@@ -13,7 +13,7 @@ use super::HomeService;
 use crate::doors::password;
 
 pub fn is_invitation(task: &DoorTask) -> bool {
-    matches!(task, DoorTask::Ask(Request::Invite(_)))
+    task.asks::<commands::api::Invite>()
 }
 
 /// Whether to [`ask`] now, after an invitation with these flags. If so, it counts as asked.
@@ -44,9 +44,9 @@ pub async fn ask(settings: &Settings, ui: &Ui) -> Result<()> {
     let text = "Others can join and get your pictures only while calotype runs here.";
     let question = "Keep it running in the background, also after a restart? [y/N] ";
     if run_blocking(|| password::is_confirmed(text, question)).await? {
-        let answer = super::install_and_name_flags(settings, None).await?;
+        let answer = super::install(settings, None).await?;
         // This fails only if the terminal is gone.
-        let _ = ui.print_service_answer(&answer);
+        let _ = ui.print_reply(&commands::api::Reply::new(answer));
         ui.print_remark("To undo that, in the shell: calotype service remove");
     } else {
         ui.print_remark("To do it later, in the shell: calotype service install");

@@ -5,7 +5,7 @@
 use std::io::IsTerminal as _;
 
 use crate::doors::{Invocation, password};
-use commands::api::{Code, Failure, NewAccount, PromptFacts, Reply, Request, Result};
+use commands::api::{Code, Failure, NewAccount, PartlyDone as _, Reply, Request, Result};
 use commands::control::Control;
 use commands::ui::{Ui, clean};
 use commands::up::Up;
@@ -14,7 +14,7 @@ use commands::{DoorTask, PasswordCommand, PasswordSource};
 /// Logs in or registers the named user. If the running peer has that user already, it needs neither password nor server.
 pub async fn log_in(invocation: &Invocation, flags: &Up, control: &Control, ui: &Ui) -> Result<()> {
     let Some(user) = flags.user.clone() else { return Ok(()) };
-    if control.get::<PromptFacts>(Request::Prompt).await?.user.as_ref() == Some(&user) {
+    if control.get(commands::api::Prompt::default()).await?.user.as_ref() == Some(&user) {
         return Ok(());
     }
     let source = invocation.context(&invocation.flags).password_source("calotype up --user", &user)?;
@@ -50,14 +50,14 @@ fn show_recovery_words(answer: Result<Reply>, ui: &Ui) -> Result<()> {
     let (reply, failure) = match answer {
         Ok(reply) => (Some(reply), None),
         // The account may have been made although something after that has failed.
-        Err(failure) => (Reply::from_failure(&failure), Some(failure)),
+        Err(failure) => (failure.any_reply().cloned(), Some(failure)),
     };
-    if let Some(Reply::Session(session)) = reply
+    if let Some(Ok(session)) = reply.map(Reply::take::<commands::api::Session>)
         && session.recovery_words.is_some()
     {
         if std::io::stdout().is_terminal() {
             // This fails only if the terminal is gone.
-            let _ = ui.print_reply(&Reply::Begun(NewAccount { session }));
+            let _ = ui.print_reply(&Reply::new(NewAccount { session }));
         } else {
             ui.print_message(&format!(
                 "registered {}; `calotype recovery-words` shows the 24 words that bring the account back\n",

@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use super::interrupt::stop_signal;
 use super::{Invocation, block_on};
-use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result, Unsent};
+use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Result, Unsent};
 use commands::control::Control;
 use commands::host::warn_other_central;
 use commands::ui::Ui;
@@ -99,7 +99,7 @@ async fn run_node(
     platform::tasks::spawn(server.run());
     commands::keep_export_folder(running.handle(), &invocation.settings);
     // What the prompt would show has the names of the user and the album.
-    let facts: PromptFacts = control.get(Request::Prompt).await?;
+    let facts: PromptFacts = control.get(commands::api::Prompt::default()).await?;
     let ready = Ready {
         control: running.control_socket(),
         peer_address: running.peer_address().await.map(|address| address.to_string()).unwrap_or_default(),

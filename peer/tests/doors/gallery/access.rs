@@ -55,7 +55,6 @@ away    api/download {"images":[]}
 away    download/{number}
 visitor filtered/{hash}?recipe=invert
 visitor made/{hash}/{first}
-visitor api/act {"do":"stage","act":"look"}
 away    api/command {"command":"add","uploads":[7]}
 phone   api/browsers/pair {}
 phone   api/browsers/away {}
@@ -219,7 +218,7 @@ fn has_row(name: &str) -> bool {
 }
 
 /// A browser of this kind, and the address of its page.
-fn browser(world: &World, home: &Home<'_>, kind: &'static str) -> (Curl, String) {
+pub(super) fn browser(world: &World, home: &Home<'_>, kind: &'static str) -> (Curl, String) {
     let curl = Curl::new(world, kind, kind);
     let pair = |flags| curl.pair(text(&link_of(home, flags), "url"));
     let page = match kind {
@@ -261,7 +260,7 @@ fn faults_of_tv(tv: &Tv, hash: &str) -> Vec<String> {
 
 #[test]
 fn the_table_has_every_command_and_route() {
-    let list = include_str!("../../../../crates/commands/src/page_command/mod.rs");
+    let list = include_str!("../../../../crates/commands/src/page_command/list.rs");
     let commands =
         list.lines().filter_map(|line| Some(line.trim().strip_prefix('"')?.split_once("\" =>")?.0));
     let routers = [
@@ -292,9 +291,8 @@ fn each_kind_of_browser_may_do_what_the_table_says_and_no_more() {
     alice.ok(&["add-image", "a.bmp"]);
     let images = these(&alice, &["a.bmp"]);
 
-    // serde's complaint lists all requests. Those without a row are for nobody.
-    let complaint = serde_json::from_str::<commands::api::Request>("\"?\"").unwrap_err().to_string();
-    let others = complaint.split('`').skip(3).step_by(2).filter(|name| !has_row(name));
+    // The requests without a row are for nobody.
+    let others = commands::requests().map(|entry| entry.name).filter(|name| !has_row(name));
     let mut rows: Vec<(&str, &str, Option<&str>)> = rows().collect();
     rows.extend(others.map(|name| ("nobody", name, None)));
     assert!(rows.contains(&("nobody", "shutdown", None)));
@@ -356,10 +354,9 @@ fn a_visitor_undoes_only_what_it_could_do() {
     assert_eq!(alice.names(), ["a.bmp"]);
 
     let assert_refused = |ids: &Value| {
-        let (digest, act) = (alice.digest(), json!({"do": "undo", "commands": ids}).to_string());
-        for answer in [post(&visitor, "api/command", &undo(ids)), post(&visitor, "api/act", &act)] {
-            assert!(answer.to_string().contains("limited time"), "{answer}");
-        }
+        let digest = alice.digest();
+        let answer = post(&visitor, "api/command", &undo(ids));
+        assert!(answer.to_string().contains("limited time"), "{answer}");
         assert_eq!(alice.digest(), digest);
     };
     let last_command = || json!([alice.json(&["log", "--limit", "1"])["entries"][0]["id"]]);

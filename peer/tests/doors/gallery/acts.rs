@@ -40,7 +40,7 @@ impl Browser<'_> {
 
     /// The last line of what the page is answered.
     pub(super) fn act(&self, wish: &Value) -> Value {
-        let answer = self.post("api/act", JSON, wish.to_string().as_bytes());
+        let answer = self.post("api/command", JSON, wish.to_string().as_bytes());
         serde_json::from_str(answer.text().lines().last().unwrap()).unwrap()
     }
 
@@ -51,7 +51,7 @@ impl Browser<'_> {
             assert_eq!(answer.status, 200, "{}", answer.text());
             answer.json()["upload"].clone()
         });
-        self.act(&json!({"do": "add", "uploads": sent.collect::<Vec<_>>()}))
+        self.act(&json!({"command": "add", "uploads": sent.collect::<Vec<_>>()}))
     }
 }
 
@@ -87,8 +87,9 @@ fn only_the_page_itself_changes_anything() {
         format!("Calotype-Word: {}", browser.me()["word"].as_str().unwrap()),
         format!("Origin: http://{}", gallery.host),
     );
-    let wish = json!({"do": "rate", "images": these(&alice, &["a.bmp"]), "stars": 5}).to_string();
-    let sent = |heads: &[&str]| browser.send("api/act", heads, wish.as_bytes()).status;
+    let wish =
+        json!({"command": "rate", "images": these(&alice, &["a.bmp"]), "fields": {"stars": 5}}).to_string();
+    let sent = |heads: &[&str]| browser.send("api/command", heads, wish.as_bytes()).status;
     let mine = || alice.json(&["get-images"])["images"][0]["rating"]["mine"].clone();
     let cookie = &*browser.cookie;
 
@@ -126,7 +127,7 @@ fn only_the_page_itself_changes_anything() {
     let request = format!("GET {}api/me", browser.place);
     assert_eq!(gallery.ask(&request, &[]).status, 403);
     assert_eq!(gallery.ask(&request, &[cookie, "Origin: http://evil.example"]).status, 403);
-    assert_eq!(browser.get("api/act").status, 405);
+    assert_eq!(browser.get("api/command").status, 405);
 }
 
 /// The page may ask for what it has buttons for, in its own words; for no file of this machine and no other command.
@@ -140,26 +141,26 @@ fn what_the_page_may_ask_for_is_a_closed_list() {
     let browser = gallery.enter();
     let path = world.path("a.bmp");
     for wish in [
-        json!({"do": "shutdown"}),
+        json!({"command": "shutdown"}),
         json!("shutdown"),
         json!({"shutdown": null}),
-        json!({"do": "add", "paths": [path]}),
-        json!({"do": "add", "uploads": [], "paths": [path]}),
-        json!({"do": "export", "dir": "/tmp"}),
-        json!({"do": "say", "text": "hello"}),
-        json!({"do": "set-role", "user": "bob", "role": "owner"}),
-        json!({"do": "remove", "images": these(&alice, &["a.bmp"]), "album": "other"}),
-        json!({"do": "remove", "images": ["a.bmp"]}),
-        json!({"do": "rate", "images": these(&alice, &["a.bmp"]), "stars": -1}),
-        json!({"do": "rate", "images": these(&alice, &["a.bmp"]), "stars": 6}),
-        json!({"do": "filter", "images": these(&alice, &["a.bmp"]), "recipe": "no-such"}),
+        json!({"command": "add", "fields": {"paths": [path]}}),
+        json!({"command": "add", "uploads": [], "fields": {"paths": [path]}}),
+        json!({"command": "export", "fields": {"dir": "/tmp"}}),
+        json!({"command": "add", "uploads": [], "paths": [path]}),
+        json!({"command": "add-image", "fields": {"paths": [path]}}),
+        json!({"command": "remove", "images": these(&alice, &["a.bmp"]), "fields": {"album": "other"}}),
+        json!({"command": "remove", "images": ["a.bmp"]}),
+        json!({"command": "rate", "images": these(&alice, &["a.bmp"]), "fields": {"stars": -1}}),
+        json!({"command": "rate", "images": these(&alice, &["a.bmp"]), "fields": {"stars": 6}}),
+        json!({"command": "filter", "images": these(&alice, &["a.bmp"]), "fields": {"recipe": "no-such"}}),
         json!({}),
     ] {
-        let answer = browser.post("api/act", JSON, wish.to_string().as_bytes());
+        let answer = browser.post("api/command", JSON, wish.to_string().as_bytes());
         assert_eq!((answer.status, &answer.json()["error"]["code"]), (400, &"usage".into()), "{wish}");
     }
     // An upload that is none, and a name that leads elsewhere.
-    let none = browser.act(&json!({"do": "add", "uploads": [7]}));
+    let none = browser.act(&json!({"command": "add", "uploads": [7]}));
     assert_eq!(none["error"]["code"], "not_found");
     for name in ["..", "%2Fetc%2Fpasswd", "a%2Fb.bmp", ""] {
         let answer = browser.post(&format!("api/upload?name={name}"), BYTES, &world::bmp(2));
@@ -187,42 +188,46 @@ fn what_the_page_does_is_what_the_commands_do() {
     assert_eq!((&twice["already"], &twice["commands"]), (&json!(["1.bmp"]), &json!([])), "{twice}");
 
     let both = these(&alice, &["1.bmp", "<b> 写.bmp"]);
-    let rated = browser.act(&json!({"do": "rate", "images": both, "stars": 4}));
+    let rated = browser.act(&json!({"command": "rate", "images": both, "fields": {"stars": 4}}));
     assert_eq!((&rated["done"], rated["commands"].as_array().unwrap().len()), (&2.into(), 1), "{rated}");
     // A rating that nobody gave is taken back without a word in the album, so there is nothing to undo.
-    let made = browser.act(&json!({"do": "filter", "images": both, "recipe": "sepia"}));
+    let made = browser.act(&json!({"command": "filter", "images": both, "fields": {"recipe": "sepia"}}));
     assert_eq!((&made["done"], &made["failed"]), (&2.into(), &json!([])), "{made}");
-    let again = browser.act(&json!({"do": "filter", "images": both, "recipe": "sepia"}));
+    let again = browser.act(&json!({"command": "filter", "images": both, "fields": {"recipe": "sepia"}}));
     assert_eq!((&again["done"], again["already"].as_array().unwrap().len()), (&0.into(), 2), "{again}");
     let version = alice.names().into_iter().find(|name| name.contains("sepia")).unwrap();
-    let unrated = browser.act(&json!({"do": "rate", "images": these(&alice, &[&version]), "stars": null}));
+    let unrated = browser
+        .act(&json!({"command": "rate", "images": these(&alice, &[&version]), "fields": {"stars": null}}));
     assert_eq!(unrated["commands"], json!([]), "{unrated}");
 
     // The removal is taken back by its id, though the last command is another.
-    let removed = browser.act(&json!({"do": "remove", "images": both}));
+    let removed = browser.act(&json!({"command": "remove", "images": both}));
     assert_eq!(removed["done"], 2, "{removed}");
     assert_eq!(browser.get("api/trash").json()["total"], 2);
     let hash = both[0]["hash"].as_str().unwrap();
     assert_eq!(browser.get(&format!("small/{hash}")).status, 200, "the trash shows pictures");
     alice.ok(&["rate-image", &version, "1"]);
-    let undone = browser.act(&json!({"do": "undo", "commands": removed["commands"]}));
+    let undone = browser.act(&json!({"command": "undo", "fields": {"commands": removed["commands"]}}));
     assert_eq!((&undone["done"], browser.get("api/trash").json()["total"].as_u64()), (&2.into(), Some(0)));
     let listed = alice.json(&["get-images", "--name", "1.bmp"]);
     assert_eq!(listed["images"][0]["rating"]["mine"], 4, "{listed}");
     // And the undo by its own.
-    browser.act(&json!({"do": "undo", "commands": undone["commands"]}));
-    let gone = browser.act(&json!({"do": "remove", "images": both}));
+    browser.act(&json!({"command": "undo", "fields": {"commands": undone["commands"]}}));
+    let gone = browser.act(&json!({"command": "remove", "images": both}));
     assert_eq!(gone["error"]["code"], "not_found", "{gone}");
-    let restored = browser.act(&json!({"do": "restore", "images": [both[1]]}));
+    let restored = browser.act(&json!({"command": "restore", "images": [both[1]]}));
     assert_eq!(restored["done"], 1, "{restored}");
 
     // One that is gone does not keep the others from being done.
-    let some = browser.act(&json!({"do": "rate", "images": both, "stars": 2}));
+    let some = browser.act(&json!({"command": "rate", "images": both, "fields": {"stars": 2}}));
     assert_eq!((&some["done"], &some["failed"][0]["name"]), (&1.into(), &"1.bmp".into()), "{some}");
     // All of an import at once.
     let added = browser.add(&[("3.bmp", &world::bmp(3)), ("4.bmp", &world::bmp(4))]);
     assert!(alice.names().contains(&"4.bmp".to_owned()));
-    assert_eq!(browser.act(&json!({"do": "undo", "commands": added["commands"]}))["done"], 2);
+    assert_eq!(
+        browser.act(&json!({"command": "undo", "fields": {"commands": added["commands"]}}))["done"],
+        2
+    );
     assert!(!alice.names().iter().any(|name| name == "3.bmp" || name == "4.bmp"));
 }
 
@@ -240,10 +245,10 @@ fn images_are_meant_by_their_bytes() {
     alice.ok(&["add-image", "2.bmp", "--as", &hash]);
     let gallery = Gallery::start(&alice, &[]);
     let browser = gallery.enter();
-    let removed = browser.act(&json!({"do": "remove", "images": these(&alice, &["twin.bmp"])}));
+    let removed = browser.act(&json!({"command": "remove", "images": these(&alice, &["twin.bmp"])}));
     assert_eq!(removed["done"], 1, "{removed}");
     assert_eq!(alice.names(), ["1.bmp", &hash]);
-    browser.act(&json!({"do": "remove", "images": [{"name": "1.bmp", "hash": hash}]}));
+    browser.act(&json!({"command": "remove", "images": [{"name": "1.bmp", "hash": hash}]}));
     assert_eq!(alice.names(), [&*hash]);
 }
 
@@ -263,15 +268,15 @@ fn the_page_has_the_rights_of_its_user() {
     assert_eq!((&me["user"], &me["role"]), (&"bob".into(), &"viewer".into()), "{me}");
     let images = these(&bob, &["a.bmp"]);
     for wish in [
-        json!({"do": "remove", "images": images}),
-        json!({"do": "filter", "images": images, "recipe": "sepia"}),
+        json!({"command": "remove", "images": images}),
+        json!({"command": "filter", "images": images, "fields": {"recipe": "sepia"}}),
     ] {
-        let answer = browser.post("api/act", JSON, wish.to_string().as_bytes());
+        let answer = browser.post("api/command", JSON, wish.to_string().as_bytes());
         assert_eq!((answer.status, &answer.json()["error"]["code"]), (403, &"denied".into()), "{wish}");
     }
     let added = browser.add(&[("b.bmp", &world::bmp(2))]);
     assert_eq!(added["error"]["code"], "denied", "{added}");
-    assert_eq!(browser.act(&json!({"do": "rate", "images": images, "stars": 3}))["done"], 1);
+    assert_eq!(browser.act(&json!({"command": "rate", "images": images, "fields": {"stars": 3}}))["done"], 1);
     assert_eq!(bob.names(), ["a.bmp"]);
 }
 
@@ -434,13 +439,13 @@ fn there_is_an_end_to_what_may_be_sent() {
     let sent: Vec<Value> = (0..UPLOADS_MAX).map(|_| upload().json()["upload"].clone()).collect();
     let refused = upload();
     assert_eq!((refused.status, &refused.json()["error"]["code"]), (503, &"busy".into()));
-    assert_eq!(browser.act(&json!({"do": "add", "uploads": sent[..1]}))["done"], 1);
+    assert_eq!(browser.act(&json!({"command": "add", "uploads": sent[..1]}))["done"], 1);
     assert_eq!(upload().status, 200);
 
     let wish = |bytes: usize| {
-        let mut wish = json!({"do": "undo", "commands": [""]}).to_string();
+        let mut wish = json!({"command": "undo", "fields": {"commands": [""]}}).to_string();
         wish.push_str(&" ".repeat(bytes - wish.len()));
-        browser.post("api/act", JSON, wish.as_bytes()).status
+        browser.post("api/command", JSON, wish.as_bytes()).status
     };
     assert_eq!((wish(CHANGE_BYTES_MAX), wish(CHANGE_BYTES_MAX + 1)), (404, 422));
 }
@@ -463,7 +468,7 @@ fn the_page_restores_only_what_its_user_may() {
     world.sync(&users);
     let gallery = Gallery::start(&bob, &[]);
     let browser = gallery.enter();
-    let refused = browser.act(&json!({"do": "restore", "images": [images[0]]}));
+    let refused = browser.act(&json!({"command": "restore", "images": [images[0]]}));
     assert_eq!(refused["error"]["code"], "denied", "{refused}");
     let shown = browser.get("api/images").json();
     assert_eq!(shown["total"], 1);
@@ -472,7 +477,8 @@ fn the_page_restores_only_what_its_user_may() {
 
     // Nor does it come back with a dropped folder; a file by itself is added.
     let upload = browser.post("api/upload?name=a.bmp", BYTES, &world::bmp(1)).json()["upload"].clone();
-    let folder = browser.act(&json!({"do": "add", "uploads": [upload], "from_folder": true}));
+    let folder =
+        browser.act(&json!({"command": "add", "uploads": [upload], "fields": {"from_folder": true}}));
     assert_eq!((&folder["done"], &folder["failed"][0]["name"]), (&0.into(), &"a.bmp".into()), "{folder}");
     assert_eq!(browser.add(&[("a.bmp", &world::bmp(1))])["done"], 1);
 }
@@ -502,7 +508,7 @@ fn a_tile_stands_for_its_twins() {
     let gallery = Gallery::start(&alice, &[]);
     let browser = gallery.enter();
     assert_eq!(browser.get("api/images?stacks=true&name=x*").json()["total"], 1);
-    let removed = browser.act(&json!({"do": "remove", "images": these(&alice, &["x.bmp"])}));
+    let removed = browser.act(&json!({"command": "remove", "images": these(&alice, &["x.bmp"])}));
     assert_eq!(
         (&removed["done"], &removed["did"], alice.names()),
         (&json!(1), &json!("removed x.bmp"), before)

@@ -273,10 +273,13 @@ fn the_tables_have_every_command_and_route_that_takes_a_photo() {
         |name: &&str| rows(TYPED).any(|(_, words)| words.starts_with(&Vec::from_iter(name.split(' '))));
     missing.extend(typed.into_iter().filter(|name| !is_typed(name)));
 
-    let list = include_str!("../../../../crates/commands/src/page_command/mod.rs");
-    let arms = list.split_once("\n}\n\nfn act(").unwrap().0.split("\n        \"").skip(1);
+    let list = include_str!("../../../../crates/commands/src/page_command/list.rs");
+    let arms = list.split("\n        \"").skip(1);
     let readers = ["images(", "one_image(", "select(", "files(", "stacks", "if_chosen(", "chosen_photos("];
-    let takes_images = |arm: &&str| readers.iter().any(|reader| arm.contains(&format!("page.{reader}")));
+    // The arms of `change.rs` read their images there.
+    let is_change = |arm: &str| arm.contains("change::") && !arm.contains("change::add");
+    let takes_images =
+        |arm: &&str| is_change(arm) || readers.iter().any(|reader| arm.contains(&format!("page.{reader}")));
     let of_page: Vec<&str> = arms.filter(takes_images).map(|arm| arm.split('"').next().unwrap()).collect();
     assert!(of_page.contains(&"set-top"), "{of_page:?}");
     missing.extend(of_page.into_iter().filter(|name| rows(OF_PAGE).all(|(_, words)| words[0] != *name)));

@@ -66,7 +66,7 @@ fn no_answer_or_file_names_anybody_when_read_back() {
             assert_eq!(get(&format!("api/{query}")).json()["total"], if is_told { 8 } else { 0 }, "{query}");
         }
         assert_eq!(get("api/tiles?tag=People").json()["total"], 8);
-        let with_own_grant = get("api/tiles?person=Grandmama&without_names=false&names=true&guest=names");
+        let with_own_grant = get("api/tiles?person=Grandmama&names=true&guest=names");
         assert_eq!(with_own_grant.status, 400);
         for image in images["images"].as_array().unwrap() {
             let (name, get) =

@@ -114,8 +114,8 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
     }
     assert_eq!(get("api/tiles?favourites=true").status, 403);
     assert!(!get(&format!("api/tiles?album={other}")).text().contains(&private));
-    let removal = json!({"do": "remove", "images": these(&alice, &["1.bmp"])}).to_string();
-    for route in ["api/act", "api/command", "api/download", "api/upload?name=a.bmp", "api/guest-links/make"] {
+    let removal = json!({"command": "remove", "images": these(&alice, &["1.bmp"])}).to_string();
+    for route in ["api/command", "api/download", "api/upload?name=a.bmp", "api/guest-links/make"] {
         assert_eq!(guest.post(&page, route, &removal).status, 404, "{route}");
     }
     // The user's port knows no guests, and the guests' port no other name.

@@ -30,7 +30,10 @@ impl Browser<'_> {
 
     fn undo(&self, answer: &Value) {
         assert_eq!(answer["commands"].as_array().unwrap().len(), 1, "{answer}");
-        assert_eq!(self.act(&json!({"do": "undo", "commands": answer["commands"]}))["error"], Value::Null);
+        assert_eq!(
+            self.act(&json!({"command": "undo", "fields": {"commands": answer["commands"]}}))["error"],
+            Value::Null
+        );
     }
 }
 
@@ -65,7 +68,7 @@ fn words_dates_and_turns_are_for_the_chosen_image_alone_and_can_be_undone() {
     assert_eq!(browser.run("comments", json!({}), &chosen)["comments"][0]["text"], "one");
     assert_eq!(browser.run("caption", json!({"clear": true}), &chosen)["commands"], json!([]));
 
-    let made = browser.act(&json!({"do": "filter", "images": other, "recipe": "invert"}));
+    let made = browser.act(&json!({"command": "filter", "images": other, "fields": {"recipe": "invert"}}));
     let version = made["images"].as_array().unwrap();
     assert_eq!(browser.run("verify", json!({}), version)["verified"], true);
     let entry = browser.run("log", json!({"limit": 1}), &[])["entries"][0].take();
@@ -77,7 +80,7 @@ fn words_dates_and_turns_are_for_the_chosen_image_alone_and_can_be_undone() {
     assert_eq!(heard(&mut news, "chat")["text"], "hello");
     assert_eq!(browser.run("chat", json!({}), &[])["lines"][0]["text"], "hello");
     for stars in [json!(4), json!(2), json!(null)] {
-        browser.act(&json!({"do": "rate", "images": other, "stars": stars}));
+        browser.act(&json!({"command": "rate", "images": other, "fields": {"stars": stars}}));
         assert_eq!(heard(&mut news, "rated")["stars"], stars);
     }
 }
@@ -162,7 +165,7 @@ fn albums_are_made_filled_and_kept_in_order() {
     assert_eq!(json!([report["freed"], report["needed"]]), json!([[], 1]));
 
     // Deleting for good asks first, and takes only what was chosen.
-    browser.act(&json!({"do": "remove", "images": [photo[0], single[0]], "stacks": true}));
+    browser.act(&json!({"command": "remove", "images": [photo[0], single[0]], "fields": {"stacks": true}}));
     let trash_count = || browser.get("api/trash").json()["total"].take();
     for (images, count, left) in [(&photo[..], 3, 1), (&[], 1, 0)] {
         let question = browser.run("purge", json!({}), images);

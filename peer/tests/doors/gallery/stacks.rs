@@ -26,7 +26,10 @@ fn the_page_lists_downloads_removes_and_restores_a_stack_as_one() {
         assert_eq!(browser.post("api/download", JSON, request.as_bytes()).json()["files"], files);
     }
     for (deed, after) in [("remove", [2, 3]), ("restore", [3, 6])] {
-        assert_eq!(browser.act(&json!({"do": deed, "images": photo, "stacks": true}))["done"], 3);
+        assert_eq!(
+            browser.act(&json!({"command": deed, "images": photo, "fields": {"stacks": true}}))["done"],
+            3
+        );
         assert_eq!(counts(), after);
     }
 }

@@ -95,7 +95,7 @@ fn an_upload_goes_on_after_a_cut_and_a_crash() {
     assert_eq!(std::fs::read_dir(world.path("alice").join("uploads")).unwrap().count(), 1, "only the list");
     // What was taken back is sent anew.
     assert_eq!(browser.check_upload(&file)["known"], "a.bmp");
-    browser.act(&json!({"do": "undo", "commands": added["commands"]}));
+    browser.act(&json!({"command": "undo", "fields": {"commands": added["commands"]}}));
     assert_eq!(browser.check_upload(&file)["received"], 0);
 }
 

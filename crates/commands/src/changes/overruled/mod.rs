@@ -168,14 +168,3 @@ fn author_of_winner(album: &Album, work: &Overruled) -> Option<UserId> {
     let file = work.file.filter(|_| note.key.is_empty())?;
     album.noted_by(&file, note.field)
 }
-
-/// The added key of the replies that list such changes, and have no other.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct OverruledKeys {
-    /// Changes that do not show because they lost a conflict.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub overruled: Vec<OverruledWork>,
-}
-
-impl ReplyKeys for OverruledKeys {}

@@ -1,17 +1,16 @@
 //! `filter`: makes filtered *versions* of one image or of many, and adds them to the album as one command. This machine makes them,
 //! or a job service (the *lab*), or members who share work.
 //!
-//! This file has the arguments, and the requests that they become: [`Filter`] or [`FilterAtLab`] for one image, [`FilterMany`] for `--all`,
-//! and [`FilterNamed`] for several names or a pattern.
+//! This file has the arguments, and the requests that they become: [`Filter`] for one image, and [`FilterMany`] for `--all`,
+//! several names or a pattern.
 //! The node (the running peer) carries a request out in these steps:
 //! 1. `plan.rs` finds the images that are still to be filtered (only for many).
 //! 2. `making.rs` makes their versions, and `progress.rs` tells the user how far that is.
 //! 3. The versions are added to the album, and `report.rs` says what came of each image.
 //!
-//! With `--show` or `--separate` (`flags.rs`) the request goes to `edit/` instead.
+//! With `--show` or `--separate` the request is [`EditPhotos`] (`edit/`) instead.
 
 mod edit;
-mod flags;
 mod making;
 mod named;
 mod plan;
@@ -24,11 +23,11 @@ use filters::FilterError;
 use filters::vocabulary;
 use node::together::{SharedWork, load_background};
 
-use self::flags::EditSwitches;
 use self::making::{VersionMaker, filter_images, filter_one};
+use self::named::images_to_filter;
 use self::plan::{Planned, Wanted, plan};
 use crate::arguments::offered_line::flag_with_value;
-use crate::arguments::recipe_words::open_form;
+use crate::arguments::recipe_words::{has_comparative, open_form};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm, spell_for_lab};
 use crate::editing::nobody::{NobodyFound, source_without_person, sources_without_person};
@@ -36,19 +35,20 @@ use crate::editing::together;
 use crate::editing::versions::sizing::{offer_better, read_size};
 use crate::editing::versions::upright::{Wording, read_upright};
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
+use crate::entrances::announcements::Publication;
 use crate::images::adding::{
     IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
 };
+use crate::outsiders::cuts::has_hide;
 use crate::prelude::*;
-use crate::selection::image_choice::looks_like_pattern;
+use crate::selection::image_choice::{ImageChoice, looks_like_pattern, means_one_image};
 use crate::selection::select::{FilterChoice, SelectFlags};
 
-pub use self::edit::EditPhotos;
-pub(crate) use self::edit::{Attention, merging};
-pub(crate) use self::flags::EditKind;
-pub use self::named::FilterNamed;
-pub(crate) use self::report::FilterKeys;
-pub use self::report::{FailedVersion, FilteredImage, FilteredImages, KnownVersion};
+pub(crate) use self::edit::merging;
+pub use self::edit::{EditKind, EditPhotos};
+pub use self::report::{
+    FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages, KnownVersion,
+};
 pub use crate::editing::together::Share;
 
 /// Add filtered versions of images; the originals do not change
@@ -86,7 +86,6 @@ pub use crate::editing::together::Share;
 /// With --together, members who are online and have turned on the setting share_work compute some of the versions, or parts
 /// of one large image. As a check, this computer also computes some of their pixels and compares them.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<EditSwitches>())]
 #[command(override_usage = "calotype filter [OPTIONS] [NAME]... <RECIPE>")]
 #[command(after_help = "Example:
   calotype filter sunset.jpg grayscale+blur:2 --as dusk.jpg
@@ -122,60 +121,72 @@ pub struct Arguments {
     /// Which of them.
     #[command(flatten)]
     pub select: SelectFlags,
+    /// Apply the recipe to each photo's current edit, and show the result in the album
+    #[arg(long, conflicts_with_all = ["lab", "together"])]
+    pub show: bool,
+    /// Add the result as a separate photo
+    #[arg(long, conflicts_with_all = ["show", "lab", "together"])]
+    pub separate: bool,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image), One(Recipe)]);
 
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let recipe = self.words.pop().unwrap_or_default();
         self.check_recipe(&recipe)?;
 
+        let Self { words: names, new_name, all, lab, together, mut select, show, separate } = self;
+        let is_one_image = matches!(&names[..], [name] if new_name.is_some() || !looks_like_pattern(name));
+
         let usage = |message: &str, hint: &str| Err(Failure::new(Code::Usage, message, hint));
-        let album = context.album();
-        let Self { words: names, new_name, all, lab, together, mut select } = self;
+        if names.is_empty() && !all {
+            return usage(
+                "which image is to be filtered?",
+                "/filter NAME RECIPE, or /filter --all RECIPE for every image",
+            );
+        }
+        if !names.is_empty() && all {
+            return usage("--all takes a recipe and no name", "leave --all out: /filter 'IMG*' RECIPE");
+        }
+        if is_one_image && select != SelectFlags::default() {
+            return usage(
+                "these flags choose among several images, but one is named",
+                "/filter --all RECIPE with them, or /filter NAME RECIPE without",
+            );
+        }
+        if !is_one_image && new_name.is_some() {
+            return usage(
+                "--as fits one image only",
+                "leave it out; each version is then named after its original",
+            );
+        }
 
-        let request: Request = match &names[..] {
-            [] if all => {
-                // Without `--filter`, only originals are filtered.
-                select.filter = select.filter.or(Some(FilterChoice::None));
-                FilterMany { album, recipe, select, lab, together }.into()
-            }
-            [] => {
-                return usage(
-                    "which image is to be filtered?",
-                    "/filter NAME RECIPE, or /filter --all RECIPE for every image",
-                );
-            }
-            _ if all => {
-                return usage("--all takes a recipe and no name", "leave --all out: /filter 'IMG*' RECIPE");
-            }
-            [name] if new_name.is_some() || !looks_like_pattern(name) => {
-                if select != SelectFlags::default() {
-                    return usage(
-                        "these flags choose among several images, but one is named",
-                        "/filter --all RECIPE with them, or /filter NAME RECIPE without",
-                    );
-                }
+        if all {
+            // Without `--filter`, only originals are filtered.
+            select.filter = select.filter.or(Some(FilterChoice::None));
+        }
+        let new_name = new_name.map(|name| check::image_name(&name)).transpose()?;
+        let (album, wording) = (context.album(), Wording::Typed);
 
-                let name = name.clone();
-                let new_name = new_name.map(|name| check::image_name(&name)).transpose()?;
-                match lab {
-                    Some(lab) => FilterAtLab { album, name, recipe, new_name, lab }.into(),
-                    None => Filter { album, name, recipe, new_name, together }.into(),
-                }
-            }
-            _ if new_name.is_some() => {
-                return usage(
-                    "--as fits one image only",
-                    "leave it out; each version is then named after its original",
-                );
-            }
-            _ => FilterNamed { names, filter: FilterMany { album, recipe, select, lab, together } }.into(),
+        let request: Request = if show || separate {
+            // `a bit brighter` after `brighter` must not replace the larger value by the smaller one.
+            let is_absolute = |words: &[String]| !has_comparative(words.iter().map(String::as_str));
+            let replaces = show && context.words_at_prompt.is_some_and(is_absolute);
+
+            let kind = if show { EditKind::Show } else { EditKind::Separate };
+            let which = ImageChoice { names, select };
+            EditPhotos { album, which, recipe, new_name, kind, replaces, wording, is_previewed: false }.into()
+        } else if is_one_image {
+            Filter { album, name: names[0].clone(), recipe, new_name, lab, together, wording }.into()
+        } else {
+            FilterMany { album, names, recipe, select, lab, together, wording, show: false }.into()
         };
         Ok(DoorTask::Ask(request))
     }
+}
 
+impl Arguments {
     /// Checks the form of the recipe. The node reads it in full. `self.words` are the words before it.
     fn check_recipe(&self, recipe: &str) -> Result<()> {
         if self.lab.is_some() && (names_algorithm(recipe) || BackgroundWish::parse(recipe).is_some()) {
@@ -199,62 +210,60 @@ impl Arguments {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Filter {
     pub album: Option<String>,
     pub name: String,
     pub recipe: String,
     pub new_name: Option<String>,
+    /// Address of a job service that makes the version.
+    pub lab: Option<String>,
     /// Whether members who share work help.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub together: bool,
+    pub wording: Wording,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct FilterAtLab {
-    pub album: Option<String>,
-    pub name: String,
-    pub recipe: String,
-    pub new_name: Option<String>,
-    /// Address of the job service that makes the version.
-    pub lab: String,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FilterMany {
     pub album: Option<String>,
+    /// Names of images, or patterns. Without any, `select` alone chooses.
+    pub names: Vec<String>,
     pub recipe: String,
     pub select: SelectFlags,
     /// Address of a job service that makes them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lab: Option<String>,
     /// Whether members who share work help.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub together: bool,
+    pub wording: Wording,
+    /// Whether the photos show the versions in place of their edits. That may uncover what an edit leaves out, so only the
+    /// gallery's editor sets it, where the user has seen the result. `--show` is [`EditPhotos`].
+    pub show: bool,
 }
 
 impl Command for Filter {
+    const NAME: &str = "filter";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     completes_names_in!(name);
-    takes_flags!();
+    changes_album!();
+
+    type Reply = FilteredImage;
 
     fn typed_file(&self) -> Option<TypedFile> {
         TypedFile::entry(&self.album, self.new_name.as_ref())
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_as(Wording::Typed, node, progress_sender).await
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        match self.lab.clone() {
+            Some(lab) => Box::pin(self.make_at_lab(lab, node, progress_sender)).await,
+            None => Box::pin(self.make_here(node, progress_sender)).await,
+        }
     }
 }
 
 impl Filter {
-    pub(crate) async fn run_as(
-        self,
-        wording: Wording,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
+    async fn make_here(self, node: &Handle, progress_sender: &ProgressSender) -> Result<FilteredImage> {
+        let wording = self.wording;
         let id = require_right_to_add(node, self.album.clone()).await?;
         let text = open_form(&self.recipe)?;
         let size = read_size(node, id, &self.name).await?;
@@ -279,33 +288,18 @@ impl Filter {
         let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
 
         let hint = offer_better(&text, size, "/filter", &[source_name.as_str()], &[]);
-        let keys = FilterKeys { hint: hint.filter(|_| wording == Wording::Typed), ..FilterKeys::default() };
-        Ok(add_version(node, id, source_name, version, new_name).await?.with_keys(&keys))
-    }
-}
-
-impl Command for FilterAtLab {
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    completes_names_in!(name);
-
-    fn typed_file(&self) -> Option<TypedFile> {
-        TypedFile::entry(&self.album, self.new_name.as_ref())
+        let mut reply = add_version(node, id, source_name, version, new_name).await?;
+        reply.remarks.hint = hint.filter(|_| wording == Wording::Typed);
+        Ok(reply)
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_as(Wording::Typed, node, progress_sender).await
-    }
-}
-
-impl FilterAtLab {
-    pub(crate) async fn run_as(
+    async fn make_at_lab(
         self,
-        wording: Wording,
+        lab: String,
         node: &Handle,
         progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        let FilterAtLab { album, name, recipe, new_name, lab } = self;
+    ) -> Result<FilteredImage> {
+        let Filter { album, name, recipe, new_name, wording, .. } = self;
         let id = require_right_to_add(node, album.clone()).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
 
@@ -336,12 +330,13 @@ impl FilterAtLab {
         let lab = Lab::open(node, id, &lab, order).await?;
         let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
-        let lab_keys = FilterKeys { lab_notes: lab.notes(), hint, ..FilterKeys::default() };
+        let lab_notes = lab.notes();
         lab.leave().await;
 
         let version = version?.ok_or_else(|| FilterError::Cancelled.failure())?;
-        let reply = add_version(node, id, source_name, version, new_name).await?;
-        Ok(reply.with_keys(&lab_keys))
+        let mut reply = add_version(node, id, source_name, version, new_name).await?;
+        reply.remarks = FilterRemarks { lab_notes, hint, ..reply.remarks };
+        Ok(reply)
     }
 }
 
@@ -364,7 +359,7 @@ pub(crate) async fn add_version(
     source: String,
     mut version: Image,
     new_name: Option<String>,
-) -> Result<Reply> {
+) -> Result<FilteredImage> {
     version.name = new_name.unwrap_or(version.name);
     let hash = version.hash;
     let made = version.clone();
@@ -377,6 +372,7 @@ pub(crate) async fn add_version(
             image: node.image_entry(album, &view),
             source,
             new: !outcome.added.is_empty(),
+            remarks: FilterRemarks::default(),
         };
         Some((filtered, view.image))
     };
@@ -391,21 +387,47 @@ pub(crate) async fn add_version(
     let same_file_as = is_of_other_photo.then(|| filtered.image.name.clone());
 
     let nobody_found = Vec::from_iter(Box::pin(source_without_person(node, id, made)).await);
-    let keys = FilterKeys { nobody: NobodyFound { nobody_found }, same_file_as, ..FilterKeys::default() };
-    Ok(Reply::Filtered(filtered).with_keys(&keys))
+    let remarks =
+        FilterRemarks { nobody: NobodyFound { nobody_found }, same_file_as, ..FilterRemarks::default() };
+    Ok(FilteredImage { remarks, ..filtered })
 }
 
 impl Command for FilterMany {
+    const NAME: &str = "filter-many";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
-    takes_flags!();
+    completes_names_in!(names);
+    changes_album!();
 
-    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = FilterReply;
+
+    fn access(&self) -> Access {
+        // No browser may make this computer contact an address, or hand out work.
+        if self.lab.is_some() || self.together { Self::ACCESS } else { Access::Visitor }
+    }
+
+    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        // `a[1].jpg` looks like a pattern. If an image has that name, the reply is that for one image.
+        if let [name] = &self.names[..]
+            && !self.select.narrows()
+            && means_one_image(node, self.album.as_deref(), name).await?
+        {
+            let name = name.clone();
+            let FilterMany { album, recipe, lab, together, wording, .. } = self;
+            let filter = Filter { album, name, recipe, new_name: None, lab, together, wording };
+            return filter.run(node, progress_sender).await.map(FilterReply::One);
+        }
+
         let id = require_right_to_add(node, self.album.clone()).await?;
         // The current album may change while this command runs.
         self.album = Some(id.hex());
+        if !self.names.is_empty() {
+            let choice = ImageChoice { names: std::mem::take(&mut self.names), select: self.select };
+            let find_images = move |node: &Snapshot| images_to_filter(node, album_here(node, id)?, &choice);
+            self.select = SelectFlags::of_entries(node.read_snapshot(find_images).await??);
+        }
 
         if let Some(lab) = &self.lab {
             self.recipe = Box::pin(spell_for_lab(node, id, lab, &self.recipe)).await;
@@ -416,35 +438,24 @@ impl Command for FilterMany {
             // All images get the same background, which is generated for the first of them.
             let (album, first_image) = self.first_image(node, id).await?;
             let Some(photo) = first_image else {
-                return FilteredImages { album, recipe: self.recipe, ..FilteredImages::default() }
-                    .into_result();
+                return Ok(FilteredImages { album, recipe: self.recipe, ..FilteredImages::default() }.into());
             };
             self.recipe = wish.generate(node, id, &photo, lab, progress_sender).await?.to_string();
         }
 
-        let show = false;
-        let AddedVersions { report, lab_notes, hint, .. } =
-            self.add_versions(node, progress_sender, Wording::Typed, show).await?;
-        let nobody_found = tokio::select! {
-            names = sources_without_person(node, id, &report.made) => names,
-            () = progress_sender.closed() => Vec::new(),
+        let wording = self.wording;
+        let mut report = match self.show {
+            true => Box::pin(self.add_shown_versions(node, id, progress_sender)).await?,
+            false => Box::pin(self.add_versions(node, id, progress_sender)).await?,
         };
-
-        let keys =
-            FilterKeys { nobody: NobodyFound { nobody_found }, lab_notes, hint, ..FilterKeys::default() };
-        keys.add_to(report.into_result())
+        if wording == Wording::Typed {
+            report.remarks.nobody.nobody_found = tokio::select! {
+                names = sources_without_person(node, id, &report.made) => names,
+                () = progress_sender.closed() => Vec::new(),
+            };
+        }
+        report.into_result(wording).map(FilterReply::Many)
     }
-}
-
-/// What came of filtering many images.
-pub(crate) struct AddedVersions {
-    pub report: FilteredImages,
-    /// The command that `undo` takes back, if anything was added.
-    pub command: Option<CommandId>,
-    /// What a job service says about its results.
-    pub lab_notes: Vec<String>,
-    /// Offers a better recipe, if this one hardly shows or clips.
-    pub hint: Option<String>,
 }
 
 impl FilterMany {
@@ -463,14 +474,47 @@ impl FilterMany {
         node.read_snapshot(find_image).await?
     }
 
-    pub(crate) async fn add_versions(
+    /// As [`Self::add_versions`], and tells which links are affected when the photos show the versions.
+    async fn add_shown_versions(
         self,
         node: &Handle,
+        id: AlbumId,
         progress_sender: &ProgressSender,
-        wording: Wording,
-        show: bool,
-    ) -> Result<AddedVersions> {
-        let id = require_right_to_add(node, self.album.clone()).await?;
+    ) -> Result<FilteredImages> {
+        // A new edit may show what the one on a link has cropped away.
+        let select = self.select.clone();
+        let find_links_with_edits = move |node: &Snapshot| {
+            let album = album_here(node, id)?;
+            let stacks = node::stacks::current(node, album);
+            let files = select.find(node, album)?.views.into_iter().map(|view| view.image.hash);
+            let photos = files.map(|file| stacks.top_above(&file).unwrap_or(file));
+            Ok::<_, Failure>(Publication::showing_edits_of(node, album, photos))
+        };
+        let links_with_edits = node.read_snapshot(find_links_with_edits).await??;
+
+        let mut report = self.add_versions(node, id, progress_sender).await?;
+        if report.command.is_none() {
+            // Nothing was saved, so the links show the same edit as before.
+            return Ok(report);
+        }
+
+        report.replacement_seen_by = links_with_edits;
+        if has_hide(&report.recipe) {
+            let find_links = move |node: &Snapshot| {
+                album_here(node, id).map(|album| Publication::names_of_others(node, album))
+            };
+            report.remarks.hide.links_of_others = Some(node.read_snapshot(find_links).await??);
+        }
+        Ok(report)
+    }
+
+    async fn add_versions(
+        self,
+        node: &Handle,
+        id: AlbumId,
+        progress_sender: &ProgressSender,
+    ) -> Result<FilteredImages> {
+        let wording = self.wording;
         let wanted = Wanted::read(node, self.album.as_deref(), &self.recipe, self.lab.is_some()).await?;
         let select = self.select;
         let before = node.read_snapshot(move |node| album_here(node, id).cloned()).await??;
@@ -521,7 +565,7 @@ impl FilterMany {
             }
         }
 
-        let outcome = match show {
+        let outcome = match self.show {
             true => {
                 let known = report.already.iter().filter_map(|version| BlobHash::from_hex(&version.hash));
                 add_and_show(node, before, versions, known.collect()).await?
@@ -536,7 +580,9 @@ impl FilterMany {
         }));
         let read_entries = move |node: &mut Node| {
             report.made = entries_of(node, album_here(node, id)?, &outcome.added);
-            Ok::<_, Failure>(AddedVersions { report, command: outcome.command, lab_notes, hint })
+            report.command = outcome.command.map(|command| command.hex());
+            report.remarks = FilterRemarks { lab_notes, hint, ..FilterRemarks::default() };
+            Ok::<_, Failure>(report)
         };
         node.with(read_entries).await?
     }

@@ -4,11 +4,19 @@
 use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::nobody::NobodyFound;
 use crate::editing::together::{self, Share};
-use crate::entrances::announcements::HideWarning;
+use crate::editing::versions::upright::Wording;
+use crate::entrances::announcements::{HideWarning, Publication};
 use crate::outsiders::cuts::has_hide;
 use crate::prelude::*;
 use crate::printing::page;
 use crate::selection::entries::{unverifiable_mark, version_text};
+
+reply_forms! {
+    pub enum FilterReply {
+        One(FilteredImage),
+        Many(FilteredImages),
+    }
+}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FilteredImage {
@@ -18,6 +26,8 @@ pub struct FilteredImage {
     pub source: String,
     /// `false`: this very version was here already.
     pub new: bool,
+    #[serde(flatten)]
+    pub remarks: FilterRemarks,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -35,6 +45,14 @@ pub struct FilteredImages {
     /// Who made how much, where members helped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shares: Vec<Share>,
+    /// After the gallery's editor has saved: the links that showed an edit, and now show what has replaced it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replacement_seen_by: Vec<Publication>,
+    #[serde(flatten)]
+    pub remarks: FilterRemarks,
+    /// Id of the command, hex, if it wrote something. Only the gallery reads it.
+    #[serde(skip)]
+    pub command: Option<String>,
 }
 
 /// A version that was in the album before.
@@ -54,10 +72,10 @@ pub struct FailedVersion {
     pub hint: String,
 }
 
-/// The added keys of `filter`.
-#[derive(Default, Serialize, Deserialize)]
+/// What else there is to say of new versions. It is a part of the replies of `filter` and `stage`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct FilterKeys {
+pub struct FilterRemarks {
     #[serde(flatten)]
     pub nobody: NobodyFound,
     /// The image that has the very bytes of the result, though it was not made of this photo.
@@ -88,9 +106,7 @@ pub(crate) struct FilterKeys {
     pub hint: Option<String>,
 }
 
-impl ReplyKeys for FilterKeys {}
-
-impl FilterKeys {
+impl FilterRemarks {
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::from_iter(self.nobody.note());
         warnings.extend(self.hide.warnings());
@@ -104,16 +120,11 @@ impl FilterKeys {
         warnings
     }
 
-    /// The result of `filter` with these keys. The reply inside a failure has no added keys, so the hint gives their warnings.
-    pub(super) fn add_to(&self, result: Result<Reply>) -> Result<Reply> {
-        match result {
-            Ok(reply) => Ok(reply.with_keys(self)),
-            Err(mut failure) => {
-                failure.hint.extend(self.unchanged_text().map(|text| format!("; {text}")));
-                failure.hint.extend(self.warnings().iter().map(|warning| format!("; {warning}")));
-                Err(failure)
-            }
-        }
+    /// Adds the remarks to the hint of a failure.
+    pub(super) fn add_to_hint(&self, mut failure: Failure) -> Failure {
+        failure.hint.extend(self.unchanged_text().map(|text| format!("; {text}")));
+        failure.hint.extend(self.warnings().iter().map(|warning| format!("; {warning}")));
+        failure
     }
 
     fn unchanged_text(&self) -> Option<String> {
@@ -149,9 +160,9 @@ impl FilterKeys {
 impl FilteredImages {
     /// The command's result. If some images could not be filtered, it is a failure that also carries what was made. If the
     /// user stopped the work, it is no failure.
-    pub(crate) fn into_result(self) -> Result<Reply> {
+    pub(super) fn into_result(mut self, wording: Wording) -> Result<FilteredImages> {
         let Some(first) = self.failed.first().filter(|_| self.left == 0) else {
-            return Ok(Reply::FilteredMany(self));
+            return Ok(self);
         };
         // Images that needed no change are in none of the lists, but count as done.
         let failed_count = self.failed.len();
@@ -167,8 +178,11 @@ impl FilteredImages {
             let message = format!("{failed_count} of {} could not be filtered", self.total);
             Failure::new(Code::Partial, message, "the others are made; see each message")
         };
-        failure.reply = Reply::FilteredMany(self).for_failure();
-        Err(failure)
+        // People read the hint last, so the warnings stand there. The gallery has places of its own for them.
+        if wording != Wording::Editor {
+            failure = std::mem::take(&mut self.remarks).add_to_hint(failure);
+        }
+        Err(failure.with_reply(self))
     }
 }
 
@@ -178,29 +192,20 @@ impl Show for FilteredImage {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&FilterKeys::default())
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?))
-    }
-}
-
-impl FilteredImage {
-    fn render(&self, keys: &FilterKeys) -> Page {
+        let remarks = &self.remarks;
         let name = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
         let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
         let recipe = shorten(self.image.recipe.as_deref().unwrap_or("a separate photo made"), RECIPE_COLUMNS);
-        if !keys.unedited.is_empty() {
-            return keys.finish(Page::default());
+        if !remarks.unedited.is_empty() {
+            return remarks.finish(Page::default());
         }
         if !self.new {
             let open = format!("/open {}", as_argument(&self.image.name));
-            let out = match &keys.same_file_as {
+            let out = match &remarks.same_file_as {
                 Some(other) => format!("nothing was added: the result is the same file as {}", clean(other)),
                 None => format!("{name} is {recipe} of {source} already"),
             };
-            return keys.finish(page_with_next(out, open));
+            return remarks.finish(page_with_next(out, open));
         }
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
         let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
@@ -217,16 +222,32 @@ impl FilteredImage {
         } else {
             format!("/show {name}, /save {name} PATH, /rateImage {name} 5")
         };
-        keys.finish(Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) })
+        remarks.finish(Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) })
     }
 }
 
 impl Show for FilteredImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.command.as_deref()
+    }
+
     fn warning(&self) -> Option<String> {
         warn_of_filter_in_text(&self.recipe)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = self.list_page();
+
+        // "made 0 versions" would sound like a failure.
+        if self.made.is_empty() && self.left == 0 && !self.remarks.unedited.is_empty() {
+            page.out.clear();
+        }
+        self.remarks.finish(page)
+    }
+}
+
+impl FilteredImages {
+    fn list_page(&self) -> Page {
         let recipe = shorten(&self.recipe, RECIPE_COLUMNS);
         if self.total == 0 {
             return Page {
@@ -271,16 +292,5 @@ impl Show for FilteredImages {
             "/undo takes them all back, /getImages --filter any lists them"
         };
         Page { out, notes, next: (made_count > 0).then(|| next.to_owned()) }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: FilterKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        // "made 0 versions" would sound like a failure.
-        if self.made.is_empty() && self.left == 0 && !keys.unedited.is_empty() {
-            page.out.clear();
-        }
-        Ok(keys.finish(page))
     }
 }

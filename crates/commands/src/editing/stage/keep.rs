@@ -11,7 +11,7 @@ use node::stage::{self, Refusal};
 
 use super::{act_on_stage, explain_refusal, image_on_stage};
 use crate::editing::algorithm_picture::find_picture;
-use crate::editing::filter::{Filter, FilterAtLab, FilterKeys, FilteredImage, add_version};
+use crate::editing::filter::{Filter, FilterRemarks, FilteredImage, add_version};
 use crate::editing::stage_made::store_shared_result;
 use crate::editing::stage_video::paint_clip;
 use crate::editing::versions::upright::Wording;
@@ -19,7 +19,7 @@ use crate::images::adding::{check_image_name, require_right_to_add};
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
 
-/// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the added keys of `filter`,
+/// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the remarks of `filter`,
 /// and the id of the command that has added the version, unless the album had it.
 pub(super) async fn keep_result(
     node: &Handle,
@@ -28,7 +28,7 @@ pub(super) async fn keep_result(
     new_name: Option<String>,
     lab: Option<String>,
     progress_sender: &ProgressSender,
-) -> Result<(FilterKeys, Option<String>)> {
+) -> Result<(FilterRemarks, Option<String>)> {
     let find_source = move |node: &mut Node| {
         let show = node.stages.of(&id).and_then(|stage| stage.show());
         let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
@@ -43,7 +43,7 @@ pub(super) async fn keep_result(
     if AlgorithmCall::is_in(&recipe) {
         if let Some(picture) = find_picture(node, id, source.hash, recipe.clone()).await? {
             Box::pin(keep_picture(node, id, picture, new_name)).await?;
-            return Ok((FilterKeys::default(), None));
+            return Ok((FilterRemarks::default(), None));
         }
 
         // Earlier releases propose an algorithm without making its picture.
@@ -55,21 +55,27 @@ pub(super) async fn keep_result(
     }
 
     // A job service makes no clips for an album, so a painted clip comes first.
-    let reply =
-        if let Some(version) = Box::pin(paint_clip(node, id, &source, &recipe, progress_sender)).await? {
-            add_version(node, id, name, version, new_name).await?
-        } else if let Some(lab) = lab {
-            let filter = FilterAtLab { album: album_label, name, recipe, new_name, lab };
-            Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
-        } else if let Some(version) = store_shared_result(node, id, &recipe, progress_sender).await? {
-            add_version(node, id, name, version, new_name).await?
-        } else {
-            // Nobody shares work, so this machine makes the version.
-            let filter = Filter { album: album_label, name, recipe, new_name, together: false };
-            Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
-        };
-    let keys: FilterKeys = reply.keys()?;
-    let FilteredImage { image: entry, new: is_new, .. } = FilteredImage::try_from(reply)?;
+    let mut made = Box::pin(paint_clip(node, id, &source, &recipe, progress_sender)).await?;
+    if made.is_none() && lab.is_none() {
+        made = store_shared_result(node, id, &recipe, progress_sender).await?;
+    }
+    let reply = match made {
+        Some(version) => add_version(node, id, name, version, new_name).await?,
+        None => {
+            let filter = Filter {
+                album: album_label,
+                name,
+                recipe,
+                new_name,
+                lab,
+                together: false,
+                wording: Wording::Final,
+            };
+            filter.run(node, progress_sender).await?
+        }
+    };
+
+    let FilteredImage { image: entry, new: is_new, remarks, .. } = reply;
     let image = BlobHash::from_hex(&entry.hash);
     let image =
         image.ok_or_else(|| Failure::new(Code::Internal, "the version has no hash", "please report this"))?;
@@ -81,7 +87,7 @@ pub(super) async fn keep_result(
     let name = view.map_or(entry.name, |view| view.image.name);
 
     act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await?;
-    Ok((keys, command))
+    Ok((remarks, command))
 }
 
 /// Keeps a result that is in the album already.

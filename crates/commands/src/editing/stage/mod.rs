@@ -19,10 +19,10 @@ use tokio::time::{Instant, sleep};
 use self::keep::keep_result;
 use self::next_vote::{is_result_removed, picture_of_vote, propose};
 use self::proposals::{fit_proposals, fit_vote};
-pub use self::state::{Coordinator, StageEvent, StageKeys, StageRound, StageState};
-use self::state::{read_keys, read_state};
+pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
+use self::state::{add_pictures, read_state};
 use crate::arguments::when::parse_duration;
-use crate::editing::filter::FilterKeys;
+use crate::editing::filter::FilterRemarks;
 use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
 use crate::editing::versions::upright::{Wording, upright};
@@ -104,32 +104,26 @@ pub enum StageSubcommand {
     Close,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Image)].after_word("open"));
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let act = match self.subcommand {
             None => StageAct::Look,
             Some(StageSubcommand::Open { name }) => StageAct::Open { name },
             Some(StageSubcommand::Ask) => StageAct::Ask,
             Some(StageSubcommand::Propose { recipes, time, lab }) => {
                 let vote_ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-                match lab {
-                    Some(lab) => StageAct::ProposeAtLab { recipes, vote_ms, lab },
-                    None => StageAct::Propose { recipes, vote_ms },
-                }
+                StageAct::Propose { recipes, vote_ms, lab }
             }
             Some(StageSubcommand::Vote { recipe }) => StageAct::Vote { recipe },
             Some(StageSubcommand::Keep { new_name, lab }) => {
                 let new_name = new_name.map(|name| check::image_name(&name)).transpose()?;
-                match lab {
-                    Some(lab) => StageAct::KeepAtLab { new_name, lab },
-                    None => StageAct::Keep { new_name },
-                }
+                StageAct::Keep { new_name, lab }
             }
             Some(StageSubcommand::Close) => StageAct::Close,
         };
-        Ok(DoorTask::Ask(Stage { album: context.album(), act }.into()))
+        Ok(DoorTask::Ask(Stage { album: context.album(), act, wording: Wording::Typed }.into()))
     }
 }
 
@@ -137,6 +131,8 @@ impl Arguments {
 pub struct Stage {
     pub album: Option<String>,
     pub act: StageAct,
+    /// Who has worded the proposed recipes.
+    pub wording: Wording,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -145,19 +141,18 @@ pub enum StageAct {
     Look,
     Open { name: String },
     Ask,
-    Propose { recipes: Vec<String>, vote_ms: u64 },
+    Propose { recipes: Vec<String>, vote_ms: u64, lab: Option<String> },
     Vote { recipe: String },
-    Keep { new_name: Option<String> },
+    Keep { new_name: Option<String>, lab: Option<String> },
     Close,
-    // These are acts of their own, so that an older node refuses them instead of ignoring the lab.
-    ProposeAtLab { recipes: Vec<String>, vote_ms: u64, lab: String },
-    KeepAtLab { new_name: Option<String>, lab: String },
 }
 
 impl Command for Stage {
+    const NAME: &str = "stage";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+
+    type Reply = StageState;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         let StageAct::Open { name } = &mut self.act else { return None };
@@ -167,7 +162,7 @@ impl Command for Stage {
     fn access(&self) -> Access {
         match self.act {
             // No browser may make this computer contact an address.
-            StageAct::ProposeAtLab { .. } | StageAct::KeepAtLab { .. } => Self::ACCESS,
+            StageAct::Propose { lab: Some(_), .. } | StageAct::Keep { lab: Some(_), .. } => Self::ACCESS,
             StageAct::Look
             | StageAct::Open { .. }
             | StageAct::Ask
@@ -184,10 +179,10 @@ impl Command for Stage {
 
     fn changes(&self) -> bool {
         match &self.act {
-            StageAct::ProposeAtLab { recipes, .. } => {
+            StageAct::Propose { recipes, lab: Some(_), .. } => {
                 recipes.iter().any(|recipe| at_lab::needs_picture(recipe))
             }
-            act => matches!(act, StageAct::Keep { .. } | StageAct::KeepAtLab { .. }),
+            act => matches!(act, StageAct::Keep { .. }),
         }
     }
 
@@ -197,26 +192,13 @@ impl Command for Stage {
 
     fn typed_file(&self) -> Option<TypedFile> {
         match &self.act {
-            StageAct::Keep { new_name } | StageAct::KeepAtLab { new_name, .. } => {
-                TypedFile::entry(&self.album, new_name.as_ref())
-            }
+            StageAct::Keep { new_name, .. } => TypedFile::entry(&self.album, new_name.as_ref()),
             _ => None,
         }
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_as(Wording::Typed, node, progress_sender).await
-    }
-}
-
-impl Stage {
-    pub(crate) async fn run_as(
-        self,
-        wording: Wording,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        let Self { album: album_label, act } = self;
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let Self { album: album_label, act, wording } = self;
 
         // Alone, this device would coordinate a stage of its own, which could later replace what the others have decided.
         if act != StageAct::Look {
@@ -228,16 +210,16 @@ impl Stage {
         node::swarm::join_stage(node, id).await?;
 
         let picture = picture_of_vote(node, id).await?;
-        let mut keys = FilterKeys::default();
-        let mut command = None;
+        let mut remarks = FilterRemarks::default();
+        let mut keep_id = None;
         match act {
             StageAct::Look => {}
             StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,
             StageAct::Ask => act_on_stage(node, id, stage::MemberAct::Ask {}).await?,
-            StageAct::Propose { recipes: typed_recipes, vote_ms } => {
+            StageAct::Propose { recipes: typed_recipes, vote_ms, lab: None } => {
                 let no_lab = None;
                 let (texts, hint) = Box::pin(fit_proposals(node, id, &typed_recipes, no_lab)).await?;
-                keys.hint = hint.filter(|_| wording == Wording::Typed);
+                remarks.hint = hint.filter(|_| wording == Wording::Typed);
 
                 let mut recipes = Vec::new();
                 for text in texts {
@@ -246,16 +228,16 @@ impl Stage {
                 let recipes = upright_proposals(node, id, recipes, wording).await?;
                 Box::pin(propose(node, id, picture, recipes, vote_ms)).await?;
             }
-            StageAct::ProposeAtLab { recipes: typed_recipes, vote_ms, lab } => {
+            StageAct::Propose { recipes: typed_recipes, vote_ms, lab: Some(lab) } => {
                 let (typed_recipes, hint) =
                     Box::pin(fit_proposals(node, id, &typed_recipes, Some(lab.as_str()))).await?;
-                keys.hint = hint;
+                remarks.hint = hint;
 
                 // Generating may take longer than the minute for proposing, so the turn is taken afterwards.
                 let prepared =
                     at_lab::prepare_proposals(node, id, &typed_recipes, vote_ms, &lab, progress_sender);
                 let at_lab::LabProposals { recipes, lab_notes } = Box::pin(prepared).await?;
-                keys.lab_notes = lab_notes;
+                remarks.lab_notes = lab_notes;
 
                 let explain = |failure| at_lab::mention_pictures(failure, &typed_recipes);
                 let recipes = upright_proposals(node, id, recipes, wording).await.map_err(explain)?;
@@ -271,14 +253,9 @@ impl Stage {
                 let vote = node.with(move |node| parse_vote(node, id, &stored, &recipe)).await??;
                 act_on_stage(node, id, vote).await?;
             }
-            StageAct::Keep { new_name } => {
-                let no_lab = None;
-                (keys, command) =
-                    keep_result(node, id, album_label, new_name, no_lab, progress_sender).await?;
-            }
-            StageAct::KeepAtLab { new_name, lab } => {
-                (keys, command) =
-                    keep_result(node, id, album_label, new_name, Some(lab), progress_sender).await?;
+            StageAct::Keep { new_name, lab } => {
+                (remarks, keep_id) =
+                    Box::pin(keep_result(node, id, album_label, new_name, lab, progress_sender)).await?;
             }
             StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
         }
@@ -289,8 +266,8 @@ impl Stage {
             state.result = None;
         }
 
-        let stage_keys = read_keys(node, id, &state, command).await?;
-        Ok(Reply::Stage(Box::new(state)).with_keys(&keys).with_keys(&stage_keys))
+        add_pictures(node, id, &mut state).await?;
+        Ok(StageState { keep_id, remarks, ..state })
     }
 }
 

@@ -6,7 +6,7 @@ use lab_client::AlgorithmCall;
 use messages::News;
 
 use super::next_vote::next_picture;
-use crate::editing::filter::FilterKeys;
+use crate::editing::filter::FilterRemarks;
 use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
@@ -38,7 +38,6 @@ pub struct StageState {
     /// The recipe that won last.
     pub style: Option<String>,
     /// How much of the result is made by members who share work; `null` if nobody shares work.
-    #[serde(default)]
     pub made: Option<StageMade>,
     /// Name of the version that was kept of it.
     pub result: Option<String>,
@@ -46,6 +45,17 @@ pub struct StageState {
     pub present: u64,
     /// All events since the opening, in the same order on every device: by `lamport`, then `device`.
     pub events: Vec<StageEvent>,
+    /// The photo whose edit is on the stage, if the album shows that edit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub edit_of: Option<String>,
+    /// The picture from which the next vote starts, unless that is the one on the stage.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_picture: Option<PageImage>,
+    /// For `keep`: the id of the command that has added the result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keep_id: Option<String>,
+    #[serde(flatten)]
+    pub remarks: FilterRemarks,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -144,34 +154,14 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
         result: show.kept.as_ref().map(|(hash, name)| name_here(hash, name)),
         present: stage.present(now) as u64,
         events: events.collect(),
+        ..StageState::default()
     })
 }
 
-/// The added keys of `stage`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct StageKeys {
-    /// The photo whose edit is on the stage, if the album shows that edit.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    edit_of: Option<String>,
-    /// The picture from which the next vote starts, unless that is the one on the stage.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    next_picture: Option<PageImage>,
-    /// For `keep`: the id of the command that has added the result.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    keep_id: Option<String>,
-}
-
-impl ReplyKeys for StageKeys {}
-
-pub(super) async fn read_keys(
-    node: &Handle,
-    id: AlbumId,
-    state: &StageState,
-    keep_id: Option<String>,
-) -> Result<StageKeys> {
+/// Fills in `edit_of` and `next_picture`, which may take too long for the node's loop.
+pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageState) -> Result<()> {
     let Some(picture) = state.hash.as_deref().and_then(BlobHash::from_hex) else {
-        return Ok(StageKeys::default());
+        return Ok(());
     };
 
     let find_photo = move |node: &Snapshot| {
@@ -184,11 +174,11 @@ pub(super) async fn read_keys(
         stacks.shown(album, &photo).filter(|edit| edit.image.hash == picture)?;
         album.images_of_blob(&photo).pop().map(|view| view.name)
     };
-    let edit_of = node.read_snapshot(find_photo).await?;
+    state.edit_of = node.read_snapshot(find_photo).await?;
 
     let next = next_picture(node, id).await?;
-    let next_picture = next.map(|view| PageImage { hash: view.image.hash.hex(), name: view.name });
-    Ok(StageKeys { edit_of, next_picture, keep_id })
+    state.next_picture = next.map(|view| PageImage { hash: view.image.hash.hex(), name: view.name });
+    Ok(())
 }
 
 impl Show for StageState {
@@ -197,6 +187,25 @@ impl Show for StageState {
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let mut page = self.vote_page(paint);
+
+        if let Some(photo) = &self.edit_of {
+            let photo = shorten(photo, IMAGE_NAME_COLUMNS);
+            page.notes
+                .insert_str(0, &format!("the stage starts from the edit that the album shows of {photo}\n"));
+        }
+        if let Some(next) = self.next_picture.as_ref().filter(|next| Some(&next.name) != self.result.as_ref())
+        {
+            let name = shorten(&next.name, IMAGE_NAME_COLUMNS);
+            page.notes += &format!("the next vote starts from {name}, which the album shows now\n");
+        }
+        page.notes.extend(self.remarks.warnings().iter().map(|warning| format!("{warning}\n")));
+        page
+    }
+}
+
+impl StageState {
+    fn vote_page(&self, paint: Paint) -> Page {
         let Some(image) = &self.image else {
             return page_with_next(format!("no stage is open in {}", clean(&self.album)), "/stage open NAME");
         };
@@ -214,26 +223,6 @@ impl Show for StageState {
         Page { out, notes, next: Some(next.to_owned()) }
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let StageKeys { edit_of, next_picture, .. } = keys.read()?;
-        let keys: FilterKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        if let Some(photo) = edit_of {
-            let photo = shorten(&photo, IMAGE_NAME_COLUMNS);
-            page.notes
-                .insert_str(0, &format!("the stage starts from the edit that the album shows of {photo}\n"));
-        }
-        if let Some(next) = next_picture.filter(|next| Some(&next.name) != self.result.as_ref()) {
-            let name = shorten(&next.name, IMAGE_NAME_COLUMNS);
-            page.notes += &format!("the next vote starts from {name}, which the album shows now\n");
-        }
-        page.notes.extend(keys.warnings().iter().map(|warning| format!("{warning}\n")));
-        Ok(page)
-    }
-}
-
-impl StageState {
     /// `sunset.jpg, oil:4, kept as painted.jpg`
     fn heading(&self, image: &str, paint: Paint) -> String {
         let short = |text: &str| shorten(text, RECIPE_COLUMNS);

@@ -14,9 +14,10 @@ use crate::prelude::*;
 const UPRIGHT_FILTERS: [&str; 4] = ["background", "backdrop", "flip", "resize"];
 
 /// Who has worded a recipe.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Wording {
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Wording {
     /// A person, who means the sides of the photo as they see it.
+    #[default]
     Typed,
     /// The gallery's editor, whose flips and sizes count the sides of the file already.
     Editor,

@@ -3,17 +3,10 @@
 use ::faces::FACES_MAX;
 use node::find::faces::{self, FaceConsent, FaceCounts};
 
-use crate::find::index::{Index, IndexQuestion, remove_model};
+use crate::find::index::{Index, IndexQuestion, IndexReply, remove_model};
 use crate::prelude::*;
 
-/// A request of its own, since an older node would ignore a field and fetch the other model.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct IndexFaces {
-    /// Without an album it means the current one.
-    pub index: Index,
-    pub off: bool,
-}
-
+/// The facts of the question before the download.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FacesQuestion {
     pub download: IndexQuestion,
@@ -29,39 +22,37 @@ pub struct IndexedFaces {
     pub stopped: bool,
 }
 
-impl Command for IndexFaces {
-    const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const IS_AWAITED_AFTER_STOP: bool = true;
-    const MAY_MAKE_HOME: bool = true;
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let (IndexFaces { index, off }, model) = (self, faces::model(node).files());
-        if index.remove_model {
-            let freed = human::bytes(remove_model(model).await?);
-            return reply_done(format!(
-                "removed the models, which frees {freed}; the faces that they found stay"
-            ));
-        }
-        let (id, album) = super::find_album(node, index.album.clone()).await?;
-        let mut report = IndexedFaces { album, ..IndexedFaces::default() };
-        if off {
-            return faces::turn_off(node, id).await.map(|()| Reply::IndexedFaces(report));
-        }
-        if faces::consent(node, id).await? == FaceConsent::Forbidden {
-            return Err(FaceConsent::Forbidden.refusal());
-        }
-        if let Some(download) = index.question(model)? {
-            return Ok(Reply::FacesQuestion(FacesQuestion { download }));
-        }
-        report.downloaded_bytes = index.install(model, progress_sender).await?;
-        if model.is_installed() {
-            faces::turn_on(node, id).await?;
-            report.counts = faces::scan(node, id, progress_sender).await?;
-        }
-        let state = faces::consent(node, id).await?;
-        Ok(Reply::IndexedFaces(IndexedFaces { state, stopped: progress_sender.is_closed(), ..report }))
+pub(in crate::find) async fn run(
+    index: Index,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<IndexReply> {
+    let model = faces::model(node).files();
+    if index.remove_model {
+        let freed = human::bytes(remove_model(model).await?);
+        let done = format!("removed the models, which frees {freed}; the faces that they found stay");
+        return Ok(DoneMessage { done }.into());
     }
+
+    let (id, album) = super::find_album(node, index.album.clone()).await?;
+    let mut report = IndexedFaces { album, ..IndexedFaces::default() };
+    if index.off {
+        faces::turn_off(node, id).await?;
+        return Ok(report.into());
+    }
+    if faces::consent(node, id).await? == FaceConsent::Forbidden {
+        return Err(FaceConsent::Forbidden.refusal());
+    }
+    index.require_agreement(model, |download| FacesQuestion { download })?;
+
+    report.downloaded_bytes = index.install(model, progress_sender).await?;
+    if model.is_installed() {
+        faces::turn_on(node, id).await?;
+        report.counts = faces::scan(node, id, progress_sender).await?;
+    }
+
+    let state = faces::consent(node, id).await?;
+    Ok(IndexedFaces { state, stopped: progress_sender.is_closed(), ..report }.into())
 }
 
 impl Show for FacesQuestion {

@@ -24,7 +24,6 @@ const LIMIT_MAX: u64 = 5000;
 #[command(after_help = "Example:
   calotype faces --person Grandma
   /faces 12 --hide")]
-#[serde(default)]
 pub struct Faces {
     #[arg(skip)]
     pub album: Option<String>,
@@ -102,25 +101,41 @@ pub struct FaceEntry {
     pub area: [f64; 4],
 }
 
+reply_forms! {
+    pub enum FacesReply {
+        List(FaceList),
+        /// For `--hide` and `--unhide`.
+        Done(DoneMessage),
+    }
+}
+
+impl Typed for Faces {
+    asks_in_album!();
+}
+
 impl Command for Faces {
+    const NAME: &str = "faces";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
+
+    type Reply = FacesReply;
 
     fn only_looks(&self) -> bool {
         !self.hide && !self.unhide
     }
 
-    async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (id, album) = find_album(node, self.album.clone()).await?;
         if let Some(group) = self.group.filter(|_| !self.only_looks()) {
-            return match faces::hide(node, id, group, self.hide).await? {
+            let done = match faces::hide(node, id, group, self.hide).await? {
                 false => Err(no_such_faces(&group.to_string())),
                 true if self.hide => {
                     reply_done(format!("hid group {group} on this computer; --unhide lists it again"))
                 }
                 true => reply_done(format!("group {group} is listed again")),
             };
+            return done.map(FacesReply::Done);
         }
         let model = faces::model(node).files();
         let list = FaceList {
@@ -132,13 +147,13 @@ impl Command for Faces {
             ..FaceList::default()
         };
         if list.state != FaceConsent::On && !list.is_single {
-            return Ok(Reply::Faces(list));
+            return Ok(list.into());
         }
         if let Some(name) = self.person {
             self.person = Some(known_name(node, id, name).await?);
         }
         let sorted = self.narrow(faces::sort(node, id).await?)?;
-        node.with(move |node| Ok(Reply::Faces(self.describe(album_here(node, id)?, sorted, list)))).await?
+        node.with(move |node| Ok(self.describe(album_here(node, id)?, sorted, list).into())).await?
     }
 }
 

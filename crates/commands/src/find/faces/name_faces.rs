@@ -6,6 +6,7 @@ use node::stacks::PhotoPeople;
 
 use super::{find_album, known_name, no_such_faces};
 use crate::notes::naming::say_of_files;
+use crate::notes::writing::NotedImages;
 use crate::prelude::*;
 
 /// Name groups of faces, or confirm suggestions
@@ -18,7 +19,6 @@ use crate::prelude::*;
   calotype name-faces Grandma 12 31
   /nameFaces Grandma 9f86d08188-7a40 --not
   /nameFaces Grandma --suggested")]
-#[serde(default)]
 pub struct NameFaces {
     #[arg(skip)]
     pub album: Option<String>,
@@ -47,11 +47,19 @@ enum Choice {
     Not,
 }
 
+impl Typed for NameFaces {
+    asks_in_album!();
+}
+
 impl Command for NameFaces {
+    const NAME: &str = "name-faces";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (id, _) = find_album(node, self.album.clone()).await?;
         node.with(move |node| rights::require_role(node, album_here(node, id)?, Role::Contributor)).await??;
         if self.suggested || self.not {

@@ -58,10 +58,10 @@ pub struct Arguments {
     pub select: SelectFlags,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Image)].deleting());
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let mut which = ImageChoice { names: self.names, select: self.select };
         if !self.all && which.names.is_empty() && !which.select.narrows() {
             which.names.clone_from(&self.keep);
@@ -113,6 +113,9 @@ pub struct KeptBest {
     /// The album's pairs that look like copies, and are in no group.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub undecided: Vec<UndecidedPair>,
+    /// The album's links for chosen photos. They lose a copy that was chosen, and do not get the one that stays.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub chosen_links: Vec<Publication>,
 }
 
 /// A copy that stays.
@@ -127,15 +130,19 @@ pub struct KeptGroup {
 }
 
 impl Command for KeepBest {
+    const NAME: &str = "keep-best";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
+    changes_album!();
+
+    type Reply = KeptBest;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         Some(TypedNames::new(&self.album, self.which.names.iter_mut().chain(&mut self.keep)).for_deletion())
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album: label, which, keep } = self;
         let look_up = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
@@ -173,11 +180,14 @@ impl Command for KeepBest {
 }
 
 impl Command for KeepCopies {
+    const NAME: &str = "keep-copies";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = KeptBest;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album: label, groups } = self;
         let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
         let reply = keep_copies(node, id, move |_, album| {
@@ -200,18 +210,7 @@ impl Command for KeepCopies {
     }
 }
 
-/// The added key of `keep-best`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct KeptBestKeys {
-    /// The album's links for chosen photos. They lose a copy that was chosen, and do not get the one that stays.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    chosen_links: Vec<Publication>,
-}
-
-impl ReplyKeys for KeptBestKeys {}
-
-async fn with_chosen_links(node: &Handle, album: AlbumId, report: KeptBest) -> Result<Reply> {
+async fn with_chosen_links(node: &Handle, album: AlbumId, report: KeptBest) -> Result<KeptBest> {
     let read = move |node: &mut Node| {
         let album = node.engine.album(&album)?;
         Some(Publication::all_of(album, |user| node.name_of(user)))
@@ -219,7 +218,7 @@ async fn with_chosen_links(node: &Handle, album: AlbumId, report: KeptBest) -> R
     let mut chosen_links = node.with(read).await?.unwrap_or_default();
     chosen_links.retain(|link| link.is_chosen && !link.is_ending && !report.groups.is_empty());
 
-    Ok(Reply::KeptBest(report).with_keys(&KeptBestKeys { chosen_links }))
+    Ok(KeptBest { chosen_links, ..report })
 }
 
 /// A whole hash means all entries of its file.
@@ -386,19 +385,6 @@ impl Show for KeptBest {
         self.id.as_deref()
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: KeptBestKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        if !keys.chosen_links.is_empty() {
-            page.notes += &format!(
-                "if a removed copy was chosen for {}, that no longer shows the photo; choose the copy that stays\n",
-                links_text(&keys.chosen_links)
-            );
-        }
-        Ok(page)
-    }
-
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes = self.compared.as_ref().map(|it| unseen_note(it, &self.undecided)).unwrap_or_default();
         if !self.left.is_empty() {
@@ -413,6 +399,12 @@ impl Show for KeptBest {
         if self.may_join_links {
             notes +=
                 "the album is published: a link that showed a removed copy may now show the one that stays\n";
+        }
+        if !self.chosen_links.is_empty() {
+            notes += &format!(
+                "if a removed copy was chosen for {}, that no longer shows the photo; choose the copy that stays\n",
+                links_text(&self.chosen_links)
+            );
         }
         let album = clean(&self.album);
         if self.groups.is_empty() {

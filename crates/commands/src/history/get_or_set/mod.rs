@@ -37,7 +37,6 @@ const KEY_DIGITS: usize = 64;
 /// group (Almeida et al. 2018), and state sends everything. Two replicas have equal digests if and only if they have
 /// converged.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
-#[command(args = arguments_of::<OrSetFlags>())]
 #[command(after_help = "Example:
   calotype get-or-set --json
   calotype get-or-set --limit 20 --skip 20
@@ -47,38 +46,17 @@ pub struct GetOrSet {
     pub album: Option<String>,
     /// Only the newest N elements (default: all)
     #[arg(long, short = 'n', value_name = "N")]
-    #[serde(default)]
     pub limit: Option<usize>,
     /// Skip the N newest elements; with --limit, this shows an earlier page
     #[arg(long, value_name = "N", default_value_t = 0)]
-    #[serde(default)]
     pub skip: usize,
     /// Show what would be sent to a peer that lacks the last N edits
     #[arg(long, value_name = "N", default_value_t = EDITS_BEHIND_DEFAULT)]
-    #[serde(default)]
     pub behind: usize,
-}
-
-/// The added argument of `get-or-set`.
-#[derive(Default, Args, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct OrSetFlags {
     /// Show only the elements of this image, live and removed
     #[arg(value_name = "NAME")]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    image: Option<String>,
+    pub image: Option<String>,
 }
-
-/// The added key of `get-or-set`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct OrSetKeys {
-    /// The name of the image to which the lists and their totals are limited.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    image: Option<String>,
-}
-
-impl ReplyKeys for OrSetKeys {}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct OrSet {
@@ -111,6 +89,9 @@ pub struct OrSet {
     /// What each strategy (`op`, `delta`, `state`) would send now.
     pub sends: Vec<StrategyCosts>,
     pub digest: String,
+    /// The name of the image to which the lists and their totals are limited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -178,48 +159,37 @@ pub struct Cost {
 }
 
 impl Command for GetOrSet {
+    const NAME: &str = "get-or-set";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
-    takes_flags!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_with_flags(OrSetFlags::default(), node, progress_sender).await
-    }
-}
+    type Reply = OrSet;
 
-impl TakesFlags for GetOrSet {
-    type Flags = OrSetFlags;
-
-    fn typed_flags(line: &ParsedLine) -> Option<OrSetFlags> {
-        line.read("get-or-set")
-    }
-
-    async fn run_with_flags(
-        self,
-        flags: OrSetFlags,
-        node: &Handle,
-        _progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read_state = move |node: &Snapshot| {
             let id = node.album(self.album.as_deref())?.id();
 
             // The costs are those of the whole album, and working them out reads all its ops.
-            let sizes = if flags.image.is_none() { node.engine.snapshot().sizes(&id) } else { None };
+            let sizes = if self.image.is_none() { node.engine.snapshot().sizes(&id) } else { None };
             let album = node.album(self.album.as_deref())?;
 
-            let (image, file) = flags.image.map(|name| find_past_image(album, &name)).transpose()?.unzip();
+            let found = self.image.as_ref().map(|name| find_past_image(album, name)).transpose()?;
+            let (image, file) = found.unzip();
             let or_set = self.read_or_set(node, album, sizes.as_ref(), file);
-            Ok(Reply::OrSet(or_set).with_keys(&OrSetKeys { image }))
+            Ok(OrSet { image, ..or_set })
         };
         node.read_snapshot(read_state).await?
     }
 }
 
-impl GetOrSet {
+impl Typed for GetOrSet {
     arguments_are!([One(ImageOrRemoved)]);
+    asks_in_album!();
+}
 
+impl GetOrSet {
     /// With `file`, only the facts about that file are listed.
     fn read_or_set(
         &self,
@@ -288,6 +258,7 @@ impl GetOrSet {
             ops: album.op_count() as u64,
             sends: sizes.map_or_else(Vec::new, |sizes| strategy_costs(sizes, self.behind)),
             digest: album.digest().hex(),
+            image: None,
         }
     }
 }

@@ -7,7 +7,7 @@
 use serde_json::Value;
 use terminal::table::Cell;
 
-use super::{Actor, Cost, Element, OrSet, OrSetKeys, RawDot};
+use super::{Actor, Cost, Element, OrSet, RawDot};
 use crate::prelude::*;
 use crate::printing::layout::{Layout, WRITER_NAME_COLUMNS, width};
 
@@ -20,18 +20,8 @@ const GAP: &str = "  ";
 
 impl Show for OrSet {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.render(None, Layout { paint, columns })
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: OrSetKeys = keys.read()?;
-        Ok(self.render(keys.image.as_deref(), Layout { paint, columns }))
-    }
-}
-
-impl OrSet {
-    /// `image` is the name of the image to which the lists are limited.
-    fn render(&self, image: Option<&str>, layout: Layout) -> Page {
+        let layout = Layout { paint, columns };
+        let image = self.image.as_deref();
         let writers = WriterNames::new(&self.actors);
         let out = [
             self.summary(image, layout, &writers),
@@ -49,7 +39,9 @@ impl OrSet {
                 .then(|| format!("/getOrSet --limit {shown_count} --skip {end}{argument}")),
         }
     }
+}
 
+impl OrSet {
     /// The album, this replica, the digest and the clock.
     fn summary(&self, image: Option<&str>, layout: Layout, writers: &WriterNames<'_>) -> String {
         let elements = human::count(self.total, "element", "elements");
@@ -133,7 +125,7 @@ impl OrSet {
     }
 
     /// The names of images by the hashes of their bytes, to name the image that a rating is about; and those of users by their
-    /// ids. The reply of an older node has no `mentioned`, so the images of the page count too.
+    /// ids. They come from `mentioned`, and from the images of the page.
     fn names_by_hash(&self) -> BTreeMap<&str, &str> {
         let live = self.elements.iter().map(|Element { value, .. }| value);
         let facts = live.chain(self.removed.iter().map(|tombstone| &tombstone.value));

@@ -13,15 +13,15 @@ const REMOVED_DOTS_MAX: usize = 3;
 const CLOCK_ENTRIES_MAX: usize = 8;
 
 /// How the entries of a log build on each other.
-#[derive(Default, Serialize, Deserialize)]
-pub(crate) struct CausalGraph {
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct CausalGraph {
     /// One for each entry, in the same order.
     nodes: Vec<GraphNode>,
     /// The writers in the dots and clocks, with the names that `get-or-set` gives them.
     actors: Vec<Actor>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct GraphNode {
     id: String,
     /// The ids of the newest listed entries that its author had seen.

@@ -27,7 +27,6 @@ use crate::selection::select::{parse_count, users_named};
 /// concurrent. The dots (see /getOrSet) and the vector clock of each change are shown below it. A dotted circle marks a
 /// change that is on hold, and a cross marks one that lost a conflict.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
-#[command(args = arguments_of::<LogFlags>())]
 #[command(after_help = "Example:
   calotype log --limit 20
   calotype log --by bob --image sunset.jpg
@@ -51,113 +50,68 @@ pub struct Log {
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub brief: bool,
+    /// Only changes that are not shown, because they lost a conflict or are on hold
+    #[arg(long)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub overruled: bool,
+    /// Draw which changes were concurrent, with their dots and vector clocks
+    #[arg(long)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub graph: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct History {
     pub album: String,
     /// The newest first. An entry never stands below one that its author had seen.
     pub entries: Vec<LogEntry>,
     /// How many newer entries were left out.
-    #[serde(default)]
     pub offset: u64,
     /// Whether there are older entries.
     pub more: bool,
-}
-
-/// The added flags of `log`.
-#[derive(Clone, Copy, Default, Args, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct LogFlags {
-    /// Only changes that are not shown, because they lost a conflict or are on hold
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    overruled: bool,
-    /// Draw which changes were concurrent, with their dots and vector clocks
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    graph: bool,
-}
-
-/// The added keys of `log`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct LogKeys {
     /// The position of the first entry that is from an album which this one continues.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub archived_from: Option<usize>,
     /// Changes that do not show because they lost a conflict.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overruled: Vec<OverruledWork>,
     /// Versions that show, although their original has left the album.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_original: Vec<OverruledWork>,
     /// The ids of the entries that only repeat what was done in an old album.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub inherited: BTreeSet<String>,
     /// The ids of the entries by which a computer has merged edits.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub merges: BTreeSet<String>,
     /// With `--graph`: how the entries build on each other.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub graph: Option<CausalGraph>,
 }
 
-impl ReplyKeys for LogKeys {}
-
 impl Command for Log {
+    const NAME: &str = "log";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
     needs_one_album!(ReadsFacts);
     completes_names_in!(image, AlbumAndTrash);
-    takes_flags!();
 
-    fn next_page(&self, reply: &Reply) -> Option<Self> {
-        match reply {
-            Reply::Log(page) if page.more && !page.entries.is_empty() => {
-                Some(Self { offset: self.offset + page.entries.len(), ..self.clone() })
-            }
-            _ => None,
-        }
+    type Reply = History;
+
+    fn next_page(&self, page: &History) -> Option<Self> {
+        let has_next_page = page.more && !page.entries.is_empty();
+        has_next_page.then(|| Self { offset: self.offset + page.entries.len(), ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_with_flags(LogFlags::default(), node, progress_sender).await
-    }
-}
-
-impl TakesFlags for Log {
-    type Flags = LogFlags;
-
-    fn typed_flags(line: &ParsedLine) -> Option<LogFlags> {
-        line.read("log")
-    }
-
-    async fn run_with_flags(
-        self,
-        flags: LogFlags,
-        node: &Handle,
-        _progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
-        let ReadHistory {
-            album,
-            mut history,
-            overruled,
-            without_original,
-            mut skipped,
-            mut inherited,
-            mut merges,
-            graph,
-            ..
-        } = self.clone().read(flags, node).await?;
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let ReadHistory { album, mut history, mut skipped, .. } = self.clone().read(node).await?;
         let own_entries = history.entries.len();
 
         // The history goes on in the albums that this one continues.
         for archive in node.with(move |node| node.predecessors_of(album)).await? {
             // A conflict in an earlier album cannot be settled any more, and its ops are no part of this album's graph.
-            if history.more || flags.overruled || flags.graph {
+            if history.more || self.overruled || self.graph {
                 break;
             }
             let limit = self.limit.map(|limit| limit - history.entries.len());
@@ -165,23 +119,16 @@ impl TakesFlags for Log {
                 Log { album: Some(archive.hex()), limit, offset: self.offset - skipped, ..self.clone() };
 
             // The member or the image may have come later.
-            let Ok(earlier) = rest.read(flags, node).await else { break };
+            let Ok(earlier) = rest.read(node).await else { break };
             skipped += earlier.skipped;
-            inherited.extend(earlier.inherited);
-            merges.extend(earlier.merges);
+            history.inherited.extend(earlier.history.inherited);
+            history.merges.extend(earlier.history.merges);
             history.entries.extend(earlier.history.entries);
             history.more = earlier.history.more;
         }
 
-        let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
-        Ok(Reply::Log(history).with_keys(&LogKeys {
-            archived_from,
-            overruled,
-            without_original,
-            inherited,
-            merges,
-            graph,
-        }))
+        history.archived_from = (history.entries.len() > own_entries).then_some(own_entries);
+        Ok(history)
     }
 }
 
@@ -190,25 +137,21 @@ struct ReadHistory {
     history: History,
     /// How many entries the offset has left out.
     skipped: usize,
-    /// The ids of the entries that have carried photos here.
-    inherited: BTreeSet<String>,
-    merges: BTreeSet<String>,
-    overruled: Vec<OverruledWork>,
-    without_original: Vec<OverruledWork>,
-    graph: Option<CausalGraph>,
     /// With these, the next `log` need not read the large commands again.
     new_summaries: Vec<(CommandId, Summary)>,
 }
 
-impl Log {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Log {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, limit) = (context.album(), self.limit.or(context.lines_per_page()));
         Ok(DoorTask::Ask(Log { album, limit, brief: !context.flags.json, ..self }.into()))
     }
+}
 
+impl Log {
     /// Reads a page of one album's history, with the times of arrival.
-    async fn read(self, flags: LogFlags, node: &Handle) -> Result<ReadHistory> {
-        let mut read = node.read_snapshot(move |node| self.read_history(flags, node)).await??;
+    async fn read(self, node: &Handle) -> Result<ReadHistory> {
+        let mut read = node.read_snapshot(move |node| self.read_history(node)).await??;
         summaries::store(node, read.album, std::mem::take(&mut read.new_summaries)).await?;
 
         let entries_without_time = read.history.entries.iter_mut().filter(|entry| entry.at.is_none());
@@ -217,7 +160,7 @@ impl Log {
         Ok(read)
     }
 
-    fn read_history(self, flags: LogFlags, node: &Snapshot) -> Result<ReadHistory> {
+    fn read_history(self, node: &Snapshot) -> Result<ReadHistory> {
         let album = node.album(self.album.as_deref())?;
         let mut reader = HistoryReader::new(node, album);
         reader.is_brief = self.brief;
@@ -227,7 +170,7 @@ impl Log {
         });
         let author = author.transpose()?;
         let files = self.image.map(|name| find_past_image(album, &name)).transpose()?.map(|(_, file)| [file]);
-        let overruled_commands: Option<BTreeSet<CommandId>> = flags.overruled.then(|| {
+        let overruled_commands: Option<BTreeSet<CommandId>> = self.overruled.then(|| {
             let mut found = album.overruled();
             found.retain(|work| files.is_none_or(|[file]| work.file == Some(file)));
             found.iter().filter(|work| !work.only_lacks_original()).map(|work| work.command).collect()
@@ -251,7 +194,7 @@ impl Log {
         let merging = commands.iter().filter(|command| album.is_merge(&command.id));
         let merges = merging.map(|command| command.id.hex()).collect();
 
-        let graph = flags.graph.then(|| CausalGraph::read(node, album, &commands));
+        let graph = self.graph.then(|| CausalGraph::read(node, album, &commands));
 
         // A command that is on hold has its own mark.
         commands.retain(|command| command.held.is_none());
@@ -266,45 +209,31 @@ impl Log {
             entries,
             offset: self.offset as u64,
             more: commands_left.next().is_some(),
-        };
-        Ok(ReadHistory {
-            album: album.id(),
-            history,
-            skipped,
-            inherited,
-            merges,
+            archived_from: None,
             overruled,
             without_original,
+            inherited,
+            merges,
             graph,
-            new_summaries: reader.take_new_summaries(),
-        })
+        };
+        Ok(ReadHistory { album: album.id(), history, skipped, new_summaries: reader.take_new_summaries() })
     }
 }
 
 impl Show for History {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&LogKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
-    }
-}
-
-impl History {
-    fn render(&self, keys: &LogKeys, paint: Paint) -> Page {
-        let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
+        let overruled: BTreeMap<_, _> = self.overruled.iter().map(|work| (&work.command, work)).collect();
         let versions: BTreeMap<_, _> =
-            keys.without_original.iter().map(|work| (&work.command, work)).collect();
+            self.without_original.iter().map(|work| (&work.command, work)).collect();
         let marked_text = |entry: &LogEntry| {
             let mark = match (overruled.get(&entry.id), versions.get(&entry.id)) {
                 (Some(work), _) => format!(" ({})", work.mark()),
                 (None, Some(work)) => format!(" ({})", work.fate_of_original()),
                 (None, None) => String::new(),
             };
-            let merge = merge_entry_text(entry).filter(|_| keys.merges.contains(&entry.id));
+            let merge = merge_entry_text(entry).filter(|_| self.merges.contains(&entry.id));
             let text = match merge {
-                _ if keys.inherited.contains(&entry.id) => text_around(entry, inherited_text(&entry.did)),
+                _ if self.inherited.contains(&entry.id) => text_around(entry, inherited_text(&entry.did)),
                 Some(merge) => merge,
                 None => entry_text(entry),
             };
@@ -328,7 +257,7 @@ impl History {
             (_, false) => String::new(),
         };
 
-        if let Some(graph) = &keys.graph {
+        if let Some(graph) = &self.graph {
             let label = |entry: &LogEntry| {
                 let symbol = match (&entry.held, overruled.get(&entry.id)) {
                     (Some(_), _) => '◌',
@@ -342,7 +271,7 @@ impl History {
         }
 
         let mut rows: Vec<_> = self.entries.iter().map(row).collect();
-        if let Some(position) = keys.archived_from.filter(|position| *position < rows.len()) {
+        if let Some(position) = self.archived_from.filter(|position| *position < rows.len()) {
             rows.insert(
                 position,
                 vec![left(""), left(""), sentence("in the album that this one continues:")],

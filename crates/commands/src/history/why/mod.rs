@@ -48,15 +48,23 @@ pub struct Story {
     /// Whether it is in the album now.
     pub here: bool,
     /// Who purged it, or the image that it is a version of; `null` if it is not purged.
-    #[serde(default)]
     pub purged_by: Option<String>,
     /// What was done about the image, the oldest first.
     pub events: Vec<StoryEvent>,
     /// Hashes of other images that have or had this name.
     pub same_name: Vec<String>,
     /// The writers in the events' dots, with the names that `get-or-set` gives them.
-    #[serde(default)]
     pub actors: Vec<Actor>,
+    /// The image's story in the albums that this one continues.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier: Vec<EarlierStory>,
+    #[serde(flatten)]
+    pub carried: CarriedBy,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct EarlierStory {
+    pub why: Story,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -83,7 +91,6 @@ pub struct StoryEvent {
     pub size: Option<u64>,
     pub version_of: Option<String>,
     /// Name of the original here, or the last one that it had.
-    #[serde(default)]
     pub source: Option<String>,
     pub recipe: Option<String>,
     pub stars: Option<u8>,
@@ -112,55 +119,48 @@ pub struct Dot {
     pub user: String,
 }
 
-/// The added keys of `why`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct StoryKeys {
-    /// Its replies in the albums that this one continues.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    earlier: Vec<Reply>,
-    #[serde(flatten)]
-    carried: CarriedBy,
-}
-
-impl ReplyKeys for StoryKeys {}
-
 impl Command for Why {
+    const NAME: &str = "why";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
     completes_names_in!(name, AlbumAndTrash);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album, story, carried) = self.read(node).await?;
+    type Reply = Story;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let (album, mut story) = self.read(node).await?;
 
         // The story goes on in the albums that this one continues, unless the image came later.
-        let mut earlier = Vec::new();
         for archive in node.with(move |node| node.predecessors_of(album)).await? {
             let there = Why { album: Some(archive.hex()), name: story.hash.clone() };
-            let Ok((_, story, _)) = there.read(node).await else { break };
+            let Ok((_, earlier)) = there.read(node).await else { break };
 
             let label = move |node: &mut Node| album_here(node, archive).map(|it| node.name_with_owner(it));
-            earlier.push(Reply::Why(Story { album: node.with(label).await??, ..story }));
+            let why = Story { album: node.with(label).await??, carried: CarriedBy::default(), ..earlier };
+            story.earlier.push(EarlierStory { why });
         }
-        Ok(Reply::Why(story).with_keys(&StoryKeys { earlier, carried }))
+        Ok(story)
     }
 }
 
-impl Why {
+impl Typed for Why {
     arguments_are!([One(ImageOrRemoved)]);
+    asks_in_album!();
+}
 
-    async fn read(self, node: &Handle) -> Result<(AlbumId, Story, CarriedBy)> {
-        let (album_id, mut story, carried) = node.read_snapshot(move |node| self.read_story(node)).await??;
+impl Why {
+    async fn read(self, node: &Handle) -> Result<(AlbumId, Story)> {
+        let (album_id, mut story) = node.read_snapshot(move |node| self.read_story(node)).await??;
         let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
         let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
         fill_arrival_times(node, album_id, arrivals).await?;
-        Ok((album_id, story, carried))
+        Ok((album_id, story))
     }
 
     /// Reads the story, still without the times of arrival.
-    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story, CarriedBy)> {
+    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story)> {
         let album = node.album(self.album.as_deref())?;
         let (shown_name, hash) = find_past_image(album, &self.name)?;
         let mut reader = HistoryReader::new(node, album);
@@ -192,8 +192,10 @@ impl Why {
             events,
             actors,
             same_name: hashes_with_name.iter().map(BlobHash::hex).collect(),
+            earlier: Vec::new(),
+            carried,
         };
-        Ok((album.id(), story, carried))
+        Ok((album.id(), story))
     }
 }
 

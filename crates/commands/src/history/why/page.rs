@@ -6,7 +6,6 @@
 
 use crdt::note::NoteStanding;
 
-use super::StoryKeys;
 use super::{Dot, Story, StoryEvent, StoryNote};
 use crate::changes::arrivals::time_text;
 use crate::changes::effects::short_name;
@@ -42,8 +41,15 @@ impl Show for Story {
         let can_be_restored = !self.here && self.last_removal().is_some();
         let look_up =
             self.purged_by.as_ref().map(|_| "/purges tells which devices have deleted it".to_owned());
+
+        let mut out = format!("{image} {is_in} {album}: {}\n{lines}", self.reason());
+        for earlier in &self.earlier {
+            out += &format!("before that: {}", earlier.why.page(Paint::Plain, None).out);
+        }
+        out += &self.carried.lines();
+
         Page {
-            out: format!("{image} {is_in} {album}: {}\n{lines}", self.reason()),
+            out,
             notes: match why_commands.is_empty() {
                 true => String::new(),
                 false => {
@@ -53,17 +59,6 @@ impl Show for Story {
             next: look_up
                 .or(can_be_restored.then(|| format!("/restore {}", terminal::as_argument(&self.name)))),
         }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: StoryKeys = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        for reply in &keys.earlier {
-            page.out += &format!("before that: {}", reply.as_show().page(Paint::Plain, None).out);
-        }
-        page.out += &keys.carried.lines();
-        Ok(page)
     }
 }
 

@@ -8,7 +8,6 @@ use std::ffi::OsStr;
 
 use crdt::fact::Image;
 
-use super::report::AddKeys;
 use super::{AddedImages, KnownImage, again};
 use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_images,
@@ -152,37 +151,45 @@ impl AddClassic {
 }
 
 impl Command for AddClassic {
+    const NAME: &str = "add-classic";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
+    changes_album!();
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = AddedImages;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // A wrong entry is named before a missing album or right.
         self.checked_image()?;
 
         let group = AddClassics { album: self.album.clone(), entries: vec![self] };
         match group.run(node, progress_sender).await {
-            Ok(Reply::Added(report)) => Ok(report.into_reply_for_entry()),
-            other => other.map_err(|failure| Failure { reply: None, ..failure }),
+            Ok(report) => Ok(report.into_reply_for_entry()),
+            Err(failure) => Err(Failure { reply: None, ..failure }),
         }
     }
 }
 
 impl AddedImages {
     /// The reply to one `NAME HASH SIZE`. An entry that the album had under that name has got a new dot.
-    pub fn into_reply_for_entry(self) -> Reply {
+    pub fn into_reply_for_entry(self) -> Self {
         let known = self.already.first().filter(|known| known.path == known.name);
         let added_again = known.map(|known| known.name.clone());
 
-        Reply::Added(self).with_keys(&AddKeys { added_again })
+        Self { added_again, ..self }
     }
 }
 
 impl Command for AddClassics {
+    const NAME: &str = "add-classics";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = AddedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let id = require_right_to_add(node, self.album).await?;
         let mut edits = Edits { entries: self.entries.into_iter(), ..Edits::default() };
         while edits.entries.len() > 0 && edits.failure.is_none() {
@@ -210,10 +217,10 @@ impl Command for AddClassics {
             let album = album.name().to_owned();
             Ok::<_, Failure>(AddedImages { album, added, already, seen_by, ..AddedImages::default() })
         };
-        let reply = Reply::Added(node.with(read_entries).await??);
+        let reply = node.with(read_entries).await??;
         match failure {
             None => Ok(reply),
-            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+            Some(failure) => Err(failure.with_reply(reply)),
         }
     }
 }

@@ -20,19 +20,20 @@ use std::ffi::OsString;
 use crdt::fact::Image;
 use node::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
 use node::library::SentFolders;
+use node::loading::{AlbumUse, OneAlbum};
 
 pub use self::classic::{AddClassic, AddClassics};
-pub(crate) use self::removed::FoundBy;
-pub use self::removed::RemovedFile;
-use self::report::AddKeys;
+pub use self::removed::{FoundBy, RemovedFile};
+
 pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use self::sources::Sources;
 pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
+use crate::images::folder_albums::{FolderAlbums, add_as_albums};
 use crate::outsiders::WAITING_TAG;
 use crate::outsiders::hidden_parts::uncovered_by_adding;
-use crate::outsiders::uncovering::UncoveredKeys;
+use crate::outsiders::uncovering::uncovered_lines;
 use crate::prelude::*;
 use crate::rights::will_contribute;
 
@@ -56,7 +57,6 @@ use crate::rights::will_contribute;
 /// in 64 hex digits, and SIZE is its size in bytes. Another member can supply the file later. For experiments, you can use
 /// any word as the hash.
 #[derive(Debug, Args)]
-#[command(args = arguments_of::<super::folder_albums::AsAlbumsFlag>())]
 #[command(after_help = "Example:
   calotype add-image ~/trip/*.jpg ~/more
   calotype add-image ~/Pictures/*/ --as-albums
@@ -75,12 +75,15 @@ pub struct Arguments {
     /// Tag each photo with the names of its folders, starting at the folder that you give
     #[arg(long)]
     pub tag_folders: bool,
+    /// Add each folder to a private album of its name, which is created and entered if it is missing
+    #[arg(long, conflicts_with = "name")]
+    pub as_albums: bool,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([Many(Path)]);
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(classic) = AddClassic::of_words(&self.paths, context.album())? {
             return Ok(DoorTask::Ask(classic.into()));
         }
@@ -103,6 +106,8 @@ impl Arguments {
             name: self.name.map(|name| check::image_name(&name)).transpose()?,
             strip_gps: self.strip_gps || context.settings.strip_gps.value,
             tag_folders: self.tag_folders,
+            as_albums: self.as_albums,
+            found_by: None,
         };
         Ok(DoorTask::Ask(add.into()))
     }
@@ -115,27 +120,52 @@ pub struct AddImage {
     #[serde(with = "paths::any_encoding")]
     pub paths: Vec<PathBuf>,
     pub name: Option<String>,
-    #[serde(default)]
     pub strip_gps: bool,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tag_folders: bool,
+    /// Whether each path is a folder that goes into an album of its name.
+    pub as_albums: bool,
+    /// Who chose the paths. `None`: the user has typed them.
+    pub found_by: Option<FoundBy>,
+}
+
+reply_forms! {
+    pub enum AddReply {
+        Images(AddedImages),
+        Albums(FolderAlbums),
+    }
 }
 
 impl Command for AddImage {
+    const NAME: &str = "add-image";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
-    needs_one_album!(Edits);
-    takes_flags!();
+    changes_album!();
+
+    type Reply = AddReply;
+
+    fn access(&self) -> Access {
+        // A browser names no paths. The gallery's server gives those of its uploads, and says who chose them.
+        if self.found_by.is_some() && !self.as_albums { Access::Visitor } else { Self::ACCESS }
+    }
+
+    fn one_album(&self) -> Option<OneAlbum> {
+        (!self.as_albums).then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::Edits })
+    }
 
     fn typed_file(&self) -> Option<TypedFile> {
         TypedFile::entry(&self.album, self.name.as_ref())
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if self.as_albums {
+            return Box::pin(add_as_albums(self, node, progress_sender)).await.map(AddReply::Albums);
+        }
+
         let has_name = self.name.is_some();
         let is_each_meant = again::is_each_meant(&self.paths) && !has_name;
-        let found_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
+        let typed_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
+        let found_by = self.found_by.clone().unwrap_or(typed_by);
 
         // The current album may change while this command runs. If there is none, the adding says so.
         let label = self.album.clone();
@@ -151,12 +181,22 @@ impl Command for AddImage {
         };
 
         let new_files = report.added.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
-        let mut hidden = UncoveredKeys::default();
-        if let Some(id) = album {
-            hidden.uncovered = Box::pin(uncovered_by_adding(node, id, new_files)).await?;
-        }
+        let uncovered = match album {
+            Some(id) => Box::pin(uncovered_by_adding(node, id, new_files)).await?,
+            None => Vec::new(),
+        };
 
-        hidden.add_to(report.into_result().map(|reply| reply.with_keys(&AddKeys { added_again })))
+        match report.into_result() {
+            Ok(report) => Ok(AddedImages { added_again, uncovered, ..report }.into()),
+            Err(mut failure) => {
+                if failure.code == Code::Partial {
+                    failure.hint.extend(
+                        uncovered_lines(&uncovered, "may show").lines().map(|line| format!("; {line}")),
+                    );
+                }
+                Err(failure)
+            }
+        }
     }
 }
 
@@ -454,6 +494,7 @@ impl AddedImages {
             node.with(move |node| adding::note_stored(node, part)).await??;
         }
         outcome.command = edit.write_if(node, files, Box::new(adding::refuse_if_taken)).await?;
+        self.command = outcome.command.map(|command| command.hex());
         self.words = counts;
         self.words_left_out.extend(lost);
         self.already.extend(outcome.known.into_iter().map(KnownImage::from));

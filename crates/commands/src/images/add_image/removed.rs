@@ -13,7 +13,8 @@ use crate::prelude::*;
 const NAMED_MAX: usize = 5;
 
 /// Who chose the paths of an import.
-pub(crate) enum FoundBy {
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum FoundBy {
     /// A file that the user names is added, even if it was removed. So is a folder whose import they took back.
     User,
     /// As `User`, who has named a few files and no folder. Each is added even if the album has it (`again.rs`).

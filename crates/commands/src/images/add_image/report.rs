@@ -27,10 +27,8 @@ pub struct AddedImages {
     pub failed: Vec<FailedFile>,
     /// Files from which the place where they were taken was removed, as `--strip-gps` asks. The stored bytes differ from the
     /// file.
-    #[serde(default)]
     pub stripped: Vec<String>,
     /// Files that may still tell where they were taken, in a part that could not be checked.
-    #[serde(default)]
     pub location_unsure: Vec<UnsureFile>,
     /// The names of the films that are in the album without a preview, by the reason.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -39,7 +37,6 @@ pub struct AddedImages {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub shown_poorly: BTreeMap<String, Vec<String>>,
     /// Photos and videos in folders, of kinds that are not supported.
-    #[serde(default)]
     pub left_out: Vec<UnsupportedFiles>,
     /// Photos, videos and folders of them that were left out on purpose, such as a camera's thumbnails, by the reason.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -62,6 +59,15 @@ pub struct AddedImages {
     /// The links by which people who are no members may see the new images.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub seen_by: Vec<Publication>,
+    /// The name of an image that the album had already, and that has got a new entry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub added_again: Option<String>,
+    /// As in [`Warnings`].
+    #[serde(skip)]
+    pub uncovered: Vec<UncoveredPhoto>,
+    /// Id of the command, hex, if it wrote something. Only the gallery reads it.
+    #[serde(skip)]
+    pub command: Option<String>,
 }
 
 /// Files in folders, all of one kind that is not supported.
@@ -103,11 +109,11 @@ impl From<KnownFile> for KnownImage {
 
 impl AddedImages {
     /// The command's result. If some files could not be added, it is a failure that also carries what was added.
-    pub(crate) fn into_result(self) -> Result<Reply> {
+    pub(crate) fn into_result(self) -> Result<AddedImages> {
         let (failed_count, done_count) =
             (self.failed.len(), self.added.len() + self.already.len() + self.waiting.unwrap_or(0) as usize);
-        let mut failure = match self.failed.first() {
-            None if self.left_out.is_empty() => return Ok(Reply::Added(self)),
+        let failure = match self.failed.first() {
+            None if self.left_out.is_empty() => return Ok(self),
             None => {
                 let unsupported_count = self.left_out.iter().map(|files| files.paths.len() as u64).sum();
                 let what = human::count(unsupported_count, "photo or video", "photos and videos");
@@ -128,8 +134,7 @@ impl AddedImages {
                 )
             }
         };
-        failure.reply = Reply::Added(self).for_failure();
-        Err(failure)
+        Err(failure.with_reply(self))
     }
 
     /// Why the file with this path has failed or was left out on purpose, if that is so.
@@ -302,29 +307,16 @@ impl AddedImages {
     }
 }
 
-/// The added keys of `add-image`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct AddKeys {
-    /// The name of an image that the album had already, and that has got a new entry.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub added_again: Option<String>,
-}
-
-impl ReplyKeys for AddKeys {}
-
 impl Show for AddedImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.command.as_deref()
+    }
+
+    fn shared_warnings(&self) -> Warnings {
+        Warnings { uncovered: self.uncovered.clone(), ..Warnings::default() }
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&AddKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
-    }
-}
-
-impl AddedImages {
-    fn render(&self, keys: &AddKeys, paint: Paint) -> Page {
         let all_failed = self.added.is_empty()
             && self.already.is_empty()
             && self.waiting.is_none()
@@ -337,7 +329,7 @@ impl AddedImages {
                 clean(&self.album)
             );
         }
-        match &keys.added_again {
+        match &self.added_again {
             // The summary and the line about the file would say that nothing was added, or give the entry's long name.
             Some(name) => {
                 out = format!(
@@ -367,7 +359,7 @@ impl AddedImages {
             notes.push_str(&self.failures_text());
         }
 
-        if let Some(name) = &keys.added_again {
+        if let Some(name) = &self.added_again {
             return Page { out, notes, next: Some(format!("/why {}", as_argument(name))) };
         }
         let next = self.added.first().map(|image| {

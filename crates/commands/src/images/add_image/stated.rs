@@ -10,8 +10,8 @@ use crate::prelude::*;
 const UPLOAD_FOLDERS: [&str; 5] = ["instantupload", "sofortupload", "autoupload", "photos", "dcim"];
 
 /// The date and the tags that a file gets from its client.
-#[derive(Debug, Default)]
-pub(crate) struct Stated {
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Stated {
     /// What the clock of this machine showed when the file was made.
     date: Option<String>,
     pub tags: Vec<String>,

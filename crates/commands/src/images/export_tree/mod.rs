@@ -61,11 +61,18 @@ impl ExportTree {
 }
 
 impl Command for ExportTree {
+    const NAME: &str = "export-tree";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = TreeReport;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        self.part.is_none().then(|| TypedFile::Path(self.dir.clone()))
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let written_above = self.part.as_ref().map(|part| part.written_above.clone()).unwrap_or_default();
         let mut report = TreeReport { dir: self.dir.display().to_string(), ..TreeReport::default() };
 

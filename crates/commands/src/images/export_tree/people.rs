@@ -113,14 +113,10 @@ async fn ask(
     request: ExportTree,
     progress_sender: &ProgressSender,
 ) -> Result<TreeReport> {
-    match covering::ask(person, request.into(), progress_sender).await {
-        Ok(Reply::ExportedTree(report)) => Ok(report),
-        Ok(_) => Err(crate::control::unexpected_reply()),
+    match covering::ask(person, request, progress_sender).await {
+        Ok(report) => Ok(report),
         // The albums of the report say themselves what is wrong with them.
-        Err(failure) => match Reply::from_failure(&failure) {
-            Some(Reply::ExportedTree(report)) => Ok(report),
-            _ => Err(failure),
-        },
+        Err(failure) => failure.reply().ok_or(failure),
     }
 }
 

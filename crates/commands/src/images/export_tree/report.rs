@@ -157,12 +157,11 @@ impl AlbumReport {
 
 impl TreeReport {
     /// The reply, or if some album is not whole, a failure that carries it.
-    pub(super) fn into_reply(self, was_stopped: bool, unlisted_count: u64) -> Result<Reply> {
+    pub(super) fn into_reply(self, was_stopped: bool, unlisted_count: u64) -> Result<TreeReport> {
         let failures: Vec<Failure> = self.albums.iter().filter_map(AlbumReport::failure).collect();
         let lacking_people = covering::shortfall(&self.household, "the export has nothing new of");
-        let reply = Reply::ExportedTree(self);
 
-        let mut failure = if was_stopped {
+        let failure = if was_stopped {
             Failure::new(Code::Partial, "stopped", "run it again; it goes on where it was")
         } else if unlisted_count > 0 {
             let files = human::count(unlisted_count, "stored file", "stored files");
@@ -174,10 +173,9 @@ impl TreeReport {
             let albums = human::count(failures.len() as u64, "album is", "albums are");
             Failure::new(Code::Partial, format!("{albums} not written whole"), first.hint.clone())
         } else {
-            return Ok(reply);
+            return Ok(self);
         };
-        failure.reply = reply.for_failure();
-        Err(failure)
+        Err(failure.with_reply(self))
     }
 }
 

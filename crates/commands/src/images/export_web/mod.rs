@@ -55,6 +55,7 @@ pub struct WebPage {
 }
 
 impl Command for ExportWeb {
+    const NAME: &str = "export-web";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
         uncovered_by_sharing(node, request.album.as_deref(), &request.select, Grant::default())
@@ -62,16 +63,18 @@ impl Command for ExportWeb {
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
+    type Reply = ExportReport;
+
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         Box::pin(export(self, node, progress_sender)).await
     }
 }
 
-async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSender) -> Result<ExportReport> {
     let ExportWeb { album, dir, select } = request;
     let read_album = move |node: &Snapshot| {
         let album = node.album(album.as_deref())?;

@@ -176,7 +176,7 @@ pub async fn write_images<W: ImageWriter>(
     images: Vec<ImageToWrite>,
     open_writer: impl FnOnce() -> Result<W> + Send + 'static,
     report: ExportReport,
-) -> Result<Reply> {
+) -> Result<ExportReport> {
     let (report, hint) = write_and_fetch(node, progress_sender, images, open_writer, report).await?;
     report.into_reply(hint.as_deref().unwrap_or("/sync fetches what online members have"))
 }
@@ -302,7 +302,7 @@ fn take_group(queue: &mut VecDeque<ImageToWrite>, bytes_max: u64) -> Vec<ImageTo
 
 impl ExportReport {
     /// The reply, or if some images were not written, a failure that carries it.
-    pub(crate) fn into_reply(self, missing_hint: &str) -> Result<Reply> {
+    pub(crate) fn into_reply(self, missing_hint: &str) -> Result<ExportReport> {
         let missing_text = match self.missing.len() {
             0 => None,
             1 => Some("1 image is not downloaded yet".to_owned()),
@@ -317,7 +317,7 @@ impl ExportReport {
         let left_out_text = (left_out > 0)
             .then(|| format!("the page cannot show {}", human::count(left_out, "file", "files")));
         let hint = match (&missing_text, &clash_text) {
-            (None, None) if left_out == 0 => return Ok(Reply::Exported(self)),
+            (None, None) if left_out == 0 => return Ok(self),
             (None, None) => {
                 "all else is written; export without --web writes the files as they are".to_owned()
             }
@@ -327,8 +327,6 @@ impl ExportReport {
         };
         let message =
             missing_text.into_iter().chain(clash_text).chain(left_out_text).collect::<Vec<_>>().join("; ");
-        let mut failure = Failure::new(Code::Partial, message, hint);
-        failure.reply = Reply::Exported(self).for_failure();
-        Err(failure)
+        Err(Failure::new(Code::Partial, message, hint).with_reply(self))
     }
 }

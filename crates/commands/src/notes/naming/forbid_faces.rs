@@ -3,7 +3,7 @@
 use crdt::note::people::NO;
 use crdt::note::{Field, Note};
 
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 
 /// Forbid members' computers to group this album's photos by face
@@ -22,11 +22,19 @@ pub struct ForbidFaces {
     pub off: bool,
 }
 
+impl Typed for ForbidFaces {
+    asks_in_album!();
+}
+
 impl Command for ForbidFaces {
+    const NAME: &str = "forbid-faces";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let reply = write_notes(node, self.album, Field::Faces, move |node, album, plan| {
             rights::require_role(node, album, Role::Owner)?;
 

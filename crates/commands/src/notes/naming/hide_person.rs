@@ -2,7 +2,7 @@
 
 use crdt::note::Field;
 
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::person::person_named;
 
@@ -25,15 +25,20 @@ pub struct HidePerson {
     pub off: bool,
 }
 
-impl HidePerson {
+impl Typed for HidePerson {
     arguments_are!([One(Person)]);
+    asks_in_album!();
 }
 
 impl Command for HidePerson {
+    const NAME: &str = "hide-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         write_notes(node, self.album, Field::Listed, move |_, album, plan| {
             let person = person_named(album, &self.person)?;
             plan.add(album, person.hide(!self.off, clock_ms()));

@@ -69,20 +69,26 @@ pub struct Portrait {
 }
 
 impl Command for People {
+    const NAME: &str = "people";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
     completes_names_in!(image);
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        node.read_snapshot(move |node| self.list(node).map(Reply::People)).await?
+    type Reply = PeopleList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        node.read_snapshot(move |node| self.list(node)).await?
     }
 }
 
-impl People {
+impl Typed for People {
     arguments_are!([One(Image)]);
+    asks_in_album!();
+}
 
+impl People {
     fn list(&self, node: &Snapshot) -> Result<PeopleList> {
         let album = node.album(self.album.as_deref())?;
         let people = PhotoPeople::of(node, album);

@@ -2,7 +2,7 @@
 
 use crdt::note::Field;
 
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::person::person_named;
 
@@ -22,15 +22,20 @@ pub struct MergePeople {
     pub people: Vec<String>,
 }
 
-impl MergePeople {
+impl Typed for MergePeople {
     arguments_are!([Many(Person)]);
+    asks_in_album!();
 }
 
 impl Command for MergePeople {
+    const NAME: &str = "merge-people";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         write_notes(node, self.album, Field::Same, move |_, album, plan| {
             let people: Vec<_> =
                 self.people.iter().map(|name| person_named(album, name)).collect::<Result<_>>()?;

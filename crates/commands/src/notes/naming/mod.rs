@@ -19,7 +19,7 @@ use crdt::note::people::{Presence, TooMany};
 
 use self::plan::PeoplePlan;
 use crate::arguments::note_texts::checked_name;
-use crate::notes::writing::{Plan, write_notes};
+use crate::notes::writing::{NotedImages, Plan, write_notes};
 use crate::prelude::*;
 
 /// Says of each file whether somebody is in it, as one command. Files that have left the album are passed over.
@@ -28,7 +28,7 @@ pub(crate) async fn say_of_files(
     album: Option<String>,
     name: &str,
     said: Vec<(BlobHash, Presence)>,
-) -> Result<Reply> {
+) -> Result<NotedImages> {
     let name = checked_name(name)?;
     write_notes(node, album, Field::Person, move |node, album, plan| {
         let said = said

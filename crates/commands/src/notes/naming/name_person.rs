@@ -5,7 +5,7 @@ use crdt::note::people::{Area, Presence};
 
 use super::plan_presences;
 use crate::arguments::note_texts::checked_name;
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
@@ -35,8 +35,9 @@ pub struct NamePerson {
     pub select: SelectFlags,
 }
 
-impl NamePerson {
+impl Typed for NamePerson {
     arguments_are!([One(NewPerson), Many(Image)]);
+    asks_in_album!();
 }
 
 fn parse_area(text: &str) -> Result<Area, &'static str> {
@@ -51,12 +52,16 @@ fn parse_area(text: &str) -> Result<Area, &'static str> {
 }
 
 impl Command for NamePerson {
+    const NAME: &str = "name-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     completes_names_in!(names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         const EXAMPLE: &str = "/namePerson Grandma sunset.jpg";
         let name = checked_name(&self.person)?;
         let which = ImageChoice { names: self.names, select: self.select }.refuse_if_empty(EXAMPLE)?;

@@ -4,7 +4,7 @@ use crdt::note::{Field, is_same_tag};
 
 use super::tags;
 use crate::arguments::note_texts::checked_name;
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::person::person_named;
 
@@ -27,15 +27,20 @@ pub struct RenamePerson {
     pub new_name: String,
 }
 
-impl RenamePerson {
+impl Typed for RenamePerson {
     arguments_are!([One(Person), One(NewName)]);
+    asks_in_album!();
 }
 
 impl Command for RenamePerson {
+    const NAME: &str = "rename-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let name = checked_name(&self.new_name)?;
         write_notes(node, self.album, Field::Alias, move |_, album, plan| {
             let person = person_named(album, &self.person)?;

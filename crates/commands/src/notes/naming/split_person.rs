@@ -7,7 +7,7 @@ use node::stacks::PhotoPeople;
 use super::plan::PeoplePlan;
 use super::{namesakes, too_many};
 use crate::arguments::note_texts::checked_name;
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::person::person_named;
@@ -38,19 +38,24 @@ pub struct SplitPerson {
     pub select: SelectFlags,
 }
 
-impl SplitPerson {
+impl Typed for SplitPerson {
     arguments_are!([One(Person), Any(Image)].with_destination(Thing::Person));
+    asks_in_album!();
 }
 
 const EXAMPLE: &str = "/splitPerson Anna sunset.jpg --to Hanna";
 
 impl Command for SplitPerson {
+    const NAME: &str = "split-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     completes_names_in!(names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.select }.refuse_if_empty(EXAMPLE);
         match (self.to, which) {
             (Some(to), which) => move_photos(node, self.album, self.person, checked_name(&to)?, which?).await,
@@ -65,7 +70,7 @@ impl Command for SplitPerson {
 }
 
 /// Parts namesakes if the name means any, and else those who were merged.
-async fn part(node: &Handle, label: Option<String>, name: String) -> Result<Reply> {
+async fn part(node: &Handle, label: Option<String>, name: String) -> Result<NotedImages> {
     let album = label.clone();
     let wanted = name.clone();
     let has_namesakes = move |node: &Snapshot| {
@@ -92,7 +97,7 @@ fn namesakes_meant<'a>(album: &'a Album, name: &str) -> Option<(&'a Person, Vec<
     (!first_names.is_empty()).then_some((person, first_names))
 }
 
-async fn undo_merges(node: &Handle, album: Option<String>, name: String) -> Result<Reply> {
+async fn undo_merges(node: &Handle, album: Option<String>, name: String) -> Result<NotedImages> {
     write_notes(node, album, Field::Same, move |_, album, plan| {
         let person = person_named(album, &name)?;
         if person.merged_names().is_empty() {
@@ -115,7 +120,7 @@ async fn move_photos(
     from: String,
     to: String,
     which: ImageChoice,
-) -> Result<Reply> {
+) -> Result<NotedImages> {
     write_notes(node, album, Field::Person, move |node, album, plan| {
         let person = person_named(album, &from)?;
         if album.people().named(&to).is_some_and(|other| other.name == person.name) {

@@ -5,7 +5,7 @@ use crdt::note::people::Presence;
 use node::stacks::PhotoPeople;
 
 use super::plan_presences;
-use crate::notes::writing::write_notes;
+use crate::notes::writing::{NotedImages, write_notes};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::person::person_named;
@@ -32,17 +32,22 @@ pub struct UnnamePerson {
     pub select: SelectFlags,
 }
 
-impl UnnamePerson {
+impl Typed for UnnamePerson {
     arguments_are!([One(Person), Many(Image)]);
+    asks_in_album!();
 }
 
 impl Command for UnnamePerson {
+    const NAME: &str = "unname-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     completes_names_in!(names);
+    changes_album!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.select }
             .refuse_if_empty("/unnamePerson Grandma sunset.jpg")?;
         write_notes(node, self.album, Field::Person, move |node, album, plan| {

@@ -60,8 +60,8 @@ struct NamedCommands {
     which: Vec<String>,
 }
 
-impl Arguments {
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (act, which) = match self.subcommand {
             None => (HeldAct::List, Vec::new()),
             Some(HeldSubcommand::Accept(named)) => (HeldAct::Accept, named.which),
@@ -98,6 +98,20 @@ pub struct HeldList {
     pub held: Vec<HeldEntry>,
     /// How many commands are not listed because they were dropped here.
     pub dropped: u64,
+    /// The words that the listed commands have written.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) overruled: Vec<OverruledWork>,
+    /// By id, what the commands have done that change members, or that the counts do not describe.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) did: BTreeMap<String, Vec<Effect>>,
+    /// The ids of the commands that their author's name does not accept.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) only_by_id: Vec<String>,
+    /// The names of the photos whose held edit is not repeated, because somebody else has edited them too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) edited_meanwhile: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lost_invitations: Vec<LostInvitation>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -127,31 +141,12 @@ pub struct HeldEntry {
     pub names: Vec<String>,
 }
 
-/// The added keys of `held`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct HeldKeys {
-    /// The words that the listed commands have written.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    overruled: Vec<OverruledWork>,
-    /// By id, what the commands have done that change members, or that the counts do not describe.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    did: BTreeMap<String, Vec<Effect>>,
-    /// The ids of the commands that their author's name does not accept.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    only_by_id: Vec<String>,
-    /// The names of the photos whose held edit is not repeated, because somebody else has edited them too.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    edited_meanwhile: Vec<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    lost_invitations: Vec<LostInvitation>,
-}
-
-impl ReplyKeys for HeldKeys {}
-
 impl Command for Held {
+    const NAME: &str = "held";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = HeldList;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }
@@ -169,7 +164,7 @@ impl Command for Held {
         self.album.as_deref()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let label = self.album.clone();
         let held = match self.act {
             HeldAct::List => node.read_snapshot(move |node| self.list(node)).await??,
@@ -181,22 +176,23 @@ impl Command for Held {
             }
         };
 
-        let add_keys = move |node: &Snapshot| {
-            let Ok(album) = node.album(label.as_deref()) else { return Reply::Held(held) };
-            let keys = HeldKeys::of(node, album, &held.held);
-            Reply::Held(held).with_keys(&keys)
+        let add_details = move |node: &Snapshot| match node.album(label.as_deref()) {
+            Ok(album) => held.with_details(node, album),
+            Err(_) => held,
         };
-        node.read_snapshot(add_keys).await
+        node.read_snapshot(add_details).await
     }
 }
 
-impl HeldKeys {
-    fn of(node: &Snapshot, album: &Album, entries: &[HeldEntry]) -> Self {
+impl HeldList {
+    /// Adds what the listed commands have done, and what accepting them would leave out.
+    fn with_details(self, node: &Snapshot, album: &Album) -> Self {
+        let entries = &self.held;
         let id_of = |entry: &HeldEntry| HeaderHash::from_hex(&entry.id);
         let listed: BTreeSet<HeaderHash> = entries.iter().filter_map(id_of).collect();
         let lost_invitations = LostInvitation::all_in(node, album);
         if listed.is_empty() {
-            return HeldKeys { lost_invitations, ..HeldKeys::default() };
+            return HeldList { lost_invitations, ..self };
         }
 
         // The list names images itself, but only counts words.
@@ -225,12 +221,13 @@ impl HeldKeys {
         let by_name = Acceptance::plan(node, album, &still_held, &BTreeSet::new());
         let edited = by_name.own_work.edited_meanwhile.iter().flat_map(|photo| album.images_of_blob(photo));
 
-        HeldKeys {
+        HeldList {
             overruled,
             did: log.into_iter().map(|entry| (entry.id, entry.did)).collect(),
             only_by_id: by_name.only_by_id.iter().map(|id| id.hex()).collect(),
             edited_meanwhile: edited.map(|view| view.name).collect(),
             lost_invitations,
+            ..self
         }
     }
 }
@@ -398,7 +395,17 @@ impl Held {
         };
         let mut entries: Vec<HeldEntry> = held.iter().map(entry).collect();
         entries.sort_by(|a, b| a.user.cmp(&b.user));
-        HeldList { album: album.name().to_owned(), act: self.act, held: entries, dropped: 0 }
+        HeldList {
+            album: album.name().to_owned(),
+            act: self.act,
+            held: entries,
+            dropped: 0,
+            overruled: Vec::new(),
+            did: BTreeMap::new(),
+            only_by_id: Vec::new(),
+            edited_meanwhile: Vec::new(),
+            lost_invitations: Vec::new(),
+        }
     }
 }
 

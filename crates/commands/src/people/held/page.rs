@@ -2,7 +2,7 @@
 //! authors had no right to them. Each author gets a heading with sums, and each command two lines: what it does, and why it
 //! is on hold.
 
-use super::{HeldAct, HeldEntry, HeldKeys, HeldList};
+use super::{HeldAct, HeldEntry, HeldList};
 use crate::changes::effects::effects_text;
 use crate::changes::overruled::OverruledWork;
 use crate::common::held_work::LostInvitation;
@@ -13,24 +13,14 @@ pub(super) const ONLY_BY_ID: &str = "a thief may have used the revoked computer,
 
 impl Show for HeldList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&HeldKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
-    }
-}
-
-impl HeldList {
-    fn render(&self, keys: &HeldKeys, paint: Paint) -> Page {
         let album = clean(&self.album);
-        let words: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
+        let words: BTreeMap<_, _> = self.overruled.iter().map(|work| (&work.command, work)).collect();
         let mut out = String::new();
         for group in self.held.chunk_by(|a, b| a.user_id == b.user_id) {
             let user = paint.bold(&shorten(&group[0].user, 60));
             out.push_str(&format!("{user}: {}\n", describe_content(group)));
             out.extend(
-                group.iter().map(|entry| entry_lines(entry, words.get(&entry.id).copied(), keys, paint)),
+                group.iter().map(|entry| entry_lines(entry, words.get(&entry.id).copied(), self, paint)),
             );
         }
         let commands = |count| human::count(count, "command", "commands");
@@ -48,7 +38,7 @@ impl HeldList {
                     ));
                 }
                 let is_accepted_by_name =
-                    |entry: &&HeldEntry| entry.accept.is_some() && !keys.only_by_id.contains(&entry.id);
+                    |entry: &&HeldEntry| entry.accept.is_some() && !self.only_by_id.contains(&entry.id);
                 let next = self.held.iter().find(is_accepted_by_name).map(|entry| {
                     let who = terminal::quote_if_needed(&entry.user);
                     format!("/held accept {who}, /held drop {who}")
@@ -71,16 +61,16 @@ impl HeldList {
             ),
         };
 
-        if let Some(id) = keys.only_by_id.first().filter(|_| self.act != HeldAct::Drop) {
+        if let Some(id) = self.only_by_id.first().filter(|_| self.act != HeldAct::Drop) {
             notes += &format!("{ONLY_BY_ID}; if you trust it: /held accept {}\n", human::short_id(id));
         }
-        if !keys.edited_meanwhile.is_empty() && self.act != HeldAct::Drop {
-            let photos = human::list_names(&keys.edited_meanwhile, 6);
+        if !self.edited_meanwhile.is_empty() && self.act != HeldAct::Drop {
+            let photos = human::list_names(&self.edited_meanwhile, 6);
             notes += &format!(
                 "the album keeps another edit of {photos}, without what the revoked computer has cropped or hidden; make that edit again\n"
             );
         }
-        for (text, advice) in keys.lost_invitations.iter().map(LostInvitation::text_and_advice) {
+        for (text, advice) in self.lost_invitations.iter().map(LostInvitation::text_and_advice) {
             notes += &format!("{text}; {advice}\n");
         }
         Page { out, notes, next }
@@ -103,7 +93,7 @@ fn describe_content(entries: &[HeldEntry]) -> String {
     parts.join(", ")
 }
 
-fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, keys: &HeldKeys, paint: Paint) -> String {
+fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, list: &HeldList, paint: Paint) -> String {
     let time = entry.at.as_deref().map(terminal::time::date_and_time).unwrap_or_default();
     let names = match entry.names.len() {
         0 => String::new(),
@@ -112,12 +102,12 @@ fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, keys: &HeldKeys
     let mark = match entry.state.as_str() {
         "accepted" => " (accepted)",
         "dropped" => " (dropped on this computer)",
-        _ if keys.only_by_id.contains(&entry.id) => " (only by its id)",
+        _ if list.only_by_id.contains(&entry.id) => " (only by its id)",
         _ => "",
     };
     let (id, what) = (human::short_id(&entry.id), describe_content(std::slice::from_ref(entry)));
     let why = format!("{:12}{}\n", "", shorten(&entry.why, REASON_COLUMNS));
-    let effects = keys.did.get(&entry.id).filter(|effects| !effects.is_empty());
+    let effects = list.did.get(&entry.id).filter(|effects| !effects.is_empty());
     let what = match (effects, words) {
         (Some(effects), _) => effects_text(effects),
         (None, Some(words)) if entry.images + entry.removals == 0 => {

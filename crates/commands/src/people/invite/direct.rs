@@ -37,10 +37,10 @@ pub(super) async fn invite_without_central(
     (album, role): (AlbumId, Role),
     uses: u32,
     central_failure: Failure,
-) -> Result<Reply> {
+) -> Result<InviteCode> {
     let album_name = node.with(move |node| album_here(node, album).map(|it| it.name().to_owned())).await??;
     match open(node, OwnCode { album, role, uses, ..new_code() }, album_name).await? {
-        Ok(code) => Ok(Reply::Invite(InviteCode { central_away: Some(central_failure.message), ..code })),
+        Ok(code) => Ok(InviteCode { central_away: Some(central_failure.message), ..code }),
         Err(why_closed) => {
             let hint = format!("start it; a code without it needs the network, but {why_closed}");
             Err(Failure { hint, ..central_failure })
@@ -49,15 +49,18 @@ pub(super) async fn invite_without_central(
 }
 
 impl Command for InviteBack {
+    const NAME: &str = "invite-back";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = InviteCode;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let name = self.user.clone();
         let (member, albums) = node.with(move |node| find_member(node, &name)).await??;
         let own_code = OwnCode { returning_member: Some(member), ..new_code() };
         match open(node, own_code, human::list_names(&albums, 5)).await? {
-            Ok(code) => Ok(Reply::Invite(InviteCode { back: Some(self.user), ..code })),
+            Ok(code) => Ok(InviteCode { back: Some(self.user), ..code }),
             Err(why_closed) => {
                 let message = format!("{} could not reach this computer: {why_closed}", self.user);
                 Err(Failure::new(

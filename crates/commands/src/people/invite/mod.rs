@@ -11,7 +11,7 @@ use ::central::client::Client;
 use ::central::proto::{Bytes, MailboxKind, MailboxState, SealedBox};
 use crdt::id::InviteId;
 use crdt::keys::Certificate;
-use node::code::invite::{Invite as InviteText, is_one_person, one_person, role_needed_to_give};
+use node::code::invite::{Invite as InviteText, role_needed_to_give};
 use node::code::own_codes::{self, OwnCode};
 use node::code::{hosting, invite_words};
 use node::reach::{self, Network};
@@ -70,11 +70,11 @@ pub struct Arguments {
     pub link: bool,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     arguments_are!([One(Album)]);
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(number) = self.cancel {
             return Ok(DoorTask::Ask(CancelInvite { number }.into()));
         }
@@ -95,7 +95,6 @@ pub struct Invite {
     pub album: Option<String>,
     pub role: String,
     /// How many people the code is for.
-    #[serde(default = "one_person", skip_serializing_if = "is_one_person")]
     pub uses: u32,
 }
 
@@ -123,10 +122,8 @@ pub struct InviteCode {
     /// machine.
     pub central: Option<String>,
     /// Where the code works; `null` if that depends only on a central on another machine.
-    #[serde(default)]
     pub network: Option<Network>,
     /// How many people the code is for.
-    #[serde(default = "one_person")]
     pub uses: u32,
     /// Why the central could not take the code. Only this machine answers it then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -136,26 +133,19 @@ pub struct InviteCode {
     pub back: Option<String>,
 }
 
-impl Invite {
-    /// Another album may become the current one while the request is checked. The code has to be for the one that was meant.
-    pub(crate) async fn name_current_album(&mut self, node: &Handle) -> Result<()> {
-        if self.album.is_none() {
-            self.album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
-        }
-        Ok(())
-    }
-}
-
 impl Command for Invite {
+    const NAME: &str = "invite";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
+
+    type Reply = InviteCode;
 
     fn album(&self) -> Option<&str> {
         self.album.as_deref()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let role = Role::try_from(self.role)
             .map_err(|error| Failure::new(Code::Usage, error, "viewer, contributor or curator"))?;
         let label = self.album;
@@ -189,7 +179,7 @@ impl Command for Invite {
         }
         // Kept before it is shown, so that this node can later report what became of the code.
         own_codes::store(node, &own_code).await?;
-        Ok(Reply::Invite(InviteCode {
+        Ok(InviteCode {
             code: own_code.code().to_string(),
             number: own_code.number,
             album: album_name,
@@ -200,7 +190,7 @@ impl Command for Invite {
             uses: self.uses,
             central_away: None,
             back: None,
-        }))
+        })
     }
 }
 
@@ -323,10 +313,13 @@ fn devices_that_may_answer(
 }
 
 impl Command for CancelInvite {
+    const NAME: &str = "cancel-invite";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // The newest one: an older code may have the same number at another central.
         let find_code = node.with(move |node| {
             own_codes::all(node).into_iter().rfind(|own_code| own_code.number == self.number)

@@ -64,7 +64,7 @@ pub(crate) async fn join(
     (link, site): (Link, Site),
     session: Option<Session>,
     progress_sender: &ProgressSender,
-) -> Result<Reply> {
+) -> Result<JoinedAlbum> {
     let (id, key) = (link.album, KeyPair::from_seed(&link.seed).public());
     keep(node, id).await?;
     Box::pin(site.adopt(node, None, |it| it.link = Some(crdt::id::Digest(link.seed))))
@@ -91,7 +91,7 @@ pub(crate) async fn join(
             already: false,
         };
         node.enter_album(id);
-        Ok::<_, Failure>(Reply::Joined(joined))
+        Ok::<_, Failure>(joined)
     };
     let reply = node.with(enter).await??;
     waiting::exchange(node, id, Until::Time(Instant::now() + FIRST_FILES_WAIT), progress_sender).await?;

@@ -74,13 +74,13 @@ pub struct Arguments {
     pub vault: Option<String>,
 }
 
-impl Arguments {
+impl Typed for Arguments {
     // Its argument is a code, so any name is in the wrong place.
     arguments_are!([]);
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let typed = self.code.concat();
         let (code, host) = if Link::is_meant(&typed) || self.vault.is_some() {
             let place =
@@ -112,22 +112,20 @@ impl Arguments {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Begin {
     pub code: String,
-    #[serde(default)]
     pub host: Option<String>,
     pub account: Register,
     /// How long to look for the code.
-    #[serde(default)]
     pub timeout_ms: u64,
 }
 
 impl Begin {
     /// The request that follows it. A central is in use by then, but a vault has to be named again.
-    pub fn into_join(self, timeout_ms: u64) -> Join {
+    pub fn into_join(self) -> Join {
         Join {
             host: self.host.filter(|_| Link::is_meant(&self.code)),
             code: self.code,
             account: None,
-            timeout_ms,
+            timeout_ms: self.timeout_ms,
         }
     }
 }
@@ -136,10 +134,8 @@ impl Begin {
 pub struct Join {
     pub code: String,
     /// The central that this node uses from now on; `None`: it is looked for. With a link: where its vault is.
-    #[serde(default)]
     pub host: Option<String>,
     /// The account to make, if there is none yet.
-    #[serde(default)]
     pub account: Option<Register>,
     pub timeout_ms: u64,
 }
@@ -168,12 +164,28 @@ pub struct NewAccount {
     pub session: Session,
 }
 
+reply_forms! {
+    #[derive(Debug)]
+    pub enum JoinReply {
+        Joined(JoinedAlbum),
+        /// The code has given a member their albums back.
+        Recovered(RecoveredAccount),
+        /// Only in a failure: the account was made, and the album was not entered.
+        NewAccount(NewAccount),
+        /// Only in a failure: the account was made, and logging in has failed.
+        Session(Session),
+    }
+}
+
 impl Command for Begin {
+    const NAME: &str = "begin";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = Session;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if Link::is_meant(&self.code) {
             arriving::find_by_link(&self.code, self.host.as_deref()).await?;
             return self.account.run(node, progress_sender).await;
@@ -195,31 +207,32 @@ impl Command for Begin {
 }
 
 impl Command for Join {
+    const NAME: &str = "join";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
+
+    type Reply = JoinReply;
 
     fn changes(&self) -> bool {
         true
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let _under_way = node.with(|node| node.central.joins.begin()).await?;
 
         if Link::is_meant(&self.code) {
             let found = arriving::find_by_link(&self.code, self.host.as_deref()).await?;
             let session = sign_in(node, self.account, progress_sender).await?;
-            return with_account(
-                Box::pin(arriving::join(node, found, session.clone(), progress_sender)).await,
-                session,
-            );
+            let joined = Box::pin(arriving::join(node, found, session.clone(), progress_sender)).await;
+            return with_account(joined.map(JoinReply::Joined), session);
         }
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
         if let Some(offer) = album_joined_by(node, &code).await? {
             let no_new_account = None;
             let joined = enter_offered_album(node, offer, no_new_account).await?;
-            return Ok(Reply::Joined(JoinedAlbum { already: true, ..joined }));
+            return Ok(JoinReply::Joined(JoinedAlbum { already: true, ..joined }));
         }
         // Before the code is used up. Its album is not known yet.
         node.with(|node| node::swarm::require_room_for_album(node, Some(AlbumId([0; 32])))).await??;
@@ -264,7 +277,7 @@ impl Command for Join {
                 if is_direct && joined.is_ok() {
                     node.enqueue(move |node| node::swarm::write_first_op(node, id));
                 }
-                joined.map(Reply::Joined)
+                joined.map(JoinReply::Joined)
             }
             Err(mut failure) => {
                 if trial.take_account_back().await? {
@@ -278,9 +291,9 @@ impl Command for Join {
 }
 
 /// A new account stays even if joining failed. So the failure carries it, with its recovery words.
-fn with_account(joined: Result<Reply>, session: Option<Session>) -> Result<Reply> {
+fn with_account(joined: Result<JoinReply>, session: Option<Session>) -> Result<JoinReply> {
     joined.map_err(|failure| match session {
-        Some(session) => Failure { reply: Reply::Begun(NewAccount { session }).for_failure(), ..failure },
+        Some(session) => failure.with_reply(NewAccount { session }),
         None => failure,
     })
 }
@@ -372,7 +385,11 @@ async fn sign_in(
 }
 
 /// Gets this user's albums from the device of `member` that has just answered.
-async fn take_albums_back(node: &Handle, member: UserId, progress_sender: &ProgressSender) -> Result<Reply> {
+async fn take_albums_back(
+    node: &Handle,
+    member: UserId,
+    progress_sender: &ProgressSender,
+) -> Result<JoinReply> {
     // The search asks the devices that are linked, and the link is up only a moment after the answer.
     let deadline = Instant::now() + ENTER_WAIT;
     let is_linked = move |node: &mut Node| node.engine.linked().any(|(_, user)| user == member);
@@ -381,7 +398,7 @@ async fn take_albums_back(node: &Handle, member: UserId, progress_sender: &Progr
     }
     let mut account = node.with(|node| RecoveredAccount::read(node, Vec::new())).await??;
     search_albums(node, &mut account, progress_sender).await?;
-    Ok(Reply::Recovered(account))
+    Ok(JoinReply::Recovered(account))
 }
 
 /// Enters the album, and waits until its history has arrived.

@@ -43,6 +43,8 @@ pub struct AnswerList {
     pub change: Option<AnswersChange>,
     /// Id of the command, hex, if it wrote something.
     pub id: Option<String>,
+    #[serde(flatten)]
+    pub(crate) outside: OutsideAnswers,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,10 +80,16 @@ struct Sent {
     comments: Vec<NoteView>,
 }
 
+impl Typed for Answers {
+    asks_in_album!();
+}
+
 impl Command for Answers {
+    const NAME: &str = "answers";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+
+    type Reply = AnswerList;
 
     fn only_looks(&self) -> bool {
         !self.changes()
@@ -95,19 +103,20 @@ impl Command for Answers {
         self.album.as_deref()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if !self.changes() {
             let read = move |node: &Snapshot| {
                 node.album(self.album.as_deref())
                     .map(|album| (album.id(), list(album, &all_sent(album), None)))
             };
             let (album, answers) = node.read_snapshot(read).await??;
-            return super::outside_album::add_keys(Reply::Answers(answers), node, Some(album.hex())).await;
+            let outside = super::outside_album::read(node, Some(album.hex())).await?;
+            return Ok(AnswerList { outside, ..answers });
         }
 
         let (list, edit) = plan_edit(node, Origin::Person, move |node: &Snapshot| self.plan(node)).await?;
         let id = edit.write(node).await?.map(|command| command.hex());
-        Ok(Reply::Answers(AnswerList { id, ..list }))
+        Ok(AnswerList { id, ..list })
     }
 }
 
@@ -254,7 +263,7 @@ fn list(album: &Album, senders: &BTreeMap<String, Sent>, change: Option<AnswersC
 
     let mut senders: Vec<AnswerSender> = senders.iter().map(describe).collect();
     senders.sort_by_key(|sender| sender.name.to_lowercase());
-    AnswerList { album: album.name().to_owned(), senders, change, id: None }
+    AnswerList { album: album.name().to_owned(), senders, change, ..AnswerList::default() }
 }
 
 impl AnswerSender {
@@ -303,14 +312,7 @@ impl Show for AnswerList {
         };
         let notes =
             if out.is_empty() { format!("no visitor has sent anything to {album}\n") } else { String::new() };
+        out += &self.outside.lines();
         Page { out, notes, next }
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: OutsideAnswers = keys.read()?;
-        let mut page = self.page(paint, columns);
-
-        page.out += &keys.lines();
-        Ok(page)
     }
 }

@@ -9,7 +9,6 @@ pub(super) mod key;
 pub(crate) mod list_answers;
 pub(super) mod outside_album;
 mod own_answers;
-pub(crate) mod publish_for_answers;
 mod recipient;
 pub(crate) mod sending_test;
 pub(super) mod terms;

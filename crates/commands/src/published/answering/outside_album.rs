@@ -50,8 +50,8 @@ impl RefusedAnswer {
     }
 }
 
-/// The added keys of `published` and `answers`.
-#[derive(Default, Serialize, Deserialize)]
+/// A part of the replies of `published` and `answers`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct OutsideAnswers {
     /// The files that wait beyond the limit of a link.
@@ -61,8 +61,6 @@ pub(crate) struct OutsideAnswers {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     refused_answers: Vec<RefusedAnswer>,
 }
-
-impl ReplyKeys for OutsideAnswers {}
 
 impl OutsideAnswers {
     /// The newest refusals first.
@@ -89,13 +87,9 @@ pub(super) fn limit_problem(link: &str, ledger: &Ledger) -> Option<Failure> {
     Some(Failure::new(Code::TooLarge, message, hint))
 }
 
-/// Adds both lists to a reply, for this computer's links. `album` is the id of the only album that counts.
-pub(in crate::published) async fn add_keys(
-    reply: Reply,
-    node: &Handle,
-    album: Option<String>,
-) -> Result<Reply> {
-    let mut keys = OutsideAnswers::default();
+/// Reads both lists for this computer's links. `album` is the id of the only album that counts.
+pub(in crate::published) async fn read(node: &Handle, album: Option<String>) -> Result<OutsideAnswers> {
+    let mut outside = OutsideAnswers::default();
 
     // A link whose files cannot be read reports that as its own problem.
     for files in LinkFiles::all(&folder_of(node).await?).await {
@@ -105,10 +99,10 @@ pub(in crate::published) async fn add_keys(
         }
         let Ok(Some(ledger)) = read_ledger(&files).await else { continue };
 
-        keys.over_limit.extend(over_limit(&link.id, &ledger));
+        outside.over_limit.extend(over_limit(&link.id, &ledger));
         for Refusal { sender, name, reason, .. } in ledger.refusals().iter().cloned() {
-            keys.refused_answers.push(RefusedAnswer { link: link.id.clone(), sender, name, reason });
+            outside.refused_answers.push(RefusedAnswer { link: link.id.clone(), sender, name, reason });
         }
     }
-    Ok(reply.with_keys(&keys))
+    Ok(outside)
 }

@@ -14,7 +14,8 @@ use crate::published::space::remove_empty_folders;
 const TEST_FOLDER: &str = "0000000000000000";
 
 /// The wish to try sending.
-pub(crate) struct SendingTest {
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SendingTest {
     /// A bucket's second key. Without one, the remembered key signs, or else the place's own.
     pub key: Option<Credentials>,
 }

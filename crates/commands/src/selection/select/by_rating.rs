@@ -3,54 +3,31 @@
 //! The flag is there to remove poor photos, and people rate only the top of a stack. So the RAW file or the original of a good
 //! photo must not count as unrated or poor: a file is selected only if nothing in its stack has more stars than the flag allows.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use crdt::{FactId, ImageView};
 use node::stacks::Stacks;
 
-use super::SelectFlags;
 use super::find::sum_ratings;
-use super::rating_flag::{RatingChoice, RatingFlag};
+use super::rating_flag::RatingChoice;
 use crate::prelude::*;
-use crate::selection::all_albums::ALL_ALBUMS;
 use crate::selection::image_choice::view_of_removed;
 
-impl SelectFlags {
-    /// Narrows these flags to the entries that have the rating now, if one was given.
-    pub(crate) async fn look_up_rating(
-        &mut self,
-        node: &Handle,
-        label: Option<String>,
-        flag: RatingFlag,
-    ) -> Result<()> {
-        let Some(choice) = flag.rating else { return Ok(()) };
+/// The entries of an album and of its trash that have this rating, each by its file and its id.
+pub(super) fn entries_with_rating(
+    node: &Snapshot,
+    album: &Album,
+    choice: RatingChoice,
+) -> HashSet<(BlobHash, FactId)> {
+    let shown: Vec<ImageView> = album.images().collect();
+    let stacks = node::stacks::current_with(node, album, &shown);
+    let mut entries = entries_rated(album, &shown, &stacks, choice);
 
-        let find = move |node: &Snapshot| {
-            let albums: Vec<&Album> = match label.as_deref() {
-                Some(ALL_ALBUMS) => node.engine.albums().collect(),
-                label => vec![node.album(label)?],
-            };
-
-            let mut entries = BTreeSet::new();
-            for album in albums {
-                let shown: Vec<ImageView> = album.images().collect();
-                let stacks = node::stacks::current_with(node, album, &shown);
-                entries.extend(entries_rated(album, &shown, &stacks, choice));
-
-                // `restore` and `purge` also select in the trash, which has stacks of its own.
-                let removed: Vec<ImageView> = album.gone().iter().map(view_of_removed).collect();
-                let stacks = Stacks::within(album, &removed);
-                entries.extend(entries_rated(album, &removed, &stacks, choice));
-            }
-            Ok::<_, Failure>(entries)
-        };
-
-        self.ids = Some(node.read_snapshot(find).await??);
-
-        // The door of 1196c062 sends six stars here, beside the flag.
-        self.min_rating = None;
-        Ok(())
-    }
+    // `restore` and `purge` also select in the trash, which has stacks of its own.
+    let removed: Vec<ImageView> = album.gone().iter().map(view_of_removed).collect();
+    let stacks = Stacks::within(album, &removed);
+    entries.extend(entries_rated(album, &removed, &stacks, choice));
+    entries
 }
 
 fn entries_rated(
@@ -58,7 +35,7 @@ fn entries_rated(
     views: &[ImageView],
     stacks: &Stacks,
     choice: RatingChoice,
-) -> Vec<(BlobHash, FactId)> {
+) -> HashSet<(BlobHash, FactId)> {
     let top_of = |view: &ImageView| stacks.top_above(&view.image.hash).unwrap_or(view.image.hash);
 
     let mut best_by_top: HashMap<BlobHash, f64> = HashMap::new();

@@ -15,6 +15,7 @@ use node::custody::Custody;
 use node::pattern::Pattern;
 use node::stacks::{PhotoPeople, Stacks};
 
+use super::by_rating::entries_with_rating;
 use super::{FilterChoice, SelectFlags, Sort};
 use crate::prelude::*;
 
@@ -177,6 +178,7 @@ impl SelectFlags {
         let has_min_rating = |view: &ImageView, min_rating: f64| {
             sum_ratings(album, view).mean().is_some_and(|mean| mean >= min_rating)
         };
+        let with_rating = self.rating.map(|choice| entries_with_rating(node, album, choice));
         let custody = Custody::of(node, album);
         let further = std::cell::LazyCell::new(|| node::custody::further::FurtherCopies::of(node));
         let count_copies = |file: &BlobHash| {
@@ -189,6 +191,7 @@ impl SelectFlags {
         // Each flag that is not given selects every image.
         let is_selected = |view: &ImageView| {
             self.ids.as_ref().is_none_or(|ids| ids.contains(&(view.image.hash, view.id)))
+                && with_rating.as_ref().is_none_or(|entries| entries.contains(&(view.image.hash, view.id)))
                 && authors.as_ref().is_none_or(|authors| authors.contains(&view.added_by))
                 && at_place.is_none_or(|files| files.contains(&view.image.hash))
                 && self.since.is_none_or(|since| view.image.at >= since)

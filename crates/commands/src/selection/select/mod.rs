@@ -17,7 +17,7 @@ use crdt::FactId;
 use node::pattern::Pattern;
 
 pub use self::find::{SelectedImages, name_matches, users_named};
-pub(crate) use self::rating_flag::RatingFlag;
+pub use self::rating_flag::RatingChoice;
 pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
 use crate::arguments::when;
 use crate::prelude::*;
@@ -88,15 +88,14 @@ pub struct SelectFlags {
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_computer: bool,
-    /// Selects only these entries, each by the hash of its file and its id in the album. The gallery and `--rating` set it,
-    /// within the node. It never travels over the socket: a node that did not know the field would take all images.
-    #[arg(id = rating_flag::FLAG, long = rating_flag::FLAG, value_name = "STARS", help = rating_flag::HELP)]
-    #[arg(value_parser = rating_flag::parse_as_entries, allow_negative_numbers = true, conflicts_with = "min_rating")]
-    #[serde(
-        skip_deserializing,
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "rating_flag::refuse_to_send"
-    )]
+    /// Only images with this average rating: 3, ..2, 4.., 2..3.5; none: unrated images
+    #[arg(long, value_name = "STARS", value_parser = rating_flag::parse, allow_negative_numbers = true)]
+    #[arg(conflicts_with = "min_rating")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rating: Option<RatingChoice>,
+    /// Selects only these entries, each by the hash of its file and its id in the album. It is set only within the node.
+    #[arg(skip)]
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none", serialize_with = "refuse_to_send")]
     pub ids: Option<BTreeSet<(BlobHash, FactId)>>,
 }
 
@@ -158,16 +157,6 @@ impl SelectFlags {
         (shown_count > 0 && (offset as u64) < total).then(|| Self { offset, ..self.clone() })
     }
 
-    /// Refuses `--rating` for a published link. A link stores its selection, and an older program that opens the home would
-    /// publish it without the flag.
-    pub(crate) fn require_storable(&self) -> Result<()> {
-        if self.ids.is_some() {
-            let hint = "choose its photos by --min-rating or --tag";
-            return Err(Failure::new(Code::Usage, "a published link cannot follow --rating", hint));
-        }
-        Ok(())
-    }
-
     /// Whether images are left out, and not only put in order.
     pub fn narrows(&self) -> bool {
         *self
@@ -179,6 +168,11 @@ impl SelectFlags {
                 ..Self::default()
             }
     }
+}
+
+/// A selection of entries is never sent or stored. Whoever read it would not see them, and would take all images.
+fn refuse_to_send<T, S: serde::Serializer>(_entries: &T, _serializer: S) -> Result<S::Ok, S::Error> {
+    Err(serde::ser::Error::custom("a selection of entries cannot be sent"))
 }
 
 fn parse_tag(text: &str) -> Result<String, String> {

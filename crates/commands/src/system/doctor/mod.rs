@@ -27,7 +27,8 @@ use self::members::{MemberRoute, member_routes, note_results, possible_senders, 
 use self::missing::{learn_names, missing_albums, missing_by_name, wait_for_albums};
 use self::own_node::{OwnNode, ask_internet, check_guests, collect_facts, try_own_addresses};
 use crate::prelude::*;
-use crate::system::health::{JobStatus, Safety, jobs, people};
+use crate::system::health::safety::safety_of;
+use crate::system::health::{JobStatus, jobs, people};
 
 /// Time limit for asking the central and the internet, and for trying this node's own addresses.
 const CENTRAL_WAIT: Duration = Duration::from_millis(4_000);
@@ -45,22 +46,30 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 ///
 /// Each problem is shown with its cause and with what you can do about it. The command takes at most 10 seconds. The exit
 /// code is 0 if nothing is wrong, and 7 otherwise.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype doctor
   calotype doctor --json | jq -r '.findings[].next'
   /doctor")]
 pub struct Doctor {}
 
-impl Doctor {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct DoctorReport(pub Diagnosis);
+
+impl Typed for Doctor {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Doctor {
+    const NAME: &str = "doctor";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoctorReport;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let report_step = |doing: &str, steps_done| {
             let _ = progress_sender.try_send(Progress::new(doing, steps_done, 3, "steps"));
         };
@@ -128,12 +137,12 @@ impl Command for Doctor {
         diagnosis.passed.extend(node.read_snapshot(versions::checks).await?);
 
         let whole_home = node.load_whole_home().await?;
-        let (safety, further) = node.read_snapshot(move |node| Safety::of(node, whole_home)).await?;
+        let (safety, further) = node.read_snapshot(move |node| safety_of(node, whole_home)).await?;
         let not_asked = |_| Failure::new(Code::Internal, "the household was not asked", "please report this");
         let household = household.await.map_err(not_asked)?;
         photos::add_findings(&mut diagnosis, &safety, &further, &household);
 
-        Ok(Reply::Diagnosis(diagnosis))
+        Ok(DoctorReport(diagnosis))
     }
 }
 
@@ -229,10 +238,11 @@ async fn check_surroundings(
     })
 }
 
-impl Show for Diagnosis {
+impl Show for DoctorReport {
     /// One line for each check that went well; then each problem with its reason and what to do.
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let passed_checks = self.passed.iter().map(|passed| {
+        let DoctorReport(diagnosis) = self;
+        let passed_checks = diagnosis.passed.iter().map(|passed| {
             vec![
                 left("ok").paint(|t| paint.good(t)),
                 left(&passed.check).paint(|t| paint.dim(t)),
@@ -240,17 +250,18 @@ impl Show for Diagnosis {
             ]
         });
         let mut out = lay_out_rows("", &passed_checks.collect::<Vec<_>>());
-        for finding in &self.findings {
+        for finding in &diagnosis.findings {
             let (what, why, next) = (clean(&finding.what), clean(&finding.why), clean(&finding.next));
             out.push_str(&format!("{} {what}\n     why: {why}\n     do:  {next}\n", paint.bad("!!")));
         }
-        let notes = if self.healthy { "no connection problems found\n" } else { "" };
+        let notes = if diagnosis.healthy { "no connection problems found\n" } else { "" };
         Page { out, notes: notes.to_owned(), next: None }
     }
 
     fn shortfall(&self) -> Option<Failure> {
-        let message = match self.findings.len() {
-            _ if self.healthy => return None,
+        let DoctorReport(diagnosis) = self;
+        let message = match diagnosis.findings.len() {
+            _ if diagnosis.healthy => return None,
             1 => "1 problem was found".to_owned(),
             count => format!("{count} problems were found"),
         };

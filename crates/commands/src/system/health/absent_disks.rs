@@ -4,8 +4,8 @@ use node::custody::Custody;
 use node::custody::further::{self, CopyKind, FurtherCopies, Presence};
 use node::jobs::{EXPORT_FOLDER_JOB, Job, JobHealth, JobKind, JobState};
 
-use super::Safety;
 use crate::prelude::*;
+use crate::system::health::safety::safety_of;
 
 /// Whether a job has been out of reach for so long that it would need attention.
 fn is_long_away(health: &JobHealth) -> bool {
@@ -71,7 +71,7 @@ pub(super) async fn excuse_export_folder(node: &Handle) -> Result<()> {
                 && record.presence == Presence::Away
                 && std::path::Path::new(&record.place) == folder
         });
-        is_away && Safety::of(node, whole_home).0.risks.is_empty()
+        is_away && safety_of(node, whole_home).0.risks.is_empty()
     };
 
     let is_remark = node.read_snapshot(can_wait).await?;

@@ -15,6 +15,7 @@ use node::jobs::{Job, JobHealth};
 
 use self::access::AccessReport;
 pub use self::jobs::JobStatus;
+use self::safety::safety_of;
 use crate::albums::succession_texts::SuccessionNote;
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::further_copies::FurtherReport;
@@ -26,19 +27,21 @@ use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 
 /// Asks for the part of `status` that says whether the photos are safe.
-#[derive(Debug)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Health {}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct LibraryHealth {
     pub safety: Safety,
     pub jobs: Vec<JobStatus>,
+    #[serde(flatten)]
+    pub details: HealthDetails,
 }
 
-/// The added keys of this reply, which are also the first ones of `status`.
-#[derive(Default, Serialize, Deserialize)]
+/// What `status` and [`LibraryHealth`] tell besides the counts of copies and the jobs.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct HealthKeys {
+pub struct HealthDetails {
     /// What the counts of copies do not tell.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub cautions: Vec<SafetyCaution>,
@@ -59,42 +62,42 @@ pub(crate) struct HealthKeys {
     pub unlisted_files: Option<u64>,
     /// Removals and revocations, and where they have not taken effect.
     #[serde(skip_serializing_if = "AccessReport::is_empty")]
-    pub access: AccessReport,
+    pub(crate) access: AccessReport,
     /// The last rehearsal of a restore from each vault.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rehearsals: Vec<RehearsedCopy>,
 }
 
-impl ReplyKeys for HealthKeys {}
-
 impl Command for Health {
+    const NAME: &str = "health";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = LibraryHealth;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         Box::pin(node::custody::further::refresh(node)).await;
         let jobs = jobs::statuses(node).await?;
         let whole_home = node.load_whole_home().await?;
         let ((safety, further_copies), cautions) =
-            node.read_snapshot(move |node| (Safety::of(node, whole_home), cautions::of(node))).await?;
+            node.read_snapshot(move |node| (safety_of(node, whole_home), cautions::of(node))).await?;
         super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
 
         let missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
         let unlisted_files = Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
         let access = node.read_snapshot(AccessReport::of).await?;
-        let keys = HealthKeys {
+        let details = HealthDetails {
             cautions,
             missing_albums,
             further_copies,
             unlisted_files,
             access,
             rehearsals: node.read_snapshot(last_rehearsals).await?,
-            ..HealthKeys::default()
+            ..HealthDetails::default()
         };
-        Ok(Reply::Health(LibraryHealth { safety, jobs }).with_keys(&keys))
+        Ok(LibraryHealth { safety, jobs, details })
     }
 }
 
@@ -103,28 +106,30 @@ impl LibraryHealth {
     pub(crate) fn rows(
         safety: &Safety,
         jobs: &[JobStatus],
-        keys: &HealthKeys,
+        details: &HealthDetails,
     ) -> Vec<(&'static str, String)> {
-        let mut rows =
-            vec![("photos", safety.line(&keys.cautions, &keys.missing_albums, &keys.further_copies))];
+        let mut rows = vec![(
+            "photos",
+            safety.line(&details.cautions, &details.missing_albums, &details.further_copies),
+        )];
         rows.extend(safety.fix().map(|fix| ("to fix", fix)));
-        rows.extend(keys.unlisted_files.map(|count| ("PROBLEM", unlisted_text(count))));
-        rows.extend(absent_albums::rows(&keys.missing_albums));
-        rows.extend(keys.further_copies.rows());
-        rows.extend(keys.rehearsals.iter().map(RehearsedCopy::row));
+        rows.extend(details.unlisted_files.map(|count| ("PROBLEM", unlisted_text(count))));
+        rows.extend(absent_albums::rows(&details.missing_albums));
+        rows.extend(details.further_copies.rows());
+        rows.extend(details.rehearsals.iter().map(RehearsedCopy::row));
 
         for group in jobs::needing_attention(jobs) {
             rows.push(("PROBLEM", group.line()));
             rows.push(("to fix", group.fix()));
         }
 
-        rows.extend(keys.access.rows());
-        rows.extend(cautions::rows(&keys.cautions));
-        for note in &keys.successions {
+        rows.extend(details.access.rows());
+        rows.extend(cautions::rows(&details.cautions));
+        for note in &details.successions {
             rows.push(("heirs", shorten(&note.text, 2 * REASON_COLUMNS)));
             rows.push(("", shorten(&note.fix, 2 * REASON_COLUMNS)));
         }
-        for person in &keys.household {
+        for person in &details.household {
             rows.extend(person.rows());
         }
         rows
@@ -133,17 +138,7 @@ impl LibraryHealth {
 
 impl Show for LibraryHealth {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&HealthKeys::default())
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?))
-    }
-}
-
-impl LibraryHealth {
-    fn render(&self, keys: &HealthKeys) -> Page {
-        let rows = Self::rows(&self.safety, &self.jobs, keys);
+        let rows = Self::rows(&self.safety, &self.jobs, &self.details);
         let rows: Vec<_> = rows.iter().map(|(label, text)| vec![left(label), sentence(text)]).collect();
         lay_out_rows("", &rows).into()
     }
@@ -168,11 +163,14 @@ pub enum JobNews {
 }
 
 impl Command for ReportJob {
+    const NAME: &str = "report-job";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         match self.news {
             JobNews::StillRuns => node.jobs().still_runs(self.job),
             JobNews::Succeeded => node.jobs().succeeded(self.job),

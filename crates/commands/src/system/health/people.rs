@@ -3,12 +3,10 @@
 use futures_util::future::join_all;
 use node::household::PersonsHome;
 
-use super::HealthKeys;
-use super::{LibraryHealth, jobs};
+use super::{Health, HealthDetails, jobs};
 use crate::common::covering;
 use crate::common::persons_report::PersonsReport;
 use crate::common::safety::SafetyCautionKind;
-use crate::extension::AddedFlags;
 use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 
@@ -68,11 +66,8 @@ async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
 
     // The receiver is kept, since a closed channel would stop the request.
     let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
-    let reply =
-        covering::ask(person, Request::Health.with_flags(AddedFlags::default()), &progress_sender).await?;
-    let HealthKeys { cautions, missing_albums, further_copies, unlisted_files, .. } =
-        reply.keys::<HealthKeys>()?;
-    let health = LibraryHealth::try_from(reply)?;
+    let health = covering::ask(person, Health {}, &progress_sender).await?;
+    let HealthDetails { cautions, missing_albums, further_copies, unlisted_files, .. } = health.details;
 
     let mut problems: Vec<String> =
         jobs::needing_attention(&health.jobs).iter().map(jobs::JobGroup::line).collect();
@@ -88,7 +83,7 @@ async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
     })
 }
 
-impl HealthKeys {
+impl HealthDetails {
     /// Adds those reports. A warning that the first home gives itself is not repeated for each person.
     pub(crate) async fn add_household(&mut self, node: &Handle) {
         self.household = reports(node).await;
@@ -104,53 +99,5 @@ impl HealthKeys {
                 !is_told || is_personal
             });
         }
-    }
-}
-
-impl PersonsReport {
-    /// The command that tells more. The commands that fix something have to be typed in the person's home.
-    pub(crate) fn advice(&self) -> String {
-        if self.error.is_some() {
-            return "`calotype household` shows more".to_owned();
-        }
-        let home = shorten(&self.home, 2 * REASON_COLUMNS);
-        format!("`calotype --home {} status` says what to do", quote_if_needed(&home))
-    }
-
-    /// Whether all photos are safe, and nothing needs attention.
-    pub(crate) fn is_well(&self) -> bool {
-        let is_safe = self.safety.as_ref().is_some_and(|safety| safety.risks.is_empty());
-
-        is_safe
-            && self.error.is_none()
-            && self.problems.is_empty()
-            && self.cautions.is_empty()
-            && self.missing_albums.is_empty()
-    }
-
-    /// The rows of `status`, each with its label.
-    pub(super) fn rows(&self) -> Vec<(&'static str, String)> {
-        let name = shorten(&self.name, USER_NAME_COLUMNS);
-        let row = |label: &'static str, text: &str| {
-            (label, format!("{name}: {}", shorten(text, 4 * REASON_COLUMNS)))
-        };
-
-        let mut rows = Vec::new();
-        rows.extend(self.safety.iter().map(|safety| {
-            row("household", &safety.line(&self.cautions, &self.missing_albums, &self.further_copies))
-        }));
-        rows.extend(
-            self.error
-                .iter()
-                .map(|error| row("PROBLEM", &format!("nothing is known of the photos: {error}"))),
-        );
-        rows.extend(self.problems.iter().map(|problem| row("PROBLEM", problem)));
-        rows.extend(self.cautions.iter().map(|caution| row("warning", &caution.text())));
-        rows.extend(self.missing_albums.iter().map(|absent| row("warning", &absent.text)));
-
-        if !self.is_well() {
-            rows.push(("to fix", self.advice()));
-        }
-        rows
     }
 }

@@ -46,10 +46,13 @@ impl HomeContents {
 }
 
 impl Command for ClearHome {
+    const NAME: &str = "clear-home";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = HomeContents;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if node.with(|node| Household::person_of(node.home.path()).is_none()).await? {
             let message = "this is not the home of somebody who was added to a household";
             return Err(Failure::new(Code::Denied, message, "`calotype household` lists those"));
@@ -59,7 +62,7 @@ impl Command for ClearHome {
         if self.is_confirmed {
             Box::pin(node::albums::clear_store(node, progress_sender)).await?;
         }
-        Ok(Reply::HomeContents(contents))
+        Ok(contents)
     }
 }
 

@@ -3,11 +3,10 @@
 use node::jobs::JobKind;
 
 use crate::account::recovery_words_text;
-use crate::common::safety::SafetyCaution;
+use crate::browsers::PhonePage;
 use crate::phones::connections::ConnectionList;
 use crate::prelude::*;
-use crate::system::health::{HealthKeys, LibraryHealth, jobs};
-use crate::web::gallery::PhonePage;
+use crate::system::health::{LibraryHealth, jobs};
 
 /// Width to which a link or a path is cut, in columns.
 const ADDRESS_COLUMNS: usize = 400;
@@ -39,29 +38,6 @@ pub struct HouseholdPerson {
 impl HouseholdPerson {
     /// Takes in what the person's own node has answered.
     pub fn note_state(&mut self, list: ConnectionList, health: &LibraryHealth) {
-        self.note_state_with(list, health, &[]);
-    }
-
-    /// The same, with the cautions that came with the health.
-    pub fn note_state_with(
-        &mut self,
-        list: ConnectionList,
-        health: &LibraryHealth,
-        cautions: &[SafetyCaution],
-    ) {
-        self.note(list, health, &HealthKeys { cautions: cautions.to_vec(), ..HealthKeys::default() });
-    }
-
-    /// The same from the reply to `Health`, with all of its added keys.
-    pub fn note_reply(&mut self, list: ConnectionList, reply: Reply) -> Result<LibraryHealth> {
-        let keys: HealthKeys = reply.keys()?;
-        let health = LibraryHealth::try_from(reply)?;
-
-        self.note(list, &health, &keys);
-        Ok(health)
-    }
-
-    fn note(&mut self, list: ConnectionList, health: &LibraryHealth, keys: &HealthKeys) {
         for connection in list.connections {
             // Times in RFC 3339 and UTC sort as their texts do.
             self.last_upload = self.last_upload.take().max(connection.last_file);
@@ -79,8 +55,10 @@ impl HouseholdPerson {
         self.warnings.extend(problems.map(|group| group.line()));
 
         if !health.safety.risks.is_empty() {
-            self.warnings
-                .push(health.safety.line(&keys.cautions, &keys.missing_albums, &keys.further_copies));
+            let details = &health.details;
+            let line =
+                health.safety.line(&details.cautions, &details.missing_albums, &details.further_copies);
+            self.warnings.push(line);
         }
     }
 

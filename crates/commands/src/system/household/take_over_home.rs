@@ -14,12 +14,15 @@ pub struct TakenOver {
 }
 
 impl Command for TakeOverHome {
+    const NAME: &str = "take-over-home";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = TakenOver;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let files = Box::pin(node::keep::housemates::take_over(node, self.home)).await?;
-        Ok(Reply::TakenOver(TakenOver { files }))
+        Ok(TakenOver { files })
     }
 }
 

@@ -26,7 +26,6 @@ use crate::prelude::*;
 pub struct Net {
     /// Reset the counters to zero
     #[arg(long)]
-    #[serde(default)]
     pub reset: bool,
 }
 
@@ -77,25 +76,29 @@ pub struct PeerFlows {
 /// Bytes and messages by their kind.
 type FlowByKind = BTreeMap<Kind, engine::Flow>;
 
-impl Net {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Net {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Net {
+    const NAME: &str = "net";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = Traffic;
 
     fn only_looks(&self) -> bool {
         !self.reset
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read_traffic = move |node: &mut Node| {
             let now = read_counters(node);
             if self.reset {
                 node.counter_baseline.reset(now.clone());
             }
-            Reply::Net(traffic_since_reset(node, &now))
+            traffic_since_reset(node, &now)
         };
         node.with(read_traffic).await
     }

@@ -46,10 +46,10 @@ pub enum NoticesChoice {
     Test,
 }
 
-impl Arguments {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Arguments {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let topic = context.settings.notify_url.value.as_ref();
         Ok(DoorTask::Ask(match self.what {
             Some(NoticesChoice::Test) => {
@@ -96,8 +96,11 @@ fn are_on(node: &Snapshot, album: AlbumId) -> bool {
 }
 
 impl Command for Notices {
+    const NAME: &str = "notices";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = NoticeSwitches;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }
@@ -107,7 +110,7 @@ impl Command for Notices {
         self.on.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, on } = self;
         if let Some(on) = on {
             let id = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
@@ -121,17 +124,20 @@ impl Command for Notices {
             };
             let mut albums: Vec<_> = node.engine.albums().filter(|it| it.has_genesis()).map(switch).collect();
             albums.sort_by_key(|it| it.album.to_lowercase());
-            Reply::Notices(NoticeSwitches { albums })
+            NoticeSwitches { albums }
         };
         node.with(list).await
     }
 }
 
 impl Command for TestNotice {
+    const NAME: &str = "test-notice";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = DoneMessage;
+
+    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         const TEXT: &str = "This is how you are told of new photos";
         let shown = platform::desktop::show_notice(TEXT).await;
         let desktop = match &shown {

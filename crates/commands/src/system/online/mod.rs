@@ -33,22 +33,27 @@ const COMPARE_INTERVAL: Duration = Duration::from_millis(500);
   /online")]
 pub struct Online {}
 
-impl Online {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+impl Typed for Online {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    asks_as_typed!();
 }
 
 impl Command for Online {
+    const NAME: &str = "online";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const NEEDS_FIRST_SYNC: bool = false;
+
+    type Reply = OnlineReport;
 
     /// A node that runs for this command alone then gives the files a moment too.
     fn changes(&self) -> bool {
         true
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if !node.is_offline() {
-            return Ok(Reply::Online(OnlineReport { was_offline: false, albums: Vec::new() }));
+            return Ok(OnlineReport { was_offline: false, ..OnlineReport::default() });
         }
 
         let marks = stored_marks(node).await?;
@@ -76,8 +81,7 @@ impl Command for Online {
             Box::pin(keeper::catch_up(node, album, time_left, progress_sender)).await?;
         }
 
-        let (albums, keys, activity) = node.read_snapshot(move |node| before.compare(node, &vaults)).await?;
-        Ok(Reply::Online(OnlineReport { was_offline: true, albums }).with_keys(&keys).with_keys(&activity))
+        node.read_snapshot(move |node| before.compare(node, &vaults)).await
     }
 }
 

@@ -7,7 +7,7 @@ use node::vaults::{VaultState, VaultStatus};
 use crate::changes::activity::Activity;
 use crate::changes::effects::LogEntry;
 use crate::changes::history_reader::HistoryReader;
-use crate::changes::overruled::{OverruledKeys, OverruledWork};
+use crate::changes::overruled::OverruledWork;
 use crate::history::log::{entry_text, merge_entry_text};
 use crate::prelude::*;
 use crate::system::offline::Marks;
@@ -19,11 +19,20 @@ const SHOWN_MAX: usize = 2;
 /// Most effects that are told of one command. A script's lines may have become one command with hundreds.
 const EFFECTS_MAX: usize = 2;
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct OnlineReport {
     pub was_offline: bool,
     /// The albums in which something was done on either side.
     pub albums: Vec<AlbumExchange>,
+    /// Those of the listed changes that do not show because they lost a conflict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overruled: Vec<OverruledWork>,
+    /// By album, what each member did, if more has come than is shown.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) activity: BTreeMap<String, Activity>,
+    /// The ids of the entries by which a computer has merged edits.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub merges: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -123,20 +132,6 @@ fn brief_text(entry: &LogEntry) -> String {
     format!("{}, and made {} more changes", entry_text(&first_effect), entry.did.len() - 1)
 }
 
-/// The added keys of `online`, besides those about conflicts.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct ActivityKeys {
-    /// By album, what each member did, if more has come than is shown.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    activity: BTreeMap<String, Activity>,
-    /// The ids of the entries by which a computer has merged edits.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    merges: BTreeSet<String>,
-}
-
-impl ReplyKeys for ActivityKeys {}
-
 /// The albums just before this peer goes online.
 pub(super) struct BeforeSync(BTreeMap<AlbumId, AlbumBefore>);
 
@@ -170,13 +165,9 @@ impl BeforeSync {
     }
 
     /// What has come and gone since, and which of the listed changes have lost a conflict.
-    pub fn compare(
-        mut self,
-        node: &Snapshot,
-        vaults: &BTreeMap<AlbumId, Vec<VaultStatus>>,
-    ) -> (Vec<AlbumExchange>, OverruledKeys, ActivityKeys) {
+    pub fn compare(mut self, node: &Snapshot, vaults: &BTreeMap<AlbumId, Vec<VaultStatus>>) -> OnlineReport {
         let mut exchanges = Vec::new();
-        let mut keys = OverruledKeys::default();
+        let mut overruled = Vec::new();
         let mut activity = BTreeMap::new();
         let mut merges = BTreeSet::new();
 
@@ -204,7 +195,7 @@ impl BeforeSync {
             let listed = came.entries.iter().chain(&before.done_offline.entries);
             let is_merge = |id: &String| CommandId::from_hex(id).is_some_and(|id| album.is_merge(&id));
             merges.extend(listed.clone().map(|entry| entry.id.clone()).filter(is_merge));
-            keys.overruled.extend(overruled_among(node, album, listed));
+            overruled.extend(overruled_among(node, album, listed));
 
             let mut synced_with = members_in_sync(node, album);
             let own_vaults = vaults.get(&album.id()).into_iter().flatten();
@@ -226,7 +217,7 @@ impl BeforeSync {
         }
 
         exchanges.sort_by(|one, other| one.album.cmp(&other.album));
-        (exchanges, keys, ActivityKeys { activity, merges })
+        OnlineReport { was_offline: true, albums: exchanges, overruled, activity, merges }
     }
 }
 
@@ -254,16 +245,6 @@ fn members_in_sync(node: &Snapshot, album: &Album) -> Vec<String> {
 
 impl Show for OnlineReport {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&OverruledKeys::default(), &ActivityKeys::default(), paint)
-    }
-
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, &keys.read()?, paint))
-    }
-}
-
-impl OnlineReport {
-    fn render(&self, keys: &OverruledKeys, summaries: &ActivityKeys, paint: Paint) -> Page {
         if !self.was_offline {
             return page_with_next("this peer is online already".to_owned(), "/peers shows who else is");
         }
@@ -283,9 +264,9 @@ impl OnlineReport {
             let lists = [("came", &exchange.came), ("went", &exchange.went), ("waits", &exchange.waiting)];
             for (label, list) in lists {
                 let summary =
-                    summaries.activity.get(&exchange.album).filter(|it| label == "came" && !it.is_empty());
-                for line in summary
-                    .map_or_else(|| list.lines(&keys.overruled, &summaries.merges), Activity::member_lines)
+                    self.activity.get(&exchange.album).filter(|it| label == "came" && !it.is_empty());
+                for line in
+                    summary.map_or_else(|| list.lines(&self.overruled, &self.merges), Activity::member_lines)
                 {
                     out.push_str(&format!("  {}  {}\n", paint.dim(label), clean(&line)));
                 }

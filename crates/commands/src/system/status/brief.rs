@@ -6,7 +6,7 @@ use node::custody::further::CopyKind;
 use node::jobs::{JobKind, JobState};
 use node::vaults::{VaultState, VaultStatus};
 
-use super::{NodeState, StatusKeys};
+use super::NodeState;
 use crate::common::persons_report::PersonsReport;
 use crate::prelude::*;
 use crate::system::health::{JobStatus, jobs};
@@ -14,19 +14,18 @@ use crate::system::health::{JobStatus, jobs};
 /// Most people of a household that a line names.
 const PEOPLE_NAMED: usize = 6;
 
-pub(super) fn page(state: &NodeState, mut keys: StatusKeys, paint: Paint) -> Page {
-    let mut state = state.clone();
-    let is_all_safe = state.safety.as_ref().is_some_and(|safety| safety.risks.is_empty());
+pub(super) fn page(mut state: NodeState, paint: Paint) -> Page {
+    let is_all_safe = state.safety.risks.is_empty();
 
-    let household_row = take_well_people(&mut keys.health.household);
+    let household_row = take_well_people(&mut state.health.household);
     state.vaults.retain(is_worth_a_row);
 
     // Of each kind, the best place stays. The line of the photos says enough about the vaults of other computers.
     let mut kinds = BTreeSet::from([CopyKind::Vault]);
-    keys.health.further_copies.places.retain(|place| kinds.insert(place.kind));
+    state.health.further_copies.places.retain(|place| kinds.insert(place.kind));
 
     let has_nothing_to_send =
-        state.to_send.is_some_and(|unsent| unsent.bytes == 0) || keys.is_unsent_declined;
+        state.to_send.is_some_and(|unsent| unsent.bytes == 0) || state.is_unsent_declined;
     let is_detail = |label: &str| match label {
         "peers" | "on disk" | "address" | "replication" | "process" | "shut out" => true,
         "home" => state.user.is_some(),
@@ -37,7 +36,7 @@ pub(super) fn page(state: &NodeState, mut keys: StatusKeys, paint: Paint) -> Pag
         _ => false,
     };
 
-    let mut rows = state.rows(&keys);
+    let mut rows = state.rows();
     rows.retain(|(label, _)| !is_detail(label));
     if state.user.is_some()
         && let Some((_, user)) = rows.iter_mut().find(|(label, _)| *label == "user")
@@ -48,7 +47,7 @@ pub(super) fn page(state: &NodeState, mut keys: StatusKeys, paint: Paint) -> Pag
     rows.extend(household_row);
     rows.push(("more", "/status -v".to_owned()));
 
-    keys.offline.mark(state.page_of(rows, paint))
+    state.page_of(rows, paint)
 }
 
 /// Takes out the people with whom nothing is wrong, and returns one row for all of them.

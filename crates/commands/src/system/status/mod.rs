@@ -25,16 +25,17 @@ use crate::common::rehearsed::last_rehearsals;
 use crate::common::safety::SafetyCautionKind;
 use crate::common::transfers::{Amount, Transfers, is_declined};
 use crate::entrances::announcements::{Publication, links_text};
-use crate::images::watched_status::WatchingKeys;
+use crate::images::watched_status::WatchingState;
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
 use crate::published::answering::waiting_photos::{self, WaitingPhotos};
 use crate::selection::twins::LaterTwins;
 use crate::system::health::access::AccessReport;
 use crate::system::health::safety::SafetyCount;
-use crate::system::health::{HealthKeys, JobStatus, LibraryHealth, RiskKind, Safety, cautions, jobs};
+use crate::system::health::{HealthDetails, JobStatus, LibraryHealth, RiskKind, Safety, cautions, jobs};
 use crate::system::notices::alarms;
-use crate::system::offline::OfflineKey;
+use crate::system::offline::with_offline_notice;
+use crate::system::prompt::album_of_prompt;
 
 /// How long to wait for the first connection to the central, the server through which members find each other. After that the
 /// answer calls it down.
@@ -49,18 +50,21 @@ const FIRST_CONNECT_WAIT: Duration = Duration::from_millis(500);
 /// In a terminal, anything that is in order is left out. With -v, or in a pipe, the output also shows when you can turn the
 /// computer off after adding images, how much disk space is used, and whether filtered versions match their recipes.
 /// docs/reference/errors.md explains the terms.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype status -v
   calotype status --json
   /status")]
-pub struct Status {}
+pub struct Status {
+    /// The album of the prompt at which it was typed. `None`: the current one.
+    #[arg(skip)]
+    pub album: Option<String>,
+}
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct NodeState {
     pub user: Option<String>,
     pub album: Option<String>,
-    #[serde(default)]
     pub role: Option<String>,
     pub peers: u64,
     /// Bytes of images in the albums here that are not downloaded yet.
@@ -86,28 +90,21 @@ pub struct NodeState {
     /// Images that the connected members are not known to have, whole or in parts. One that is in two albums counts twice.
     pub only_copies: u64,
     /// Number of images that are known to be on at least two machines, online or not, and of those that are not.
-    #[serde(default)]
     pub safe_images: u64,
-    #[serde(default)]
     pub unsafe_images: u64,
     /// Number of the unsafe ones of which no copy is known, but which a machine that has not answered may have.
-    #[serde(default)]
     pub unlocated_images: u64,
     /// The unsafe ones that no machine of a member has, by album.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<LostImages>,
     /// Number of files that are set aside. They stay until the user deletes them.
-    #[serde(default)]
     pub set_aside: u64,
     /// Number of images whose originals are fetched only when they are needed.
-    #[serde(default)]
     pub previews_only: u64,
     /// The filtered versions here, counted by whether they are what their recipes give.
-    #[serde(default)]
     pub versions: VersionCounts,
     /// What this machine computes differently from what its engines and encoders should give, in words. Versions that
     /// need it are neither made nor checked here. Empty on a sound machine.
-    #[serde(default)]
     pub inexact: Vec<String>,
     /// `connected`, `down`, or `none` if nobody is logged in.
     pub central: String,
@@ -118,7 +115,6 @@ pub struct NodeState {
     /// The address on which this node accepts connections.
     pub peer_address: String,
     /// Whether this device was shut out of its account.
-    #[serde(default)]
     pub revoked: bool,
     /// calotype's data folder.
     pub home: String,
@@ -133,16 +129,47 @@ pub struct NodeState {
     /// What is wrong with connected phones, in words.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub phones: Vec<String>,
-    /// Where the photos of all albums are. Unlike `safe_images`, it counts vaults, and the homes on one computer as one. An older
-    /// node does not say.
-    #[serde(default)]
-    pub safety: Option<Safety>,
+    /// Where the photos of all albums are. Unlike `safe_images`, it counts vaults, and the homes on one computer as one.
+    pub safety: Safety,
     /// The background jobs of all albums.
-    #[serde(default)]
     pub jobs: Vec<JobStatus>,
     /// The links by which people who are no members see any of the albums.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<Publication>,
+    /// Whether `offline` has cut all syncing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
+    #[serde(flatten)]
+    pub health: HealthDetails,
+    #[serde(flatten)]
+    pub watching: WatchingState,
+    /// The size of the files that are set aside.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub set_aside_bytes: Option<u64>,
+    /// How many of this user's changes lost a conflict, by album.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_shown: Vec<NotShown>,
+    /// The albums in which photos of visitors wait for a member.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) waiting_photos: Vec<WaitingPhotos>,
+    /// The user's photos that others have purged, and that this computer lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub purged_by_others: Vec<PurgedByOthers>,
+    /// The purges that may be a thief's, and that can still be cancelled.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) open_purges: Vec<OpenPurge>,
+    /// The members who use a successor that the user does not follow.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) gone_on: Vec<GoneOn>,
+    /// For the albums in `lost`: those who have left them, and may still have the originals.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) former_members: Vec<FormerMembers>,
+    /// What is wrong with the central and needs a person, as `doctor` reports it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub central_problems: Vec<Finding>,
+    /// Whether all members who are online decline what is counted in `to_send`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unsent_declined: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -256,63 +283,24 @@ impl CopyCounts {
     }
 }
 
-/// The added keys of `status`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct StatusKeys {
-    #[serde(flatten)]
-    offline: OfflineKey,
-    #[serde(flatten)]
-    health: HealthKeys,
-    #[serde(flatten)]
-    watching: WatchingKeys,
-    /// The size of the files that are set aside.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    set_aside_bytes: Option<u64>,
-    /// How many of this user's changes lost a conflict, by album.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    not_shown: Vec<NotShown>,
-    /// The albums in which photos of visitors wait for a member.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    waiting_photos: Vec<WaitingPhotos>,
-    /// The user's photos that others have purged, and that this computer lacks.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    purged_by_others: Vec<PurgedByOthers>,
-    /// The purges that may be a thief's, and that can still be cancelled.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    open_purges: Vec<OpenPurge>,
-    /// The members who use a successor that the user does not follow.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    gone_on: Vec<GoneOn>,
-    /// For the albums in `lost`: those who have left them, and may still have the originals.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    former_members: Vec<FormerMembers>,
-    /// What is wrong with the central and needs a person, as `doctor` reports it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    central_problems: Vec<Finding>,
-    /// Whether all members who are online decline what is counted in `to_send`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    is_unsent_declined: bool,
+impl Typed for Status {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(Status { album: context.flags.prompt_album.clone() }.into()))
+    }
 }
 
-impl ReplyKeys for StatusKeys {}
-
 impl Command for Status {
+    const NAME: &str = "status";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let current = node.with(|node| node.current_album).await?;
-        Self::in_album(node, current).await
-    }
-}
+    type Reply = NodeState;
 
-impl Status {
-    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-
-    /// How things stand for somebody whose current album is this one.
-    pub(crate) async fn in_album(node: &Handle, current: Option<AlbumId>) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let current = album_of_prompt(node, self.album).await?;
         let is_connecting = node.with(|node| node.signed_in && node.central.is_connecting());
         if is_connecting.await? {
             // An error is ignored: the state of the central is part of the answer.
@@ -404,12 +392,18 @@ impl Status {
                 refused,
                 refused_from,
                 phones,
-                safety: Some(safety),
+                safety,
                 jobs,
                 links: crate::albums::list::known_albums(node)
                     .into_iter()
                     .flat_map(|album| album.links)
                     .collect(),
+                set_aside_bytes,
+                not_shown,
+                gone_on,
+                former_members,
+                is_unsent_declined,
+                ..NodeState::default()
             }
         };
         let state = node.with(read_state).await?;
@@ -418,7 +412,7 @@ impl Status {
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
         let missing_albums = AbsentAlbum::read_without_connecting(node).await?;
         let unlisted_files = Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
-        let mut health = HealthKeys {
+        let mut health = HealthDetails {
             cautions,
             household: Vec::new(),
             successions,
@@ -434,21 +428,16 @@ impl Status {
 
         let read_problems =
             |node: &mut Node| if node.signed_in { node.central.problems() } else { Vec::new() };
-        let keys = StatusKeys {
-            offline: OfflineKey::of(node),
+        Ok(NodeState {
+            offline: node.is_offline(),
             health,
-            watching: WatchingKeys::of(node),
-            set_aside_bytes,
-            not_shown,
+            watching: WatchingState::of(node),
             waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
             purged_by_others: node.read_snapshot(purged_by_others).await?,
             open_purges: node.read_snapshot(OpenPurge::suspicious).await?,
-            gone_on,
-            former_members,
             central_problems: node.with(read_problems).await?,
-            is_unsent_declined,
-        };
-        Ok(Reply::Status(state).with_keys(&keys))
+            ..state
+        })
     }
 }
 
@@ -466,16 +455,11 @@ async fn learn_own_devices(node: &Handle) -> Result<()> {
 
 impl Show for NodeState {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.page_of(self.rows(&StatusKeys::default()), paint)
+        self.page_of(self.rows(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        let keys: StatusKeys = keys.read()?;
-        Ok(keys.offline.mark(self.page_of(self.rows(&keys), paint)))
-    }
-
-    fn brief_page(&self, keys: &AddedKeys, paint: Paint) -> Option<Page> {
-        Some(brief::page(self, keys.read().ok()?, paint))
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        Some(brief::page(self.clone(), paint))
     }
 
     fn names_commands(&self) -> bool {
@@ -485,10 +469,10 @@ impl Show for NodeState {
 
 impl NodeState {
     /// All rows of the page, each with its label.
-    fn rows(&self, keys: &StatusKeys) -> Vec<(&'static str, String)> {
+    fn rows(&self) -> Vec<(&'static str, String)> {
         let or_word = |value: &Option<String>, other: &str| value.clone().unwrap_or_else(|| other.to_owned());
         let was_removed_from = |album: &String| {
-            keys.health
+            self.health
                 .cautions
                 .iter()
                 .any(|caution| caution.kind == SafetyCautionKind::Removed && caution.name == *album)
@@ -519,9 +503,9 @@ impl NodeState {
         }
         // While nobody is there, the line of the photos says enough.
         let to_send = self.to_send.filter(|unsent| unsent.bytes == 0 || self.peers > 0);
-        let may_stay_unsent = to_send.is_some_and(|unsent| unsent.bytes > 0) && !keys.gone_on.is_empty();
-        let mut to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking(keys)));
-        if let Some(unsent) = self.to_send.filter(|_| keys.is_unsent_declined) {
+        let may_stay_unsent = to_send.is_some_and(|unsent| unsent.bytes > 0) && !self.gone_on.is_empty();
+        let mut to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking()));
+        if let Some(unsent) = self.to_send.filter(|_| self.is_unsent_declined) {
             to_send = Some(format!("nothing; the computers that are online do not want {}", unsent.text()));
         }
         if let Some(text) = to_send.as_mut().filter(|_| may_stay_unsent) {
@@ -531,7 +515,7 @@ impl NodeState {
         }
 
         let was_removed =
-            keys.health.cautions.iter().any(|caution| caution.kind == SafetyCautionKind::Removed);
+            self.health.cautions.iter().any(|caution| caution.kind == SafetyCautionKind::Removed);
         let has_unsent = self.to_send.is_some_and(|unsent| unsent.bytes > 0);
         if let Some(text) = to_send.as_mut().filter(|_| was_removed && has_unsent) {
             text.push_str("; nothing is sent in an album from which you were removed");
@@ -553,12 +537,12 @@ impl NodeState {
             n => format!(
                 "{}{}, kept until you type /deleteSetAside; see /storage",
                 human::count(n, "file", "files"),
-                keys.set_aside_bytes.map(|bytes| format!(" ({})", human::bytes(bytes))).unwrap_or_default()
+                self.set_aside_bytes.map(|bytes| format!(" ({})", human::bytes(bytes))).unwrap_or_default()
             ),
         };
         let unlocated = match self.unlocated_images {
             0 => String::new(),
-            n if keys.gone_on.iter().any(|gone| gone.has_unlocated_images) => format!(
+            n if self.gone_on.iter().any(|gone| gone.has_unlocated_images) => format!(
                 "no copy known of {}; members who switched to another album may have one; see /holders --copies 0",
                 images(n)
             ),
@@ -596,21 +580,21 @@ impl NodeState {
         let before_disk = lines.iter().take_while(|(label, _)| *label != "on disk").count();
         lines.splice(
             before_disk..before_disk,
-            self.vaults.iter().map(|it| ("vault", vault_text(it, keys.offline.offline))),
+            self.vaults.iter().map(|it| ("vault", vault_text(it, self.offline))),
         );
-        lines.splice(0..0, keys.central_problems.iter().flat_map(problem_rows));
-        if let Some(safety) = self.safety.as_ref().filter(|_| self.user.is_some()) {
-            lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, &keys.health));
+        lines.splice(0..0, self.central_problems.iter().flat_map(problem_rows));
+        if self.user.is_some() {
+            lines.splice(0..0, LibraryHealth::rows(&self.safety, &self.jobs, &self.health));
         }
-        lines.splice(0..0, keys.former_members.iter().map(|former| ("ask", former.advice())));
-        lines.splice(0..0, self.lost_rows(&keys.health.further_copies.missing));
-        lines.extend(keys.purged_by_others.iter().flat_map(purged_rows));
-        lines.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| ("purged", line)));
-        lines.extend(keys.not_shown.iter().map(|work| ("conflict", work.text("/"))));
+        lines.splice(0..0, self.former_members.iter().map(|former| ("ask", former.advice())));
+        lines.splice(0..0, self.lost_rows(&self.health.further_copies.missing));
+        lines.extend(self.purged_by_others.iter().flat_map(purged_rows));
+        lines.extend(OpenPurge::lines(&self.open_purges).into_iter().map(|line| ("purged", line)));
+        lines.extend(self.not_shown.iter().map(|work| ("conflict", work.text("/"))));
         lines.extend(self.public_rows());
-        lines.extend(keys.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
+        lines.extend(self.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
         lines.extend(self.watched_folder_rows());
-        lines.extend(keys.watching.rows());
+        lines.extend(self.watching.rows());
         lines.extend(self.other_job_rows());
         if !self.inexact.is_empty() {
             lines.push(("filters", format!("FAIL HERE: {}", self.inexact.join("; "))));
@@ -644,20 +628,21 @@ impl NodeState {
             (_, None) => Some("/list, /createAlbum NAME, /enterAlbum NAME"),
             _ => None,
         };
-        Page { out: lay_out_rows("", &rows), notes: String::new(), next: next.map(str::to_owned) }
+        let page = Page { out: lay_out_rows("", &rows), notes: String::new(), next: next.map(str::to_owned) };
+        with_offline_notice(page, self.offline)
     }
 }
 
 impl NodeState {
-    fn still_lacking(&self, keys: &StatusKeys) -> Option<StillLacking> {
-        let only_here = self.safety.as_ref().and_then(|safety| safety.risk(RiskKind::OnlyHere));
+    fn still_lacking(&self) -> Option<StillLacking> {
+        let only_here = self.safety.risk(RiskKind::OnlyHere);
         let is_at_risk = |gone: &GoneOn| only_here.is_some() && gone.has_photos_only_here;
 
         if !self.lost.is_empty() {
             Some(StillLacking::LostOriginals)
         } else if only_here.is_some_and(|risk| risk.in_several_homes > 0) {
             Some(StillLacking::OtherComputer)
-        } else if keys.gone_on.iter().any(is_at_risk) {
+        } else if self.gone_on.iter().any(is_at_risk) {
             Some(StillLacking::CopyThatCounts)
         } else {
             StillLacking::in_jobs(&self.jobs)

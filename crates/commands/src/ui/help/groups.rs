@@ -2,6 +2,8 @@
 
 use super::layout::Row;
 use super::{HelpPages, summary_of};
+use crate::command;
+use crate::registry::typed_command;
 
 pub(super) struct Group {
     /// No command has this name, so that `help NAME` is never in doubt.
@@ -9,9 +11,10 @@ pub(super) struct Group {
     pub(super) summary: &'static str,
     /// Further names that `help` takes.
     other_names: &'static [&'static str],
-    /// The group has each of these commands and those that follow it, up to one that a group names. The order is that of
-    /// `registry/mod.rs`, then that of `cli/mod.rs`. So a new command needs no entry here.
-    begins_at: &'static [&'static str],
+    /// The group has the commands whose line in a table names this.
+    in_tables: Option<command::Group>,
+    /// Its commands that only the shell or only the prompt has. The shell's others are in the group `shell`.
+    own_commands: &'static [&'static str],
 }
 
 /// In the order of the help.
@@ -20,64 +23,86 @@ static GROUPS: [Group; 12] = [
         name: "album",
         summary: "Create, enter, rename and leave albums",
         other_names: &["albums"],
-        begins_at: &["list"],
+        in_tables: Some(command::Group::Album),
+        own_commands: &[],
     },
     Group {
         name: "images",
         summary: "Add, view, rate, filter and save photos",
         other_names: &["photos"],
-        begins_at: &["get-images", "gallery"],
+        in_tables: Some(command::Group::Images),
+        own_commands: &["gallery"],
     },
     Group {
         name: "sharing",
         summary: "Members, invitations, links for guests, chat",
         other_names: &[],
-        begins_at: &["add-user"],
+        in_tables: Some(command::Group::Sharing),
+        own_commands: &[],
     },
     Group {
         name: "account",
         summary: "Your name, password and computers",
         other_names: &[],
-        begins_at: &["register"],
+        in_tables: Some(command::Group::Account),
+        own_commands: &[],
     },
     Group {
         name: "details",
         summary: "Dates, places, captions, tags and comments; rename and rotate",
         other_names: &["care"],
-        begins_at: &["info"],
+        in_tables: Some(command::Group::Details),
+        own_commands: &[],
     },
     Group {
         name: "persons",
         summary: "Name the people in your photos",
         other_names: &["who"],
-        begins_at: &["people"],
+        in_tables: Some(command::Group::Persons),
+        own_commands: &[],
     },
     Group {
         name: "find",
         summary: "Search by text, places and faces; find duplicates",
         other_names: &[],
-        begins_at: &["search"],
+        in_tables: Some(command::Group::Find),
+        own_commands: &[],
     },
-    Group { name: "history", summary: "Undo, the log and the trash", other_names: &[], begins_at: &["undo"] },
+    Group {
+        name: "history",
+        summary: "Undo, the log and the trash",
+        other_names: &[],
+        in_tables: Some(command::Group::History),
+        own_commands: &[],
+    },
     Group {
         name: "disk",
         summary: "Disk space on this computer, and encrypted copies in vaults",
         other_names: &[],
-        begins_at: &["storage"],
+        in_tables: Some(command::Group::Disk),
+        own_commands: &[],
     },
     Group {
         name: "system",
         summary: "Status, network, settings and phones",
         other_names: &["node"],
-        begins_at: &["peers", "help"],
+        in_tables: Some(command::Group::System),
+        own_commands: &["help"],
     },
     Group {
         name: "shell",
         summary: "Run in the background, back up, check, try the demo",
         other_names: &[],
-        begins_at: &["up", "fsck"],
+        in_tables: None,
+        own_commands: &[],
     },
-    Group { name: "prompt", summary: "Only at the prompt", other_names: &[], begins_at: &["more"] },
+    Group {
+        name: "prompt",
+        summary: "Only at the prompt",
+        other_names: &[],
+        in_tables: None,
+        own_commands: &["more", "quit"],
+    },
 ];
 
 /// The groups that have commands in this parser, each with its commands.
@@ -85,11 +110,19 @@ pub(super) fn groups_of(parser: &clap::Command) -> Vec<(&'static Group, Vec<&cla
     let mut groups: Vec<(&Group, Vec<&clap::Command>)> =
         GROUPS.iter().map(|group| (group, Vec::new())).collect();
 
-    let mut current = 0;
+    // At the prompt `central` is one of the system's commands, and in the shell it runs a server.
+    let rest = if parser.find_subcommand("up").is_some() { "shell" } else { "system" };
+
     for command in parser.get_subcommands() {
-        let begun = GROUPS.iter().position(|group| group.begins_at.contains(&command.get_name()));
-        current = begun.unwrap_or(current);
-        groups[current].1.push(command);
+        let name = command.get_name();
+        let in_tables = typed_command(name).map(|entry| entry.group);
+        let has_it = |group: &Group| match in_tables {
+            Some(_) => group.in_tables == in_tables,
+            None => group.own_commands.contains(&name),
+        };
+
+        let position = GROUPS.iter().position(has_it).or(GROUPS.iter().position(|group| group.name == rest));
+        groups[position.expect("both groups exist")].1.push(command);
     }
 
     groups.retain(|(_, commands)| !commands.is_empty());

@@ -16,7 +16,15 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let (album, album_id) = (|| HOSTILE_TEXT.to_owned(), || HASH.to_owned());
     let changed = |changed, about| {
         let (id, was) = (Some(OTHER_HASH.into()), "trip".into());
-        Reply::AlbumChanged(ChangedAlbum { album: album(), album_id: album_id(), id, changed, was, about })
+        Reply::new(ChangedAlbum {
+            album: album(),
+            album_id: album_id(),
+            id,
+            changed,
+            was,
+            about,
+            only_here: Default::default(),
+        })
     };
     let names = || vec!["sunset.jpg".to_owned(), HOSTILE_TEXT.to_owned()];
     let question = QuitQuestion {
@@ -29,6 +37,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         last_copies: names(),
         unconfirmed: vec!["lake.jpg".into()],
         unsent: vec!["moon.jpg".into()],
+        ..QuitQuestion::default()
     };
     let quit = QuitReport {
         only_in_vaults: Vec::new(),
@@ -43,7 +52,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let copied = |moved| {
         let image = |name: &str| vec![RemovedEntry { name: name.into(), hash: HASH.into() }];
-        Reply::Copied(CopiedImages {
+        Reply::new(CopiedImages {
             seen_by: Vec::new(),
             album: "trip".into(),
             to: album(),
@@ -53,6 +62,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             copied: image("sunset.jpg"),
             already: image(HOSTILE_TEXT),
             left: Vec::new(),
+            ..CopiedImages::default()
         })
     };
     vec![
@@ -60,12 +70,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("album described", changed(AlbumPart::Description, about())),
         ("cover set", changed(AlbumPart::Cover, about())),
         ("album deleted", changed(AlbumPart::Deleted, about())),
-        ("quit question", Reply::QuitQuestion(question.clone())),
-        ("quit question elsewhere", Reply::QuitQuestion(QuitQuestion { here: false, ..question })),
-        ("quit", Reply::Quit(quit)),
+        ("quit question", Reply::new(question.clone())),
+        ("quit question elsewhere", Reply::new(QuitQuestion { here: false, ..question })),
+        ("quit", Reply::new(quit)),
         (
             "name to show",
-            Reply::ChosenName(ChosenName {
+            Reply::new(ChosenName {
                 user: "anna".into(),
                 name: Some(HOSTILE_TEXT.into()),
                 shown: HOSTILE_TEXT.into(),

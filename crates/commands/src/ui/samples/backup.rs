@@ -1,7 +1,7 @@
 //! Sample replies of `backup` and `restore-backup`.
 
 use super::{HASH, HOSTILE_TEXT};
-use crate::api::{BackupReport, LackingImage, Reply, RestoreReport};
+use crate::api::{BackupReport, LackingImage, MadeBackup, Reply, RestoreReport, RestoredBackup};
 
 /// Each with the heading that it has in the golden texts of the tests.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
@@ -56,11 +56,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ..restored.clone()
     };
     vec![
-        ("backed up", Reply::BackedUp(backed_up.clone())),
-        ("backed up in part", Reply::BackedUp(in_part)),
-        ("backup stopped", Reply::BackedUp(BackupReport { stopped: true, ..backed_up })),
-        ("backup restored", Reply::RestoredBackup(whole)),
-        ("damaged backup restored", Reply::RestoredBackup(damaged)),
-        ("restore of a backup stopped", Reply::RestoredBackup(RestoreReport { stopped: true, ..restored })),
+        ("backed up", Reply::new(MadeBackup::from(backed_up.clone()))),
+        ("backed up in part", Reply::new(MadeBackup::from(in_part))),
+        ("backup stopped", Reply::new(MadeBackup::from(BackupReport { stopped: true, ..backed_up }))),
+        ("backup restored", Reply::new(RestoredBackup::from(whole))),
+        ("damaged backup restored", Reply::new(RestoredBackup::from(damaged))),
+        (
+            "restore of a backup stopped",
+            Reply::new(RestoredBackup::from(RestoreReport { stopped: true, ..restored })),
+        ),
     ]
 }

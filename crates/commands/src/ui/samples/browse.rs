@@ -75,12 +75,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         kept_for: vec!["bob".into()],
     };
     vec![
-        ("whole-trash", Reply::WholeTrash(TrashContents { photos: vec![photo], albums: Vec::new() })),
-        ("set-aside-list", Reply::SetAsideList(SetAsideList { folders: vec![set_aside] })),
-        ("contact-sheet", Reply::ContactSheet(sheet)),
-        ("album-cards", Reply::AlbumCards(cards)),
-        ("months", Reply::Months(counts)),
-        ("tiles", Reply::Tiles(TilePage { total: 3, offset: 2, tiles: vec![tile] })),
-        ("unread", Reply::Unread(UnreadList { albums: vec![unread] })),
+        ("whole-trash", Reply::new(TrashContents { photos: vec![photo], albums: Vec::new() })),
+        ("set-aside-list", Reply::new(SetAsideList { folders: vec![set_aside] })),
+        ("contact-sheet", Reply::new(sheet)),
+        ("album-cards", Reply::new(cards)),
+        ("months", Reply::new(counts)),
+        ("tiles", Reply::new(TilePage { total: 3, offset: 2, tiles: vec![tile], favourites: Vec::new() })),
+        ("unread", Reply::new(UnreadList { albums: vec![unread] })),
     ]
 }

@@ -8,9 +8,9 @@ use crate::api::{
 /// Each kind of reply about them.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
-        ("invite", Reply::Invite(invite(None))),
-        ("invite, a central elsewhere", Reply::Invite(invite(Some("server:7440")))),
-        ("invite, a club", Reply::Invite(InviteCode { uses: 12, ..invite(None) })),
+        ("invite", Reply::new(invite(None))),
+        ("invite, a central elsewhere", Reply::new(invite(Some("server:7440")))),
+        ("invite, a club", Reply::new(InviteCode { uses: 12, ..invite(None) })),
         ("invite, the first into the network", invited(network(&["192.168.1.5"], true))),
         ("invite, two networks", invited(network(&["192.168.1.5", "10.0.0.7"], false))),
         (
@@ -27,7 +27,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "invite, the central is off",
-            Reply::Invite(InviteCode {
+            Reply::new(InviteCode {
                 central_away: Some(HOSTILE_TEXT.into()),
                 network: Some(Network { ports: vec![40124], ..network(&["192.168.1.5"], true) }),
                 ..invite(None)
@@ -35,21 +35,21 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "invite, albums back",
-            Reply::Invite(InviteCode {
+            Reply::new(InviteCode {
                 back: Some(HOSTILE_TEXT.into()),
                 role: "none".into(),
                 network: Some(network(&["192.168.1.5"], false)),
                 ..invite(None)
             }),
         ),
-        ("invites", Reply::Invites(invites())),
-        ("invites, none", Reply::Invites(InviteList { invites: vec![] })),
-        ("joined", Reply::Joined(joined("contributor", false))),
-        ("joined, a viewer", Reply::Joined(joined("viewer", true))),
-        ("join, no further than the account", Reply::Begun(NewAccount { session: begun() })),
+        ("invites", Reply::new(invites())),
+        ("invites, none", Reply::new(InviteList { invites: vec![] })),
+        ("joined", Reply::new(joined("contributor", false))),
+        ("joined, a viewer", Reply::new(joined("viewer", true))),
+        ("join, no further than the account", Reply::new(NewAccount { session: begun() })),
         (
             "joined, a curator",
-            Reply::Joined(JoinedAlbum {
+            Reply::new(JoinedAlbum {
                 album: HOSTILE_TEXT.into(),
                 owner: HOSTILE_TEXT.into(),
                 by: HOSTILE_TEXT.into(),
@@ -84,7 +84,7 @@ fn invite(central: Option<&str>) -> InviteCode {
 }
 
 fn invited(network: Network) -> Reply {
-    Reply::Invite(InviteCode { network: Some(network), ..invite(None) })
+    Reply::new(InviteCode { network: Some(network), ..invite(None) })
 }
 
 /// A local network in which the code works. `opened` also says whether it works across the internet, so that both are

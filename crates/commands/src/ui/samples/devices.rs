@@ -7,7 +7,7 @@ use crate::api::*;
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let words = || ["legal winner thank year wave sausage worth useful"; 3].join(" ");
     let session = |registered: bool| {
-        Reply::Session(Session {
+        Reply::new(Session {
             user: "alice".into(),
             user_id: HASH.into(),
             device: OTHER_HASH.into(),
@@ -18,7 +18,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         })
     };
     let recovered = |albums: &[&str]| {
-        Reply::Recovered(RecoveredAccount {
+        Reply::new(RecoveredAccount {
             vault: None,
             user: "alice".into(),
             user_id: HASH.into(),
@@ -31,10 +31,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 local_network: true,
                 arriving: 0,
             }),
+            ..RecoveredAccount::default()
         })
     };
     let approving = |central: Option<&str>, network: Option<Network>| {
-        Reply::Approving(DeviceCode {
+        Reply::new(DeviceCode {
             user: "alice".into(),
             code: "7-carpet-monkey-lamp".into(),
             expires: "2026-11-21T08:30:00Z".into(),
@@ -43,7 +44,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         })
     };
     let approved =
-        |label: &str| Reply::Approved(ApprovedDevice { label: label.into(), device: OTHER_HASH.into() });
+        |label: &str| Reply::new(ApprovedDevice { label: label.into(), device: OTHER_HASH.into() });
     let device = |label: Option<&str>, device: &str| Device {
         label: label.map(str::to_owned),
         device: device.into(),
@@ -69,17 +70,19 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         },
     ];
     let list = |devices: &[Device], complete| {
-        Reply::Devices(DeviceList { user: "alice".into(), devices: devices.to_vec(), complete })
+        Reply::new(DeviceList { user: "alice".into(), devices: devices.to_vec(), complete })
     };
-    let escrow = |escrow| Reply::Escrow(EscrowState { user: "alice".into(), escrow });
+    let escrow = |escrow| Reply::new(EscrowState { user: "alice".into(), escrow });
     let revoked = |label: Option<&str>, albums: &[&str], announced| {
-        Reply::Revoked(RevokedDevice {
+        Reply::new(RevokedDevice {
             unread_vaults: vec!["stick".into()],
             label: label.map(str::to_owned),
             device: OTHER_HASH.into(),
             albums: albums.iter().map(|name| (*name).to_owned()).collect(),
             announced,
             last_copies: albums.iter().map(|album| format!("{album}.jpg")).collect(),
+            shut_out: None,
+            other_accounts: Default::default(),
         })
     };
     let was_opened = true;
@@ -98,7 +101,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("approved, hostile", approved(HOSTILE_TEXT)),
         (
             "recovery words",
-            Reply::RecoveryWords(AccountWords {
+            Reply::new(AccountWords {
                 user: "alice".into(),
                 recovery_words: words(),
                 central: Some("192.0.2.7:7440".into()),
@@ -106,7 +109,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "changed the password",
-            Reply::PasswordChanged(ChangedPassword {
+            Reply::new(ChangedPassword {
                 user: "alice".into(),
                 escrow: true,
                 other_devices: vec!["laptop".into(), HOSTILE_TEXT.into()],

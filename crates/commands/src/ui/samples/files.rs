@@ -21,9 +21,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         empty_folders: vec![HOSTILE_TEXT.into()],
     };
     vec![
-        ("folder-albums", Reply::FolderAlbums(folder_albums)),
-        ("stored-files", Reply::StoredFiles(StoredFiles { files: vec![file] })),
-        ("checked-range", Reply::CheckedRange(range)),
-        ("added-uploads", Reply::AddedUploads(added)),
+        ("folder-albums", Reply::new(folder_albums)),
+        ("stored-files", Reply::new(StoredFiles { files: vec![file] })),
+        ("checked-range", Reply::new(range)),
+        ("added-uploads", Reply::new(added)),
     ]
 }

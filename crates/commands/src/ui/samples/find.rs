@@ -32,6 +32,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 in_album: 1_204,
                 stacked: None,
                 held: 0,
+                recoverable: Vec::new(),
             },
             like: None,
             indexed: Some(Indexed { model, images: if model { 800 } else { 0 }, of: 1_204 }),
@@ -89,6 +90,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         may_join_links: false,
         compared: Some(compared),
         undecided: Vec::new(),
+        ..KeptBest::default()
     };
     let question = IndexQuestion {
         bytes: 815_071_677,
@@ -113,30 +115,28 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
         (
             "faces question",
-            Reply::FacesQuestion(FacesQuestion {
-                download: IndexQuestion { bytes: 10_900_441, ..question.clone() },
-            }),
+            Reply::new(FacesQuestion { download: IndexQuestion { bytes: 10_900_441, ..question.clone() } }),
         ),
         (
             "indexed faces",
-            Reply::IndexedFaces(IndexedFaces { album: evil(), state, counts, ..IndexedFaces::default() }),
+            Reply::new(IndexedFaces { album: evil(), state, counts, ..IndexedFaces::default() }),
         ),
-        ("faces", Reply::Faces(FaceList { suggestions, ..faces.clone() })),
-        ("faces of a group", Reply::Faces(FaceList { is_single: true, ..faces })),
-        ("hits", Reply::Hits(HitList::default())),
-        ("map-places", Reply::MapPlaces(PlaceOverview::default())),
-        ("map-window", Reply::MapWindow(MapMarks::default())),
-        ("duplicates", Reply::Duplicates(duplicates)),
-        ("kept best", Reply::KeptBest(kept)),
-        ("index question", Reply::IndexQuestion(question)),
-        ("indexed", Reply::Indexed(report)),
-        ("found", Reply::Found(FoundImages { weaker: 3, ..found(hits, true) })),
-        ("found nothing, without the model", Reply::Found(found(Vec::new(), false))),
+        ("faces", Reply::new(FaceList { suggestions, ..faces.clone() })),
+        ("faces of a group", Reply::new(FaceList { is_single: true, ..faces })),
+        ("hits", Reply::new(HitList::default())),
+        ("map-places", Reply::new(PlaceOverview::default())),
+        ("map-window", Reply::new(MapMarks::default())),
+        ("duplicates", Reply::new(duplicates)),
+        ("kept best", Reply::new(kept)),
+        ("index question", Reply::new(question)),
+        ("indexed", Reply::new(report)),
+        ("found", Reply::new(FoundImages { weaker: 3, ..found(hits, true) })),
+        ("found nothing, without the model", Reply::new(found(Vec::new(), false))),
         (
             "found nothing, as the model failed",
-            Reply::Found(FoundImages { content_failure: Some(evil()), ..found(Vec::new(), true) }),
+            Reply::new(FoundImages { content_failure: Some(evil()), ..found(Vec::new(), true) }),
         ),
-        ("places", Reply::Places(PlaceList { album: album(), places, waiting: 2 })),
-        ("no places", Reply::Places(PlaceList { album: album(), places: Vec::new(), waiting: 0 })),
+        ("places", Reply::new(PlaceList { album: album(), places, waiting: 2 })),
+        ("no places", Reply::new(PlaceList { album: album(), places: Vec::new(), waiting: 0 })),
     ]
 }

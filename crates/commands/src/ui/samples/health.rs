@@ -6,7 +6,6 @@ use super::HOSTILE_TEXT;
 use crate::api::*;
 use crate::common::persons_report::PersonsReport;
 use crate::common::safety::{SafetyCaution, SafetyCautionKind};
-use crate::system::health::HealthKeys;
 
 /// 2026-11-21 08:30 UTC.
 const NOW: u64 = 1_795_249_800_000;
@@ -48,7 +47,7 @@ pub(super) fn at_risk() -> Safety {
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let safe = Safety { photos: 41_200, safe: 41_200, computers: 2, in_vault: 41_200, risks: Vec::new() };
-    let health = Reply::Health(LibraryHealth { safety: safe, jobs: Vec::new() });
+    let health = LibraryHealth { safety: safe, ..LibraryHealth::default() };
 
     let silent = SafetyCaution {
         kind: SafetyCautionKind::SilentComputer,
@@ -64,11 +63,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let ben =
         PersonsReport { name: "ben".into(), error: Some(HOSTILE_TEXT.into()), ..PersonsReport::default() };
-    let of_household = health.clone().with_keys(&HealthKeys {
-        cautions: vec![silent],
-        household: vec![anna, ben],
-        ..HealthKeys::default()
-    });
+    let details =
+        HealthDetails { cautions: vec![silent], household: vec![anna, ben], ..HealthDetails::default() };
+    let of_household = LibraryHealth { details, ..health.clone() };
 
-    vec![("health", health), ("health of a household", of_household)]
+    vec![("health", Reply::new(health)), ("health of a household", Reply::new(of_household))]
 }

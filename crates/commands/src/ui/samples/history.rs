@@ -50,7 +50,7 @@ fn rated(stars: Option<u8>, before: Option<u8>) -> Effect {
     Effect::Rated { name: "sunset.jpg".into(), hash: HASH.into(), stars, before, count: None }
 }
 
-fn log() -> History {
+pub(super) fn log() -> History {
     let import = names(&["a.jpg", "b.jpg", "c.jpg", "d.jpg"], 300);
     // Removals and undos do not state their time: only that of their arrival is known.
     let without_own_time =
@@ -89,6 +89,7 @@ fn log() -> History {
         ],
         offset: 0,
         more: true,
+        ..History::default()
     }
 }
 
@@ -132,6 +133,8 @@ fn why(here: bool, events: Vec<StoryEvent>) -> Story {
             user: "alice".into(),
             device: OTHER_HASH.into(),
         }],
+        earlier: Vec::new(),
+        carried: Default::default(),
     }
 }
 
@@ -185,7 +188,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     // An image that the undo did not change. The reasons are those of `LeftEntry::why`.
     let left = |name: &str, why: &str| LeftEntry { name: name.into(), hash: HASH.into(), why: why.into() };
     let undone = |undone: LogEntry, did, left| {
-        Reply::Undone(UndoReport {
+        Reply::new(UndoReport {
             album: album(),
             id: OTHER_HASH.into(),
             undone,
@@ -193,6 +196,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             left,
             also: None,
             replacement_seen_by: Vec::new(),
+            later_work: Vec::new(),
+            shows_the_same: false,
         })
     };
     // The author is called like the image, so that a hostile text is in both fields. `local` also decides which of the
@@ -218,12 +223,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let import = names(&["a.jpg", "b.jpg"], 300);
     vec![
-        ("log", Reply::Log(log())),
-        ("no log", Reply::Log(History { album: album(), entries: vec![], offset: 0, more: false })),
-        ("why here", Reply::Why(story())),
-        ("why gone", Reply::Why(why(false, vec![added("alice", 2, false), removal.clone()]))),
-        ("why back", Reply::Why(why(true, vec![added("alice", 2, false), removal, back]))),
-        ("why held", Reply::Why(why(false, vec![held]))),
+        ("log", Reply::new(log())),
+        ("no log", Reply::new(History { album: album(), ..History::default() })),
+        ("why here", Reply::new(story())),
+        ("why gone", Reply::new(why(false, vec![added("alice", 2, false), removal.clone()]))),
+        ("why back", Reply::new(why(true, vec![added("alice", 2, false), removal, back]))),
+        ("why held", Reply::new(why(false, vec![held]))),
         (
             "undone",
             undone(
@@ -238,7 +243,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "replicas",
-            Reply::Replicas(Replicas {
+            Reply::new(Replicas {
                 user: HASH.into(),
                 albums: [(
                     OTHER_HASH.into(),
@@ -250,7 +255,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "last change",
-            Reply::UndoTarget(UndoTarget {
+            Reply::new(UndoTarget {
                 album_id: OTHER_HASH.into(),
                 label: "trip".into(),
                 command: Some(HASH.into()),
@@ -277,52 +282,65 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "trash",
-            Reply::Trash(TrashList {
+            Reply::new(TrashList {
                 album: album(),
                 images: vec![gone("sunset.jpg", true), gone(HOSTILE_TEXT, false)],
                 offset: 0,
                 total: 2,
                 expires_after: None,
+                overruled: Vec::new(),
+                inherited: Default::default(),
+                earlier_edits: None,
             }),
         ),
         (
             "a page of the trash",
-            Reply::Trash(TrashList {
+            Reply::new(TrashList {
                 album: album(),
                 images: vec![gone("sunset.jpg", true)],
                 offset: 40,
                 total: 1_000,
                 expires_after: Some(30 * 86_400),
+                overruled: Vec::new(),
+                inherited: Default::default(),
+                earlier_edits: None,
             }),
         ),
         (
             "behind the end of the trash",
-            Reply::Trash(TrashList {
+            Reply::new(TrashList {
                 album: album(),
                 images: vec![],
                 offset: 40,
                 total: 2,
                 expires_after: None,
+                overruled: Vec::new(),
+                inherited: Default::default(),
+                earlier_edits: None,
             }),
         ),
         (
             "empty trash",
-            Reply::Trash(TrashList {
+            Reply::new(TrashList {
                 album: album(),
                 images: vec![],
                 offset: 0,
                 total: 0,
                 expires_after: None,
+                overruled: Vec::new(),
+                inherited: Default::default(),
+                earlier_edits: None,
             }),
         ),
         (
             "restored",
-            Reply::Restored(RestoredImages {
+            Reply::new(RestoredImages {
                 album: album(),
                 restored: vec![
                     image("sunset.jpg", HASH),
                     ImageEntry { local: false, ..image(HOSTILE_TEXT, HASH) },
                 ],
+                undo_id: None,
             }),
         ),
     ]

@@ -43,10 +43,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
 
     vec![
-        ("household", Reply::Household(HouseholdList { people: vec![person], bytes: 48_100_000 })),
-        ("code of a person", Reply::PersonsCode(code)),
-        ("files taken over", Reply::TakenOver(crate::api::TakenOver { files: vec!["lake.jpg".into()] })),
-        ("contents of a home", Reply::HomeContents(HomeContents { originals: 12, last_copies: 3 })),
-        ("person removed", Reply::PersonRemoved(removed)),
+        ("household", Reply::new(HouseholdList { people: vec![person], bytes: 48_100_000 })),
+        ("code of a person", Reply::new(code)),
+        ("files taken over", Reply::new(crate::api::TakenOver { files: vec!["lake.jpg".into()] })),
+        ("contents of a home", Reply::new(HomeContents { originals: 12, last_copies: 3 })),
+        ("person removed", Reply::new(removed)),
     ]
 }

@@ -65,6 +65,7 @@ pub(super) fn or_set() -> OrSet {
             sends("state", Cost { edits: 1, ..all }, Cost { edits: 10, ..all }, all),
         ],
         digest: HASH.into(),
+        image: None,
     }
 }
 
@@ -110,8 +111,8 @@ pub(super) fn net() -> Traffic {
 
 /// A node with something of everything, and what fails in its self-test.
 pub(super) fn status(inexact: Vec<String>) -> Reply {
-    Reply::Status(NodeState {
-        safety: Some(super::health::at_risk()),
+    Reply::new(NodeState {
+        safety: super::health::at_risk(),
         jobs: super::health::jobs(),
         phones: Vec::new(),
         links: Vec::new(),
@@ -160,5 +161,6 @@ pub(super) fn status(inexact: Vec<String>) -> Reply {
             device: OTHER_HASH.into(),
             kinds: [("op_signature".to_owned(), 12)].into(),
         }],
+        ..NodeState::default()
     })
 }

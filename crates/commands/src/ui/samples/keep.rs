@@ -65,11 +65,21 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
         (
             "holders",
-            Reply::Holders(HolderList { album: "trip".into(), images, total: 3, offset: 0, in_album: 3 }),
+            Reply::new(HolderList {
+                album: "trip".into(),
+                images,
+                total: 3,
+                offset: 0,
+                in_album: 3,
+                verdicts: Vec::new(),
+                gone_on: Vec::new(),
+                counts_further_copies: false,
+                recoverable: Vec::new(),
+            }),
         ),
         (
             "storage",
-            Reply::Storage(StorageUse {
+            Reply::new(StorageUse {
                 bytes: 170_000_000,
                 limit,
                 copies: 2,
@@ -83,24 +93,22 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                     bytes: 4_100_000,
                     days_left: 29,
                 }],
+                ..StorageUse::default()
             }),
         ),
         (
             "pin",
-            Reply::Pinned(PinnedImages {
+            Reply::new(PinnedImages {
                 album: HOSTILE_TEXT.into(),
                 pinned: true,
                 names,
                 missing_bytes: 3_200_000,
             }),
         ),
-        ("free-space", Reply::Freed(freed)),
+        ("free-space", Reply::new(freed)),
         (
             "delete-set-aside",
-            Reply::SetAsideDeleted(crate::api::DeletedSetAside {
-                deleted: vec!["moon.jpg".into()],
-                bytes: 4_100_000,
-            }),
+            Reply::new(crate::api::DeletedSetAside { deleted: vec!["moon.jpg".into()], bytes: 4_100_000 }),
         ),
     ]
 }

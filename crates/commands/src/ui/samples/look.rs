@@ -6,19 +6,13 @@ use crate::api::{ComparedImage, ImageComparison, PreviewReport, Reply};
 /// Each form that they have.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
-        (
-            "previewed",
-            Reply::Previewed(PreviewReport { path: None, size: None, damaged: None, ..previewed() }),
-        ),
-        (
-            "previewed small",
-            Reply::Previewed(PreviewReport { path: None, size: None, small: true, ..previewed() }),
-        ),
-        ("previewed into a file", Reply::Previewed(previewed())),
-        ("compared", Reply::Compared(Box::new(compared()))),
+        ("previewed", Reply::new(PreviewReport { path: None, size: None, damaged: None, ..previewed() })),
+        ("previewed small", Reply::new(PreviewReport { path: None, size: None, small: true, ..previewed() })),
+        ("previewed into a file", Reply::new(previewed())),
+        ("compared", Reply::new(compared())),
         (
             "compared, equal",
-            Reply::Compared(Box::new(ImageComparison {
+            Reply::new(ImageComparison {
                 identical: true,
                 psnr: None,
                 ssim: None,
@@ -28,7 +22,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 scaled: false,
                 path: None,
                 ..compared()
-            })),
+            }),
         ),
     ]
 }
@@ -44,6 +38,7 @@ fn previewed() -> PreviewReport {
         path: Some(format!("/home/{HOSTILE_TEXT}/out.png")),
         size: Some(12_345),
         damaged: Some(HOSTILE_TEXT.into()),
+        nobody: Default::default(),
     }
 }
 

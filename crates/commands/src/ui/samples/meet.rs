@@ -1,12 +1,12 @@
 //! Sample replies of `doctor`, which tells why members do not reach each other, and of `central trust`.
 
 use super::HOSTILE_TEXT;
-use crate::api::{Diagnosis, Finding, PassedCheck, Reply, TrustedCentral};
+use crate::api::{Diagnosis, DoctorReport, Finding, PassedCheck, Reply, TrustedCentral};
 
 /// Each with the heading that it has in the golden texts of the tests.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let trusted = |address: &str, changed, connected| {
-        Reply::Trusted(TrustedCentral {
+        Reply::new(TrustedCentral {
             address: address.into(),
             words: "legal winner thank year wave sausage".into(),
             changed,
@@ -45,8 +45,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ],
     };
     vec![
-        ("healthy", Reply::Diagnosis(healthy)),
-        ("ill", Reply::Diagnosis(ill)),
+        ("healthy", Reply::new(DoctorReport(healthy))),
+        ("ill", Reply::new(DoctorReport(ill))),
         ("trusted", trusted("192.0.2.7:7440", true, true)),
         ("trusted already", trusted(HOSTILE_TEXT, false, false)),
     ]

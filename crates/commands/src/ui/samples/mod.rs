@@ -1,6 +1,10 @@
 //! Samples for the tests of what is printed (`goldens.rs`, `hostile.rs`): one reply, failure and notice of each kind, some
 //! with hostile text. Fields may not fit together: what matters is that each is printed in each of its forms.
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
 use crate::api::*;
 
 mod albums;
@@ -10,6 +14,7 @@ mod codes;
 mod devices;
 mod files;
 mod find;
+mod for_programs;
 mod health;
 mod history;
 mod household;
@@ -37,6 +42,20 @@ const HASH: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f0
 const OTHER_HASH: &str = "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae";
 /// A text with an escape, a bell, a right-to-left override and a line end. None of them may ever reach a terminal.
 pub(super) const HOSTILE_TEXT: &str = "e\x1b[2J\x07v\u{202e}gpj.\nil";
+
+/// A copy of a reply's struct with further keys. Keys whose types are private can only be written as JSON.
+fn with_keys<T: Serialize + DeserializeOwned>(content: &T, keys: Value) -> T {
+    let Value::Object(keys) = keys else { panic!("{keys} is no object") };
+
+    let mut json = serde_json::to_value(content).unwrap();
+    json.as_object_mut().unwrap().extend(keys);
+    serde_json::from_value(json).unwrap()
+}
+
+/// The structs of those samples that are of this type.
+fn of_type<'a, T: Show + 'static>(samples: &'a [(&str, Reply)]) -> impl Iterator<Item = &'a T> {
+    samples.iter().filter_map(|(_, reply)| reply.get::<T>())
+}
 
 /// What a member and this machine made.
 fn shares() -> Vec<Share> {
@@ -125,7 +144,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         text: text.into(),
     };
     let entered = |created| {
-        Reply::Entered(EnteredAlbum {
+        Reply::new(EnteredAlbum {
             album: album(),
             album_id: HASH.into(),
             owner: "alice".into(),
@@ -135,6 +154,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             distinct: None,
             created,
             deleted: false,
+            let_in: None,
+            followed: Vec::new(),
+            not_followed: None,
+            heir_warning: None,
         })
     };
     let added = |n: usize, failed: usize| {
@@ -144,7 +167,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             message: "notes.txt is no image that calotype knows".into(),
             hint: "it takes JPEG, PNG, GIF, WebP, BMP and TIFF".into(),
         };
-        Reply::Added(AddedImages {
+        Reply::new(AddedImages {
             waiting: None,
             seen_by: Vec::new(),
             album: album(),
@@ -194,6 +217,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 };
                 n.min(1)
             ],
+            ..AddedImages::default()
         })
     };
     let albums = Albums {
@@ -224,6 +248,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             },
         ],
         quitting: vec![evil()],
+        successions: Vec::new(),
     };
     let peer = |user: &str, state: &str| PeerEntry {
         user: user.into(),
@@ -251,11 +276,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
         let behind =
             |user: &&str| MemberBehind { user: (*user).into(), images: 3, of: 40, missing_bytes: 12_500_000 };
-        Reply::Synced(SyncReport {
-            jobs: Vec::new(),
-            only_on_this_computer: 0,
-            stale_links: Vec::new(),
-            vaults: Vec::new(),
+        Reply::new(SyncReport {
             album: album(),
             synced: ok,
             digest: HASH.into(),
@@ -265,17 +286,28 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             behind: awaited.iter().map(behind).collect(),
             to_send: (!awaited.is_empty())
                 .then_some(crate::common::transfers::Amount { images: 2, bytes: 4_100_000 }),
+            ..SyncReport::default()
         })
     };
     let list = |images, offset, total, in_album| {
-        Reply::Images(Images { album: album(), images, total, offset, in_album, stacked: None, held: 0 })
+        Reply::new(Images {
+            album: album(),
+            images,
+            total,
+            offset,
+            in_album,
+            stacked: None,
+            held: 0,
+            recoverable: Vec::new(),
+        })
     };
     let filtered = |new| {
-        Reply::Filtered(FilteredImage {
+        Reply::new(FilteredImage {
             album: album(),
             image: images()[1].clone(),
             source: "sunset.jpg".into(),
             new,
+            remarks: Default::default(),
         })
     };
     let filtered_many = |made: usize, failed: usize, left: u64| {
@@ -285,7 +317,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             message: "not downloaded yet".into(),
             hint: "/sync fetches what online members have".into(),
         };
-        Reply::FilteredMany(FilteredImages {
+        Reply::new(FilteredImages {
             album: album(),
             recipe: "sepia".into(),
             made: images().into_iter().skip(1).take(made).collect(),
@@ -302,21 +334,23 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             total: (made + 2 * failed) as u64 + left,
             left,
             shares: if made == 2 { shares() } else { Vec::new() },
+            ..FilteredImages::default()
         })
     };
     let rating = |mine| Rating { mean: Some(4.5), count: 2, mine };
     let rated_many = |stars| {
         let image = |name| RatedEntry { name, hash: HASH.into(), rating: rating(stars) };
-        Reply::RatedMany(RatedImages {
+        Reply::new(RatedImages {
             album: album(),
             stars,
             rated: [evil(), "b.jpg".into()].map(image).into(),
+            command: None,
         })
     };
     let mut all = vec![
-        ("done", Reply::Done(DoneMessage { done: format!("blocked {HOSTILE_TEXT}") })),
-        ("albums", Reply::Albums(albums)),
-        ("no albums", Reply::Albums(Albums { albums: vec![], quitting: vec![] })),
+        ("done", Reply::new(DoneMessage { done: format!("blocked {HOSTILE_TEXT}") })),
+        ("albums", Reply::new(albums)),
+        ("no albums", Reply::new(Albums { albums: vec![], quitting: vec![], successions: Vec::new() })),
         ("created", entered(true)),
         ("entered", entered(false)),
         ("images", list(images(), 0, 4, 4)),
@@ -327,7 +361,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("images past the end", list(vec![], 2000, 1203, 20_000)),
         (
             "metadata",
-            Reply::Metadata(Metadata {
+            Reply::new(Metadata {
                 album: evil(),
                 album_id: HASH.into(),
                 owner: "alice".into(),
@@ -340,13 +374,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 held: 2,
             }),
         ),
-        ("or-set", Reply::OrSet(inside::or_set())),
-        ("or-set of an empty album", Reply::OrSet(OrSet::default())),
+        ("or-set", Reply::new(inside::or_set())),
+        ("or-set of an empty album", Reply::new(OrSet::default())),
         ("added", added(3, 0)),
         ("added in part", added(1, 1)),
         (
             "removed",
-            Reply::Removed(RemovedImage {
+            Reply::new(RemovedImage {
                 album: album(),
                 name: evil(),
                 hash: HASH.into(),
@@ -356,21 +390,22 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "removed many",
-            Reply::RemovedMany(RemovedImages {
+            Reply::new(RemovedImages {
                 album: album(),
                 removed: [evil(), "b.jpg".into()].map(|name| RemovedEntry { name, hash: HASH.into() }).into(),
                 left: vec![],
+                command: None,
             }),
         ),
         ("rated many", rated_many(Some(5))),
         ("ratings taken back", rated_many(None)),
         (
             "rated",
-            Reply::Rated(RatedImage { album: album(), name: "sunset.jpg".into(), rating: rating(Some(5)) }),
+            Reply::new(RatedImage { album: album(), name: "sunset.jpg".into(), rating: rating(Some(5)) }),
         ),
         (
             "rating taken back",
-            Reply::Rated(RatedImage { album: album(), name: "sunset.jpg".into(), rating: rating(None) }),
+            Reply::new(RatedImage { album: album(), name: "sunset.jpg".into(), rating: rating(None) }),
         ),
         ("filtered", filtered(true)),
         ("filtered before", filtered(false)),
@@ -390,10 +425,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("another file", verified(Some(false), Some(Difference::File), None)),
         ("a recipe that gives nothing", verified(Some(false), Some(Difference::Recipe), Some(evil()))),
         ("not to be verified here", verified(None, None, Some(evil()))),
-        ("said", Reply::Said(line("alice", "hello"))),
+        ("said", Reply::new(line("alice", "hello"))),
         (
             "chat",
-            Reply::Chat(ChatLines {
+            Reply::new(ChatLines {
                 album: album(),
                 lines: vec![line("alice", "hello"), line(HOSTILE_TEXT, HOSTILE_TEXT)],
                 total: 2,
@@ -401,12 +436,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "the newest chat",
-            Reply::Chat(ChatLines { album: album(), lines: vec![line("alice", "hello")], total: 1203 }),
+            Reply::new(ChatLines { album: album(), lines: vec![line("alice", "hello")], total: 1203 }),
         ),
-        ("no chat", Reply::Chat(ChatLines { album: album(), lines: vec![], total: 0 })),
+        ("no chat", Reply::new(ChatLines { album: album(), lines: vec![], total: 0 })),
         (
             "away",
-            Reply::Away(MissedChanges {
+            Reply::new(MissedChanges {
                 album: album(),
                 images: 12,
                 images_by: vec!["bob".into()],
@@ -418,7 +453,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "away for long",
-            Reply::Away(MissedChanges {
+            Reply::new(MissedChanges {
                 album: album(),
                 images: 1203,
                 images_by: vec!["bob".into(), "carol".into(), evil(), "dave".into()],
@@ -429,12 +464,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 comments: 0,
                 members: vec!["carol".into(), evil()],
                 deleted_by: Some(evil()),
+                ..MissedChanges::default()
             }),
         ),
-        ("nothing happened", Reply::Away(MissedChanges { album: album(), ..MissedChanges::default() })),
+        ("nothing happened", Reply::new(MissedChanges { album: album(), ..MissedChanges::default() })),
         (
             "peers",
-            Reply::Peers(PeerList {
+            Reply::new(PeerList {
                 peers: vec![
                     linked(vec![lag("trip", "in-step", Some((0, 0)))]),
                     linked(vec![
@@ -448,25 +484,29 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                     peer(HOSTILE_TEXT, "away"),
                     peer("carol", "blocked"),
                 ],
+                ..PeerList::default()
             }),
         ),
-        ("no peers", Reply::Peers(PeerList { peers: vec![] })),
+        ("no peers", Reply::new(PeerList::default())),
         ("status", inside::status(Vec::new())),
         ("status, filters fail", inside::status(vec!["calotype-2: sepia of RGB comes out otherwise".into()])),
-        ("net", Reply::Net(inside::net())),
-        ("net, nothing yet", Reply::Net(Traffic::default())),
+        ("net", Reply::new(inside::net())),
+        ("net, nothing yet", Reply::new(Traffic::default())),
         ("synced", synced(true, &["bob", "carol"], &[])),
         ("synced alone", synced(true, &[], &[])),
         ("not synced", synced(false, &["bob"], &["carol"])),
         ("images missing", synced(false, &["bob"], &[])),
         (
             "unsent",
-            Reply::NotSent(UnsentImages { albums: vec![UnsentInAlbum { album: album(), images: 40 }] }),
+            Reply::new(UnsentImages {
+                albums: vec![UnsentInAlbum { album: album(), images: 40 }],
+                offline: false,
+            }),
         ),
         ("nobody reached", synced(false, &[], &[])),
         (
             "exported",
-            Reply::Exported(ExportReport {
+            Reply::new(ExportReport {
                 album: album(),
                 dir: "/home/alice/out".into(),
                 written: 12,
@@ -477,33 +517,37 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 turned: 0,
                 web: None,
                 follow: None,
+                ..ExportReport::default()
             }),
         ),
         (
             "all albums exported",
-            serde_json::from_value(serde_json::json!({"exported-tree": {
-                "dir": "/home/alice/out",
-                "albums": [
-                    {"album": "trip", "folder": "trip", "written": 12, "already": 3, "sidecars": 15},
-                    {"album": evil(), "folder": evil(), "missing": [evil()], "edited": ["album.txt"]},
-                ],
-                "not_entered": [evil()],
-            }}))
-            .unwrap(),
+            Reply::new(
+                serde_json::from_value::<TreeReport>(serde_json::json!({
+                    "dir": "/home/alice/out",
+                    "albums": [
+                        {"album": "trip", "folder": "trip", "written": 12, "already": 3, "sidecars": 15},
+                        {"album": evil(), "folder": evil(), "missing": [evil()], "edited": ["album.txt"]},
+                    ],
+                    "not_entered": [evil()],
+                }))
+                .unwrap(),
+            ),
         ),
         (
             "saved",
-            Reply::Saved(SavedFile {
+            Reply::new(SavedFile {
                 name: evil(),
                 path: "/home/alice/sunset.jpg".into(),
                 size: 1_250_000,
                 lacks_turn: false,
                 left: vec![],
+                cuts: Default::default(),
             }),
         ),
         (
             "applied",
-            Reply::Applied(ApplyReport {
+            Reply::new(ApplyReport {
                 path: format!("/home/alice/{}", evil()),
                 size: 1_250_000,
                 recipe: "grayscale+blur:2".into(),
@@ -521,12 +565,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 filter_ms: 52.5,
                 encode_ms: 140.125,
                 peak_bytes: Some(81_920_000),
+                nobody: Default::default(),
+                hint: None,
             }),
         ),
-        ("checked, nothing found", Reply::Checked(checked())),
+        ("checked, nothing found", Reply::new(CheckedHome::from(checked()))),
         (
             "checked, damaged",
-            Reply::Checked(HomeReport {
+            Reply::new(CheckedHome::from(HomeReport {
                 bad_images: vec!["5a".repeat(32)],
                 unreadable: vec![UnreadableFile { hash: "6b".repeat(32), why: "Input/output error".into() }],
                 strays: vec![format!("/home/alice/blobs/{}", evil())],
@@ -536,11 +582,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 problems: vec!["row 7 missing from index ops_in_order".into()],
                 stopped: true,
                 ..checked()
-            }),
+            })),
         ),
         (
             "prompt",
-            Reply::Prompt(PromptFacts {
+            Reply::new(PromptFacts {
                 user: Some("alice".into()),
                 making: Some(62),
                 central: "none".into(),
@@ -549,7 +595,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "details",
-            Reply::Details(Box::new(ImageDetails {
+            Reply::new(ImageDetails {
                 guest: None,
                 album: album(),
                 image: images().remove(1),
@@ -562,11 +608,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                     UserRating { user: evil(), stars: 5 },
                     UserRating { user: "bob".into(), stars: 0 },
                 ],
-            })),
+            }),
         ),
         (
             "gallery",
-            Reply::Gallery(GalleryPage {
+            Reply::new(GalleryPage {
                 album: evil(),
                 url: "http://127.0.0.1:40001/?token=9f86d081884c7d659a2feaa0c55ad015".into(),
                 phone: None,
@@ -574,7 +620,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "gallery-phone",
-            Reply::Gallery(GalleryPage {
+            Reply::new(GalleryPage {
                 album: album(),
                 url: "https://192.168.1.20:40001/?token=9f86d081884c7d659a2feaa0c55ad015".into(),
                 phone: Some(PhonePage {
@@ -586,7 +632,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "acted",
-            Reply::Acted(ChangeReport {
+            Reply::new(ChangeReport {
                 replacement_seen_by: Vec::new(),
                 album: album(),
                 done: 1,
@@ -595,11 +641,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 already: Vec::new(),
                 failed: vec![FailedImage { name: evil(), message: evil(), hint: evil() }],
                 images: Vec::new(),
+                ..ChangeReport::default()
             }),
         ),
         (
             "original-files",
-            Reply::OriginalFiles(OriginalFiles {
+            Reply::new(OriginalFiles {
                 album: album(),
                 files: vec![OriginalFile {
                     name: evil(),
@@ -612,7 +659,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "finished-list",
-            Reply::FinishedList(FinishedList {
+            Reply::new(FinishedList {
                 stored: OriginalFiles {
                     album: album(),
                     files: vec![OriginalFile {
@@ -628,7 +675,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "my-standing",
-            Reply::MyStanding(MyStanding {
+            Reply::new(MyStanding {
                 album: album(),
                 user: Some("bob".into()),
                 role: "viewer".into(),
@@ -639,7 +686,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         (
             "shown",
-            Reply::Shown(ShownImage {
+            Reply::new(ShownImage {
                 recipe: None,
                 album: album(),
                 image: PictureFile {
@@ -662,7 +709,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 }),
             }),
         ),
-        ("names", Reply::Names(NameList { names: vec!["sunset.jpg".into(), evil()] })),
+        ("names", Reply::new(NameList { names: vec!["sunset.jpg".into(), evil()] })),
     ];
     all.extend(albums::replies());
     all.extend(succession::replies());
@@ -687,6 +734,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(files::replies());
     all.extend(find::replies());
     all.extend(shut_out::replies(&all));
+    all.extend(for_programs::replies());
     all
 }
 
@@ -728,7 +776,7 @@ pub(super) fn failures() -> Vec<Failure> {
 }
 
 fn verified(verified: Option<bool>, differs: Option<Difference>, why: Option<String>) -> Reply {
-    Reply::Verified(VersionVerdict {
+    Reply::new(VersionVerdict {
         album: "trip".into(),
         name: HOSTILE_TEXT.into(),
         hash: HASH.into(),

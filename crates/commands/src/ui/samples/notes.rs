@@ -13,7 +13,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let noted = |field, key: &str, value: &str| {
         let note = |name| NamedNote { name, hash: HASH.into(), key: key.into(), value: Some(value.into()) };
         let changed = vec![note("sunset.jpg".into()), note(evil())];
-        Reply::Noted(NotedImages {
+        Reply::new(NotedImages {
             album: evil(),
             field,
             id: None,
@@ -26,6 +26,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             } else {
                 Vec::new()
             },
+            kept_edits: Vec::new(),
+            hide: Default::default(),
         })
     };
     let described = ImageEntry {
@@ -63,6 +65,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             iso: Some(100),
             focal_length: Some(35.0),
         },
+        overruled: Vec::new(),
+        carried: Default::default(),
+        recoverable: Vec::new(),
     };
     let tags = vec![TagCount { tag: evil(), images: 1 }, TagCount { tag: "beach".into(), images: 1_204 }];
     let years =
@@ -99,14 +104,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("caption", noted(Field::Caption, "", HOSTILE_TEXT)),
         ("tag", noted(Field::Tag, HOSTILE_TEXT, "yes")),
         ("set-place", noted(Field::Place, "", "41.8902,12.4922")),
-        ("tags", Reply::Tags(TagList { album: "trip".into(), tags })),
+        ("tags", Reply::new(TagList { album: "trip".into(), tags })),
         ("name-person", noted(Field::Person, HOSTILE_TEXT, "yes")),
-        (
-            "people",
-            Reply::People(PeopleList { album: "trip".into(), people, total: 3, faces_forbidden: false }),
-        ),
-        ("comments", Reply::Comments(list)),
-        ("info", Reply::Info(Box::new(info))),
-        ("timeline", Reply::Timeline(ImageCounts { album: "trip".into(), total: 1_209, undated: 2, years })),
+        ("people", Reply::new(PeopleList { album: "trip".into(), people, total: 3, faces_forbidden: false })),
+        ("comments", Reply::new(list)),
+        ("info", Reply::new(info)),
+        ("timeline", Reply::new(ImageCounts { album: "trip".into(), total: 1_209, undated: 2, years })),
     ]
 }

@@ -1,13 +1,9 @@
-//! Sample replies of `online`, and one with added keys.
+//! Sample replies of `online`, and of the prompt while the peer is offline.
 
 use crate::api::{AlbumExchange, ChangeList, OnlineReport, PromptFacts, Reply};
-use crate::system::offline::OfflineKey;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
-    let mut entries = super::history::replies()
-        .into_iter()
-        .find_map(|(_, reply)| if let Reply::Log(log) = reply { Some(log.entries) } else { None })
-        .unwrap();
+    let mut entries = super::history::log().entries;
     entries.truncate(1);
 
     let merged = AlbumExchange {
@@ -24,11 +20,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         went: ChangeList::default(),
         waiting: merged.went.clone(),
     };
-    let offline = OfflineKey { offline: true };
+    let online = OnlineReport { was_offline: true, albums: vec![merged, alone], ..OnlineReport::default() };
 
     vec![
-        ("online", Reply::Online(OnlineReport { was_offline: true, albums: vec![merged, alone] })),
-        ("online already", Reply::Online(OnlineReport { was_offline: false, albums: Vec::new() })),
-        ("with added keys", Reply::Prompt(PromptFacts::default()).with_keys(&offline)),
+        ("online", Reply::new(online)),
+        ("online already", Reply::new(OnlineReport::default())),
+        ("with added keys", Reply::new(PromptFacts { offline: true, ..PromptFacts::default() })),
     ]
 }

@@ -2,14 +2,11 @@
 
 use serde_json::json;
 
-use crate::api::Reply;
-use crate::changes::overruled::OverruledKeys;
-use crate::history::undo::UndoKeys;
+use super::{of_type, with_keys};
+use crate::api::{ImageInfo, Reply, UndoReport};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let plain: Vec<_> = super::history::replies().into_iter().chain(super::notes::replies()).collect();
-    let first =
-        |is_wanted: fn(&Reply) -> bool| plain.iter().find(|(_, reply)| is_wanted(reply)).unwrap().1.clone();
 
     let rival =
         |text: &str| json!({"value": text, "image": "a.jpg", "command": format!("/caption a.jpg {text}")});
@@ -23,13 +20,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         "field": "caption", "key": "", "value": "Dusk", "text": "wrote \"Dusk\"",
     }]});
 
-    let info = first(|reply| matches!(reply, Reply::Info(_)));
-    let undo = first(|reply| matches!(reply, Reply::Undone(_)));
+    let info: &ImageInfo = of_type(&plain).next().unwrap();
+    let undo: &UndoReport = of_type(&plain).next().unwrap();
     vec![
-        (
-            "info with an overruled caption",
-            info.with_keys(&serde_json::from_value::<OverruledKeys>(at_photo).unwrap()),
-        ),
-        ("undone beneath later work", undo.with_keys(&serde_json::from_value::<UndoKeys>(of_undo).unwrap())),
+        ("info with an overruled caption", Reply::new(with_keys(info, at_photo))),
+        ("undone beneath later work", Reply::new(with_keys(undo, of_undo))),
     ]
 }

@@ -6,7 +6,7 @@ use crate::api::{
 };
 
 fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
-    Reply::Membership(Membership {
+    Reply::new(Membership {
         unread_vaults: Vec::new(),
         vaults: Vec::new(),
         album: "trip".into(),
@@ -15,6 +15,9 @@ fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
         was: was.into(),
         announced,
         last_copies: (role == "none").then(|| vec!["lake.jpg".into()]),
+        shut_out: None,
+        other_albums: None,
+        still_paused: false,
     })
 }
 
@@ -55,7 +58,7 @@ fn held(user: &str, state: &str, accept: Option<&str>) -> HeldEntry {
 
 /// `new_owner` is the id of another user who has the name now.
 fn safety_words(user: &str, verified: bool, new_owner: Option<&str>) -> Reply {
-    Reply::SafetyWords(SafetyWords {
+    Reply::new(SafetyWords {
         user: user.into(),
         user_id: HASH.into(),
         words: node::safety_words::words_of_pair(&crdt::id::UserId([1; 32]), &crdt::id::UserId([2; 32]))
@@ -68,7 +71,17 @@ fn safety_words(user: &str, verified: bool, new_owner: Option<&str>) -> Reply {
 }
 
 fn held_list(act: HeldAct, held: Vec<HeldEntry>, dropped: u64) -> Reply {
-    Reply::Held(HeldList { album: "trip".into(), act, held, dropped })
+    Reply::new(HeldList {
+        album: "trip".into(),
+        act,
+        held,
+        dropped,
+        overruled: Vec::new(),
+        did: Default::default(),
+        only_by_id: Vec::new(),
+        edited_meanwhile: Vec::new(),
+        lost_invitations: Vec::new(),
+    })
 }
 
 /// Each kind of reply about people.
@@ -78,7 +91,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("member, no central", membership("bob", "none", "contributor", false)),
         (
             "last copies",
-            Reply::LastCopies(LastCopyList {
+            Reply::new(LastCopyList {
                 unread_vaults: vec!["stick".into()],
                 holder: "bob".into(),
                 last_copies: ["a.jpg", "b.jpg", "c.jpg"].map(str::to_owned).to_vec(),
@@ -119,7 +132,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("held, dropped", held_list(HeldAct::Drop, vec![held("bob", "dropped", Some("curator"))], 0)),
         (
             "members",
-            Reply::Members(MemberList {
+            Reply::new(MemberList {
                 published: Vec::new(),
                 album: "trip".into(),
                 owner: "alice".into(),

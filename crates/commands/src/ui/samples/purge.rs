@@ -42,8 +42,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         seconds_left: delay - 5,
         devices: devices(),
     };
-    let question =
-        PurgeQuestion { album: album(), images: images(), last_copies: 1, delay, fingerprint: HASH.into() };
+    let question = PurgeQuestion {
+        album: album(),
+        images: images(),
+        last_copies: 1,
+        delay,
+        fingerprint: HASH.into(),
+        remarks: Default::default(),
+    };
     let purged = PurgedImages {
         album: album(),
         id: Some(HASH.into()),
@@ -52,10 +58,21 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         last_copies: 0,
         delay,
         devices: devices(),
+        remarks: Default::default(),
     };
     vec![
-        ("purge question", Reply::PurgeQuestion(question)),
-        ("purged", Reply::Purged(purged)),
-        ("purges", Reply::Purges(PurgeList { album: album(), purges: vec![purge], total: 2 })),
+        ("purge question", Reply::new(question)),
+        ("purged", Reply::new(purged)),
+        (
+            "purges",
+            Reply::new(PurgeList {
+                album: album(),
+                purges: vec![purge],
+                total: 2,
+                successions: Vec::new(),
+                former_vaults: Vec::new(),
+                purged_edits: Default::default(),
+            }),
+        ),
     ]
 }

@@ -2,8 +2,8 @@
 
 use super::{HASH, HOSTILE_TEXT};
 use crate::api::*;
-use crate::published::still_shown::{StillShown, StillShownKeys};
-use crate::published::web_space::{SendingResult, WebSpaceKeys};
+use crate::command::StillShown;
+use crate::published::web_space::SendingResult;
 
 const AT: &str = "2026-11-21T08:30:00Z";
 const LATER: &str = "2026-11-28T08:30:00Z";
@@ -40,6 +40,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         served: false,
         made: AT.into(),
         until: LATER.into(),
+        withheld: Vec::new(),
     };
     let tv = TvEntry {
         id: "3f2a9c1b".into(),
@@ -169,36 +170,28 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let lines = vec![GuestLine { name: "Anna".into(), text: None, at: 1, mine: true }];
     vec![
-        ("published link", Reply::PublishedLink(Box::new(published.clone()))),
+        ("published link", Reply::new(published.clone())),
         (
             "published list",
-            Reply::PublishedList(PublishedList {
-                links: vec![published],
-                elsewhere,
-                ..PublishedList::default()
-            }),
+            Reply::new(PublishedList { links: vec![published], elsewhere, ..PublishedList::default() }),
         ),
-        ("changed link", Reply::ChangedLink(Box::new(changed))),
-        ("visitor view", Reply::VisitorView(view)),
-        ("guest lines", Reply::GuestLines(GuestLines { lines })),
-        ("browsers", Reply::Browsers(browsers)),
-        ("guest link", Reply::GuestLink(link.clone())),
+        ("changed link", Reply::new(changed)),
+        ("visitor view", Reply::new(view)),
+        ("guest lines", Reply::new(GuestLines { lines })),
+        ("browsers", Reply::new(browsers)),
+        ("guest link", Reply::new(link.clone())),
         (
             "guest links",
-            Reply::GuestLinks(GuestLinkList {
-                links: vec![link],
-                tvs: Vec::new(),
-                ended: vec!["2c26b46b".into()],
-            }),
+            Reply::new(GuestLinkList { links: vec![link], tvs: Vec::new(), ended: vec!["2c26b46b".into()] }),
         ),
         ("removed, but still on links", still_on_links()),
         ("web space that takes no answers", without_sending()),
-        ("tv address", Reply::TvAddress(tv_address)),
-        ("tv", Reply::Tv(tv)),
-        ("tv album", Reply::TvAlbum(TvAlbum { name: HOSTILE_TEXT.into(), mark: "12".into() })),
+        ("tv address", Reply::new(tv_address)),
+        ("tv", Reply::new(tv)),
+        ("tv album", Reply::new(TvAlbum { name: HOSTILE_TEXT.into(), mark: "12".into() })),
         (
             "web space",
-            Reply::WebSpace(Box::new(WebSpaceReport {
+            Reply::new(WebSpaceReport {
                 place: Some("s3://family/web".into()),
                 url: Some("https://example.org/".into()),
                 files: 70,
@@ -207,40 +200,34 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 problem: None,
                 cautions: vec![Caution::KeepsHistory],
                 has_answer_key: false,
-            })),
+                ..WebSpaceReport::default()
+            }),
         ),
         (
             "answers",
-            Reply::Answers(AnswerList {
-                album: "trip".into(),
-                senders: vec![sender],
-                ..AnswerList::default()
-            }),
+            Reply::new(AnswerList { album: "trip".into(), senders: vec![sender], ..AnswerList::default() }),
         ),
-        ("guest proxy", Reply::GuestProxy(proxy)),
+        ("guest proxy", Reply::new(proxy)),
         (
             "notices",
-            Reply::Notices(NoticeSwitches {
+            Reply::new(NoticeSwitches {
                 albums: vec![NoticeSwitch { album: "trip".into(), album_id: HASH.into(), on: true }],
             }),
         ),
-        ("connected", Reply::Connected(Box::new(connected))),
+        ("connected", Reply::new(connected)),
         (
             "connections",
-            Reply::Connections(ConnectionList {
-                connections: vec![connection],
-                ended: vec!["2c26b46b".into()],
-            }),
+            Reply::new(ConnectionList { connections: vec![connection], ended: vec!["2c26b46b".into()] }),
         ),
         (
             "fates",
-            Reply::Fates(ReceivedFates {
+            Reply::new(ReceivedFates {
                 fates: vec![Some(dav::Fate::Removed)],
                 problem: None,
                 have_places: vec![true],
             }),
         ),
-        ("album folder", Reply::AlbumFolder(FolderEntries { album_id: HASH.into(), entries: vec![entry] })),
+        ("album folder", Reply::new(FolderEntries { album_id: HASH.into(), entries: vec![entry] })),
     ]
 }
 
@@ -262,7 +249,9 @@ fn still_on_links() -> Reply {
         with: Vec::new(),
         left: Vec::new(),
     };
-    Reply::Removed(removed).with_keys(&StillShownKeys { still_shown: vec![elsewhere, here] })
+    let mut reply = Reply::new(removed);
+    reply.warnings.still_shown = vec![elsewhere, here];
+    reply
 }
 
 fn without_sending() -> Reply {
@@ -274,6 +263,5 @@ fn without_sending() -> Reply {
     };
     let problem = Some(Failure::new(Code::Usage, "it answers with 403", "check the key for answers"));
 
-    Reply::WebSpace(Box::new(report))
-        .with_keys(&WebSpaceKeys { sending: Some(Box::new(SendingResult { problem })) })
+    Reply::new(WebSpaceReport { sending: Some(Box::new(SendingResult { problem })), ..report })
 }

@@ -1,20 +1,9 @@
 //! Sample replies with the receipts of removals and revocations, and with the warnings about who still gets photos.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::HOSTILE_TEXT;
-use crate::account::revoke_device::RevocationKeys;
+use super::{HOSTILE_TEXT, of_type, with_keys};
 use crate::api::*;
-use crate::backup::restore::RestoreKeys;
-use crate::extension::ReplyKeys;
-use crate::people::membership::MembershipKeys;
-use crate::system::health::HealthKeys;
-
-/// The first of `samples` for which `is_wanted` holds, with these keys.
-fn extended<Keys: ReplyKeys>(samples: &[(&str, Reply)], is_wanted: fn(&Reply) -> bool, keys: Value) -> Reply {
-    let (_, reply) = samples.iter().find(|(_, reply)| is_wanted(reply)).unwrap();
-    reply.clone().with_keys(&serde_json::from_value::<Keys>(keys).unwrap())
-}
 
 /// Adds keys to some of the other samples.
 pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
@@ -32,15 +21,13 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
         json!({"name": HOSTILE_TEXT, "is_certain": false, "why": HOSTILE_TEXT, "command": HOSTILE_TEXT});
     let recipients = json!({"members": {"bob": ["family", "trip"], HOSTILE_TEXT: [HOSTILE_TEXT]}, "computers": ["laptop"]});
 
-    let removed = extended::<MembershipKeys>(
-        samples,
-        |reply| matches!(reply, Reply::Membership(membership) if membership.role == "none"),
+    let removed = with_keys(
+        of_type::<Membership>(samples).find(|membership| membership.role == "none").unwrap(),
         json!({"shut_out": of_removal, "other_albums": {"still_in": ["family", HOSTILE_TEXT], "needs_higher_role": ["club"]}}),
     );
 
-    let revoked = extended::<RevocationKeys>(
-        samples,
-        |reply| matches!(reply, Reply::Revoked(_)),
+    let revoked = with_keys(
+        of_type::<RevokedDevice>(samples).next().unwrap(),
         json!({
             "shut_out": of_revocation,
             "also_revoked": [{"name": "anna", "last_copies": ["lake.jpg"]}],
@@ -48,11 +35,8 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
         }),
     );
 
-    let restored = extended::<RestoreKeys>(
-        samples,
-        |reply| matches!(reply, Reply::RestoredBackup(_)),
-        json!({"recipients": recipients}),
-    );
+    let restored =
+        with_keys(of_type::<RestoredBackup>(samples).next().unwrap(), json!({"recipients": recipients}));
 
     let access = json!({
         "receipts": [of_removal, of_revocation, incomplete],
@@ -67,13 +51,12 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
         "unrecorded": [{"computer": "laptop", "device": super::HASH, "albums": ["club", HOSTILE_TEXT]}],
         "by_backup": recipients,
     });
-    let health =
-        extended::<HealthKeys>(samples, |reply| matches!(reply, Reply::Health(_)), json!({"access": access}));
+    let health = with_keys(of_type::<LibraryHealth>(samples).next().unwrap(), json!({"access": access}));
 
     vec![
-        ("removed, with a receipt", removed),
-        ("revoked with a household", revoked),
-        ("restored, with recipients", restored),
-        ("health with people who are shut out", health),
+        ("removed, with a receipt", Reply::new(removed)),
+        ("revoked with a household", Reply::new(revoked)),
+        ("restored, with recipients", Reply::new(restored)),
+        ("health with people who are shut out", Reply::new(health)),
     ]
 }

@@ -6,7 +6,7 @@ use crate::api::{
 };
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
-    let stage = |state| Reply::Stage(Box::new(state));
+    let stage = |state| Reply::new(state);
     let decided = StageRound { deadline: None, seconds_left: None, winner: Some("oil:4".into()), ..round() };
     let made = |percent, rows| {
         let made = StageMade { percent, width: 4000, height: 3000, rows, by: shares() };
@@ -24,11 +24,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("stage, result made", made(100, vec![(0, 1500), (1500, 3000)])),
         (
             "named recipes",
-            Reply::NamedRecipes(NamedRecipes {
+            Reply::new(NamedRecipes {
                 named: [(format!("background:{:064}", 0), "background:beach.jpg".into())].into(),
             }),
         ),
-        ("stage-strip", Reply::StageStrip(StageStrip { first: 375, jpeg: "/9j/".into() })),
+        ("stage-strip", Reply::new(StageStrip { first: 375, jpeg: "/9j/".into() })),
         ("no stage", stage(StageState { album: "trip".into(), ..StageState::default() })),
         ("stage, voting", stage(voting())),
         (

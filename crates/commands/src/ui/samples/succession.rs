@@ -49,16 +49,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
 
     vec![
-        ("handed-over", Reply::HandedOver(handed_over)),
-        ("continued", Reply::Continued(ContinuedAlbums { albums: vec![continued], failed: vec![hostile()] })),
-        (
-            "follow-question",
-            Reply::FollowQuestion(FollowQuestion { albums: albums.clone(), failed: Vec::new() }),
-        ),
-        ("followed", Reply::Followed(FollowedAlbums { albums, failed: Vec::new() })),
+        ("handed-over", Reply::new(handed_over)),
+        ("continued", Reply::new(ContinuedAlbums { albums: vec![continued], failed: vec![hostile()] })),
+        ("follow-question", Reply::new(FollowQuestion { albums: albums.clone(), failed: Vec::new() })),
+        ("followed", Reply::new(FollowedAlbums { albums, failed: Vec::new() })),
         (
             "successions",
-            Reply::Successions(SuccessionNotes {
+            Reply::new(SuccessionNotes {
                 notes: vec![note],
                 followed: Default::default(),
                 splits: Vec::new(),

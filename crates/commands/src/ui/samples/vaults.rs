@@ -60,6 +60,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         moved_from: None,
         closed: 2,
         household: super::household::covered_people(),
+        cautions: Vec::new(),
     };
     let with_loss = VaultStatus {
         album: Some(HOSTILE_TEXT.into()),
@@ -84,20 +85,31 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         people_left_out: vec![HOSTILE_TEXT.into()],
     };
     vec![
-        ("rehearsed", Reply::Rehearsed(rehearsal)),
+        ("rehearsed", Reply::new(rehearsal)),
         (
             "vault added",
-            Reply::VaultAdded(AddedVault {
+            Reply::new(AddedVault {
                 album: HOSTILE_TEXT.into(),
                 vault: Box::new(bucket.clone()),
                 created: true,
                 shared: true,
                 moved_from: Some(HOSTILE_TEXT.into()),
+                cautions: Vec::new(),
             }),
         ),
-        ("vault added for all albums", Reply::LibraryAdded(library)),
-        ("vaults of all albums", Reply::Vaults(VaultList { album: String::new(), vaults: vec![with_loss] })),
-        ("vaults", Reply::Vaults(VaultList { album: "trip".into(), vaults: vec![bucket, unused, failed] })),
-        ("invitation link", Reply::InviteLink(link)),
+        ("vault added for all albums", Reply::new(library)),
+        (
+            "vaults of all albums",
+            Reply::new(VaultList { album: String::new(), vaults: vec![with_loss], ..VaultList::default() }),
+        ),
+        (
+            "vaults",
+            Reply::new(VaultList {
+                album: "trip".into(),
+                vaults: vec![bucket, unused, failed],
+                ..VaultList::default()
+            }),
+        ),
+        ("invitation link", Reply::new(link)),
     ]
 }

@@ -9,6 +9,7 @@ use crate::albums::succession_notes::open_offers;
 use crate::entrances::announcements::Publication;
 use crate::prelude::*;
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct HomeAlbums {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -20,7 +21,6 @@ pub struct AlbumCards {
     /// By name.
     pub albums: Vec<AlbumCard>,
     pub invited: Vec<InvitedAlbum>,
-    #[serde(default)]
     pub names: NamesToShow,
 }
 
@@ -79,11 +79,14 @@ pub struct InvitedAlbum {
 }
 
 impl Command for HomeAlbums {
+    const NAME: &str = "home-albums";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = AlbumCards;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let read = |node: &Snapshot| {
             let account = node.account.as_ref().filter(|it| it.confirmed).map(|it| it.name.clone());
             let (here, mut elsewhere): (Vec<_>, Vec<_>) =
@@ -94,13 +97,13 @@ impl Command for HomeAlbums {
             elsewhere.retain(|entry| !offered.contains(&entry.album_id));
 
             let invited = |it: AlbumEntry| InvitedAlbum { id: it.album_id, name: it.name, owner: it.owner };
-            Reply::AlbumCards(AlbumCards {
+            AlbumCards {
                 user: account.clone().filter(|_| node.signed_in),
                 account,
                 albums: here.into_iter().filter_map(|entry| card(node, entry)).collect(),
                 invited: elsewhere.into_iter().map(invited).collect(),
                 names: NamesToShow::in_home(node),
-            })
+            }
         };
         node.read_snapshot(read).await
     }

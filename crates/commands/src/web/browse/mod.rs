@@ -36,8 +36,6 @@ pub struct TimelineView {
     pub tag: Option<String>,
     /// The names of people who are all in it, one on each line.
     pub person: Option<String>,
-    /// Whether no person's name selects anything, not even as a tag. It is all that an older gallery or node knows of `guest`.
-    pub without_names: bool,
     /// For a guest: what the link grants. What is withheld is left out, and no withheld name or tag selects anything.
     pub guest: Option<Grant>,
     /// A part of a name, or a pattern.
@@ -51,7 +49,7 @@ pub struct TimelineView {
 impl TimelineView {
     /// This view, limited to what a link grants.
     pub fn for_guest(self, grant: Grant) -> Self {
-        TimelineView { without_names: !grant.names, guest: Some(grant), ..self }
+        TimelineView { guest: Some(grant), ..self }
     }
 
     /// The tops that are meant, in the timeline's order.
@@ -110,7 +108,7 @@ impl TimelineView {
             let beneath = || stacks.place(&top).map(|_| stacks.others([top], Reach::Beneath));
             matches(&top) || beneath().is_some_and(|all| all.iter().any(matches))
         };
-        let tells_names = !self.without_names && self.guest.as_ref().is_none_or(|grant| grant.names);
+        let tells_names = self.guest.as_ref().is_none_or(|grant| grant.names);
         if let Some(tag) = self.tag.as_deref().filter(|tag| !tag.trim().is_empty()) {
             let wanted = crate::arguments::note_texts::checked_tag(tag)?;
             let is_told = tells_names || !album.people().is_name(&wanted);
@@ -239,26 +237,29 @@ pub struct MonthCount {
 }
 
 impl Command for Months {
+    const NAME: &str = "months";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
+
+    type Reply = MonthCounts;
 
     fn access(&self) -> Access {
         self.view.access(self.album.as_deref())
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, view } = self;
         let count = move |shelf: &Shelf<'_>| {
             let (tops, is_of_this_day) = (view.select(shelf)?, earlier_years(view.today()?));
             let is_remembered = |top: &&DatedFile| is_of_this_day(top) && !view.withholds(shelf, &top.file);
-            Ok(Reply::Months(MonthCounts {
+            Ok(MonthCounts {
                 total: tops.len() as u64,
                 months: count_by_month(&tops),
                 mark: mark_of(shelf),
                 new_count: view.new_files(shelf).len() as u64,
                 on_this_day: shelf.tops().iter().filter(is_remembered).count() as u64,
-            }))
+            })
         };
         Meant::by(node, album).await?.read(node, count).await
     }

@@ -40,6 +40,9 @@ pub struct TilePage {
     /// How many tiles come before these.
     pub offset: u64,
     pub tiles: Vec<Tile>,
+    /// The hashes of the tiles that have the user's heart. Guests are not told.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub favourites: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -99,35 +102,26 @@ pub enum TileKind {
     Other,
 }
 
-/// The added key of a page of tiles.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct FavouritesKey {
-    /// The hashes of the tiles that have the user's heart. Guests are not told.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    favourites: Vec<String>,
-}
-
-impl ReplyKeys for FavouritesKey {}
-
 impl Command for Tiles {
+    const NAME: &str = "tiles";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
+
+    type Reply = TilePage;
 
     fn access(&self) -> Access {
         self.view.access(self.album.as_deref())
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
         let read = move |shelf: &Shelf<'_>| {
-            let page = self.read(shelf)?;
-            let favourites = self.favourites_in(shelf, &page);
-            Ok((page, favourites, timeline::film_lengths(shelf.node)))
+            let mut page = self.read(shelf)?;
+            page.favourites = self.favourites_in(shelf, &page);
+            Ok((page, timeline::film_lengths(shelf.node)))
         };
-        let (mut page, favourites, lengths) = meant.read(node, read).await?;
+        let (mut page, lengths) = meant.read(node, read).await?;
         let blobs = node.blobs.clone();
         let add_lengths = move || {
             let deadline = Instant::now() + FILM_READING_TIME;
@@ -135,7 +129,7 @@ impl Command for Tiles {
                 let film = BlobHash::from_hex(&tile.hash);
                 tile.duration_ms = film.and_then(|film| lengths.get(&blobs, film, deadline));
             }
-            Reply::Tiles(page).with_keys(&FavouritesKey { favourites })
+            page
         };
         Ok(blocking(add_lengths).await)
     }
@@ -148,7 +142,7 @@ impl Tiles {
             TilesFrom::Offset(offset) => *offset,
             TilesFrom::Files(hashes) => {
                 let tiles = self.tiles(shelf, &mut hashes.iter().filter_map(|hash| BlobHash::from_hex(hash)));
-                return Ok(TilePage { total: hashes.len() as u64, offset: 0, tiles });
+                return Ok(TilePage { total: hashes.len() as u64, offset: 0, tiles, favourites: Vec::new() });
             }
             TilesFrom::File(hash) => {
                 let file = BlobHash::from_hex(hash).map(|file| shelf.top_of(file));
@@ -158,7 +152,7 @@ impl Tiles {
             }
         };
         let tiles = self.tiles(shelf, &mut tops.iter().skip(offset).map(|top| top.file));
-        Ok(TilePage { total: tops.len() as u64, offset: offset as u64, tiles })
+        Ok(TilePage { total: tops.len() as u64, offset: offset as u64, tiles, favourites: Vec::new() })
     }
 
     fn favourites_in(&self, shelf: &Shelf<'_>, page: &TilePage) -> Vec<String> {

@@ -83,6 +83,9 @@ pub struct HitList {
     pub unwanted: Vec<String>,
     #[serde(flatten)]
     pub explanation: Explanation,
+    /// The words that the model cannot read. The page says that in its own language.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreadable_words: Vec<String>,
 }
 
 struct Found {
@@ -91,29 +94,19 @@ struct Found {
     weaker_files: Vec<BlobHash>,
     /// What the reply says about the search.
     list: HitList,
-    keys: HitKeys,
 }
-
-/// The added key of `find`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct HitKeys {
-    /// The words that the model cannot read. The page says that in its own language.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    unreadable_words: Vec<String>,
-}
-
-impl ReplyKeys for HitKeys {}
 
 impl Command for FindHits {
+    const NAME: &str = "find-hits";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
-    const GIVES_KEYS_TO_GALLERY: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = HitList;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
-        let mut found = match self.wanted.clone() {
+        let found = match self.wanted.clone() {
             None => None,
             Some(WantedPhotos::Words(text)) => {
                 let query = Query { text, more: self.more, ..Query::default() };
@@ -132,9 +125,7 @@ impl Command for FindHits {
             }
         };
 
-        let keys = found.as_mut().map(|found| std::mem::take(&mut found.keys)).unwrap_or_default();
-        let list = meant.read(node, move |shelf| self.list(shelf, found)).await?;
-        Ok(Reply::Hits(list).with_keys(&keys))
+        meant.read(node, move |shelf| self.list(shelf, found)).await
     }
 }
 
@@ -192,9 +183,16 @@ fn sorted(shelf: &Shelf<'_>, tops: &[DatedFile], sort: Sort) -> Result<Vec<Strin
 fn ranked(node: &Handle, ranking: Ranking) -> Found {
     let Ranking { hits, indexed, weaker_files, content_failure, unreadable, explanation, unwanted } = ranking;
     let model_bytes = content::download_bytes(node);
-    let list = HitList { indexed, model_bytes, content_failure, explanation, unwanted, ..HitList::default() };
-    let keys = HitKeys { unreadable_words: unreadable };
-    Found { files: hits.into_iter().map(|hit| hit.file).collect(), weaker_files, list, keys }
+    let list = HitList {
+        indexed,
+        model_bytes,
+        content_failure,
+        explanation,
+        unwanted,
+        unreadable_words: unreadable,
+        ..HitList::default()
+    };
+    Found { files: hits.into_iter().map(|hit| hit.file).collect(), weaker_files, list }
 }
 
 async fn similar(
@@ -238,7 +236,7 @@ fn under_mark(atlas: &Atlas, file: BlobHash, level: u8) -> Result<Found> {
 
 fn on_map(files: Vec<BlobHash>, points: &[Point], title: String) -> Found {
     let list = HitList { title: Some(title), bounds: MapBox::around(points), ..HitList::default() };
-    Found { files, weaker_files: Vec::new(), list, keys: HitKeys::default() }
+    Found { files, weaker_files: Vec::new(), list }
 }
 
 fn file_of(hash: &str) -> Result<BlobHash> {

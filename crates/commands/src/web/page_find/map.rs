@@ -154,11 +154,14 @@ async fn covers(node: &Handle, meant: &Meant, files: Vec<BlobHash>) -> Result<Ve
 }
 
 impl Command for MapPlaces {
+    const NAME: &str = "map-places";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = PlaceOverview;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album).await?;
         let (atlas, unread) = full_atlas(node, &meant, progress_sender).await?;
         let read = move || {
@@ -175,16 +178,19 @@ impl Command for MapPlaces {
             count: it.images as u64,
             cover,
         });
-        Ok(Reply::MapPlaces(PlaceOverview { places: places.collect(), total, placed, unread, bounds }))
+        Ok(PlaceOverview { places: places.collect(), total, placed, unread, bounds })
     }
 }
 
 impl Command for MapWindow {
+    const NAME: &str = "map-window";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = MapMarks;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, level, window } = self;
         let meant = Meant::by(node, album).await?;
         let atlas = places::atlas(node, meant.scope.clone()).await?;
@@ -207,7 +213,7 @@ impl Command for MapWindow {
             let town = places.pop().filter(|_| places.is_empty()).map(|place| place.town);
             MapCluster { x, y, count, cover, title, places: names, town }
         });
-        Ok(Reply::MapWindow(MapMarks { clusters: clusters.collect(), towns }))
+        Ok(MapMarks { clusters: clusters.collect(), towns })
     }
 }
 

@@ -4,8 +4,8 @@ mod sample;
 
 use super::world::World;
 use crate::doors::{CANCELLED, exit_code_of_output};
+use commands::LinkWish;
 use commands::api::Result;
-use commands::gallery::LinkWish;
 use commands::sharing::GalleryFolder;
 use commands::ui::Ui;
 use platform::signals::Signals;

@@ -136,7 +136,7 @@ pub async fn fill(world: &mut World, files: Vec<PathBuf>) -> Result<()> {
 /// Makes an album that all three have entered.
 async fn share(world: &World, owner: usize, name: &str, description: &str) -> Result<()> {
     let owner = world.all()?[owner];
-    owner.ask(CreateAlbum { name: name.into() }).await?;
+    owner.ask(CreateAlbum::new(name)).await?;
     owner.ask(DescribeAlbum { album: None, text: Some(description.into()) }).await?;
     for peer in world.all()?.into_iter().filter(|peer| peer.name != owner.name) {
         owner.ask(AddUser::new(peer.name.clone())).await?;
@@ -175,7 +175,19 @@ fn remarks(names: &[String]) -> Vec<(usize, Request)> {
     }
     for (member, photo, recipe) in VERSIONS {
         let (name, recipe) = (names[photo].clone(), recipe.into());
-        requests.push((member, Filter { album: None, name, recipe, new_name: None, together: false }.into()));
+        requests.push((
+            member,
+            Filter {
+                album: None,
+                name,
+                recipe,
+                new_name: None,
+                together: false,
+                lab: None,
+                wording: Default::default(),
+            }
+            .into(),
+        ));
     }
     for (member, photo, text) in COMMENTS {
         let words = vec![names[photo].clone(), text.into()];

@@ -26,7 +26,7 @@ use super::cast::Cast;
 use super::comparing::compare_albums;
 use crate::doors::Invocation;
 use commands::api::{Code, Failure, Result};
-use commands::demo::StoryFlags;
+use commands::demo::Demo;
 use commands::ui::{Ui, bytes, fold_for_terminal};
 use terminal::clean::clean_uncut;
 
@@ -65,8 +65,7 @@ struct PlayedStep {
 
 impl Performance {
     /// Reads the story, before any process is started. `None` if the flags ask for the built-in demo or the gallery.
-    pub fn prepare(invocation: &Invocation) -> Result<Option<Self>> {
-        let flags = StoryFlags::of_line(&invocation.parsed_line);
+    pub fn prepare(invocation: &Invocation, flags: &Demo) -> Result<Option<Self>> {
         if flags.interactive && (invocation.flags.json || !std::io::stdin().is_terminal()) {
             let hint = "write the lines into a file, and play that with `calotype demo FILE`";
             let cause =

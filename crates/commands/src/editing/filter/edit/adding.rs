@@ -6,11 +6,11 @@ use crdt::fact::Image;
 use crdt::note::{Field, Note};
 use node::stacks::Stacks;
 
+use super::failed;
 use super::job::{Job, Jobs};
-use super::{EditedPhotos, failed};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::making::NamedImages;
-use crate::editing::filter::report::FilterKeys;
+use crate::editing::filter::report::FilterRemarks;
 use crate::editing::filter::{FilteredImages, KnownVersion};
 use crate::entrances::announcements::{HideWarning, Publication};
 use crate::images::adding::{IfKnown, KnownEntry, entries_of, read_stacks, start_adding_and_removing};
@@ -26,7 +26,7 @@ pub(super) async fn add(
     pictures: NamedImages,
     has_own_name: bool,
     mut report: FilteredImages,
-) -> Result<EditedPhotos> {
+) -> Result<FilteredImages> {
     let id = jobs.album;
     let stacks = read_stacks(node, id).await?;
 
@@ -44,30 +44,30 @@ pub(super) async fn add(
             }
         }
 
-        let Addition { mut images, notes, mut keys, shown, .. } = addition;
+        let Addition { mut images, notes, mut remarks, shown, .. } = addition;
         if has_own_name {
             replaced_edits::mark_as_made_to_keep(&mut images, &notes);
         } else {
             replaced_edits::mark_as_made_to_show(album, &mut images, &notes);
         }
         let replaced = replaced_edits::find_replaced(node, album, &stacks, &images, &notes);
-        keys.replaced = replaced.iter().filter_map(|entry| album.shown_name(entry)).collect();
+        remarks.replaced = replaced.iter().filter_map(|entry| album.shown_name(entry)).collect();
 
         match jobs.kind {
             _ if images.is_empty() => {}
-            EditKind::Show if has_hide(&report.recipe) => keys.hide = HideWarning::of(node, album, &shown),
+            EditKind::Show if has_hide(&report.recipe) => remarks.hide = HideWarning::of(node, album, &shown),
             EditKind::Show => {}
             EditKind::Separate => {
-                keys.public_links =
+                remarks.public_links =
                     Publication::following(node, album).iter().map(Publication::short_text).collect()
             }
         }
 
         let (outcome, durable) =
             start_adding_and_removing(node, id, images, IfKnown::LeaveOut, notes, replaced)?;
-        Ok::<_, Failure>((report, keys, outcome, durable))
+        Ok::<_, Failure>((report, remarks, outcome, durable))
     };
-    let (mut report, keys, outcome, durable) = node.with(start_adding).await??;
+    let (mut report, remarks, outcome, durable) = node.with(start_adding).await??;
     wait_until_stored(durable).await?;
 
     let describe = move |node: &Snapshot| {
@@ -78,7 +78,9 @@ pub(super) async fn add(
             hash,
         }));
         report.made = entries_of(node, album_here(node, id)?, &outcome.added);
-        Ok(EditedPhotos { report, keys, command: outcome.command })
+        report.remarks = remarks;
+        report.command = outcome.command.map(|command| command.hex());
+        Ok(report)
     };
     node.read_snapshot(describe).await?
 }
@@ -93,7 +95,7 @@ struct Addition<'a> {
     notes: Vec<Fact>,
     /// The edits that photos show afterwards.
     shown: Vec<Lineage>,
-    keys: FilterKeys,
+    remarks: FilterRemarks,
 }
 
 impl<'a> Addition<'a> {
@@ -106,7 +108,7 @@ impl<'a> Addition<'a> {
             files: BTreeSet::new(),
             notes: Vec::new(),
             shown: Vec::new(),
-            keys: FilterKeys::default(),
+            remarks: FilterRemarks::default(),
         }
     }
 
@@ -143,7 +145,7 @@ impl<'a> Addition<'a> {
 
     fn show(&mut self, job: &Job, file: BlobHash) -> Result<()> {
         if self.choose(job, file)? {
-            self.keys.edited.push(job.name.clone());
+            self.remarks.edited.push(job.name.clone());
         }
         self.shown.extend(job.lineage.clone());
         self.copy_note(Field::Turn, &job.base, file);
@@ -152,7 +154,7 @@ impl<'a> Addition<'a> {
 
     fn show_original(&mut self, job: &Job) -> Result<()> {
         self.choose(job, job.photo)?;
-        self.keys.unedited.push(job.name.clone());
+        self.remarks.unedited.push(job.name.clone());
         Ok(())
     }
 

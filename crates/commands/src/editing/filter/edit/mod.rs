@@ -16,13 +16,13 @@ use filters::vocabulary::{Replacing, liked_name};
 
 pub(super) use self::job::Jobs;
 use self::plan::Planner;
-use super::flags::EditKind;
+
 use super::making::{VersionMaker, filter_images};
 use super::named::images_to_filter;
-use super::report::FilterKeys;
-use super::{FailedVersion, FilteredImage, FilteredImages};
+
+use super::{FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages};
 use crate::arguments::recipe_words::open_form;
-use crate::editing::nobody::NobodyFound;
+
 use crate::editing::nobody::sources_without_person;
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::upright::Wording;
@@ -30,16 +30,28 @@ use crate::images::adding::{check_image_name, entries_of, require_right_to_add};
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, means_one_image};
 
+/// What becomes of a filtered picture, if it is not just added as a version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum EditKind {
+    /// The steps are added to the edit that the photo shows, and it shows the result.
+    Show,
+    /// The result is a photo of its own.
+    Separate,
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EditPhotos {
-    pub(crate) album: Option<String>,
-    pub(crate) which: ImageChoice,
-    pub(crate) recipe: String,
-    pub(crate) new_name: Option<String>,
-    pub(crate) kind: EditKind,
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub recipe: String,
+    pub new_name: Option<String>,
+    pub kind: EditKind,
     /// Whether each step replaces the earlier one of its kind. Otherwise only a recipe with `look:` or `like:` does that.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) replaces: bool,
+    pub replaces: bool,
+    pub wording: Wording,
+    /// Whether it is one image, whose result the user has seen in the gallery's editor.
+    pub is_previewed: bool,
 }
 
 /// How closely the user has looked at what is edited.
@@ -53,21 +65,14 @@ pub(crate) enum Attention {
     Previewed,
 }
 
-pub(crate) struct EditedPhotos {
-    pub report: FilteredImages,
-    pub keys: FilterKeys,
-    pub command: Option<CommandId>,
-}
-
 impl EditPhotos {
-    pub(crate) async fn edit(
+    async fn edit(
         self,
         node: &Handle,
         attention: Attention,
-        wording: Wording,
         progress_sender: &ProgressSender,
-    ) -> Result<EditedPhotos> {
-        let EditPhotos { album, which, recipe, new_name, kind, replaces } = self;
+    ) -> Result<FilteredImages> {
+        let EditPhotos { album, which, recipe, new_name, kind, replaces, wording, .. } = self;
         let id = require_right_to_add(node, album).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
         let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
@@ -102,8 +107,8 @@ impl EditPhotos {
             image.name = name;
         }
         let mut edited = adding::add(node, jobs, made.versions, has_own_name, report).await?;
-        edited.keys.unchanged = unchanged;
-        edited.keys.hint = hint;
+        edited.remarks.unchanged = unchanged;
+        edited.remarks.hint = hint;
         Ok(edited)
     }
 }
@@ -124,13 +129,21 @@ fn replacing_for(recipe: &str, kind: EditKind, replaces: bool) -> Replacing {
 }
 
 impl Command for EditPhotos {
-    const ACCESS: Access = Access::Terminal;
+    const NAME: &str = "edit-photos";
+    const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
     completes_names_in!(which.names);
+    changes_album!();
 
-    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    type Reply = FilterReply;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        TypedFile::entry(&self.album, self.new_name.as_ref())
+    }
+
+    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
         // The current album may change while this command runs.
         self.album = Some(id.hex());
@@ -139,24 +152,37 @@ impl Command for EditPhotos {
             [name] if means_one_image(node, self.album.as_deref(), name).await? => Some(name.clone()),
             _ => None,
         };
-        let attention = if single_name.is_some() { Attention::One } else { Attention::Many };
+        let attention = match single_name {
+            _ if self.is_previewed => Attention::Previewed,
+            Some(_) => Attention::One,
+            None => Attention::Many,
+        };
+
+        let wording = self.wording;
         let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
-        let EditedPhotos { report, keys, .. } =
-            Box::pin(self.edit(node, attention, Wording::Typed, progress_sender)).await?;
+        let mut report = Box::pin(self.edit(node, attention, progress_sender)).await?;
+        if looks_for_person && wording == Wording::Typed {
+            report.remarks.nobody.nobody_found = tokio::select! {
+                names = sources_without_person(node, id, &report.made) => names,
+                () = progress_sender.closed() => Vec::new(),
+            };
+        }
 
-        let nobody_found = tokio::select! {
-            names = sources_without_person(node, id, if looks_for_person { &report.made[..] } else { &[] }) => names,
-            () = progress_sender.closed() => Vec::new(),
-        };
-        let result = match single_name {
-            Some(name) => match keys.unedited.first() {
-                Some(photo) => reply_for_original(node, id, photo.clone(), report).await,
-                None => reply_for_one(node, id, name, report).await,
-            },
-            None => report.into_result(),
+        // Only the list can say that the work was stopped.
+        let was_stopped = report.left > 0 && progress_sender.is_closed();
+        let Some(name) = single_name.filter(|_| !was_stopped) else {
+            return report.into_result(wording).map(FilterReply::Many);
         };
 
-        FilterKeys { nobody: NobodyFound { nobody_found }, ..keys }.add_to(result)
+        let remarks = std::mem::take(&mut report.remarks);
+        let result = match remarks.unedited.first() {
+            Some(photo) => reply_for_original(node, id, photo.clone(), report).await,
+            None => reply_for_one(node, id, name, report).await,
+        };
+        match result {
+            Ok(reply) => Ok(FilteredImage { remarks, ..reply }.into()),
+            Err(failure) => Err(remarks.add_to_hint(failure)),
+        }
     }
 }
 
@@ -165,7 +191,7 @@ async fn reply_for_one(
     id: AlbumId,
     name: String,
     mut report: FilteredImages,
-) -> Result<Reply> {
+) -> Result<FilteredImage> {
     if let Some(failed) = report.failed.pop() {
         return Err(Failure::new(failed.code, failed.message, failed.hint));
     }
@@ -183,7 +209,7 @@ async fn reply_for_one(
         let entry = BlobHash::from_hex(&image.hash).and_then(|file| album.images_of_blob(&file).pop());
         let source = entry.and_then(|view| album.images_of_blob(&view.image.version?.source).pop());
         let source = source.map_or(name, |view| view.name);
-        Ok(Reply::Filtered(FilteredImage { album: report.album, image, source, new }))
+        Ok(FilteredImage { album: report.album, image, source, new, remarks: FilterRemarks::default() })
     };
     node.read_snapshot(read_entry).await?
 }
@@ -194,13 +220,19 @@ async fn reply_for_original(
     id: AlbumId,
     name: String,
     report: FilteredImages,
-) -> Result<Reply> {
+) -> Result<FilteredImage> {
     let read_entry = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         let photo = image_named(album, &name)?;
 
         let image = node.image_entry(album, &photo);
-        Ok(Reply::Filtered(FilteredImage { album: report.album, image, source: photo.name, new: false }))
+        Ok(FilteredImage {
+            album: report.album,
+            image,
+            source: photo.name,
+            new: false,
+            remarks: FilterRemarks::default(),
+        })
     };
     node.read_snapshot(read_entry).await?
 }

@@ -1,0 +1,261 @@
+//! A request of any command, for the code that handles all of them.
+
+use std::any::Any;
+use std::fmt::Debug;
+use std::ops::{Deref, DerefMut};
+use std::pin::Pin;
+
+use messages::{Code, Failure, Secret};
+use node::ProgressSender;
+use node::loading::OneAlbum;
+use node::run::Handle;
+use serde::{Deserialize, Serialize};
+
+use super::{Access, Command, Form, Reply, ReplyType, Result, TypedFile};
+use crate::reveals::Revealed;
+use crate::selection::select::SelectFlags;
+use crate::selection::short_names::TypedNames;
+
+/// One request to the node. `.into()` makes it of any [`Command`], and it has the methods of [`AnyCommand`].
+///
+/// Paths in a request are absolute. `album: None` means the current album, which the user entered last.
+#[derive(Debug)]
+pub struct Request {
+    command: Box<dyn AnyCommand>,
+    pub ask_before: AskBefore,
+}
+
+/// What the node has to ask about, before it carries out a request that reveals something (`Command::REVEALS`). Where it does not
+/// ask, the reply warns.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub struct AskBefore {
+    /// Sharing an album that phones add to.
+    pub sharing: bool,
+    /// The person has agreed to that, and needs no warning either.
+    pub has_agreed_to_share: bool,
+    /// Showing what a crop or a `hide` has left out.
+    pub uncovering: bool,
+}
+
+/// A request as it crosses the socket. The table of commands makes a [`Request`] of it again.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SentRequest {
+    pub command: String,
+    /// The text of a JSON object, which may contain a password.
+    pub fields: Secret,
+    pub ask_before: AskBefore,
+}
+
+impl<C: Command> From<C> for Request {
+    fn from(command: C) -> Self {
+        Request { command: Box::new(command), ask_before: AskBefore::default() }
+    }
+}
+
+impl Request {
+    pub fn is<C: Command>(&self) -> bool {
+        self.get::<C>().is_some()
+    }
+
+    /// The command's struct, if it is of this type.
+    pub fn get<C: Command>(&self) -> Option<&C> {
+        let command: &dyn Any = &*self.command;
+        command.downcast_ref()
+    }
+
+    /// As `get`, for a request that can only be of this type. Errors: `internal` if it is of another one.
+    pub fn take<C: Command>(self) -> Result<C> {
+        let other = || {
+            Failure::new(Code::Internal, format!("{} is not {}", self.name(), C::NAME), "please report this")
+        };
+        self.get().cloned().ok_or_else(other)
+    }
+
+    pub fn get_mut<C: Command>(&mut self) -> Option<&mut C> {
+        let command: &mut dyn Any = &mut *self.command;
+        command.downcast_mut()
+    }
+
+    /// Errors: `usage` if JSON cannot hold a field, such as a path that is not Unicode.
+    pub fn to_sent(&self) -> Result<SentRequest> {
+        let fields = self.fields().map_err(|error| {
+            let message = format!("this cannot be sent to the calotype that runs here: {error}");
+            Failure::new(Code::Usage, message, "use names that are plain text")
+        })?;
+
+        Ok(SentRequest { command: self.name().to_owned(), fields, ask_before: self.ask_before })
+    }
+
+    /// The album that is enough for this request, so that a node which is started for it need not load the others.
+    pub fn only_album(&self) -> Option<OneAlbum> {
+        let album = self.one_album()?;
+
+        // `--copies` counts vaults too, and `--place` brings the index up to date.
+        let mut request = self.clone();
+        if request.selection().is_some_and(|(_, select)| select.copies.is_some() || select.place.is_some()) {
+            return None;
+        }
+        Some(album)
+    }
+
+    /// Runs only the command itself. The registry does the steps that come before and after every command.
+    pub fn run<'a>(self, node: &'a Handle, progress_sender: &'a ProgressSender) -> RunningCommand<'a> {
+        self.command.run(node, progress_sender)
+    }
+}
+
+impl Deref for Request {
+    type Target = dyn AnyCommand;
+
+    fn deref(&self) -> &Self::Target {
+        &*self.command
+    }
+}
+
+impl DerefMut for Request {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        &mut *self.command
+    }
+}
+
+impl Clone for Request {
+    fn clone(&self) -> Self {
+        Request { command: self.command.clone_boxed(), ask_before: self.ask_before }
+    }
+}
+
+/// Two requests are equal if the node would get the same.
+impl PartialEq for Request {
+    fn eq(&self, other: &Self) -> bool {
+        matches!((self.to_sent(), other.to_sent()), (Ok(own), Ok(others)) if own == others)
+    }
+}
+
+/// A command that runs, with its state on the heap.
+pub type RunningCommand<'a> = Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>>;
+
+/// [`Command`] in a form that can stand behind `dyn`. Most methods give the constant or call the method of the same name there.
+pub trait AnyCommand: Any + Debug + Send + Sync {
+    fn name(&self) -> &'static str;
+    fn access(&self) -> Access;
+    fn revealed(&self) -> Revealed<'_>;
+    fn may_make_home(&self) -> bool;
+    fn one_album(&self) -> Option<OneAlbum>;
+    fn typed_names(&mut self) -> Option<TypedNames<'_>>;
+    fn typed_file(&self) -> Option<TypedFile>;
+    fn takes_album_as_argument(&self) -> bool;
+    fn is_unattended(&self) -> bool;
+    fn needs_first_sync(&self) -> bool;
+    fn is_awaited_after_stop(&self) -> bool;
+    fn pauses_background_work(&self) -> bool;
+    fn only_looks(&self) -> bool;
+    fn changes(&self) -> bool;
+    fn album(&self) -> Option<&str>;
+    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)>;
+    fn next_page(&self, reply: &Reply) -> Option<Request>;
+    fn set_password(&mut self, password: Secret);
+    fn reply_forms(&self) -> Vec<Form>;
+    fn fields(&self) -> serde_json::Result<Secret>;
+    fn clone_boxed(&self) -> Box<dyn AnyCommand>;
+    fn run<'a>(self: Box<Self>, node: &'a Handle, progress_sender: &'a ProgressSender) -> RunningCommand<'a>;
+}
+
+impl<C: Command> AnyCommand for C {
+    fn name(&self) -> &'static str {
+        C::NAME
+    }
+
+    fn access(&self) -> Access {
+        Command::access(self)
+    }
+
+    fn revealed(&self) -> Revealed<'_> {
+        C::REVEALS.by(self)
+    }
+
+    fn may_make_home(&self) -> bool {
+        C::MAY_MAKE_HOME
+    }
+
+    fn one_album(&self) -> Option<OneAlbum> {
+        Command::one_album(self)
+    }
+
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Command::typed_names(self)
+    }
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Command::typed_file(self)
+    }
+
+    fn takes_album_as_argument(&self) -> bool {
+        C::TAKES_ALBUM_AS_ARGUMENT
+    }
+
+    fn is_unattended(&self) -> bool {
+        C::IS_UNATTENDED
+    }
+
+    fn needs_first_sync(&self) -> bool {
+        C::NEEDS_FIRST_SYNC
+    }
+
+    fn is_awaited_after_stop(&self) -> bool {
+        C::IS_AWAITED_AFTER_STOP
+    }
+
+    fn pauses_background_work(&self) -> bool {
+        C::PAUSES_BACKGROUND_WORK
+    }
+
+    fn only_looks(&self) -> bool {
+        Command::only_looks(self)
+    }
+
+    fn changes(&self) -> bool {
+        Command::changes(self)
+    }
+
+    fn album(&self) -> Option<&str> {
+        Command::album(self)
+    }
+
+    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
+        Command::selection(self)
+    }
+
+    fn next_page(&self, reply: &Reply) -> Option<Request> {
+        let reply = C::Reply::from_reply(reply.clone()).ok()?;
+        Command::next_page(self, &reply).map(Request::from)
+    }
+
+    fn set_password(&mut self, password: Secret) {
+        Command::set_password(self, password);
+    }
+
+    fn reply_forms(&self) -> Vec<Form> {
+        C::Reply::forms()
+    }
+
+    fn fields(&self) -> serde_json::Result<Secret> {
+        node::control::json_text(self).map(Secret)
+    }
+
+    fn clone_boxed(&self) -> Box<dyn AnyCommand> {
+        Box::new(self.clone())
+    }
+
+    fn run<'a>(self: Box<Self>, node: &'a Handle, progress_sender: &'a ProgressSender) -> RunningCommand<'a> {
+        // Without optimisation, an `async` block around the command would keep a second copy of its large state on the stack.
+        let running: Pin<Box<dyn Future<Output = Result<C::Reply>> + Send + 'a>> =
+            Box::pin(Command::run(*self, node, progress_sender));
+        into_any_reply(running)
+    }
+}
+
+fn into_any_reply<'a, R: ReplyType>(
+    running: Pin<Box<dyn Future<Output = Result<R>> + Send + 'a>>,
+) -> RunningCommand<'a> {
+    Box::pin(async move { running.await.map(R::into_reply) })
+}

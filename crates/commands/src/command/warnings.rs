@@ -1,0 +1,107 @@
+//! The warnings that the reply of any command may get. The registry looks for them before and after it runs a command.
+
+use crate::outsiders::uncovering::uncovered_lines;
+use crate::prelude::*;
+use crate::selection::shared_names::{self, SharedName};
+
+/// `--json` prints these keys after the reply's own, and leaves out those that are empty.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Warnings {
+    /// The photos of which more is seen than before.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub uncovered: Vec<UncoveredPhoto>,
+    /// The typed names that several images have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub shared_names: Vec<SharedName>,
+    /// That the user has followed an heir who was removed, or whom the owner did not name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heir_warning: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wrong_extension: Option<WrongExtension>,
+    /// The published links that still show what the command has taken away.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub still_shown: Vec<StillShown>,
+    /// Whole lines that name the phones which add to an album that was shared. They go to stderr also with `--json`, and are no key.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub feeders: String,
+}
+
+impl Warnings {
+    /// Whole lines, which follow the notes of the reply's page.
+    pub fn notes(&self) -> String {
+        let mut notes = self.feeders.clone();
+        notes += &shared_names::notes(&self.shared_names);
+        notes += &uncovered_lines(&self.uncovered, "shows");
+        notes.extend(self.still_shown.iter().map(StillShown::line));
+        notes.extend(
+            self.heir_warning
+                .iter()
+                .map(|warning| format!("warning: {}\n", terminal::clean::clean_uncut(warning))),
+        );
+        notes.extend(self.wrong_extension.iter().map(WrongExtension::line));
+        notes
+    }
+
+    /// Adds the keys to a line of `--json`.
+    pub fn add_to_json(&self, line: String) -> String {
+        crate::printing::json_line::add_keys(line, &Warnings { feeders: String::new(), ..self.clone() })
+    }
+}
+
+/// A published link that goes on showing what a command has removed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StillShown {
+    /// The link's id, its maker and its host.
+    pub link: String,
+    pub by: String,
+    pub host: String,
+    /// Whether this computer keeps the link, and cannot update it now.
+    pub is_here: bool,
+    /// The name of the other computer that keeps it, if that is known.
+    pub computer: Option<String>,
+    /// False for another computer's link to a part of the album, since only that computer knows which part.
+    pub is_certain: bool,
+}
+
+impl StillShown {
+    fn line(&self) -> String {
+        let by = shorten(&self.by, USER_NAME_COLUMNS);
+        let host = shorten(&self.host, IMAGE_NAME_COLUMNS);
+        let shows = if self.is_certain { "still shows" } else { "may still show" };
+
+        let until = match &self.computer {
+            _ if self.is_here => "this computer reaches its web space".to_owned(),
+            Some(name) => {
+                format!("the computer \"{}\" is on and has synced", shorten(name, IMAGE_NAME_COLUMNS))
+            }
+            None => format!("{by}'s computer is on and has synced"),
+        };
+        format!("{by}'s link at {host} {shows} what was removed, until {until}\n")
+    }
+}
+
+/// A new entry or file whose file extension promises another format than it has.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct WrongExtension {
+    /// The name of the entry, or the path.
+    pub name: String,
+    /// What it really is, such as `WebP`, `ZIP` or `folder`.
+    pub format: String,
+    pub fix: String,
+}
+
+impl WrongExtension {
+    pub const FOLDER: &str = "folder";
+
+    fn line(&self) -> String {
+        let WrongExtension { name, format, fix } = self;
+        let what = if format == Self::FOLDER {
+            "a folder".to_owned()
+        } else {
+            format!("in the format {}", clean(format))
+        };
+
+        format!("warning: despite its file extension, {} is {what}; {}\n", clean(name), clean(fix))
+    }
+}

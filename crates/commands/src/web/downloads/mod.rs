@@ -1,0 +1,7 @@
+//! Lists the files for a download from the gallery: as they are stored, or finished.
+
+mod finished;
+mod originals;
+
+pub use self::finished::{FileRecipient, FinishedFile, FinishedList, Finishing, JpegWish, ListFinished};
+pub use self::originals::{OriginalFile, OriginalFiles, Originals};
