@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 
 import ts from "typescript";
 
-const SOURCES = ["crates/page/assets", "crates/commands/src/images/export_web/page"];
+const SOURCES = ["crates/page/assets", "crates/commands-albums/src/images/export_web/page"];
 /** The server translates the public texts of this file itself. */
 const SERVER_TEXTS = "crates/page/src/refusal.rs";
 /** The labels of filters and looks, which the page gets from the program. */

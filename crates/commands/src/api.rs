@@ -17,39 +17,41 @@ pub use node::vaults::{VaultReader, VaultState, VaultStatus};
 pub use node::version_audit::VersionCounts;
 pub use node::view::{CommentEntry, ImageEntry, Rating};
 
-// The requests and replies of all commands (those of a new command too, once `registry/mod.rs` lists it), and the parts
+// The requests and replies of all commands that doors name, and the parts
 // that several of them share.
-pub use crate::account::Session;
-pub use crate::account::new_device::RecoveredAccount;
-pub use crate::account::recovering::{MissingPhotos, VaultRecovery};
-pub use crate::account::returning::AlbumSearch;
-pub use crate::albums::about::{AboutAlbum, AlbumPart, ChangedAlbum};
-pub use crate::albums::entering::EnteredAlbum;
-pub use crate::albums::succession_texts::{FollowedAlbum, SuccessionKind, SuccessionNote};
-pub use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
-pub use crate::changes::notes::{NamedNote, Notes};
-pub use crate::command::{
+pub use crate::registry::types::*;
+pub use commands_albums::albums::about::{AboutAlbum, AlbumPart, ChangedAlbum};
+pub use commands_albums::albums::entering::EnteredAlbum;
+pub use commands_albums::albums::succession_texts::{FollowedAlbum, SuccessionKind, SuccessionNote};
+pub use commands_albums::copying::CopiedImages;
+pub use commands_albums::images::turning::turned;
+pub use commands_albums::notes::source::CameFrom;
+pub use commands_albums::notes::writing::NotedImages;
+pub use commands_core::changes::effects::{
+    Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry,
+};
+pub use commands_core::changes::notes::{NamedNote, Notes};
+pub use commands_core::command::{
     Access, AskBefore, Command, Otherwise, PartlyDone, Question, Reply, ReplyType, Request, Result,
     SentRequest, Show, WatchedFolder,
 };
-pub use crate::common::holders::Holder;
-pub use crate::copying::CopiedImages;
-pub use crate::editing::versions::upright::Wording;
-pub use crate::entrances::announcements::Publication;
-pub use crate::find::found::{FoundImage, FoundImages};
-pub use crate::find::ranking::Indexed;
-pub use crate::images::turning::turned;
-pub use crate::notes::source::CameFrom;
-pub use crate::notes::writing::NotedImages;
-pub use crate::outsiders::Withheld;
-pub use crate::outsiders::left_out::LeftOut;
-pub use crate::people::membership::{GivenRole, Membership};
-pub use crate::printing::done::DoneMessage;
-pub use crate::printing::json_line::SCHEMA;
-pub use crate::registry::types::*;
-pub use crate::selection::all_albums::ALL_ALBUMS;
-pub use crate::selection::camera_facts::{Place, PlaceAndCamera};
-pub use crate::selection::image_choice::ImageChoice;
-pub use crate::selection::page_image::PageImage;
-pub use crate::selection::select::{FilterChoice, PlaceChoice, SelectFlags, Sort};
-pub use crate::selection::typed_dates::TakenChoice;
+pub use commands_core::common::holders::Holder;
+pub use commands_core::entrances::announcements::Publication;
+pub use commands_core::outsiders::Withheld;
+pub use commands_core::outsiders::left_out::LeftOut;
+pub use commands_core::printing::done::DoneMessage;
+pub use commands_core::printing::json_line::SCHEMA;
+pub use commands_core::selection::all_albums::ALL_ALBUMS;
+pub use commands_core::selection::camera_facts::{Place, PlaceAndCamera};
+pub use commands_core::selection::image_choice::ImageChoice;
+pub use commands_core::selection::page_image::PageImage;
+pub use commands_core::selection::select::{FilterChoice, PlaceChoice, SelectFlags, Sort};
+pub use commands_core::selection::typed_dates::TakenChoice;
+pub use commands_editing::editing::versions::upright::Wording;
+pub use commands_editing::find::found::{FoundImage, FoundImages};
+pub use commands_editing::find::ranking::Indexed;
+pub use commands_members::account::Session;
+pub use commands_members::account::new_device::RecoveredAccount;
+pub use commands_members::account::recovering::{MissingPhotos, VaultRecovery};
+pub use commands_members::account::returning::AlbumSearch;
+pub use commands_members::people::membership::{GivenRole, Membership};

@@ -12,16 +12,16 @@ use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
 use crate::cli::ParsedLine;
 use crate::cli::names::Spelling;
 use crate::cli::properties::album_in_hints;
-use crate::command::AlbumInHints;
-use crate::command::DoorTask;
-use crate::control::{Control, suspended_failure};
 use crate::missing_home;
-use crate::printing::page::render_reply;
-use crate::settings::{Origin, Settings};
-use crate::system::first_sync::FirstSync;
-use crate::system::lost_changes;
-use crate::system::notices::JobNotices;
 use crate::ui::Ui;
+use commands_core::command::AlbumInHints;
+use commands_core::command::DoorTask;
+use commands_core::control::{Control, suspended_failure};
+use commands_core::printing::page::render_reply;
+use commands_core::settings::{Origin, Settings};
+use commands_upkeep::system::first_sync::FirstSync;
+use commands_upkeep::system::lost_changes;
+use commands_upkeep::system::notices::JobNotices;
 use node::loading::OneAlbum;
 use node::{self, RunningNode};
 
@@ -82,10 +82,13 @@ impl Host {
                     running.limit_rates(settings.rate_limits());
                     running.delay_purges(settings.purge_delay.value);
                     warn_other_central(&running, settings);
-                    crate::images::watched_status::note_unwatched_folder(running.handle(), settings);
+                    commands_albums::images::watched_status::note_unwatched_folder(
+                        running.handle(),
+                        settings,
+                    );
                     return Ok(Host {
                         control: Control::for_own_node(&settings.home.value, &running),
-                        notifier: crate::system::notices::start_notifier(&running, settings),
+                        notifier: commands_upkeep::system::notices::start_notifier(&running, settings),
                         job_notices: Some(JobNotices::new(running.handle(), settings)),
                         own_node: Some(running),
                         stand_in: None,
@@ -347,7 +350,10 @@ fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {
     if let Ok(report) = synced.and_then(crate::api::Reply::take::<crate::api::SyncReport>) {
         ui.print_message(&report.stale_links_note());
         for vault in report.vaults.iter().filter(|vault| vault.error.is_some()) {
-            ui.print_message(&format!("not all is in the vault {}\n", crate::vaults::state_line(vault)));
+            ui.print_message(&format!(
+                "not all is in the vault {}\n",
+                commands_members::vaults::state_line(vault)
+            ));
         }
         ui.print_message(&crate::cli::names::respell(&report.other_problems_note(), ui.spelling));
     }

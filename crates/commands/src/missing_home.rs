@@ -10,8 +10,8 @@ use std::path::Path;
 use tempfile::TempDir;
 
 use crate::api::{Code, Failure, Result};
-use crate::command::DoorTask;
-use crate::settings::Settings;
+use commands_core::command::DoorTask;
+use commands_core::settings::Settings;
 
 /// Whether nothing is at this path, or only an empty folder, as a mount point is.
 pub(crate) fn is_missing(home: &Path) -> bool {

@@ -1,7 +1,7 @@
-//! The `#[derive(Deserialize)]` that the prelude of the crate `commands` offers in place of serde's.
+//! The `#[derive(Deserialize)]` that the prelude of the crate `commands-core` offers in place of serde's.
 //!
 //! serde writes about 240 lines for each type. `commands` has 700 such types, and the compiler's memory grows with those lines.
-//! For a plain struct, this derive only lists the fields, and `commands/src/struct_fields.rs` reads them. Any other type is
+//! For a plain struct, this derive only lists the fields, and `commands-core/src/struct_fields.rs` reads them. Any other type is
 //! passed on to serde's derive, so all of serde's attributes keep their meaning.
 //!
 //! A type with generic parameters has to derive `serde::Deserialize`.
@@ -97,7 +97,7 @@ impl<'a> PlainStruct<'a> {
                 (true, _, _) => quote!(Default::default()),
                 (false, true, _) => quote!(#slot.unwrap_or_default()),
                 (false, false, true) => quote!(#slot.unwrap_or(defaults.#field)),
-                (false, false, false) => quote!(crate::struct_fields::required(#slot)),
+                (false, false, false) => quote!(::commands_core::struct_fields::required(#slot)),
             };
             field_values.push(quote!(#field: #value));
 
@@ -117,18 +117,18 @@ impl<'a> PlainStruct<'a> {
             #[automatically_derived]
             impl<'de> ::serde::Deserialize<'de> for #name {
                 fn deserialize<D: ::serde::Deserializer<'de>>(source: D) -> ::core::result::Result<Self, D::Error> {
-                    source.deserialize_struct(#name_text, <Self as crate::struct_fields::FromFields>::KEYS, crate::struct_fields::StructVisitor::NEW)
+                    source.deserialize_struct(#name_text, <Self as ::commands_core::struct_fields::FromFields>::KEYS, ::commands_core::struct_fields::StructVisitor::NEW)
                 }
             }
 
             #[automatically_derived]
-            impl crate::struct_fields::FromFields for #name {
+            impl ::commands_core::struct_fields::FromFields for #name {
                 const NAME: &str = #name_text;
                 const KEYS: &[&str] = &[#(#keys),*];
 
                 fn from_fields<'de, A: ::serde::de::MapAccess<'de>>(object: A) -> ::core::result::Result<Self, A::Error> {
                     #(let mut #slots: Option<#slot_types> = None;)*
-                    match crate::struct_fields::fill_slots(object, Self::KEYS, &[#(#are_required),*], &mut [#(&mut #slots),*]) {
+                    match ::commands_core::struct_fields::fill_slots(object, Self::KEYS, &[#(#are_required),*], &mut [#(&mut #slots),*]) {
                         Ok(()) => {
                             #defaults
                             Ok(Self { #(#field_values),* })

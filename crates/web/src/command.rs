@@ -1,5 +1,5 @@
 //! `POST api/command`: the page gives one of the program's own commands. The node has the closed list of these, and checks their
-//! fields and who may send them (`crates/commands/src/page_command`).
+//! fields and who may send them (`crates/commands-gallery/src/page_command`).
 
 use axum::Extension;
 use axum::body::Body;

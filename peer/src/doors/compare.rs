@@ -93,7 +93,7 @@ fn compare_decoded(
     }
     let as_seen = |raster, icc| for_display(commands::turned(raster, entry_a.turn)?.as_ref(), icc);
     let pictures = [as_seen(&a, icc_a)?, as_seen(&b, icc_b)?, as_seen(&difference, None)?];
-    // The drawing leaves room below it for the longest report, with figures and histograms (`crates/commands/src/viewing/compare.rs`).
+    // The drawing leaves room below it for the longest report, with figures and histograms (`crates/commands-editing/src/viewing/compare.rs`).
     let lines_below = 22;
     Ok((report, Some(picture::draw_rasters(&pictures, width, lines_below, ui))))
 }

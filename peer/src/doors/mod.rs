@@ -71,7 +71,7 @@ mod up;
 /// The exit code after Ctrl-C, as shells have it: 128 and the number of the signal, 2.
 const CANCELLED: u8 = 130;
 
-/// What one `-v` logs: our own crates, but no library.
+/// What one `-v` logs: our own crates, but no library. `commands` stands for all names that begin so.
 const OWN_LOGS: &str =
     "central=info,commands=info,household=info,net=info,node=info,peer=info,store=info,web=info";
 

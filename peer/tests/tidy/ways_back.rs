@@ -16,7 +16,7 @@ fn read(path: &str) -> String {
 
 /// The commands that a page may give, and the routes that take more than `GET`.
 fn actions() -> BTreeSet<String> {
-    let list = read("crates/commands/src/page_command/list.rs");
+    let list = read("crates/commands-gallery/src/page_command/list.rs");
     let arms = list.lines().filter_map(|line| line.trim().strip_prefix('"')?.split_once("\" =>"));
     let mut actions: BTreeSet<String> = arms.map(|(name, _)| name.to_owned()).collect();
 

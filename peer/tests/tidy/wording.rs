@@ -35,14 +35,18 @@ fn no_code_looks_for_literal_words_in_a_failure() {
 fn the_hints_have_the_words_that_the_gallery_looks_for() {
     const PROBE: &str = "crates/answers/src/mailbox/probe.rs";
     const SHARED: [(&str, &str, &str); 8] = [
-        ("--yes", "storage/vault_actions.js", "crates/commands/src/vaults/remove_vault.rs"),
+        ("--yes", "storage/vault_actions.js", "crates/commands-members/src/vaults/remove_vault.rs"),
         ("reference/visitor-uploads", "storage/guide.js", PROBE),
         ("CORS", "storage/guide.js", PROBE),
         ("no secure connection to", "storage/certificate.js", "crates/remote/src/server/mod.rs"),
         ("; its SHA-256 fingerprint is ", "storage/certificate.js", "crates/remote/src/server/mod.rs"),
-        ("the album again lists", "core/wording.js", "crates/commands/src/changes/effects.rs"),
-        ("the album shows the same as before", "core/wording.js", "crates/commands/src/history/undo.rs"),
-        ("shown version", "core/wording.js", "crates/commands/src/changes/notes.rs"),
+        ("the album again lists", "core/wording.js", "crates/commands-core/src/changes/effects.rs"),
+        (
+            "the album shows the same as before",
+            "core/wording.js",
+            "crates/commands-upkeep/src/history/undo.rs",
+        ),
+        ("shown version", "core/wording.js", "crates/commands-core/src/changes/notes.rs"),
     ];
     let code = shipped_code();
 

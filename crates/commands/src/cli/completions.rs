@@ -1,12 +1,14 @@
 //! `completions`: what a shell needs to complete commands and flags, made from the same definitions as the help.
+//!
+//! Effects of `completions`: none.
 
 use clap::Args;
 use clap_complete::Shell;
 use serde::{Deserialize, Serialize};
 use terminal::Paint;
 
-use crate::command::Show;
-use crate::printing::page::Page;
+use commands_core::command::Show;
+use commands_core::printing::page::Page;
 
 /// Print the completion script of a shell
 ///

@@ -1,4 +1,6 @@
 //! `man`: writes the manual pages, made from the same definitions as the help.
+//!
+//! Effects of `man`: none.
 
 use std::path::PathBuf;
 
@@ -7,8 +9,8 @@ use clap_mangen::Man as PageRenderer;
 use serde::{Deserialize, Serialize};
 use terminal::{Paint, clean, human};
 
-use crate::command::Show;
-use crate::printing::page::Page;
+use commands_core::command::Show;
+use commands_core::printing::page::Page;
 
 /// Print the manual pages, or write them into a folder
 ///

@@ -4,6 +4,8 @@
 //! prompt or in a script is a [`PromptLine`]. Both take the commands of [`CommonCommand`], and each has a few of its own. The
 //! node is the part of calotype that keeps the albums and talks to other members. `parse.rs` builds the parsers from these
 //! types.
+//!
+//! Effects of `help`, `more`, `quit`: none.
 
 pub mod aliases;
 pub mod bare;
@@ -27,12 +29,13 @@ pub(crate) mod watch;
 use clap::{Args, Parser, Subcommand};
 
 pub use self::parsed_line::ParsedLine;
-use crate::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags};
-use crate::editing::apply;
 use crate::registry::CommonCommand;
-use crate::system::{central, demo, fsck, up};
-use crate::web::gallery;
-use crate::{backup, service};
+use crate::service;
+use commands_core::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags};
+use commands_editing::editing::apply;
+use commands_gallery::web::gallery;
+use commands_upkeep::backup;
+use commands_upkeep::system::{central, demo, fsck, up};
 
 /// Photo albums shared without a cloud: everyone edits, also offline, and all copies agree.
 ///

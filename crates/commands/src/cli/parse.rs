@@ -9,9 +9,9 @@ use filters::vocabulary::Lengths;
 use parking_lot::Mutex;
 
 use super::aliases::{self, with_aliases};
-use crate::arguments::dashed_words;
 use crate::cli::names::{self, Spelling};
 use crate::cli::{Cli, ParsedLine, PromptLine};
+use commands_core::arguments::dashed_words;
 
 /// Parses the arguments of the process, the program's name first.
 pub fn parse_shell<I, T>(words: I) -> Result<(Cli, ParsedLine), clap::Error>
@@ -22,9 +22,11 @@ where
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     let mut arguments = words.split_off(words.len().min(1));
     let typed_words = arguments.clone();
-    crate::arguments::recipe_words::refuse_dashed_filter(&arguments, || parser_for(Spelling::Shell))?;
+    commands_core::arguments::recipe_words::refuse_dashed_filter(&arguments, || parser_for(Spelling::Shell))?;
     dashed_words::protect(&mut arguments, Cli::command);
-    crate::arguments::recipe_words::spell_out(&mut arguments, Lengths::Fixed, || parser_for(Spelling::Shell));
+    commands_core::arguments::recipe_words::spell_out(&mut arguments, Lengths::Fixed, || {
+        parser_for(Spelling::Shell)
+    });
     words.append(&mut arguments);
 
     // Only errors need the whole parser, which takes longer to build than most commands to run.
@@ -62,8 +64,8 @@ fn parse_words(
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
     let typed_words = words.clone();
-    crate::arguments::recipe_words::refuse_dashed_filter(&words, built_prompt_parser)?;
-    crate::arguments::recipe_words::spell_out(&mut words, lengths, built_prompt_parser);
+    commands_core::arguments::recipe_words::refuse_dashed_filter(&words, built_prompt_parser)?;
+    commands_core::arguments::recipe_words::spell_out(&mut words, lengths, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock();
     let matches = parser.try_get_matches_from_mut(words)?;

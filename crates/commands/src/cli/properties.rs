@@ -1,10 +1,10 @@
 //! Looks up the properties of a typed command by its name. Each command declares them in its own file (`command::Typed`).
 
-use crate::arguments::slots::Signature;
-use crate::backup;
-use crate::command::{AlbumInHints, TypedProperties};
-use crate::editing::apply::Apply;
 use crate::registry::{typed_command, typed_commands};
+use commands_core::arguments::slots::Signature;
+use commands_core::command::{AlbumInHints, TypedProperties};
+use commands_editing::editing::apply::Apply;
+use commands_upkeep::backup;
 
 /// Those of the shell's own commands that say what their arguments are.
 const SHELL_SIGNATURES: &[(&str, Option<Signature>)] = &[

@@ -4,9 +4,9 @@ use std::ffi::OsString;
 
 use filters::vocabulary::Lengths;
 
-use crate::arguments::recipe_words::{open_form, refuse_dashed_filter, spell_out};
 use crate::cli::names::Spelling;
 use crate::cli::parse::parser_for;
+use commands_core::arguments::recipe_words::{open_form, refuse_dashed_filter, spell_out};
 
 fn spelled_out(line: &str) -> String {
     let mut words: Vec<OsString> = line.split(' ').map(OsString::from).collect();

@@ -8,9 +8,9 @@ use super::suggest::arguments::with_arguments;
 use super::suggest::opposites::are_opposite_flags;
 pub use super::suggest::sole_guess::sole_guess;
 use crate::api::{Code, Failure, Hint};
-use crate::arguments::spaced_names::file_extension;
 use crate::cli::names::{self, Spelling};
 use crate::cli::parse::parser_for;
+use commands_core::arguments::spaced_names::file_extension;
 
 /// As [`failure`], with a better hint where the whole line shows what was meant. `words` are those after the program's name.
 pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling) -> Failure {

@@ -1,7 +1,9 @@
 //! `watch`: shows news as it happens, or repeats a command, as in `/watch 2s /status`.
+//!
+//! Effects of `watch`: none.
 
 use crate::cli::{PromptCommand, names};
-use crate::prelude::*;
+use commands_core::prelude::*;
 
 /// Shortest time between two runs of a repeated command.
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
@@ -20,7 +22,7 @@ const INTERVAL_MIN: Duration = Duration::from_millis(100);
   /watch 2s /status")]
 pub struct Arguments {
     /// Time between two runs of the command, as in 2s or 500ms
-    #[arg(value_name = "TIME", requires = "command", value_parser = crate::arguments::when::parse_duration)]
+    #[arg(value_name = "TIME", requires = "command", value_parser = commands_core::arguments::when::parse_duration)]
     pub every: Option<Duration>,
     /// Command to repeat, with its arguments
     #[arg(value_name = "COMMAND", trailing_var_arg = true, allow_hyphen_values = true)]
@@ -47,7 +49,7 @@ impl Typed for Arguments {
             failure
         })?;
         // The other flags are about questions and passwords. No command that can be repeated needs them.
-        let flags = crate::arguments::flags::GlobalFlags {
+        let flags = commands_core::arguments::flags::GlobalFlags {
             album: parsed.flags.album.or_else(|| context.album_flag()),
             json: parsed.flags.json || context.flags.json,
             ..context.flags.clone()
@@ -74,8 +76,8 @@ impl Typed for Arguments {
 mod tests {
     use super::*;
     use crate::api::{GetMetadata, Peers, Request, Status};
-    use crate::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags};
-    use crate::settings::Settings;
+    use commands_core::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags};
+    use commands_core::settings::Settings;
 
     fn task_of(line: &[&str]) -> Result<DoorTask> {
         let (dir, flags) = (std::path::Path::new("/"), GlobalFlags::default());

@@ -12,21 +12,21 @@ use node::{ProgressSender, Requests, RunningNode};
 use serde::Deserialize;
 
 use super::typed_extension;
-use crate::albums::heir_warning::WarningsBefore;
-use crate::command::{
+use commands_albums::albums::heir_warning::WarningsBefore;
+use commands_core::command::{
     Command as _, Otherwise, PartlyDone as _, Question, Reply, Request, Result, SentRequest,
 };
-use crate::control::{Watch, lines};
-use crate::editing::filter::merging;
-use crate::outsiders::uncovering::{uncovered_by_request, uncovered_lines};
-use crate::page_command::PageCommand;
-use crate::people::invite::Invite;
-use crate::phones::feeders::Feeders;
-use crate::published::still_shown::ShownBefore;
-use crate::reveals::{Revealed, UncoveredPhoto};
-use crate::selection::shared_names::SharedNames;
-use crate::selection::short_names;
-use crate::system::unsent::Unsent;
+use commands_core::control::{Watch, lines};
+use commands_core::outsiders::uncovering::{uncovered_by_request, uncovered_lines};
+use commands_core::reveals::{Revealed, UncoveredPhoto};
+use commands_core::selection::shared_names::SharedNames;
+use commands_core::selection::short_names;
+use commands_editing::editing::filter::merging;
+use commands_gallery::page_command::PageCommand;
+use commands_members::people::invite::Invite;
+use commands_sharing::phones::feeders::Feeders;
+use commands_sharing::published::still_shown::ShownBefore;
+use commands_upkeep::system::unsent::Unsent;
 
 /// Starts a node that has these commands. With `need`, it loads the other albums only when something asks for them.
 ///
@@ -39,11 +39,11 @@ pub fn start(
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
     // A restored home is noticed before any of its links is touched.
     let tasks = vec![
-        crate::backup::first_start::TASK,
-        crate::published::keeper::START_TASK,
-        crate::published::keeper::TASK,
-        crate::succession::keeper::TASK,
-        crate::vaults::account_files::TASK,
+        commands_upkeep::backup::first_start::TASK,
+        commands_sharing::published::keeper::START_TASK,
+        commands_sharing::published::keeper::TASK,
+        commands_upkeep::succession::keeper::TASK,
+        commands_members::vaults::account_files::TASK,
         merging::TASK,
     ];
     Box::pin(node::start::<ReceivedRequest>(config, start_choices, need, tasks))
@@ -114,14 +114,14 @@ async fn check_and_run(
     if let Some(Invite { album: album @ None, .. }) = request.get_mut() {
         *album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
     }
-    Box::pin(crate::succession::before_edit::follow_hand_overs(node, &request)).await?;
+    Box::pin(commands_upkeep::succession::before_edit::follow_hand_overs(node, &request)).await?;
     if let Some((album, select)) = request.selection() {
         let album = album.map(str::to_owned);
         Box::pin(select.look_up_place(node, album, progress_sender)).await?;
     }
     let changes = request.changes();
     if changes {
-        crate::rights::refuse_if_revoked(node).await?;
+        commands_core::rights::refuse_if_revoked(node).await?;
     }
     short_names::complete_names(&mut request, node).await?;
 
@@ -138,18 +138,22 @@ async fn check_and_run(
     let shown_before = if changes { Box::pin(ShownBefore::read(node, progress_sender)).await } else { None };
     let heirs_before = if changes { Some(WarningsBefore::read(node).await?) } else { None };
 
-    // 4. Run it.
-    let mut reply = match request.run(node, progress_sender).await {
-        Ok(reply) => reply,
+    // 4. Run it. A failure may carry a reply about the part that was done.
+    let (mut reply, failure) = match request.run(node, progress_sender).await {
+        Ok(reply) => (reply, None),
         Err(failure) => {
-            let failure = with_uncovered_hint(failure, &uncovered);
-            return Err(with_offline_hint(with_privacy_hint(failure), node));
+            let failure =
+                with_offline_hint(with_privacy_hint(with_uncovered_hint(failure, &uncovered)), node);
+            let Some(part) = failure.any_reply().cloned() else { return Err(failure) };
+            (part, Some(failure))
         }
     };
 
     // 5. Add the warnings to those that the command has found itself.
     reply.warnings.feeders = feeders;
-    reply.warnings.uncovered.extend(uncovered);
+    if failure.is_none() {
+        reply.warnings.uncovered.extend(uncovered);
+    }
     reply.warnings.shared_names = shared_names;
     if let Some(heirs_before) = heirs_before
         && let Some(warning) = Box::pin(heirs_before.of_written_album(node)).await
@@ -162,7 +166,11 @@ async fn check_and_run(
     if let Some(shown_before) = shown_before {
         reply.warnings.still_shown.extend(Box::pin(shown_before.links_behind(node, progress_sender)).await);
     }
-    Ok(reply)
+
+    match failure {
+        Some(failure) => Err(reply.attached_to(failure)),
+        None => Ok(reply),
+    }
 }
 
 /// The warning that phones add to the album which the request shares. A person is asked instead.

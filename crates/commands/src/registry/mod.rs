@@ -5,7 +5,7 @@
 //! 2. In the node, the request is found by its name, and read from the socket ([`read_request`]). `in_node.rs` carries it out.
 
 mod in_node;
-mod tables;
+mod table;
 mod typed_extension;
 pub mod types;
 
@@ -16,18 +16,20 @@ use clap::error::ErrorKind;
 use messages::{Code, Failure};
 
 pub use self::in_node::{carry_out, start};
-use crate::arguments::context::Context;
-use crate::command::{DoorTask, Entry, Request, RequestEntry, Result, SentRequest, TypedEntry, Words};
+use commands_core::arguments::context::Context;
+use commands_core::command::{
+    DoorTask, Entry, Request, RequestEntry, Result, SentRequest, TypedEntry, Words,
+};
 
 /// Within a group, the help lists the commands in this order.
 const TABLES: &[&[Entry]] = &[
-    tables::albums::COMMANDS,
-    tables::editing::COMMANDS,
-    tables::members::COMMANDS,
-    tables::sharing::COMMANDS,
-    tables::upkeep::COMMANDS,
-    tables::gallery::COMMANDS,
-    tables::top::COMMANDS,
+    commands_albums::table::COMMANDS,
+    commands_editing::table::COMMANDS,
+    commands_members::table::COMMANDS,
+    commands_sharing::table::COMMANDS,
+    commands_upkeep::table::COMMANDS,
+    commands_gallery::table::COMMANDS,
+    table::COMMANDS,
 ];
 
 fn entries() -> impl Iterator<Item = &'static Entry> {

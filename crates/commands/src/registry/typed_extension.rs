@@ -11,11 +11,11 @@ use codec::Media;
 use crdt::ShownNames;
 use node::import::IMAGE_ENDINGS;
 
-use crate::arguments::offered_line::{flag_with_value, offered_line};
-use crate::arguments::spaced_names::file_extension;
-use crate::command::WrongExtension;
-use crate::images::save::SavedFile;
-use crate::prelude::*;
+use commands_albums::images::save::SavedFile;
+use commands_core::arguments::offered_line::{flag_with_value, offered_line};
+use commands_core::arguments::spaced_names::file_extension;
+use commands_core::command::WrongExtension;
+use commands_core::prelude::*;
 
 /// Extensions that promise a format, besides those of photos and videos. The `Peter` of `St.Peter` promises nothing.
 const OTHER_EXTENSIONS: [&str; 12] =

@@ -7,12 +7,12 @@ use super::grammar::{Grammar, Slot, Thing};
 use super::knowledge::{Knowledge, file_name};
 use super::line::Line;
 use super::readings::{Fit, Reader, Reading};
-use crate::arguments::offered_line::{flag_with_value, offered_line};
-use crate::arguments::spaced_names::file_extension;
 use crate::cli::properties::album_in_hints;
-use crate::prelude::*;
-use crate::selection::image_choice::looks_like_pattern;
-use crate::system::meanings::{NamedKind, WordMeaning};
+use commands_core::arguments::offered_line::{flag_with_value, offered_line};
+use commands_core::arguments::spaced_names::file_extension;
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::looks_like_pattern;
+use commands_upkeep::system::meanings::{NamedKind, WordMeaning};
 
 /// What these commands do for a name of another kind, if that is their only argument. `{}` stands for the name.
 const OTHER_COMMANDS: &[(&[&str], NamedKind, &str)] = &[

@@ -3,10 +3,10 @@
 use self::Slot::Many;
 use self::Thing::*;
 use super::line::Line;
-use crate::arguments::slots::Signature;
-pub(super) use crate::arguments::slots::{Slot, Thing};
 use crate::cli::properties::signature;
-use crate::system::meanings::NamedKind;
+use commands_core::arguments::slots::Signature;
+pub(super) use commands_core::arguments::slots::{Slot, Thing};
+use commands_upkeep::system::meanings::NamedKind;
 
 /// The kinds of names that fit, the most likely first.
 pub(super) fn kinds_of(thing: Thing) -> &'static [NamedKind] {

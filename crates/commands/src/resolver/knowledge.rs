@@ -5,10 +5,10 @@ use std::path::Path;
 
 use super::grammar::Grammar;
 use super::line::Line;
-use crate::control::Control;
-use crate::prelude::*;
-use crate::selection::image_choice::looks_like_pattern;
-use crate::system::meanings::{LookUpWords, NamedKind, WordMeaning, WordMeanings};
+use commands_core::control::Control;
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::looks_like_pattern;
+use commands_upkeep::system::meanings::{LookUpWords, NamedKind, WordMeaning, WordMeanings};
 
 /// Longest text that the node is asked about, in bytes. No name in an album is longer.
 const NAME_BYTES_MAX: usize = 300;

@@ -2,11 +2,11 @@
 //! again with other arguments.
 
 use super::readings::Reading;
-use crate::arguments::offered_line::{flag_with_value, offered_line};
-use crate::arguments::spaced_names::NAME_WORDS_MAX;
 use crate::cli::aliases;
 use crate::cli::names::{Spelling, to_camel_case};
 use crate::cli::parse::{parser_for, prompt_command};
+use commands_core::arguments::offered_line::{flag_with_value, offered_line};
+use commands_core::arguments::spaced_names::NAME_WORDS_MAX;
 
 /// Most arguments of a line that is looked at. Longer lines come from a pattern that a shell has expanded, or are mostly text.
 const ARGUMENTS_MAX: usize = 200;

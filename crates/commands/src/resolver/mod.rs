@@ -33,9 +33,9 @@ use self::knowledge::Knowledge;
 use self::line::Line;
 use self::readings::{Reader, Reading};
 use crate::cli::names::Spelling;
-use crate::control::Control;
-use crate::prelude::*;
-use crate::system::meanings::NamedKind;
+use commands_core::control::Control;
+use commands_core::prelude::*;
+use commands_upkeep::system::meanings::NamedKind;
 
 /// A line that was refused because of its words.
 pub struct RefusedLine {

@@ -8,10 +8,10 @@ use filters::vocabulary::{self, Lengths};
 use super::grammar::{Slot, Thing};
 use super::knowledge::Knowledge;
 use super::line::Line;
-use crate::arguments::recipe_words;
-use crate::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
-use crate::selection::image_choice::looks_like_pattern;
-use crate::system::meanings::NamedKind;
+use commands_core::arguments::recipe_words;
+use commands_core::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
+use commands_core::selection::image_choice::looks_like_pattern;
+use commands_upkeep::system::meanings::NamedKind;
 
 /// How well a group fits its argument.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -232,7 +232,7 @@ impl<'a> Reader<'a> {
         match thing {
             Thing::Word | Thing::Text | Thing::Target | Thing::NewName => Some(Fit::Exact),
             Thing::Stars => is_one_of(&["0", "1", "2", "3", "4", "5", "none"]),
-            Thing::Degrees => crate::notes::turn::quarter_turns(word).map(|_| Fit::Exact),
+            Thing::Degrees => commands_albums::notes::turn::quarter_turns(word).map(|_| Fit::Exact),
             Thing::Role => is_one_of(&["viewer", "contributor", "curator", "owner"]),
             // Only a job service knows its algorithms.
             Thing::Recipe if word.contains([':', '+']) || vocabulary::read(&[word]).is_ok() => {

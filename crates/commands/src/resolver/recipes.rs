@@ -8,11 +8,11 @@ use super::grammar::{Grammar, Slot, Thing};
 use super::knowledge::Knowledge;
 use super::line::Line;
 use super::readings::Reader;
-use crate::arguments::recipe_words::{failure_of, first_filter};
-use crate::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
-use crate::editing::generated_background::BackgroundWish;
-use crate::prelude::*;
-use crate::selection::image_choice::looks_like_pattern;
+use commands_core::arguments::recipe_words::{failure_of, first_filter};
+use commands_core::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::looks_like_pattern;
+use commands_editing::editing::generated_background::BackgroundWish;
 
 /// `None` if the command takes no recipe, or if the fault seems to lie elsewhere.
 pub(super) fn explain_wrong_recipe(

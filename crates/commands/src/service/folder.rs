@@ -9,7 +9,7 @@ use platform::disk::{self, Readers, Synced};
 use serde::{Deserialize, Serialize};
 
 use super::ServiceState;
-use crate::settings::{Origin, Settings};
+use commands_core::settings::{Origin, Settings};
 
 const LAUNCH_FILE: &str = "launch.json";
 const REMOVED_LAUNCH_FILE: &str = "removed.json";

@@ -10,9 +10,9 @@ use platform::dirs::{UserFolders, canonical};
 use platform::service::{Installed, Service, Starts};
 
 use super::{Launch, ServiceFolder, ServiceReport, ServiceStart, ServiceState, as_typed, install_line};
-use crate::command::Result;
-use crate::control::Control;
-use crate::settings::Settings;
+use commands_core::command::Result;
+use commands_core::control::Control;
+use commands_core::settings::Settings;
 
 /// How long the keeper has to start the node, or to end.
 const KEEPER_WAIT: Duration = Duration::from_secs(20);

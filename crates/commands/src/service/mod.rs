@@ -1,5 +1,9 @@
 //! `service`: has the system keep a node running in this home. This file has the arguments and shows the report;
 //! `home_service.rs` does the work, and `peer/src/doors/service` has what the system starts.
+//!
+//! Effects of `service`, `service status`, `service stop`, `service remove`: none.
+//! Effects of `service install`, `service restart`, `service run`: part of `up`.
+//! Effects of `service open`: part of `gallery`.
 
 mod folder;
 mod home_service;
@@ -8,8 +12,8 @@ use clap::Subcommand;
 
 pub use self::folder::{Launch, ServiceFolder};
 pub use self::home_service::{HomeService, install, switch_on};
-use crate::arguments::flags::NodeFlags;
-use crate::prelude::*;
+use commands_core::arguments::flags::NodeFlags;
+use commands_core::prelude::*;
 
 /// Keep calotype running in the background, also after a restart
 ///

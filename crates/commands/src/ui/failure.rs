@@ -3,7 +3,7 @@
 use super::{Paint, clean};
 use crate::api::Failure;
 use crate::cli::names::{self, Spelling};
-pub use crate::printing::page::item_line;
+pub use commands_core::printing::page::item_line;
 
 /// Begins the line that has the message of a failure.
 pub const ERROR_LABEL: &str = "error:";

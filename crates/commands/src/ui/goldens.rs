@@ -5,7 +5,7 @@ use super::samples::{HOSTILE_TEXT, failures, notices, replies};
 use super::{Paint, clean, failure, json, notice};
 use crate::api::{Code, Failure, News, Notice, Reply};
 use crate::cli::names::Spelling;
-use crate::printing::page::render_reply;
+use commands_core::printing::page::render_reply;
 
 /// All replies as a person sees them: stdout, then stderr (`|`), then the suggested next step (`>`).
 fn pages(paint: Paint) -> String {

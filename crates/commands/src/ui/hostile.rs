@@ -12,8 +12,8 @@ use super::samples::{HOSTILE_TEXT, failures, notices, replies};
 use super::{Paint, failure, fold, json, notice};
 use crate::api::{Code, Failure, News, Notice, Reply};
 use crate::cli::names::Spelling;
-use crate::printing::page::render_reply;
 use crate::registry;
+use commands_core::printing::page::render_reply;
 
 /// Longest line that others can cause, in columns. Chat is excepted, as it is shown whole, and so is the JSON for the
 /// gallery's page.

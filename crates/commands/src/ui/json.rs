@@ -7,9 +7,9 @@ use messages::{Code, Failure, Notice, Reason};
 use serde::Serialize;
 
 use crate::cli::names::{self, Spelling};
-use crate::command::{PartlyDone as _, Reply};
-use crate::printing::json_line::add_keys;
-pub use crate::printing::json_line::to_line;
+use commands_core::command::{PartlyDone as _, Reply};
+use commands_core::printing::json_line::add_keys;
+pub use commands_core::printing::json_line::to_line;
 
 /// A failure as scripts see it.
 #[derive(Serialize)]
@@ -51,9 +51,9 @@ pub fn with_failure(line: String, failure: &Failure, spelling: Spelling) -> Stri
 
 #[cfg(test)]
 mod tests {
-    use crate::control::lines::{AnswerReader, Event, last_lines};
-    use crate::control::{Watch, WrittenReply};
-    use crate::printing::json_line::escape;
+    use commands_core::control::lines::{AnswerReader, Event, last_lines};
+    use commands_core::control::{Watch, WrittenReply};
+    use commands_core::printing::json_line::escape;
 
     #[test]
     fn a_written_reply_gives_the_same_line() {

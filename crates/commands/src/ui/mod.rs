@@ -9,9 +9,9 @@ use serde::de::DeserializeOwned;
 
 use crate::api::{Failure, Notice, Reply};
 use crate::cli::names::{self, Spelling};
-use crate::command::PartlyDone as _;
-use crate::control::WrittenReply;
-use crate::printing::terminal_size::is_for_person;
+use commands_core::command::PartlyDone as _;
+use commands_core::control::WrittenReply;
+use commands_core::printing::terminal_size::is_for_person;
 
 pub mod failure;
 mod folding;
@@ -27,8 +27,8 @@ mod screen;
 mod tips;
 mod verbatim;
 
-pub use crate::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
-pub use crate::printing::terminal_size::imitate_terminal;
+pub use commands_core::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
+pub use commands_core::printing::terminal_size::imitate_terminal;
 pub use progress::{Meter, progress_eraser};
 pub use screen::{Screen, lines_per_page, screen_columns};
 pub use terminal::{Paint, bytes, clean, fold, human, quote_if_needed, shorten, write_last_message};

@@ -9,8 +9,8 @@ use super::notice::{NAME_COLUMNS, text, text_in};
 use super::offers::Scope;
 use super::{human, shorten, verbatim};
 use crate::api::{News, Notice};
-use crate::changes::activity::Activity;
 use crate::cli::names::Spelling;
+use commands_core::changes::activity::Activity;
 
 /// Most changes to photos that get a line each. The same goes for changes to the members, and for members who come online.
 const SINGLE_CHANGES_MAX: usize = 3;

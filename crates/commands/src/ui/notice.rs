@@ -10,8 +10,8 @@ use super::offers::Scope;
 use super::{clean, human, shorten, verbatim};
 use crate::api::{NamedNote, News, Notes, Notice};
 use crate::cli::names::{Spelling, respell};
-use crate::outsiders::WAITING_TAG;
-use crate::printing::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
+use commands_core::outsiders::WAITING_TAG;
+use commands_core::printing::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
 /// Width to which names and recipes are cut, in columns.
 pub(super) const NAME_COLUMNS: usize = 60;
@@ -89,7 +89,7 @@ pub fn text(notice: &Notice) -> String {
             short(by),
             short(was),
             short(role),
-            crate::rights::describe_role(role)
+            commands_core::rights::describe_role(role)
         ),
         News::RoleChanged { user, role, was, by, .. } => {
             format!(
@@ -130,7 +130,7 @@ pub fn text(notice: &Notice) -> String {
         }
         News::AlbumRenamed { was, by } => format!("{} renamed {} to {album}", short(by), short(was)),
         News::AlbumDeleted { by } => {
-            crate::albums::deletion_text(by, notice.album.as_deref().unwrap_or_default())
+            commands_albums::albums::deletion_text(by, notice.album.as_deref().unwrap_or_default())
         }
         News::AlbumRestored { by } => format!("{} took back the deletion of {album}", short(by)),
         News::Chat { user, text } => format!("{}: {}", short(user), terminal::clean::clean_uncut(text)),

@@ -12,11 +12,11 @@ use parking_lot::{Mutex, MutexGuard};
 use terminal::as_argument;
 
 use crate::api::Reply;
-use crate::arguments::offered_line::flag_with_value;
 use crate::cli::names::{CommandName, commands_in};
 use crate::cli::properties::album_in_hints;
-use crate::command::AlbumInHints;
-use crate::command::DoorTask;
+use commands_core::arguments::offered_line::flag_with_value;
+use commands_core::command::AlbumInHints;
+use commands_core::command::DoorTask;
 
 /// What offered commands have to name.
 #[derive(Debug, Clone, Default)]

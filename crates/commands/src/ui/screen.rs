@@ -7,8 +7,8 @@ use unicode_width::UnicodeWidthChar as _;
 
 use super::{Paint, Ui, human};
 use crate::api::Reply;
-use crate::printing::page::render_reply;
-use crate::printing::terminal_size::{can_fill_screen, terminal_size};
+use commands_core::printing::page::render_reply;
+use commands_core::printing::terminal_size::{can_fill_screen, terminal_size};
 
 /// Columns of the terminal on stdout; `None` if a page may have any width.
 pub fn screen_columns() -> Option<usize> {

@@ -29,7 +29,7 @@ pub(super) fn mask_values<T: Serialize + DeserializeOwned>(reply: &T) -> Option<
     mask(reply, &|key| !ADVICE_KEYS.contains(&key))
 }
 
-pub(super) fn mask_reply(reply: &crate::command::Reply) -> Option<crate::command::Reply> {
+pub(super) fn mask_reply(reply: &commands_core::command::Reply) -> Option<commands_core::command::Reply> {
     let content: Value = serde_json::from_str(&reply.content_json()).ok()?;
     reply.with_content_json(&mask_values(&content)?.to_string()).ok()
 }

@@ -1,5 +1,5 @@
 // The chat and the comments that the user has not read. The node counts them from a mark for each album, which this browser keeps
-// (crates/commands/src/web/unread.rs).
+// (crates/commands-gallery/src/web/unread.rs).
 
 import { home } from "./api.js";
 import { tn } from "./language.js";

@@ -260,7 +260,7 @@ fn faults_of_tv(tv: &Tv, hash: &str) -> Vec<String> {
 
 #[test]
 fn the_table_has_every_command_and_route() {
-    let list = include_str!("../../../../crates/commands/src/page_command/list.rs");
+    let list = include_str!("../../../../crates/commands-gallery/src/page_command/list.rs");
     let commands =
         list.lines().filter_map(|line| Some(line.trim().strip_prefix('"')?.split_once("\" =>")?.0));
     let routers = [

@@ -273,7 +273,7 @@ fn the_tables_have_every_command_and_route_that_takes_a_photo() {
         |name: &&str| rows(TYPED).any(|(_, words)| words.starts_with(&Vec::from_iter(name.split(' '))));
     missing.extend(typed.into_iter().filter(|name| !is_typed(name)));
 
-    let list = include_str!("../../../../crates/commands/src/page_command/list.rs");
+    let list = include_str!("../../../../crates/commands-gallery/src/page_command/list.rs");
     let arms = list.split("\n        \"").skip(1);
     let readers = ["images(", "one_image(", "select(", "files(", "stacks", "if_chosen(", "chosen_photos("];
     // The arms of `change.rs` read their images there.

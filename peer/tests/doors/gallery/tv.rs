@@ -12,7 +12,7 @@ use super::pairing::WRONG_LINKS_MAX;
 use crate::readers::{are_installed, output_of};
 use crate::world::{Home, World, wait_for};
 
-/// As in `crates/commands/src/entrances/televisions.rs`.
+/// As in `crates/commands-core/src/entrances/televisions.rs`.
 const CODE_LIFE_MS: u64 = 5 * 60 * 1000;
 const CODES_MAX: usize = 256;
 const CODES_OF_MACHINE_MAX: usize = 3;

@@ -1,9 +1,9 @@
 //! Puts the words that followed an unknown command into the suggested commands, so that `/star a.jpg` leads to a whole line.
 
-use crate::arguments::offered_line::{flag_with_value, offered_line};
-use crate::arguments::spaced_names::file_extension;
 use crate::cli::parse::parse_line;
 use crate::cli::properties::commands_asking_for_password;
+use commands_core::arguments::offered_line::{flag_with_value, offered_line};
+use commands_core::arguments::spaced_names::file_extension;
 
 /// Most arguments that are repeated in a hint.
 const ARGUMENTS_MAX: usize = 6;

@@ -5,7 +5,7 @@ use super::arguments::with_arguments;
 use crate::cli::names::{Spelling, to_camel_case};
 use crate::cli::parse::parser_for;
 use crate::cli::{aliases, command_line};
-use crate::selection::image_choice::looks_like_pattern;
+use commands_core::selection::image_choice::looks_like_pattern;
 
 /// The words that were meant by those of a refused line, without the slash. `None` if there is no guess, or more than one.
 pub fn sole_guess(words: &[String]) -> Option<Vec<String>> {

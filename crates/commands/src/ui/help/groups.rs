@@ -2,8 +2,8 @@
 
 use super::layout::Row;
 use super::{HelpPages, summary_of};
-use crate::command;
 use crate::registry::typed_command;
+use commands_core::command;
 
 pub(super) struct Group {
     /// No command has this name, so that `help NAME` is never in doubt.

@@ -97,7 +97,10 @@ pub(super) async fn read_pixels(
 
 /// A decoded picture as it is shown. `None` if it has no pixels.
 pub fn turned_pixels(raster: Raster, degrees: u16) -> Result<Option<Pixels>> {
-    let raster =
-        if degrees == 0 { raster } else { crate::images::turning::turned(&raster, degrees)?.into_owned() };
+    let raster = if degrees == 0 {
+        raster
+    } else {
+        commands_albums::images::turning::turned(&raster, degrees)?.into_owned()
+    };
     Ok(Pixels::from_raster(raster))
 }

@@ -13,7 +13,7 @@ use self::decode::read_pixels;
 pub use self::decode::{decode_file, decode_in_series, decode_with_metadata, turned_pixels};
 use super::{Ui, shorten};
 use crate::api::{Result, ShownImage};
-use crate::printing::terminal_size;
+use commands_core::printing::terminal_size;
 
 /// Width to draw at if there is no terminal, in columns.
 const DEFAULT_COLUMNS: usize = 80;

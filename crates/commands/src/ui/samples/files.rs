@@ -16,7 +16,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         location_unsure: Vec::new(),
         failed: Vec::new(),
     };
-    let folder_albums = crate::images::folder_albums::FolderAlbums {
+    let folder_albums = commands_albums::images::folder_albums::FolderAlbums {
         albums: vec![AddedImages { album: HOSTILE_TEXT.into(), ..AddedImages::default() }],
         empty_folders: vec![HOSTILE_TEXT.into()],
     };

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::HASH;
 use crate::api::{FileVerdict, FileVerdicts, PageAnswer, Reply, WatchedAlbum};
-use crate::system::meanings::{NamedKind, WordMeaning, WordMeanings};
+use commands_upkeep::system::meanings::{NamedKind, WordMeaning, WordMeanings};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let verdicts = FileVerdicts { verdicts: vec![FileVerdict::Settled, FileVerdict::New] };

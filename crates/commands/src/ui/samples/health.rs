@@ -4,8 +4,8 @@ use node::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use super::HOSTILE_TEXT;
 use crate::api::*;
-use crate::common::persons_report::PersonsReport;
-use crate::common::safety::{SafetyCaution, SafetyCautionKind};
+use commands_core::common::persons_report::PersonsReport;
+use commands_core::common::safety::{SafetyCaution, SafetyCautionKind};
 
 /// 2026-11-21 08:30 UTC.
 const NOW: u64 = 1_795_249_800_000;

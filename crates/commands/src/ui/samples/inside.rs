@@ -125,14 +125,14 @@ pub(super) fn status(inexact: Vec<String>) -> Reply {
         pending_images: 12,
         download_rate: Some(600_000),
         seconds_left: Some(57),
-        to_send: Some(crate::common::transfers::Amount { images: 1, bytes: 2_400_000 }),
+        to_send: Some(commands_core::common::transfers::Amount { images: 1, bytes: 2_400_000 }),
         disk_bytes: 1_250_000_000,
         disk_full: None,
         only_copies: 1,
         safe_images: 10,
         unsafe_images: 2,
         unlocated_images: 0,
-        lost: vec![crate::system::status::LostImages {
+        lost: vec![commands_upkeep::system::status::LostImages {
             album: "trip".into(),
             count: 1,
             names: vec!["lake.jpg".into()],

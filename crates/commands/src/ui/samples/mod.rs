@@ -285,7 +285,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             pending_images: u64::from(!ok),
             behind: awaited.iter().map(behind).collect(),
             to_send: (!awaited.is_empty())
-                .then_some(crate::common::transfers::Amount { images: 2, bytes: 4_100_000 }),
+                .then_some(commands_core::common::transfers::Amount { images: 2, bytes: 4_100_000 }),
             ..SyncReport::default()
         })
     };

@@ -2,8 +2,8 @@
 
 use super::{HASH, HOSTILE_TEXT};
 use crate::api::*;
-use crate::command::StillShown;
-use crate::published::web_space::SendingResult;
+use commands_core::command::StillShown;
+use commands_sharing::published::web_space::SendingResult;
 
 const AT: &str = "2026-11-21T08:30:00Z";
 const LATER: &str = "2026-11-28T08:30:00Z";
@@ -70,7 +70,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let connection = ConnectionEntry {
         id: "3f2a9c1b".into(),
-        kind: crate::entrances::ConnectionKind::Phone,
+        kind: commands_core::entrances::ConnectionKind::Phone,
         label: Some(HOSTILE_TEXT.into()),
         album: Some("camera".into()),
         album_id: Some(HASH.into()),

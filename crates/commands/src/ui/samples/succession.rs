@@ -1,8 +1,8 @@
 //! Sample replies about albums that go on under another owner.
 
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::albums::succession_texts::{FollowedAlbum, SuccessionKind, SuccessionNote};
 use crate::api::*;
+use commands_albums::albums::succession_texts::{FollowedAlbum, SuccessionKind, SuccessionNote};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let hostile = || HOSTILE_TEXT.to_owned();

@@ -2,7 +2,7 @@
 //!
 //! The counters themselves are never reset; they only grow. `/net` reads them all into a snapshot ([`CounterValues`]), and
 //! subtracts the snapshot that `/net --reset` has stored ([`CounterBaseline`]). For example: 700 bytes were sent until the
-//! reset and 1,000 until now, so `/net` shows 300. The command does the reading and subtracting, in `commands/src/system/net/mod.rs`.
+//! reset and 1,000 until now, so `/net` shows 300. The command does the reading and subtracting, in `commands-upkeep/src/system/net/mod.rs`.
 
 mod blob_traffic;
 mod staying_awake;

@@ -1,0 +1,40 @@
+//! A copy or a move, in the one form in which both commands are carried out.
+
+use clap::ValueEnum;
+
+use super::copy_image::CopyImage;
+use super::move_image::MoveImage;
+
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::ImageChoice;
+
+/// Whose comments go along into the other album.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum WhoseComments {
+    /// Nobody's
+    None,
+    /// Only your own
+    Own,
+    /// Also those of other people, as quotations
+    #[default]
+    All,
+}
+
+pub(super) struct Transfer {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub to: String,
+    pub is_move: bool,
+    pub comments: WhoseComments,
+}
+
+impl Transfer {
+    pub(super) fn of_copy(CopyImage { album, which, to, comments }: CopyImage) -> Self {
+        Transfer { album, which, to, is_move: false, comments }
+    }
+
+    pub(super) fn of_move(MoveImage { album, which, to, comments }: MoveImage) -> Self {
+        Transfer { album, which, to, is_move: true, comments }
+    }
+}

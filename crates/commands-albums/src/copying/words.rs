@@ -1,0 +1,215 @@
+//! What goes along with an image into another album: its notes, and the user's own stars.
+
+use crdt::Draft;
+use crdt::limits::WORDS_BYTES_MAX;
+use crdt::note::people::Naming;
+use crdt::note::{self, Field, Note, NoteView};
+use node::find::photo::Photo;
+
+use super::transfer::WhoseComments;
+use commands_core::outsiders::cuts::Edits;
+use commands_core::prelude::*;
+
+/// One file on its way from one album to another.
+pub(super) struct Words<'a> {
+    pub(super) node: &'a Snapshot,
+    pub(super) from: &'a Album,
+    pub(super) to: &'a Album,
+    pub(super) file: BlobHash,
+    /// The top of its stack, among all albums of the user.
+    pub(super) photo: Photo<'a>,
+    /// Whether `to` lacks the image. What it has noted while the image was there before is then replaced; otherwise only its gaps
+    /// are filled.
+    pub(super) is_new: bool,
+    pub(super) is_move: bool,
+    pub(super) whose: WhoseComments,
+    pub(super) now: u64,
+}
+
+impl Words<'_> {
+    pub(super) fn add_to(&self, draft: &mut Draft) {
+        draft.facts.extend(
+            self.values().chain(self.sources()).chain(self.tags()).chain(self.comments()).map(Fact::from),
+        );
+        let [stars, present] = [self.from, self.to].map(|album| self.node.rating(album, &self.file).mine);
+        if let Some(me) = self.node.user().filter(|_| self.replaces(stars, present)) {
+            draft.facts.extend(stars.map(|stars| Fact::Rating { image: self.file, stars, at: self.now }));
+            draft.removes.extend(self.to.rating_ids(&me, &self.file));
+        }
+    }
+
+    fn replaces<T: PartialEq>(&self, value: Option<T>, present: Option<T>) -> bool {
+        value != present && (self.is_new || present.is_none())
+    }
+
+    /// The words that have one value.
+    fn values(&self) -> impl Iterator<Item = Note> {
+        [Field::Caption, Field::Place, Field::Top].into_iter().filter_map(|field| {
+            let own = self.from.noted(&self.file, field);
+            let value = if field == Field::Caption { own.and_then(fitting) } else { own.map(str::to_owned) };
+
+            self.is_written(field, value.as_deref()).then(|| Note::of_file(self.file, field, value, self.now))
+        })
+    }
+
+    /// The date and the turn that the photo has among all albums. Their notes keep the time of the correction. Otherwise they would
+    /// mask a later one that has not reached this computer yet.
+    pub(super) fn corrections(&self) -> impl Iterator<Item = Note> {
+        [(Field::Taken, self.date()), (Field::Turn, self.turn())].into_iter().filter_map(|(field, value)| {
+            let corrected_at = self.photo.corrected_at(field);
+
+            // Turning a photo back is a correction too, although the other album may show that value without any note.
+            let lacks_correction = self.is_new
+                && self.file == self.photo.file()
+                && corrected_at > self.to.noted_at(&self.file, field);
+            if !lacks_correction && !self.is_written(field, value.as_deref()) {
+                return None;
+            }
+
+            let entry_time =
+                || self.to.images_of_blob(&self.file).pop().map_or(self.now, |view| view.image.at);
+            Some(Note::of_file(self.file, field, value, corrected_at.unwrap_or_else(entry_time)))
+        })
+    }
+
+    fn date(&self) -> Option<String> {
+        let newest = self.photo.corrected_date();
+        let is_own_newest = newest == self.from.noted(&self.photo.file(), Field::Taken);
+
+        let date = if is_own_newest { self.from.noted(&self.file, Field::Taken) } else { newest };
+        date.map(str::to_owned)
+    }
+
+    fn turn(&self) -> Option<String> {
+        let degrees = self.photo.turn_of(self.from, &self.file);
+        (degrees > 0).then(|| degrees.to_string())
+    }
+
+    fn is_written(&self, field: Field, value: Option<&str>) -> bool {
+        let present = self.to.noted(&self.file, field);
+
+        // A newer value must not stay behind in the trash because an earlier copy has brought the older one. The shown
+        // version is left alone, since the other album's may crop something away.
+        let is_outdated = self.is_move
+            && field != Field::Top
+            && present != value
+            && present.is_some_and(|present| self.from.has_replaced(&self.file, field, present));
+        // A new choice would also settle a conflict there, against a crop that nobody here has seen.
+        let settles_conflict = field == Field::Top && Edits::of(self.to).lost_cut(&self.file).is_some();
+
+        is_outdated || (self.replaces(value, present) && !settles_conflict)
+    }
+
+    /// Where its date and its place came from.
+    fn sources(&self) -> impl Iterator<Item = Note> {
+        let taken = self.from.images_of_blob(&self.file).into_iter().next().and_then(|view| view.image.taken);
+        let place = self.from.noted(&self.file, Field::Place).map(str::to_owned);
+        [(Field::Taken, taken), (Field::Place, place)].into_iter().filter_map(|(field, value)| {
+            let value = value.filter(|_| self.is_new)?;
+            self.from.source(&self.file, field, &value).note(self.file, field, &value, self.now)
+        })
+    }
+
+    fn tags(&self) -> Vec<Note> {
+        let [tags, present] = [self.from, self.to].map(|album| album.tags(&self.file).collect::<Vec<_>>());
+        let lacks = |tags: &[&str], tag: &str| !tags.iter().any(|other| note::is_same_tag(other, tag));
+        let put_on = tags.iter().filter(|tag| lacks(&present, tag)).map(|tag| (tag, true));
+        let taken_off = present.iter().filter(|tag| self.is_new && lacks(&tags, tag)).map(|tag| (tag, false));
+        put_on.chain(taken_off).map(|(tag, is_on)| Note::tag(self.file, tag, is_on, self.now)).collect()
+    }
+
+    /// The comments that `to` lacks, with their times.
+    fn comments(&self) -> Vec<Note> {
+        let present = self.to.comments(&self.file);
+        let mut origins: BTreeSet<_> =
+            present.iter().map(|comment| CommentOrigin::of(self.node, comment)).collect();
+        let present: BTreeSet<String> =
+            present.iter().filter_map(|comment| as_own(self.node, comment)).collect();
+        let copy = |comment: &NoteView| {
+            let text = as_own(self.node, comment).filter(|text| !present.contains(text))?;
+            Some(Note::of_file(self.file, Field::Comment, Some(text), comment.note.at))
+        };
+
+        let is_new = |comment: &&NoteView| origins.insert(CommentOrigin::of(self.node, comment));
+        let goes_along = |comment: &&NoteView| self.whose.includes(self.node, self.from, comment);
+        self.from.comments(&self.file).iter().filter(goes_along).filter(is_new).filter_map(copy).collect()
+    }
+}
+
+impl WhoseComments {
+    /// Guests' comments and earlier quotations are signed by the user too, but they are not the user's own words.
+    pub(super) fn includes(self, node: &Snapshot, album: &Album, comment: &NoteView) -> bool {
+        let is_own = || {
+            let is_of_guest = album.guest_of(&comment.note.clone().into(), comment.user).is_some();
+            let is_quotation = CommentOrigin::of(node, comment).author != node.name_of(&comment.user);
+            Some(comment.user) == node.user() && !is_of_guest && !is_quotation
+        };
+        self == WhoseComments::All || (self == WhoseComments::Own && is_own())
+    }
+}
+
+/// What stays the same in a comment, however many members have quoted it on its way between albums.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CommentOrigin {
+    at: u64,
+    author: String,
+    /// Quoting can cut off the end of a long text, so only its beginning is compared.
+    beginning: String,
+}
+
+impl CommentOrigin {
+    const COMPARED_CHARACTERS: usize = 300;
+
+    fn of(node: &Snapshot, comment: &NoteView) -> Self {
+        let mut author = node.name_of(&comment.user);
+        let mut text = comment.note.value.as_deref().unwrap_or_default();
+
+        while let Some((name, quoted)) = text.split_once(" wrote: ")
+            && !name.contains(char::is_whitespace)
+        {
+            author = name.to_owned();
+            text = quoted;
+        }
+
+        let beginning = text.chars().take(Self::COMPARED_CHARACTERS).collect();
+        CommentOrigin { at: comment.note.at, author, beginning }
+    }
+}
+
+/// Names in `to` the people whom `from` has in these files, unless it hides them.
+pub(super) fn people<'a>(
+    node: &Snapshot,
+    from: &Album,
+    to: &Album,
+    files: impl Iterator<Item = &'a BlobHash>,
+    now: u64,
+) -> Result<Vec<Note>> {
+    let mut naming = Naming::new(to, node.user(), now);
+    let people = node::stacks::PhotoPeople::of(node, from);
+    for file in files {
+        for (person, area) in people.people_in(file).into_iter().filter(|(person, _)| !person.is_hidden) {
+            let Ok(name) = note::tag(&person.name) else { continue };
+            naming.bring(&name, *file, area).map_err(crate::notes::naming::too_many)?;
+        }
+    }
+    Ok(naming.into_notes())
+}
+
+/// The text of a comment as this user can write it. Nobody can sign for another member, so theirs is quoted.
+pub fn as_own(node: &Snapshot, comment: &NoteView) -> Option<String> {
+    let text = comment.note.value.as_deref()?;
+    match Some(comment.user) == node.user() {
+        true => fitting(text),
+        false => fitting(&format!("{} wrote: {text}", node.name_of(&comment.user))),
+    }
+}
+
+/// A text in the form that can be written: without control characters, and cut if a name before it makes it too long.
+pub fn fitting(text: &str) -> Option<String> {
+    let text = text.replace(|c: char| c.is_control() && !matches!(c, '\n' | '\t'), " ");
+    let cut_at = |bytes| note::words(&format!("{}…", &text[..text.floor_char_boundary(bytes)])).ok();
+    match note::words(&text) {
+        Err(crdt::name::NameError::TooLong { .. }) => (1..WORDS_BYTES_MAX).rev().step_by(4).find_map(cut_at),
+        words => words.ok(),
+    }
+}

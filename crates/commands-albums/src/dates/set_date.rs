@@ -1,0 +1,140 @@
+//! `set-date`: mends when images were taken.
+//!
+//! Effects of `set-date`: none.
+
+use crdt::note::Field;
+use jiff::Span;
+use jiff::civil::DateTime;
+use node::stacks::Reach;
+
+use crate::notes::in_sight::InSight;
+use crate::notes::writing::{NotedImages, write_notes};
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::ImageChoice;
+use commands_core::selection::select::{NoStacksFlag, SelectFlags};
+use commands_core::selection::typed_dates::{first_moment, parse_date};
+
+/// Length of `YYYY-MM-DD`.
+const DAY_LENGTH: usize = 10;
+
+/// Correct the date on which photos were taken
+///
+/// --to sets the date, for example of a scan. If you give a day without a time, each image keeps its time of day, so the
+/// images stay in order. --shift corrects the dates from a camera whose clock was wrong.
+///
+/// The files do not change. export --sidecars writes the dates to sidecar files.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(group = clap::ArgGroup::new("change").required(true).args(["to", "shift", "clear"]))]
+#[command(after_help = "Example:
+  calotype set-date --by bob --taken 2024-07 --shift -7h
+  /setDate 'scan_*' --to 1974-08-17")]
+pub struct SetDate {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Names of images, or patterns
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    /// The date: 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30'
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
+    pub to: Option<String>,
+    /// Shift the dates by this amount: -7h, 30m, '1d 2h', 2mo, -1y
+    #[arg(long, value_name = "TIME", value_parser = check_shift, allow_hyphen_values = true)]
+    pub shift: Option<String>,
+    /// Use the dates that are stored in the files again
+    #[arg(long)]
+    pub clear: bool,
+    #[command(flatten)]
+    pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
+    /// The gallery sends this for photos whose albums disagree. Each of these albums then has what the user meant.
+    #[arg(skip)]
+    pub in_sight: InSight,
+}
+
+impl Typed for SetDate {
+    arguments_are!([Many(Image)]);
+    asks_in_album!();
+}
+
+fn parse_shift(text: &str) -> Result<Span, String> {
+    text.trim()
+        .parse()
+        .map_err(|_| "write a time with its unit, such as -7h, 30m, '1d 2h', 2mo or -1y".to_owned())
+}
+
+fn check_shift(text: &str) -> Result<String, String> {
+    parse_shift(text).map(|_| text.to_owned())
+}
+
+impl Command for SetDate {
+    const NAME: &str = "set-date";
+    const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    selects_by!(select);
+    needs_one_album!(Edits);
+    completes_names_in!(names);
+    changes_album!();
+
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        // clap has checked these, but anything can be written to the socket.
+        let refusal =
+            |hint| Failure::new(Code::Usage, "the date cannot be read", hint).because(Reason::UnreadableDate);
+        let to = self.to.as_deref().map(parse_date).transpose().map_err(refusal)?;
+        let shift = self.shift.as_deref().map(parse_shift).transpose().map_err(refusal)?;
+        let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
+        let which = which.refuse_if_empty("/setDate scan.jpg --to 1974-08-17")?;
+        write_notes(node, self.album, Field::Taken, move |node, album, plan| {
+            let stacks = which.select.stacks_that_count(node, album);
+            let mut views = which.find_chosen(node, album)?;
+            // A film without a date, or with one in UTC, is selected by that of its photo.
+            if which.select.taken.is_some() {
+                views.retain(|view| {
+                    stacks.photo_of_pair(&view.image.hash).is_none_or(|it| it == view.image.hash)
+                });
+            }
+            let views = which.select.add_stacked(node, album, views, Reach::Beneath);
+            let times: BTreeMap<_, _> =
+                views.iter().map(|it| (it.image.hash, it.image.taken.as_deref())).collect();
+            for view in &views {
+                // The files of a pair stay one only if they get one time of day.
+                let photo = stacks.photo_of_pair(&view.image.hash).filter(|_| to.is_some());
+                let taken =
+                    photo.and_then(|it| times.get(&it).copied()).unwrap_or(view.image.taken.as_deref());
+                let seen = self.in_sight.photo_of(&stacks, view.image.hash).map(|(_, seen)| seen);
+                let taken = seen.map_or(taken, |seen| seen.taken.as_deref());
+
+                let time = match (&to, shift, taken.and_then(|taken| taken.parse::<DateTime>().ok())) {
+                    (Some(day), _, Some(was)) if day.len() == DAY_LENGTH => {
+                        Some(format!("{day}T{}", was.time()))
+                    }
+                    (Some(beginning), ..) => Some(first_moment(beginning)),
+                    (None, Some(shift), Some(was)) => Some(shifted(was, shift, &view.name)?),
+                    (None, Some(_), None) => {
+                        plan.leave_undated(view);
+                        continue;
+                    }
+                    (None, None, _) => None,
+                };
+
+                match seen {
+                    // It is written even if the album has that date, so that it is newer than the date of any other album.
+                    Some(_) => plan.write(view, "", time),
+                    None => plan.set(album, view, time),
+                }
+            }
+            Ok(())
+        })
+        .await
+    }
+}
+
+fn shifted(time: DateTime, shift: Span, name: &str) -> Result<String> {
+    let time = time.checked_add(shift).ok().filter(|time| time.year() >= 1000).ok_or_else(|| {
+        let message = format!("the shift takes {name:?} out of the years 1000 to 9999");
+        Failure::new(Code::Usage, message, "m are minutes, mo months and y years")
+    })?;
+    Ok(time.strftime("%Y-%m-%dT%H:%M:%S").to_string())
+}

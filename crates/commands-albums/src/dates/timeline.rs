@@ -1,0 +1,151 @@
+//! `timeline`: counts an album's images by the year and the month in which they were taken.
+//!
+//! Effects of `timeline`: none.
+
+use commands_core::prelude::*;
+use commands_core::selection::all_albums::{AllAlbumsFlag, Meant, Shelf};
+use commands_core::selection::entries::heads;
+use commands_core::selection::select::{SelectFlags, StackFlags};
+use commands_core::selection::twins::glances_once;
+
+const MONTHS: [&str; 12] =
+    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+
+/// Count the images by year and month
+///
+/// Images are counted by the date on which they were taken. To list the images of one month, use /getImages --taken
+/// 2024-07.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype timeline --tag beach
+  /timeline")]
+pub struct Timeline {
+    #[arg(skip)]
+    pub album: Option<String>,
+    #[command(flatten)]
+    #[serde(skip)]
+    pub all: AllAlbumsFlag,
+    #[command(flatten)]
+    pub select: SelectFlags,
+    /// The request has what these mean in `select`.
+    #[command(flatten)]
+    #[serde(skip)]
+    pub stacks: StackFlags,
+}
+
+impl Typed for Timeline {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        (self.album, self.select.stacks) = (self.all.label(context), self.stacks.in_list(context));
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ImageCounts {
+    pub album: String,
+    pub total: u64,
+    /// Number of images without a date.
+    pub undated: u64,
+    /// The years that have images, the oldest first.
+    pub years: Vec<YearCount>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct YearCount {
+    pub year: u16,
+    pub images: u64,
+    /// January first.
+    pub months: [u64; 12],
+}
+
+impl Command for Timeline {
+    const NAME: &str = "timeline";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
+
+    selects_by!(select);
+
+    type Reply = ImageCounts;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let meant = Meant::by(node, self.album.clone()).await?;
+        let count = move |shelf: &Shelf<'_>| {
+            let mut counts = ImageCounts { album: shelf.name(), total: 0, undated: 0, years: Vec::new() };
+            let (node, Some(album)) = (shelf.node, shelf.single()) else {
+                let (entries, _) = self.select.find_across(shelf, None)?;
+                entries.iter().for_each(|(_, view)| counts.add(view.image.taken.as_deref()));
+                return Ok(counts);
+            };
+            if self.select.narrows() {
+                self.select
+                    .find(node, album)?
+                    .views
+                    .iter()
+                    .for_each(|view| counts.add(view.image.taken.as_deref()));
+            } else {
+                let stacks = self.select.stacks_that_count(node, album);
+                let glances: &mut dyn Iterator<Item = _> = match self.select.twins {
+                    true => &mut glances_once(album),
+                    false => &mut album.glances(),
+                };
+                glances
+                    .filter(|image| !stacks.is_beneath(&image.file))
+                    .for_each(|image| counts.add(image.taken.as_deref()));
+            }
+            Ok(counts)
+        };
+        meant.read(node, count).await
+    }
+}
+
+impl ImageCounts {
+    fn add(&mut self, taken: Option<&str>) {
+        self.total += 1;
+        let number = |digits: std::ops::Range<usize>| taken?.get(digits)?.parse::<u16>().ok();
+        let Some(year) = number(0..4) else {
+            self.undated += 1;
+            return;
+        };
+        let index = self.years.binary_search_by_key(&year, |it| it.year).unwrap_or_else(|index| {
+            self.years.insert(index, YearCount { year, images: 0, months: [0; 12] });
+            index
+        });
+        let counts = &mut self.years[index];
+        counts.images += 1;
+        // An album does not check the numbers of a date.
+        if let Some(month @ 1..=12) = number(5..7) {
+            counts.months[usize::from(month) - 1] += 1;
+        }
+    }
+}
+
+impl Show for ImageCounts {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        if self.total == 0 {
+            return Page {
+                notes: format!("no images to count in {}\n", clean(&self.album)),
+                ..Page::default()
+            };
+        }
+        let mut rows = vec![heads(paint, [left("year"), right("all")].into_iter().chain(MONTHS.map(right)))];
+        let cell = |count: u64| match count {
+            0 => right(".").paint(|t| paint.dim(t)),
+            count => right(count.to_string()),
+        };
+        for YearCount { year, images, months } in &self.years {
+            let sum = right(images.to_string()).paint(|t| paint.bold(t));
+            rows.push([left(year.to_string()), sum].into_iter().chain(months.map(cell)).collect());
+        }
+        if self.undated > 0 {
+            rows.push(vec![left("none"), cell(self.undated)]);
+        }
+        let last = self.years.last().map_or("none".to_owned(), |it| it.year.to_string());
+        Page {
+            out: lay_out_rows("", &rows),
+            next: Some(format!("/getImages --taken {last}{}", AllAlbumsFlag::for_hint(&self.album))),
+            ..Page::default()
+        }
+    }
+}

@@ -1,0 +1,383 @@
+//! The reply of `add-image`: what became of each file. `add_image/mod.rs` fills it in while it imports. This file decides whether the
+//! command counts as failed, and how the reply reads as text.
+
+use node::import::{FailedFile, KnownFile};
+
+use super::removed::{self, RemovedFile};
+use super::words::{LostWords, WordCounts};
+use crate::images::adding::KnownEntry;
+use commands_core::entrances::announcements::{Publication, audience_line};
+use commands_core::prelude::*;
+use commands_core::printing::page::{self, unremoved_place_note};
+
+/// How many files a line names.
+const NAMED_MAX: usize = 3;
+/// Up to so many files that failed for one reason have a line each.
+const SINGLE_FAILURES_MAX: usize = 10;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct AddedImages {
+    pub album: String,
+    pub added: Vec<ImageEntry>,
+    /// Files whose bytes the album had already.
+    pub already: Vec<KnownImage>,
+    /// Files in folders whose images were removed from the album, and stay so.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<RemovedFile>,
+    pub failed: Vec<FailedFile>,
+    /// Files from which the place where they were taken was removed, as `--strip-gps` asks. The stored bytes differ from the
+    /// file.
+    pub stripped: Vec<String>,
+    /// Files that may still tell where they were taken, in a part that could not be checked.
+    pub location_unsure: Vec<UnsureFile>,
+    /// The names of the films that are in the album without a preview, by the reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub no_preview: BTreeMap<String, Vec<String>>,
+    /// The names of the RAWs of which only a thumbnail or nothing can be shown, by a sentence that says which and why.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub shown_poorly: BTreeMap<String, Vec<String>>,
+    /// Photos and videos in folders, of kinds that are not supported.
+    pub left_out: Vec<UnsupportedFiles>,
+    /// Photos, videos and folders of them that were left out on purpose, such as a camera's thumbnails, by the reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub passed_over: BTreeMap<String, Vec<String>>,
+    /// Number of files in folders that are neither photos nor videos.
+    pub skipped: u64,
+    /// Files not looked at because the import was stopped.
+    pub left: u64,
+    /// What came along with the files.
+    #[serde(default, skip_serializing_if = "WordCounts::is_empty")]
+    pub words: WordCounts,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub words_left_out: Vec<LostWords>,
+    /// Those of the skipped files that may say something about photos, but belong to none or are of a kind that is not read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub side_files_unread: Vec<String>,
+    /// Number of images that go in when the user, who came by a link, is let in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<u64>,
+    /// The links by which people who are no members may see the new images.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub seen_by: Vec<Publication>,
+    /// The name of an image that the album had already, and that has got a new entry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub added_again: Option<String>,
+    /// As in [`Warnings`].
+    #[serde(skip)]
+    pub uncovered: Vec<UncoveredPhoto>,
+    /// Id of the command, hex, if it wrote something. Only the gallery reads it.
+    #[serde(skip)]
+    pub command: Option<String>,
+}
+
+/// Files in folders, all of one kind that is not supported.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnsupportedFiles {
+    /// `video (AVI)`
+    pub kind: String,
+    pub paths: Vec<String>,
+}
+
+/// A file that may still tell where it was taken, although the place was to be removed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnsureFile {
+    pub path: String,
+    /// The parts of the file that could not be checked.
+    pub parts: Vec<String>,
+}
+
+/// A file whose bytes the album has already, as the image `name`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct KnownImage {
+    /// The path of the file; for an entry without a file, its name.
+    pub path: String,
+    pub name: String,
+    pub hash: String,
+}
+
+impl From<KnownEntry> for KnownImage {
+    fn from(KnownEntry { source, name, hash }: KnownEntry) -> Self {
+        KnownImage { path: source, name, hash }
+    }
+}
+
+impl From<KnownFile> for KnownImage {
+    fn from(KnownFile { path, hash, name }: KnownFile) -> Self {
+        Self { path: path.display().to_string(), name, hash: hash.hex() }
+    }
+}
+
+impl AddedImages {
+    /// The command's result. If some files could not be added, it is a failure that also carries what was added.
+    pub fn into_result(self) -> Result<AddedImages> {
+        let (failed_count, done_count) =
+            (self.failed.len(), self.added.len() + self.already.len() + self.waiting.unwrap_or(0) as usize);
+        let failure = match self.failed.first() {
+            None if self.left_out.is_empty() => return Ok(self),
+            None => {
+                let unsupported_count = self.left_out.iter().map(|files| files.paths.len() as u64).sum();
+                let what = human::count(unsupported_count, "photo or video", "photos and videos");
+                let message = format!("{what} of a kind that is not supported yet: not added");
+                Failure::new(Code::Partial, message, "save them as JPEG, PNG or MP4 and add those")
+            }
+            Some(first) if done_count == 0 => {
+                let message = format!("{}: {}", first.path, first.message);
+                Failure::new(first.code, message, first.hint.clone())
+            }
+            Some(_) => {
+                let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
+                let undo = if self.added.is_empty() { "" } else { "; /undo takes the new ones back" };
+                Failure::new(
+                    Code::Partial,
+                    message,
+                    format!("the others are in the album; see each message{undo}"),
+                )
+            }
+        };
+        Err(failure.with_reply(self))
+    }
+
+    /// Why the file with this path has failed or was left out on purpose, if that is so.
+    pub fn reason_against(&self, path: &str) -> Option<&str> {
+        if let Some(failed) = self.failed.iter().find(|failed| failed.path == path) {
+            return Some(&failed.message);
+        }
+
+        let (reason, _) =
+            self.passed_over.iter().find(|(_, paths)| paths.iter().any(|other| other == path))?;
+        Some(reason)
+    }
+
+    /// All paths of files in it.
+    pub(super) fn paths_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        (self.already.iter_mut().map(|file| &mut file.path))
+            .chain(self.removed.iter_mut().map(|file| &mut file.path))
+            .chain(self.failed.iter_mut().map(|file| &mut file.path))
+            .chain(&mut self.stripped)
+            .chain(&mut self.side_files_unread)
+            .chain(self.location_unsure.iter_mut().map(|file| &mut file.path))
+            .chain(self.left_out.iter_mut().flat_map(|files| &mut files.paths))
+            .chain(self.passed_over.values_mut().flatten())
+            .chain(self.words_left_out.iter_mut().map(|file| &mut file.path))
+    }
+
+    /// The lines below the summary. They are as few for a library as for three photos.
+    fn details(&self, paint: Paint) -> String {
+        let mut lines = Vec::new();
+        match &self.added[..] {
+            [] => {}
+            [image] => {
+                let pixels = match (image.width, image.height) {
+                    (Some(width), Some(height)) => format!("{width}×{height}"),
+                    _ => "an entry without a file".to_owned(),
+                };
+                lines.push(format!(
+                    "{}  {}  {pixels}",
+                    shorten(&image.name, IMAGE_NAME_COLUMNS),
+                    human::bytes(image.size)
+                ));
+            }
+            images => {
+                let names: Vec<String> = images.iter().map(|image| image.name.clone()).collect();
+                let size = human::bytes(images.iter().map(|image| image.size).sum());
+                lines.push(format!("{} ({size})", human::list_names(&names, NAMED_MAX)));
+            }
+        }
+        lines.extend(self.came_along_text());
+        match &self.already[..] {
+            [] => {}
+            [known] => {
+                let (path, name) = (clean(&known.path), shorten(&known.name, IMAGE_NAME_COLUMNS));
+                lines.push(format!("{} is here as {name}", paint.dim(&path)));
+            }
+            known => {
+                let names: Vec<String> = known.iter().map(|file| file_name(&file.path).to_owned()).collect();
+                lines.push(format!("already here: {}", human::list_names(&names, NAMED_MAX)));
+            }
+        }
+        lines.iter().map(|line| format!("  {line}\n")).collect()
+    }
+
+    fn came_along_text(&self) -> Option<String> {
+        (!self.words.is_empty()).then(|| format!("came along: {}", self.words.text()))
+    }
+
+    /// One remark for all files with the same reason.
+    fn lost_words_text(&self) -> String {
+        let mut names_by_reason = BTreeMap::<&str, Vec<String>>::new();
+        let mut warnings = String::new();
+        for lost in &self.words_left_out {
+            if lost.reason == node::import::LIBRARY_WARNING {
+                warnings += &format!("  warning: {}: {}\n", clean(&lost.path), lost.reason);
+            } else {
+                names_by_reason.entry(&lost.reason).or_default().push(file_name(&lost.path).to_owned());
+            }
+        }
+        let line = |(reason, names): (&&str, &Vec<String>)| {
+            format!("  words left out of {}: {}\n", human::list_names(names, NAMED_MAX), clean(reason))
+        };
+        names_by_reason.iter().map(line).chain([warnings]).collect()
+    }
+
+    /// A line for each ending.
+    fn side_files_text(&self) -> String {
+        let mut names_by_ending = BTreeMap::<String, Vec<String>>::new();
+        for name in self.side_files_unread.iter().map(|path| file_name(path)) {
+            let ending = name.rsplit('.').next().unwrap_or_default().to_lowercase();
+            names_by_ending.entry(ending).or_default().push(name.to_owned());
+        }
+        let line = |(ending, names): (&String, &Vec<String>)| {
+            let why = if matches!(&ending[..], "xmp" | "json" | "moi") {
+                "that belong to no added photo"
+            } else {
+                "not understood"
+            };
+            format!("  side files {why}: {}\n", human::list_names(names, NAMED_MAX))
+        };
+        names_by_ending.iter().map(line).collect()
+    }
+
+    /// `added 3 images to trip, 1 already here, 2 failed`
+    fn summary(&self) -> String {
+        let count = human::count(self.added.len() as u64, "image", "images");
+        let mut parts = vec![format!("added {count} to {}", clean(&self.album))];
+        if !self.already.is_empty() {
+            parts.push(format!("{} already here", self.already.len()));
+        }
+        if !self.removed.is_empty() {
+            parts.push(format!("{} left out as removed", self.removed.len()));
+        }
+        if !self.failed.is_empty() {
+            parts.push(format!("{} failed", self.failed.len()));
+        }
+        if self.skipped > 0 {
+            parts.push(format!("{} skipped", human::count(self.skipped, "other file", "other files")));
+        }
+        if self.left > 0 {
+            parts.push(format!("stopped with {} not looked at", self.left));
+        }
+        parts.join(", ")
+    }
+
+    fn unsupported_files_text(&self) -> String {
+        let line = |(why, paths): (&String, &Vec<String>)| {
+            let names: Vec<String> = paths.iter().map(|path| file_name(path).to_owned()).collect();
+            let mut text = format!("  not added, {}: {}\n", shorten(why, 40), human::list_names(&names, 5));
+            if why == node::import::APPLE_LIBRARY {
+                text += &format!("    {}\n", node::import::APPLE_LIBRARY_HINT);
+            }
+            if why == node::import::OWN_FOLDER {
+                text += &format!("    {}\n", node::import::OWN_FOLDER_HINT);
+            }
+            text
+        };
+        self.left_out
+            .iter()
+            .map(|files| (&files.kind, &files.paths))
+            .chain(&self.passed_over)
+            .map(line)
+            .collect()
+    }
+
+    /// A line for each file, but one for all where many failed for the same reason, as in an archive with a password.
+    fn failures_text(&self) -> String {
+        let mut paths_by_reason = BTreeMap::<&str, Vec<String>>::new();
+        for file in &self.failed {
+            paths_by_reason.entry(&file.message).or_default().push(file.path.clone());
+        }
+        let line = |file: &FailedFile| match &paths_by_reason[&*file.message] {
+            paths if paths.len() <= SINGLE_FAILURES_MAX => {
+                Some(page::item_line(&file.path, &file.message, &file.hint))
+            }
+            paths => (paths[0] == file.path).then(|| {
+                let files = format!("{} and {} more", file.path, paths.len() - 1);
+                page::item_line(&files, &file.message, &file.hint)
+            }),
+        };
+        self.failed.iter().filter_map(line).collect()
+    }
+
+    /// One remark for all files with the same unreadable parts, as the photos of one camera have.
+    fn unsure_files_text(&self) -> String {
+        let mut paths_by_parts = BTreeMap::<&[String], Vec<String>>::new();
+        for file in &self.location_unsure {
+            paths_by_parts.entry(&file.parts).or_default().push(file.path.clone());
+        }
+        paths_by_parts.iter().map(|(parts, paths)| unremoved_place_note(paths, parts)).collect()
+    }
+}
+
+impl Show for AddedImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.command.as_deref()
+    }
+
+    fn shared_warnings(&self) -> Warnings {
+        Warnings { uncovered: self.uncovered.clone(), ..Warnings::default() }
+    }
+
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let all_failed = self.added.is_empty()
+            && self.already.is_empty()
+            && self.waiting.is_none()
+            && !self.failed.is_empty();
+        let mut out = if all_failed { String::new() } else { format!("{}\n", self.summary()) };
+        if let Some(count) = self.waiting {
+            out = format!(
+                "{} will go into {} when a curator has let you in\n",
+                human::count(count, "image", "images"),
+                clean(&self.album)
+            );
+        }
+        match &self.added_again {
+            // The summary and the line about the file would say that nothing was added, or give the entry's long name.
+            Some(name) => {
+                out = format!(
+                    "added {} again; it stays even if somebody has removed it meanwhile\n",
+                    clean(name)
+                );
+                out.extend(self.came_along_text().map(|text| format!("  {text}\n")));
+            }
+            None => out.push_str(&self.details(paint)),
+        }
+        let is_sure = |path: &&String| self.location_unsure.iter().all(|unsure| unsure.path != **path);
+        let stripped: Vec<String> = self.stripped.iter().filter(is_sure).cloned().collect();
+        if !stripped.is_empty() {
+            out.push_str(&format!(
+                "  place removed from {}: the file in the album differs from yours\n",
+                human::list_names(&stripped, 3)
+            ));
+        }
+        let mut notes = self.unsupported_files_text() + &self.unsure_files_text() + &self.no_preview_text();
+        notes.push_str(&self.shown_poorly_text());
+        notes.push_str(&removed::notes(&self.removed));
+        notes.push_str(&self.lost_words_text());
+        notes.push_str(&self.side_files_text());
+        notes.push_str(&audience_line(&self.seen_by));
+        // If a single file failed, the command's own failure says why.
+        if !(all_failed && self.failed.len() == 1) {
+            notes.push_str(&self.failures_text());
+        }
+
+        if let Some(name) = &self.added_again {
+            return Page { out, notes, next: Some(format!("/why {}", as_argument(name))) };
+        }
+        let next = self.added.first().map(|image| {
+            let name = as_argument(&image.name);
+            // An entry without a file has no pixels to filter.
+            if image.width.is_none() {
+                return format!("/getImages, /rateImage {name} 5");
+            }
+
+            // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
+            let filtered = if name.starts_with("-- ") { human::short_id(&image.hash) } else { name.clone() };
+            format!("/getImages, /filter {filtered} sepia, /rateImage {name} 5")
+        });
+        Page { out, notes, next }
+    }
+}
+
+/// The last part of a path.
+pub(super) fn file_name(path: &str) -> &str {
+    path.rsplit(std::path::is_separator).next().unwrap_or(path)
+}

@@ -1,0 +1,137 @@
+//! The ratings and versions of one image, for `info` and the gallery.
+
+use crdt::ImageView;
+use crdt::note::Field;
+use node::stacks::{self, Reach};
+use node::view::describe;
+
+use super::get_images::image_table;
+use commands_core::outsiders::{Grant, Outside};
+use commands_core::prelude::*;
+use commands_core::selection::select::placed_entries;
+use commands_core::selection::twins;
+
+/// Largest number of versions that an image's details list, and of other files of its stack.
+const VERSIONS_MAX: usize = 100;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ImageDetails {
+    pub album: String,
+    pub image: ImageEntry,
+    /// The original of a version, if it is in the album.
+    pub source: Option<ImageEntry>,
+    /// The versions made from it, the oldest first; at most a hundred.
+    pub versions: Vec<ImageEntry>,
+    pub ratings: Vec<UserRating>,
+    /// The rest of its stack, without `source` and `versions`.
+    #[serde(default)]
+    pub others: Vec<ImageEntry>,
+    /// All names under which the album has this file.
+    #[serde(default)]
+    pub names: Vec<String>,
+    /// Whether a member has set when it was taken.
+    #[serde(default)]
+    pub is_date_mended: bool,
+    /// The guest who has added it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct UserRating {
+    pub user: String,
+    /// 0 to 5.
+    pub stars: u8,
+}
+
+impl ImageDetails {
+    fn entries_mut(&mut self) -> impl Iterator<Item = &mut ImageEntry> {
+        let others = self.source.iter_mut().chain(&mut self.versions).chain(&mut self.others);
+        others.chain([&mut self.image])
+    }
+
+    pub fn take_names_off(&mut self, album: &Album) {
+        for entry in self.entries_mut() {
+            entry.people.clear();
+            if let Some(tags) = &mut entry.tags {
+                tags.retain(|tag| !album.people().is_name(tag));
+            }
+        }
+    }
+
+    /// Takes out the files, people and tags that a guest does not get.
+    pub fn limit_to(&mut self, outside: &Outside<'_>, grant: &Grant) {
+        if !grant.originals {
+            self.source = None;
+            self.versions.clear();
+            self.others.clear();
+        }
+
+        // Even with originals, nothing beneath a `hide` is given.
+        let photo = BlobHash::from_hex(&self.image.hash).and_then(|file| outside.photo_with(&file));
+        let is_given = |entry: &ImageEntry| {
+            BlobHash::from_hex(&entry.hash)
+                .zip(photo.as_ref())
+                .is_some_and(|(file, photo)| photo.gives(&file))
+        };
+        self.source = self.source.take().filter(is_given);
+        self.versions.retain(is_given);
+        self.others.retain(is_given);
+
+        for entry in self.entries_mut() {
+            if !grant.names {
+                entry.people.clear();
+            }
+
+            let file = BlobHash::from_hex(&entry.hash);
+            if let Some(tags) = &mut entry.tags {
+                tags.retain(|tag| file.is_some_and(|file| outside.tells_tag(&file, tag)));
+            }
+        }
+    }
+}
+
+pub fn details_of(node: &Snapshot, album: &Album, view: &ImageView) -> ImageDetails {
+    let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
+    let source = source_of(view).and_then(|source| album.images_of_blob(&source).into_iter().next());
+    let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
+    let mut stack = stacks::current(node, album).extend(album, vec![view.clone()], Reach::Whole);
+    twins::keep_one(&mut stack);
+    let (mut versions, mut others): (Vec<_>, Vec<_>) =
+        stack.into_iter().skip(1).partition(is_version_of_this);
+    others.retain(|other| Some(other.image.hash) != source_of(view));
+    others.truncate(VERSIONS_MAX);
+    let mut image = placed_entries(node, album, vec![view.clone()]).swap_remove(0);
+    describe(node, album, &mut image);
+    // The oldest first: by Lamport time, and then by id, so that every device has the same order.
+    versions.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
+    versions.truncate(VERSIONS_MAX);
+    let votes = album.ratings(&view.image.hash);
+    let mut ratings: Vec<UserRating> =
+        votes.map(|(user, stars)| UserRating { user: node.name_of(&user), stars }).collect();
+    ratings.sort_by(|a, b| a.user.cmp(&b.user));
+    ImageDetails {
+        album: album.name().to_owned(),
+        image,
+        source: placed_entries(node, album, Vec::from_iter(source)).pop(),
+        versions: placed_entries(node, album, versions),
+        ratings,
+        others: placed_entries(node, album, others),
+        names: album.images_of_blob(&view.image.hash).into_iter().map(|view| view.name).collect(),
+        guest: album
+            .guest_behind(&view.image.hash, view.image.at, view.added_by)
+            .map(crdt::note::Guest::signature),
+        is_date_mended: album.noted(&view.image.hash, Field::Taken).is_some(),
+    }
+}
+
+impl Show for ImageDetails {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        let images = self.source.iter().chain([&self.image]).chain(&self.versions);
+        let mut out = image_table(images, false, paint, columns);
+        for rating in &self.ratings {
+            out.push_str(&format!("{} {}\n", rating.stars, shorten(&rating.user, USER_NAME_COLUMNS)));
+        }
+        out.into()
+    }
+}

@@ -1,0 +1,332 @@
+//! `export`: writes the images of an album, originals and versions, into a folder or an archive.
+//!
+//! Effects of `export`: moves a file.
+
+use std::ffi::OsString;
+
+use node::stacks::Reach;
+
+use crate::images::cut_warning::CutWarning;
+use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};
+use crate::images::export_shown::ExportShown;
+use crate::images::export_tree::ExportTree;
+use crate::images::export_web::{ExportWeb, WebPage};
+use crate::images::finished::{FileWishes, JpegWish};
+use crate::images::place_warning::PlaceWarning;
+use crate::images::watched_output::WatchedForOthers;
+use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
+use commands_core::prelude::*;
+
+use commands_core::selection::select::{SelectFlags, StackFlags};
+
+/// Export exact copies of the album's images to a folder
+///
+/// The folder is created if it does not exist. If you export to the same folder again, only new files are written. An
+/// existing file with different content is not overwritten: it is listed in the output, and the exit code is 7. The file
+/// names are valid on every file system. If two names are equal or differ only in case, the second name also gets digits of
+/// the file's hash (DSC_0001~56ef31.jpg). --zip writes one ZIP archive instead of a folder.
+///
+/// --shown exports the photos as the album shows them, for example for a print shop. Each photo becomes one upright,
+/// full-size file with its edit applied, under the photo's name. --jpeg does the same, and converts each picture that is no
+/// JPEG. --size also makes it small enough for a message. An animation gives its first frame, and videos stay as they are.
+/// The files keep their location, unless you add --strip-gps.
+///
+/// --sidecars writes an XMP file x.jpg.xmp next to each x.jpg. It contains the caption, tags, people, comments, rating,
+/// date, location and rotation, and who added the photo. Other photo programs can read these files, and so can add-image.
+/// Lightroom and Capture One expect the name x.xmp, so add --lightroom for them. Lightroom ignores the sidecars of JPEG
+/// files. The manual explains how to embed the sidecars in the exported files with exiftool.
+///
+/// --follow keeps the folder up to date until you stop the command: new images are added, renamed images are moved, and
+/// removed or purged images go into its subfolder removed/. A file that somebody has changed or added in the folder is
+/// never overwritten or deleted. Changes in the folder never affect the album.
+///
+/// --all-albums exports each album on this computer to its own folder, sorted by date and with sidecars. Each folder also
+/// gets a file album.txt with the album's description, members, comments and chat. Run the same command again to update the
+/// folders, as --follow would. With the setting export_folder, calotype does this automatically while it runs.
+///
+/// --web writes a web page that any browser can open, from a USB drive or a web server. The page has smaller copies of the
+/// pictures with their captions, and videos if ffmpeg is installed. Its files contain no location data. Export to the same
+/// folder again to update the page.
+///
+/// To export only some images, use the selection flags, which get-images --help also describes. A selected photo is
+/// exported together with its RAW file, its Live Photo video and its versions. With --json, those files are included only
+/// if you add --stacks.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype export ~/trip-backup
+  calotype export /media/disk/photos --all-albums
+  calotype export --zip trip.zip --min-rating 4
+  calotype export ~/best --sort rating --limit 20
+  calotype export ~/prints --shown --tag print
+  calotype export ~/to-send --size 2048 --strip-gps
+  calotype export ~/library --sidecars --by-date
+  calotype export ~/Pictures/trip --follow --by-date
+  calotype export --web /media/usb/trip --taken 2024
+  /export ~/trip-backup")]
+pub struct Arguments {
+    /// Folder to export to
+    #[arg(required_unless_present_any = ["zip", "web"], conflicts_with = "zip")]
+    pub dir: Option<OsString>,
+    /// Write a new ZIP archive instead
+    #[arg(long, value_name = "FILE")]
+    pub zip: Option<OsString>,
+    /// Write a web page into this folder instead
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "zip", "sidecars", "lightroom", "by_date"])]
+    pub web: Option<OsString>,
+    /// Keep the folder up to date until you stop the command
+    #[arg(long, conflicts_with_all = ["zip", "web"])]
+    pub follow: bool,
+    /// What is written, and where.
+    #[command(flatten)]
+    pub layout: ExportLayout,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: StackFlags,
+    /// Write one file for each photo, edited and rotated as the album shows it
+    #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    pub shown: bool,
+    /// As --shown, and write each picture as a JPEG
+    #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    pub jpeg: bool,
+    /// As --jpeg, with at most this many pixels on the long side
+    #[arg(long, value_name = "PIXELS", conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    #[arg(value_parser = clap::value_parser!(u32).range(16..=65_535))]
+    pub size: Option<u32>,
+    /// As --shown, and remove the GPS location from each file
+    #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    pub strip_gps: bool,
+    /// Export each album to its own folder, with its metadata, comments and chat
+    #[arg(long, conflicts_with_all = ["zip", "web", "follow", "shown", "jpeg", "size", "strip_gps", "lightroom"])]
+    pub all_albums: bool,
+}
+
+impl Arguments {
+    /// What the user wants of finished files. `None` if the files are to be exact copies.
+    fn wishes(&self) -> Option<FileWishes> {
+        let jpeg = (self.jpeg || self.size.is_some()).then_some(JpegWish { long_side: self.size });
+        let wishes = FileWishes { jpeg, strip_gps: self.strip_gps };
+
+        // A converted photo is meant to be passed on, so it must not show what an edit leaves out.
+        (self.shown || wishes != FileWishes::default()).then_some(wishes)
+    }
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
+pub struct ExportLayout {
+    /// Write captions, tags, comments, ratings, dates, locations and rotations to an XMP file next to each file
+    #[arg(long)]
+    pub sidecars: bool,
+    /// Name the sidecars x.xmp, as Lightroom and Capture One do
+    #[arg(long, requires = "sidecars")]
+    pub lightroom: bool,
+    /// Sort the files into folders by the date they were taken, such as 2024/07/
+    #[arg(long)]
+    pub by_date: bool,
+}
+
+impl Typed for Arguments {
+    arguments_are!([One(Target)]);
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        if let Some(dir) = &self.web {
+            // A page shows a stack as one image, whoever reads the report.
+            let select = SelectFlags { stacks: self.stacks.or(true), ..self.select };
+            let dir = paths::resolve_path(dir, context)?;
+            return Ok(DoorTask::Ask(ExportWeb { album: context.album(), dir, select }.into()));
+        }
+        let wishes = self.wishes();
+        let (album, select) =
+            (context.album(), SelectFlags { stacks: self.stacks.in_action(context), ..self.select });
+        let layout = self.layout;
+        if let Some(zip) = self.zip {
+            let export = ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout };
+            return Ok(DoorTask::Ask(match wishes {
+                Some(wishes) => ExportShown::for_archive(export, wishes).into(),
+                None => export.into(),
+            }));
+        }
+
+        let export = Export {
+            album,
+            dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?,
+            select,
+            layout,
+        };
+        Ok(match wishes {
+            Some(wishes) => DoorTask::Ask(ExportShown::for_folder(export, wishes).into()),
+            None if self.all_albums => DoorTask::Ask(ExportTree::instead_of(export)?.into()),
+            None if self.follow => DoorTask::Follow(export.into()),
+            None => DoorTask::Ask(export.into()),
+        })
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Export {
+    pub album: Option<String>,
+    pub dir: PathBuf,
+
+    pub select: SelectFlags,
+
+    pub layout: ExportLayout,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ExportZip {
+    pub album: Option<String>,
+    pub zip: PathBuf,
+    pub select: SelectFlags,
+
+    pub layout: ExportLayout,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct ExportReport {
+    pub album: String,
+    /// The folder, or the archive.
+    pub dir: String,
+    pub written: u64,
+    /// How many files were there already, with the same bytes.
+    pub already: u64,
+    /// How many sidecars were written, or brought up to date.
+    pub sidecars: u64,
+    /// Names of images that are not downloaded yet.
+    pub missing: Vec<String>,
+    /// Files that are there with other bytes, and stayed.
+    pub clashes: Vec<String>,
+    /// How many of the images the album shows turned. Their files are not.
+    pub turned: u64,
+    /// Only for `--web`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub web: Option<Box<WebPage>>,
+    /// Only for `--follow`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follow: Option<Box<Followed>>,
+    #[serde(flatten)]
+    pub cuts: CutWarning,
+    #[serde(flatten)]
+    pub places: PlaceWarning,
+}
+
+impl Command for Export {
+    const NAME: &str = "export";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(select);
+    needs_one_album!(ReadsFiles);
+
+    type Reply = ExportReport;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.dir.clone()))
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let dir = self.dir.clone();
+        let watched = WatchedForOthers::find(node, self.album.clone()).await?;
+        let open = move || watched.open_export(dir);
+        export(node, progress_sender, (self.album, self.select, self.layout), self.dir, open).await
+    }
+}
+
+impl Command for ExportZip {
+    const NAME: &str = "export-zip";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(select);
+
+    type Reply = ExportReport;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.zip.clone()))
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let zip = self.zip.clone();
+        export(node, progress_sender, (self.album, self.select, self.layout), self.zip, move || {
+            ArchiveWriter::open(zip)
+        })
+        .await
+    }
+}
+
+/// Writes the selected images of an album with the writer that `open` makes. `path` is the folder or the archive. If some
+/// images are missing or clash, [`write_images`] returns a failure (exit code 7) that carries the report.
+async fn export<W: ImageWriter>(
+    node: &Handle,
+    progress_sender: &ProgressSender,
+    (label, select, layout): (Option<String>, SelectFlags, ExportLayout),
+    path: PathBuf,
+    open: impl FnOnce() -> Result<W> + Send + 'static,
+) -> Result<ExportReport> {
+    let find_images = move |node: &Snapshot| {
+        let album = node.album(label.as_deref())?;
+        let images = chosen_images(node, album, &select, layout)?;
+        let warning = CutWarning::of(node, album, images.iter().map(|image| (image.hash, &image.shown_name)));
+        Ok::<_, Failure>((album.name().to_owned(), images, warning))
+    };
+    let (album, images, warning) = node.read_snapshot(find_images).await??;
+    if images.is_empty() && W::IS_ARCHIVE {
+        return Err(nothing_to_pack(&album));
+    }
+
+    let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
+    warning.add_to(write_images(node, progress_sender, images, open, report).await)
+}
+
+/// An empty archive would pass for a copy of the photos, and its name could not be used for the next try.
+pub(super) fn nothing_to_pack(album: &str) -> Failure {
+    let message = format!("no image of {album} matches, so no archive is written");
+    Failure::new(Code::NotFound, message, "/getImages shows which images the same flags select")
+}
+
+pub(crate) fn chosen_images(
+    node: &Snapshot,
+    album: &Album,
+    select: &SelectFlags,
+    layout: ExportLayout,
+) -> Result<Vec<ImageToWrite>> {
+    let found = select.find(node, album)?;
+    let mut images = images_to_write(album, select.add_stacked(node, album, found.views, Reach::Beneath));
+    images.iter_mut().for_each(|image| image.lay_out(node, album, layout));
+    Ok(images)
+}
+
+impl Show for ExportReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        if let Some(web) = &self.web {
+            return web.show(self);
+        }
+        let mut written = human::count(self.written, "file", "files");
+        if self.sidecars > 0 {
+            written.push_str(&format!(" and {}", human::count(self.sidecars, "sidecar", "sidecars")));
+        }
+        let cleared = self.follow.as_ref().map(|it| it.cleared.clone()).unwrap_or_default();
+        let count =
+            |count: u64, what: &str| if count == 0 { String::new() } else { format!(", {count} {what}") };
+        let others = count(self.already, "already there")
+            + &count(cleared.moved.len() as u64, "moved")
+            + &count(cleared.deleted, "deleted");
+        let note = |names: &[String], reason: &str| match names.len() {
+            0 => String::new(),
+            _ => format!("{reason}: {}\n", human::list_names(names, 10)),
+        };
+        let mut notes = note(&self.missing, "no copy on this computer, so not written")
+            + &note(&self.clashes, "another file of that name is there, so not written")
+            + &note(
+                &cleared.kept,
+                "no longer exported, but somebody changed it or put it there, so it stays",
+            )
+            + &note(&cleared.waiting, WAITING_REMARK)
+            + &note(&cleared.removed, REMOVED_REMARK)
+            + &note(&cleared.recovered, RECOVERED_REMARK)
+            + &crate::images::save::turned_note(self.turned)
+            + &self.cuts.notes();
+        notes.extend(self.places.text().map(|warning| format!("{warning}\n")));
+        Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
+    }
+}

@@ -1,0 +1,266 @@
+//! `save`: writes images to files.
+//!
+//! Effects of `save`: none.
+
+use std::ffi::OsString;
+use std::path::Path;
+
+use node::blobs::{discard_if_damaged, reporting_bytes};
+use node::stacks::{self, Reach};
+use store::BlobError;
+
+use crate::images::cut_warning::CutWarning;
+use crate::images::export::ExportReport;
+use crate::images::file_names::file_name_of_one;
+use crate::images::files::{LocalImage, find_local_image, write_failure};
+use crate::images::writing::{FolderWriter, create_folder, images_to_write, write_images};
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::{ImageChoice, means_one_image};
+use commands_core::selection::select::{SelectFlags, StackFlags};
+
+/// Save exact copies of images to a file or folder
+///
+/// You can select several images by name, with patterns such as 'IMG*', or with the flags of get-images. They are then
+/// saved to a folder, which is created if it does not exist. To save a single image to a new folder, end the path with a
+/// slash.
+///
+/// When you save a photo to a folder, its RAW file, its Live Photo video and its versions are saved too. With --json, those
+/// files are included only if you add --stacks.
+#[derive(Debug, Args)]
+#[command(override_usage = "calotype save [OPTIONS] <NAME>... <PATH>")]
+#[command(after_help = "Example:
+  calotype save sunset.jpg ~/Desktop/
+  calotype save --min-rating 4 ~/best
+  /save sunset.jpg moon.jpg ~/Desktop/")]
+pub struct Arguments {
+    /// Names of images, or patterns; then the file or folder to write to
+    // One argument: clap cannot tell the last of several words where a flag stands between them.
+    #[arg(id = "words", value_names = ["NAME", "PATH"], num_args = 1.., required = true)]
+    pub words: Vec<OsString>,
+    /// Overwrite existing files
+    #[arg(long)]
+    pub force: bool,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: StackFlags,
+}
+
+impl Typed for Arguments {
+    arguments_are!([Many(Image), One(Target)]);
+
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        let (album, force, stacks) = (context.album(), self.force, self.stacks.in_action(context));
+        let typed_path = self.words.pop().unwrap_or_default();
+        if self.words.is_empty() && !self.select.narrows() {
+            // Only one word was typed. It is more likely an image than a path.
+            let message = format!("where is {} to be saved?", clean(&typed_path.to_string_lossy()));
+            return Err(Failure::new(Code::Usage, message, "the file or folder comes last: /save NAME PATH"));
+        }
+        let mut path = paths::resolve_path(&typed_path, context)?;
+        if ends_with_slash(Path::new(&paths::meant_path(platform::names::Style::HERE, &typed_path))) {
+            // The absolute path has lost the slash. This puts it back.
+            path.push("");
+        }
+        let to_image_name = |word: OsString| {
+            word.into_string().map_err(|word| {
+                let message = format!("the name {} is not UTF-8", word.display());
+                Failure::new(Code::Usage, message, "/getImages lists the names")
+            })
+        };
+        let names = self.words.into_iter().map(to_image_name).collect::<Result<_>>()?;
+        let which = ImageChoice { names, select: self.select };
+        Ok(DoorTask::Ask(match which.single_name() {
+            Some(name) => Save { album, name: name.to_owned(), path, force, stacks }.into(),
+            None => SaveImages { album, which: which.with_stacks(stacks), dir: path, force }.into(),
+        }))
+    }
+}
+
+/// Whether a path ends with a slash, and so means a folder.
+fn ends_with_slash(path: &Path) -> bool {
+    path.to_string_lossy().ends_with(std::path::is_separator)
+}
+
+/// The request for a single image.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Save {
+    pub album: Option<String>,
+    pub name: String,
+    /// A file, or the folder to write into: an existing one, or a path that ends with a slash.
+    pub path: PathBuf,
+    pub force: bool,
+    /// Whether what lies beneath it in its stack is wanted too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stacks: bool,
+}
+
+/// The request for several images, which go into a folder.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SaveImages {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub dir: PathBuf,
+    pub force: bool,
+}
+
+/// The answer to `save`. Also the answer to `open`, with the path of the copy for another program.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SavedFile {
+    pub name: String,
+    pub path: String,
+    pub size: u64,
+    /// Whether the album shows the image turned, and this file is not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_turn: bool,
+    /// Names of the files of its stack that were left out, because the path is that of one file.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left: Vec<String>,
+    #[serde(flatten)]
+    pub cuts: CutWarning,
+}
+
+reply_forms! {
+    pub enum SaveReply {
+        One(SavedFile),
+        /// For a pattern, and for a photo with its stack.
+        Many(ExportReport),
+    }
+}
+
+impl Command for Save {
+    const NAME: &str = "save";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    needs_one_album!(ReadsFiles);
+    completes_names_in!(name);
+
+    type Reply = SaveReply;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.path.clone()))
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
+        let request = self.clone();
+        let StackOfOne { beneath: left, name_in_pair, warning } = match is_pattern {
+            true => StackOfOne::default(),
+            false => node.read_snapshot(move |node| request.find_stack(node)).await??,
+        };
+        if is_pattern || (self.is_into_folder() && !left.is_empty()) {
+            let select = SelectFlags { stacks: self.stacks, twins: self.stacks, ..SelectFlags::default() };
+            let which = ImageChoice { names: vec![self.name], select };
+            let request = SaveImages { album: self.album, which, dir: self.path, force: self.force };
+            return request.run(node, progress_sender).await.map(SaveReply::Many);
+        }
+        let is_into_folder = self.is_into_folder();
+        let LocalImage { name, file_name, hash, turn } =
+            find_local_image(node, self.album, self.name, progress_sender).await?;
+        let mut path = self.path;
+        if is_into_folder {
+            create_folder(&path)?;
+            path.push(name_in_pair.unwrap_or_else(|| file_name_of_one(&name, &file_name)));
+        }
+        let blobs = reporting_bytes(&node.blobs, progress_sender.clone(), format!("saving {name}"));
+        let target_path = path.clone();
+        let written_bytes = blocking(move || blobs.export(&hash.0, &target_path, self.force)).await;
+        if matches!(written_bytes, Err(BlobError::Corrupt { .. })) {
+            // Sets the damaged bytes aside, and has members send them again.
+            discard_if_damaged(node, hash).await;
+        }
+        let saved = SavedFile {
+            name,
+            path: path.display().to_string(),
+            size: written_bytes.map_err(|error| write_failure(&error))?,
+            lacks_turn: turn != 0,
+            left,
+            cuts: warning,
+        };
+        Ok(saved.into())
+    }
+}
+
+/// What its stack means for a single image that is saved.
+#[derive(Default)]
+struct StackOfOne {
+    /// Names of the files that go with it.
+    beneath: Vec<String>,
+    /// For a file of a pair, its name with the stem that both have.
+    name_in_pair: Option<String>,
+    warning: CutWarning,
+}
+
+impl Save {
+    fn is_into_folder(&self) -> bool {
+        ends_with_slash(&self.path) || self.path.is_dir()
+    }
+
+    fn find_stack(&self, node: &Snapshot) -> Result<StackOfOne> {
+        let album = node.album(self.album.as_deref())?;
+        let (view, stacks) = (image_named(album, &self.name)?, stacks::current(node, album));
+        let beneath = stacks.extend(album, vec![view.clone()], Reach::Beneath).into_iter().skip(1);
+        let beneath = beneath.filter(|_| self.stacks).map(|view| view.name).collect();
+        let warning = CutWarning::of(node, album, [(view.image.hash, &view.name)]);
+        let in_pair =
+            stacks.photo_of_pair(&view.image.hash).and_then(|_| images_to_write(album, vec![view]).pop());
+        Ok(StackOfOne { beneath, name_in_pair: in_pair.map(|image| image.file.name), warning })
+    }
+}
+
+impl Command for SaveImages {
+    const NAME: &str = "save-images";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(which.select);
+    needs_one_album!(ReadsFiles);
+    completes_names_in!(which.names);
+
+    type Reply = ExportReport;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.dir.clone()))
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let (album_label, which) = (self.album, self.which);
+        let find_images = move |node: &Snapshot| {
+            let album = node.album(album_label.as_deref())?;
+            let chosen = which.find_stacked(node, album, Reach::Beneath)?;
+            let images = images_to_write(album, chosen);
+            let warning =
+                CutWarning::of(node, album, images.iter().map(|image| (image.hash, &image.shown_name)));
+            Ok::<_, Failure>((album.name().to_owned(), images, warning))
+        };
+        let (album, images, warning) = node.read_snapshot(find_images).await??;
+        let report = ExportReport { album, dir: self.dir.display().to_string(), ..ExportReport::default() };
+        let open = move || FolderWriter::open(self.dir, self.force);
+        warning.add_to(write_images(node, progress_sender, images, open, report).await)
+    }
+}
+
+impl Show for SavedFile {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (name, path) = (clean(&self.name), clean(&self.path));
+        let mut notes = turned_note(self.lacks_turn.into());
+        if !self.left.is_empty() {
+            notes += &format!("a folder as the path would also take {}\n", human::list_names(&self.left, 5));
+        }
+        notes += &self.cuts.notes();
+
+        Page { out: format!("saved {name} as {path} ({})\n", human::bytes(self.size)), notes, next: None }
+    }
+}
+
+/// A note that the files of so many turned images are not turned; empty if there are none.
+pub fn turned_note(count: u64) -> String {
+    match count {
+        0 => String::new(),
+        _ => format!(
+            "the album shows {} turned; those files are written as they were added\n",
+            human::count(count, "image", "images")
+        ),
+    }
+}

@@ -1,0 +1,232 @@
+//! The notes that the node keeps about the files of watched folders. They are consulted before a file is opened, because in a folder
+//! of OneDrive, iCloud or Dropbox, reading a single byte downloads the whole file.
+//!
+//! Effects of `JudgeWatchedFiles`: none.
+
+use std::path::Path;
+
+use node::import::{self, FoundPath};
+
+use super::file_stamp::{Comparison, FileStamp};
+use super::grown_file::AddedBytes;
+use commands_core::prelude::*;
+
+/// The database's space for the stamps of the pictures that an import is done with, by album and path.
+pub(super) const DONE_SPACE: &str = "taken";
+/// The space for the [`Outcome`] of those imports, under the same keys. Older versions have noted none.
+const OUTCOME_SPACE: &str = "taken-outcomes";
+/// The space for a [`NoPicture`] by path. A version that supports more formats has to rename it, so that they are judged again.
+const NO_PICTURE_SPACE: &str = "no-pictures-1";
+
+/// Asks what a watcher has to do with these files.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct JudgeWatchedFiles {
+    pub album: Option<String>,
+    #[serde(with = "paths::any_encoding")]
+    pub paths: Vec<PathBuf>,
+}
+
+/// One verdict for each file, in the same order.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct FileVerdicts {
+    pub verdicts: Vec<FileVerdict>,
+}
+
+impl Show for FileVerdicts {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("judged {}\n", human::count(self.verdicts.len() as u64, "file", "files")).into()
+    }
+}
+
+/// What a watcher has to do with a file.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum FileVerdict {
+    /// Nothing: it is no picture, or the album has got it.
+    Settled,
+    /// It has to be imported.
+    New,
+    /// A search of its folder leaves it out, for this reason.
+    LeftOut(String),
+    /// An import has refused it for this reason, and has told the user.
+    Refused(String),
+}
+
+impl FileVerdict {
+    /// Judges a file by its first bytes, without any notes. It blocks.
+    pub fn without_notes(path: &Path) -> Self {
+        Self::of_found(import::judge_file(path.to_owned()).found)
+    }
+
+    fn of_found(found: FoundPath) -> Self {
+        match found {
+            FoundPath::File(_) => FileVerdict::New,
+            FoundPath::Unsupported(_, why) | FoundPath::PassedOver(_, why) => {
+                FileVerdict::LeftOut(why.to_owned())
+            }
+            FoundPath::Failed(failed) => FileVerdict::LeftOut(failed.message),
+            FoundPath::OtherFile | FoundPath::SideFile(_) => FileVerdict::Settled,
+        }
+    }
+}
+
+impl Command for JudgeWatchedFiles {
+    const NAME: &str = "judge-watched-files";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_UNATTENDED: bool = true;
+
+    type Reply = FileVerdicts;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let mut notes = Notes::open(node, self.album).await?;
+
+        let judge_all = move || {
+            let verdicts: Vec<FileVerdict> = self.paths.iter().map(|path| notes.judge(path)).collect();
+            (notes, verdicts)
+        };
+        let (mut notes, verdicts) = blocking(judge_all).await;
+
+        notes.store(node).await?;
+        Ok(FileVerdicts { verdicts })
+    }
+}
+
+/// What came of the import of a picture.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Outcome {
+    Added(AddedBytes),
+    /// The album had the picture already, or it was removed from there.
+    Known,
+    Refused(String),
+}
+
+/// The note about a file that is not imported.
+#[derive(Serialize, Deserialize)]
+struct NoPicture {
+    stamp: FileStamp,
+    verdict: FileVerdict,
+}
+
+/// The notes for one album. The methods that are not async block.
+pub(super) struct Notes {
+    db: std::sync::Arc<store::Db>,
+    /// The album, and then its archives.
+    albums: Vec<AlbumId>,
+    /// The new notes that [`Notes::store`] writes, each with its space and key.
+    unstored: Vec<(&'static str, Vec<u8>, Vec<u8>)>,
+}
+
+impl Notes {
+    /// Fails if the user may not add to the album.
+    pub(super) async fn open(node: &Handle, label: Option<String>) -> Result<Self> {
+        // A service or a setting may name an album that has been continued since.
+        let follow = move |node: &mut Node| match node.album_id(label.as_deref()) {
+            Ok(id) if node.followed(id) != id => Some(node.followed(id).hex()),
+            _ => label,
+        };
+        let album = super::adding::require_right_to_add(node, node.with(follow).await?).await?;
+
+        let (db, archives) = node.with(move |node| (node.db().clone(), node.archives_of(album))).await?;
+        let albums = [album].into_iter().chain(archives).collect();
+        Ok(Notes { db, albums, unstored: Vec::new() })
+    }
+
+    pub(super) fn album(&self) -> AlbumId {
+        self.albums[0]
+    }
+
+    /// Opens the file only if no note is about the file as it is now.
+    fn judge(&mut self, path: &Path) -> FileVerdict {
+        let Some(stamp) = FileStamp::read(path) else { return FileVerdict::without_notes(path) };
+
+        let key = path_hash(path).to_vec();
+        if let Some(note) = self.read::<NoPicture>(NO_PICTURE_SPACE, &key)
+            && note.stamp.is_like(&stamp)
+        {
+            return note.verdict;
+        }
+
+        if let Some(album) = self.album_done_with(path, &stamp) {
+            return match self.read(OUTCOME_SPACE, &file_key(&album, path)) {
+                Some(Outcome::Refused(reason)) => FileVerdict::Refused(reason),
+                _ => FileVerdict::Settled,
+            };
+        }
+
+        let judged = import::judge_file(path.to_owned());
+        let verdict = FileVerdict::of_found(judged.found);
+        if verdict != FileVerdict::New && judged.was_read {
+            self.write(NO_PICTURE_SPACE, key, &NoPicture { stamp, verdict: verdict.clone() });
+        }
+        verdict
+    }
+
+    /// The album or archive for which an import is done with the file that has this stamp.
+    pub(super) fn album_done_with(&mut self, path: &Path, stamp: &FileStamp) -> Option<AlbumId> {
+        for album in &self.albums {
+            let key = file_key(album, path);
+            let Ok(Some(note)) = self.db.get(DONE_SPACE, &key) else { continue };
+
+            match stamp.compare(path, &note) {
+                Comparison::Different => continue,
+                Comparison::Same => {}
+                Comparison::SameBytes { new_note } => self.unstored.push((DONE_SPACE, key, new_note)),
+            }
+            return Some(*album);
+        }
+        None
+    }
+
+    /// What the last import of this path has added to the album.
+    pub(super) fn added_from(&self, path: &Path) -> Option<AddedBytes> {
+        match self.read(OUTCOME_SPACE, &file_key(&self.album(), path))? {
+            Outcome::Added(bytes) => Some(bytes),
+            Outcome::Known | Outcome::Refused(_) => None,
+        }
+    }
+
+    /// Notes that an import is done with a file, which had this stamp before.
+    pub(super) fn note_done(&mut self, path: &Path, stamp: &FileStamp, outcome: &Outcome) {
+        let key = file_key(&self.album(), path);
+
+        // The outcome comes first. If only the stamp were stored, a refused picture would not be counted.
+        self.write(OUTCOME_SPACE, key.clone(), outcome);
+        if let Some(note) = stamp.note(path) {
+            self.unstored.push((DONE_SPACE, key, note));
+        }
+    }
+
+    pub(super) async fn store(&mut self, node: &Handle) -> Result<()> {
+        let unstored = std::mem::take(&mut self.unstored);
+        if unstored.is_empty() {
+            return Ok(());
+        }
+
+        let put_all = move |node: &mut Node| {
+            for (space, key, note) in unstored {
+                node.put(space, &key, note);
+            }
+        };
+        node.with(put_all).await
+    }
+
+    /// A damaged note counts as none, so that its file is looked at again.
+    fn read<T: serde::de::DeserializeOwned>(&self, space: &str, key: &[u8]) -> Option<T> {
+        serde_json::from_slice(&self.db.get(space, key).ok()??).ok()
+    }
+
+    fn write(&mut self, space: &'static str, key: Vec<u8>, note: &impl Serialize) {
+        let note = serde_json::to_vec(note).expect("plain data has a JSON text");
+        self.unstored.push((space, key, note));
+    }
+}
+
+fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
+    [album.0, path_hash(path)].concat()
+}
+
+pub(super) fn path_hash(path: &Path) -> [u8; 32] {
+    *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()
+}

@@ -1,0 +1,183 @@
+//! Writes images into a new ZIP archive, for `export --zip`. The archive grows in a temporary file beside its path, and gets
+//! its name only when it is complete. The bytes come from `Blobs`, this machine's store of image files.
+
+use std::io::{BufWriter, Write as _};
+use std::path::Path;
+
+use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
+use tempfile::NamedTempFile;
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, DateTime, ZipWriter};
+
+use super::shown::FinishedWriter;
+use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
+use crate::images::files::write_failure;
+use commands_core::prelude::*;
+
+/// Longest file that is read whole before it is written, in bytes.
+const CHECKED_BYTES_MAX: u64 = 32 << 20;
+
+pub struct ArchiveWriter {
+    path: PathBuf,
+    zip: ZipWriter<BufWriter<NamedTempFile>>,
+    /// Names of the files in it. If two images have the same bytes, the archive has them once.
+    names: BTreeSet<String>,
+}
+
+impl ArchiveWriter {
+    pub fn open(path: PathBuf) -> Result<Self> {
+        if path.symlink_metadata().is_ok() {
+            let message = BlobError::Exists { path }.to_string();
+            return Err(Failure::new(Code::Exists, message, "choose another name, or move that file away"));
+        }
+        let folder = path.parent().unwrap_or(Path::new("/"));
+        let file =
+            platform::private::ordinary_temp_file(folder).map_err(|error| archive_failure(&path, &error))?;
+        Ok(Self { zip: ZipWriter::new(BufWriter::new(file)), path, names: BTreeSet::new() })
+    }
+
+    fn add_image(&mut self, blobs: &Blobs, image: &ImageToWrite) -> Result<WriteOutcome> {
+        let name = &image.file.name;
+        if self.names.contains(name) {
+            return Ok(WriteOutcome::AlreadyThere);
+        }
+        let Some(size) = blobs.size(&image.hash.0) else { return Ok(WriteOutcome::NotDownloaded) };
+        // Photos are compressed already, so compressing them again would only take time.
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Stored)
+            .large_file(size >= zip::ZIP64_BYTES_THR)
+            .last_modified_time(archive_time(&image.time));
+        let ArchiveWriter { path, zip, names } = self;
+        let zip_failure = |error: zip::result::ZipError| archive_failure(path, &error.into());
+        // What is aborted stays in the archive's file unless something is written over it. So a photo is checked before.
+        let checked = match size <= CHECKED_BYTES_MAX {
+            true => blobs.read(&image.hash.0).map(Some),
+            false => Ok(None),
+        };
+        let write_failed = |source| BlobError::Io { path: path.clone(), source };
+        let is_started = checked.is_ok();
+        if is_started {
+            zip.start_file(name, options).map_err(zip_failure)?;
+        }
+        let mut write = |piece: &[u8]| zip.write_all(piece).map_err(write_failed);
+        let written = checked.and_then(|bytes| match bytes {
+            Some(bytes) => write(&bytes),
+            None => blobs.read_in_pieces(&image.hash.0, &mut write),
+        });
+        let outcome = match written {
+            Ok(()) => {
+                names.insert(name.clone());
+                return Ok(WriteOutcome::Written);
+            }
+            Err(BlobError::Corrupt { .. }) => WriteOutcome::Damaged,
+            Err(BlobError::Missing { .. }) => WriteOutcome::NotDownloaded,
+            Err(error) if error.is_stop() => WriteOutcome::Stopped,
+            Err(BlobError::Io { path: failed, source }) if failed == *path => {
+                return Err(archive_failure(path, &source));
+            }
+            Err(error) => return Err(write_failure(&error)),
+        };
+        if is_started {
+            zip.abort_file().map_err(zip_failure)?;
+        }
+        Ok(outcome)
+    }
+}
+
+/// The failure for an archive that cannot be written.
+fn archive_failure(path: &Path, error: &std::io::Error) -> Failure {
+    if error.kind() == std::io::ErrorKind::StorageFull {
+        let message = format!("disk full: {} is not written", path.display());
+        return Failure::new(Code::DiskFull, message, "free some space and try again");
+    }
+    let message = format!("cannot write {}: {error}", path.display());
+    Failure::new(Code::Denied, message, "check the folder and its permissions")
+}
+
+/// Converts a time such as `2026-11-21T08:30:00` for an archive, reading each number at its fixed offset. A time that an archive
+/// cannot hold, such as one before 1980, becomes the first moment of 1980.
+pub fn archive_time(time: &str) -> DateTime {
+    let number = |from: usize, len: usize| time.get(from..from + len)?.parse::<u16>().ok();
+    let two_digits = |from| u8::try_from(number(from, 2)?).ok();
+    let read_time = || {
+        let (year, month, day) = (number(0, 4)?, two_digits(5)?, two_digits(8)?);
+        let (hour, minute, second) = (two_digits(11)?, two_digits(14)?, two_digits(17)?);
+        DateTime::from_date_and_time(year, month, day, hour, minute, second).ok()
+    };
+    read_time().unwrap_or_default()
+}
+
+impl FinishedWriter for ArchiveWriter {
+    fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome> {
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Stored)
+            .last_modified_time(archive_time(&image.time));
+
+        let started = self.zip.start_file(&image.file.name, options).map_err(std::io::Error::from);
+        started
+            .and_then(|()| self.zip.write_all(bytes))
+            .map_err(|error| archive_failure(&self.path, &error))?;
+        Ok(WriteOutcome::Written)
+    }
+}
+
+impl ImageWriter for ArchiveWriter {
+    const IS_ARCHIVE: bool = true;
+
+    fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
+        images.iter().map(|image| self.add_image(blobs, image)).collect()
+    }
+
+    fn write_sidecars(
+        &mut self,
+        blobs: &Blobs,
+        images: &[&ImageToWrite],
+    ) -> Result<Vec<(String, WriteOutcome)>> {
+        let mut outcomes = Vec::new();
+        for image in images {
+            let Some(Sidecar { name, text, .. }) = Sidecar::of(image, &image.file.name, blobs, None) else {
+                continue;
+            };
+            if self.names.insert(name.clone()) {
+                let options = SimpleFileOptions::default().last_modified_time(archive_time(&image.time));
+                let started = self.zip.start_file(&name, options).map_err(std::io::Error::from);
+                let written = started.and_then(|()| self.zip.write_all(text.as_bytes()));
+                written.map_err(|error| archive_failure(&self.path, &error))?;
+                outcomes.push((name, WriteOutcome::Written));
+            }
+        }
+        Ok(outcomes)
+    }
+
+    fn finish(self, was_stopped: bool) -> Result<()> {
+        if was_stopped {
+            let message = format!("{} is not written, as the export was stopped", self.path.display());
+            return Err(Failure::new(Code::Partial, message, "start it again"));
+        }
+        let path = &self.path;
+        let move_into_place = || {
+            let mut file = self.zip.finish()?.into_inner().map_err(std::io::IntoInnerError::into_error)?;
+            file.flush()?;
+            platform::disk::sync(file.as_file())?;
+            rename_without_replacing(file, path)?;
+            sync_user_dir(path.parent().unwrap_or(Path::new("/")))
+        };
+        move_into_place().map_err(|error| archive_failure(path, &error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_archive_has_the_time_of_a_photo() {
+        let time_in_archive = |time| archive_time(time).to_string();
+        assert_eq!(time_in_archive("2026-11-21T08:30:58"), "2026-11-21 08:30:58");
+        assert_eq!(time_in_archive("2026-11-21T08:30:58.123Z"), "2026-11-21 08:30:58");
+        for wrong in ["", "1979-12-31T00:00:00", "2108-01-01T00:00:00", "yesterday", "写真写真写真写真"]
+        {
+            assert_eq!(time_in_archive(wrong), "1980-01-01 00:00:00", "{wrong}");
+        }
+    }
+}

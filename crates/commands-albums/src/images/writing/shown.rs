@@ -1,0 +1,81 @@
+//! Lists pictures as finished files (`images/finished.rs`). The picture that a photo shows gets the photo's name and time.
+
+use crdt::ImageView;
+use node::find::photo::Photo;
+use node::stacks::Stacks;
+
+use super::{ImageToWrite, ImageWriter, WriteOutcome};
+use crate::images::file_names::file_names;
+use crate::images::finished::{FileWishes, Finishing};
+use commands_core::prelude::*;
+
+/// A destination that also takes files which the album does not store.
+pub(crate) trait FinishedWriter: ImageWriter {
+    fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome>;
+}
+
+/// Lists these files, each once. The names depend on all photos of the album, so that a photo has the same one in each export.
+/// Each file gets the turn and the date that it has `among` some albums, of which this is one.
+pub fn finished_images(
+    album: &Album,
+    among: &[&Album],
+    stacks: &Stacks,
+    pictures: &[BlobHash],
+    wishes: FileWishes,
+) -> Vec<(ImageToWrite, Option<Finishing>)> {
+    let with_newest_date = |mut view: ImageView| {
+        if among.len() > 1 {
+            view.image.taken = Photo::among(among, view.image.hash).taken();
+        }
+        view
+    };
+    let entry = |file: &BlobHash| album.images_of_blob(file).into_iter().next().map(with_newest_date);
+    let mut unlisted: BTreeSet<BlobHash> = pictures.iter().copied().collect();
+    let mut names = Vec::new();
+    let mut listed = Vec::new();
+
+    let mut list = |picture: &ImageView, photo: &ImageView, named: &ImageView, is_wanted: bool| {
+        let finishing = Finishing::of(album, among, &picture.image, &photo.image, &named.image, wishes);
+        let name = Finishing::file_name(finishing.as_ref(), &picture.image, &named.image);
+        if is_wanted {
+            listed.push((names.len(), picture.image.hash, picture.image.size, named.clone(), finishing));
+        }
+        names.push((name, named.image.hash));
+    };
+
+    for photo in album.images().filter(|view| !stacks.is_beneath(&view.image.hash)) {
+        let edit = stacks.shown(album, &photo.image.hash);
+        let is_wanted = unlisted.remove(&edit.as_ref().unwrap_or(&photo).image.hash);
+
+        let photo = if is_wanted { with_newest_date(photo) } else { photo };
+        list(edit.as_ref().unwrap_or(&photo), &photo, &photo, is_wanted);
+    }
+
+    // What is left is not shown for its photo, and keeps its own name.
+    for picture in unlisted.iter().filter_map(entry) {
+        let photo = stacks.top_above(&picture.image.hash).and_then(|top| entry(&top));
+        list(&picture, photo.as_ref().unwrap_or(&picture), &picture, true);
+    }
+
+    let files = file_names(&names, &|_| None);
+    let mut images = Vec::new();
+    for (position, hash, size, named, finishing) in listed {
+        let image = ImageToWrite {
+            shown_name: named.name,
+            file: files[position].clone(),
+            hash,
+            size,
+            time: named.image.taken.unwrap_or_else(|| rfc3339(named.image.at)),
+            is_turned: album.turn(&hash) != 0,
+            id: named.id,
+            album: album.id(),
+            photo: None,
+            owns_stem: false,
+            words: None,
+            added: (named.added_by, named.image.at),
+            author: String::new(),
+        };
+        images.push((image, finishing));
+    }
+    images
+}

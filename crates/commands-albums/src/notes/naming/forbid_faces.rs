@@ -1,0 +1,55 @@
+//! `forbid-faces`: the owner's ban on grouping the faces of an album.
+//!
+//! Effects of `forbid-faces`: none.
+
+use crdt::note::people::NO;
+use crdt::note::{Field, Note};
+
+use crate::notes::writing::{NotedImages, write_notes};
+use commands_core::prelude::*;
+
+/// Forbid members' computers to group this album's photos by face
+///
+/// Only the album's owner can forbid this. A modified version of calotype could ignore the rule. Existing names are kept,
+/// and members can still name people by hand.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype forbid-faces --off
+  /forbidFaces")]
+pub struct ForbidFaces {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Allow grouping by face again
+    #[arg(long)]
+    pub off: bool,
+}
+
+impl Typed for ForbidFaces {
+    asks_in_album!();
+}
+
+impl Command for ForbidFaces {
+    const NAME: &str = "forbid-faces";
+    const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
+
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let reply = write_notes(node, self.album, Field::Faces, move |node, album, plan| {
+            rights::require_role(node, album, Role::Owner)?;
+
+            let notes = vec![Note::of_album(Field::Faces, (!self.off).then(|| NO.to_owned()), clock_ms())];
+            if album.forbids_faces() == self.off {
+                plan.add(album, notes);
+            } else {
+                plan.repeat(album, notes);
+            }
+            Ok(())
+        })
+        .await?;
+        node::find::faces::tidy(node).await;
+        Ok(reply)
+    }
+}

@@ -1,0 +1,77 @@
+//! When edits of an album arrived on this machine. Some edits, such as removals, do not state when they were made. For those,
+//! `log`, `why` and `trash` show the time of arrival, which the node has noted in its database:
+//!
+//! ```text
+//! key:   album id (32 bytes) | id of the op, the signed edit (32 bytes)
+//! value: milliseconds since 1970 (8 bytes, little-endian)
+//! ```
+
+use crdt::id::HeaderHash;
+use store::Db;
+
+use crate::prelude::*;
+
+/// For up to this many ops the times of arrival are read one by one; for more, all times of the album are read at once.
+const ARRIVALS_ONE_BY_ONE: usize = 64;
+/// The part of the database that has the times.
+const ARRIVALS_SPACE: &str = "seen";
+
+/// Times in RFC 3339, by the id of the op in hex.
+type TimesByOp = BTreeMap<String, String>;
+
+/// Fills in when ops arrived here, RFC 3339, if that was noted. Each op is given by its id in hex, with the field for its
+/// time.
+pub async fn fill_arrival_times(
+    node: &Handle,
+    album: AlbumId,
+    ops: Vec<(&String, &mut Option<String>)>,
+) -> Result<()> {
+    let db = node.with(|node| node.db().clone()).await?;
+    let ids: Vec<String> = ops.iter().map(|(id, _)| (*id).clone()).collect();
+    let times = blocking(move || arrival_times(&db, album, ids)).await;
+    for (id, time) in ops {
+        *time = times.get(id).cloned();
+    }
+    Ok(())
+}
+
+/// The times of these ops, and perhaps of others. Blocks.
+pub fn arrival_times(db: &Db, album: AlbumId, ops: Vec<String>) -> TimesByOp {
+    match ops.len() <= ARRIVALS_ONE_BY_ONE {
+        true => read_one_by_one(db, album, ops),
+        false => read_all(db, album),
+    }
+}
+
+fn read_one_by_one(db: &Db, album: AlbumId, ops: Vec<String>) -> TimesByOp {
+    let times = ops.into_iter().filter_map(|op| {
+        let key = [album.0, HeaderHash::from_hex(&op)?.0].concat();
+        let value = db.get(ARRIVALS_SPACE, &key).ok().flatten()?;
+        Some((op, parse_time(&value)?))
+    });
+    times.collect()
+}
+
+fn read_all(db: &Db, album: AlbumId) -> TimesByOp {
+    let all_arrivals = db.scan(ARRIVALS_SPACE, &album.0).unwrap_or_default();
+    let times = all_arrivals.into_iter().filter_map(|(key, value)| {
+        // This skips the key that is the album's id alone, under which `history/seen.rs` notes something else.
+        let hash: [u8; 32] = key.get(32..)?.try_into().ok()?;
+        Some((HeaderHash(hash).hex(), parse_time(&value)?))
+    });
+    times.collect()
+}
+
+fn parse_time(value: &[u8]) -> Option<String> {
+    value.first_chunk().map(|ms| rfc3339(u64::from_le_bytes(*ms)))
+}
+
+/// The time of an entry as lists show it: `2026-11-21 08:30`, with a ~ before it if it is the time of arrival, else with a
+/// space; empty if neither is known.
+pub fn time_text(stated_time: Option<&String>, arrival_time: Option<&String>) -> String {
+    match (stated_time, arrival_time) {
+        (Some(time), _) => format!(" {}", terminal::time::date_and_time(time)),
+        (None, Some(time)) => format!("~{}", terminal::time::date_and_time(time)),
+        (None, None) => String::new(),
+    }
+}

@@ -1,0 +1,122 @@
+//! The ordinary commands that settle a collision at a photo. Either writes a value that has seen both rivals.
+
+use crdt::note::people::NO;
+use crdt::note::{Field, Note, YES};
+use crdt::{FactId, ImageView};
+
+use super::deed::name_of;
+use crate::prelude::*;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Settlement {
+    /// The value that has lost.
+    pub use_this: RivalValue,
+    /// The value that shows.
+    pub keep: RivalValue,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RivalValue {
+    pub value: Option<String>,
+    /// The name of the image that the command takes: the photo, or the version to show.
+    pub image: String,
+    /// The line that sets the value, as it is typed at the prompt.
+    pub command: String,
+}
+
+impl Settlement {
+    /// For a fact that has lost against another value.
+    pub(super) fn of(node: &Snapshot, album: &Album, view: &ImageView, lost: &FactId) -> Option<Self> {
+        let file = view.image.hash;
+        if let Fact::Rating { stars, .. } = album.read_fact(lost)? {
+            let rival = |stars: u8| RivalValue {
+                value: Some(stars.to_string()),
+                image: view.name.clone(),
+                command: line("/rateImage", &[&view.name, &stars.to_string()]),
+            };
+            return Some(Settlement { use_this: rival(stars), keep: rival(node.rating(album, &file).mine?) });
+        }
+
+        let Fact::Note(note) = album.read_fact(lost)? else { return None };
+        let note = album.with_names(note);
+        let shown = match (note.field, note.value.as_deref()) {
+            (Field::Name, _) => Some(view.image.name.as_str()),
+            (Field::Tag, _) | (Field::Person, Some(NO)) => Some(YES),
+            (Field::Person, _) => Some(NO),
+            (field, _) => album.noted(&file, field),
+        };
+        Some(Settlement {
+            use_this: RivalValue::of_note(album, view, &note, note.value.as_deref())?,
+            keep: RivalValue::of_note(album, view, &note, shown)?,
+        })
+    }
+
+    /// Two lines.
+    pub fn text(&self) -> String {
+        let [use_this, keep] = [&self.use_this, &self.keep].map(RivalValue::printed_command);
+        format!("use this: {use_this}\n or keep: {keep}\n")
+    }
+}
+
+/// Enough for the longest caption, with a name and quotes.
+const PRINTED_BYTES_MAX: usize = 2_400;
+
+impl RivalValue {
+    /// A command is printed whole or not at all, since a part of it would write another value.
+    fn printed_command(&self) -> String {
+        let whole = terminal::clean::clean_uncut(&self.command);
+        if whole.len() <= PRINTED_BYTES_MAX {
+            whole.into_owned()
+        } else {
+            "the command is too long to print; use the gallery, or take it from --json".to_owned()
+        }
+    }
+
+    /// A value for the slot of a note.
+    fn of_note(album: &Album, view: &ImageView, note: &Note, value: Option<&str>) -> Option<Self> {
+        let image = match (note.field, value) {
+            (Field::Top, Some(hash)) => name_of(album, &BlobHash::from_hex(hash)?)?,
+            _ => view.name.clone(),
+        };
+
+        let command = match (note.field, value) {
+            (Field::Caption, Some(text)) if can_be_offered(text) => line("/caption", &[&image, text]),
+            (Field::Caption, Some(_)) => line("/caption", &[&image, "TEXT"]),
+            (Field::Caption, None) => line("/caption --clear", &[&image]),
+            (Field::Taken, Some(time)) => line(&format!("/setDate --to {time}"), &[&image]),
+            (Field::Taken, None) => line("/setDate --clear", &[&image]),
+            (Field::Place, Some(degrees)) => line(&format!("/setPlace --to {degrees}"), &[&image]),
+            (Field::Place, None) => line("/setPlace --clear", &[&image]),
+            (Field::Name, name) => line("/renameImage", &[&image, name.unwrap_or(&note.key)]),
+            (Field::Top, _) => line("/setTop", &[&image]),
+            (Field::Tag, Some(_)) => line("/tag", &[&note.key, &image]),
+            (Field::Tag, None) => line("/untag", &[&note.key, &image]),
+            (Field::Person, Some(NO) | None) => line("/unnamePerson", &[&note.key, &image]),
+            (Field::Person, Some(_)) => line("/namePerson", &[&note.key, &image]),
+            (Field::Turn, degrees) => {
+                // A turn counts from where the image stands now.
+                let wanted: u16 = degrees.and_then(|degrees| degrees.parse().ok()).unwrap_or(0);
+                let further = (wanted + 360 - album.turn(&view.image.hash)) % 360;
+                line("/turn", &[&image, &further.to_string()])
+            }
+            _ => return None,
+        };
+        Some(RivalValue { value: value.map(str::to_owned), image, command })
+    }
+}
+
+/// Whether a text is printed as it is. Line ends are not, and a word that begins with a slash may be respelt as a command.
+fn can_be_offered(text: &str) -> bool {
+    let begins_word = |(position, _): (usize, &str)| !text[..position].ends_with(char::is_alphanumeric);
+    clean(text) == text && !text.match_indices('/').any(begins_word)
+}
+
+fn line(command: &str, arguments: &[&str]) -> String {
+    let mut words = vec![command.to_owned()];
+    if arguments.iter().any(|argument| argument.starts_with('-')) {
+        words.push("--".to_owned());
+    }
+
+    words.extend(arguments.iter().map(|argument| quote_if_needed(argument)));
+    words.join(" ")
+}

@@ -1,0 +1,234 @@
+//! The shape of a command. The node is the part of calotype that keeps the albums and talks to other members. A door, such as the
+//! shell or the prompt, sends it a request over a local socket, and prints the reply.
+//!
+//! A command's file implements three traits, and its crate's table lists it as an [`Entry`]:
+//!
+//! | trait | what it says |
+//! |---|---|
+//! | [`Typed`] | what the typed words lead to, which is usually a request |
+//! | [`Command`] | what the node does for the request, and which type of reply it returns |
+//! | [`Show`] | how people read the reply |
+//!
+//! Code that handles every command holds a [`Request`] and a [`Reply`], which hide the types.
+
+mod access;
+mod door_task;
+mod question;
+mod reply;
+mod request;
+mod table;
+mod warnings;
+
+use std::fmt::Debug;
+use std::path::PathBuf;
+
+use messages::{Failure, Secret};
+use node::ProgressSender;
+use node::loading::OneAlbum;
+use node::run::Handle;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+pub use self::access::Access;
+pub use self::door_task::*;
+pub use self::question::{Otherwise, Question};
+pub use self::reply::reply_forms;
+pub use self::reply::{Form, PartlyDone, Reply, ReplyType, Show};
+pub use self::request::{AskBefore, Request, SentRequest};
+pub use self::table::{AlbumInHints, Entry, Group, RequestEntry, Typed, TypedEntry, TypedProperties, Words};
+pub use self::table::{asks_as_typed, asks_in_album};
+pub use self::warnings::{StillShown, Warnings, WrongExtension};
+use crate::reveals::Reveals;
+use crate::selection::select::SelectFlags;
+use crate::selection::short_names::TypedNames;
+
+/// A result whose failure says what is wrong, why, and what to do next.
+pub type Result<T, E = Failure> = std::result::Result<T, E>;
+
+/// A new entry or file whose name was typed. The reply warns if its file extension is misleading (`registry/typed_extension.rs`).
+pub enum TypedFile {
+    Entry { album: Option<String>, name: String },
+    Path(PathBuf),
+}
+
+impl TypedFile {
+    /// `None` if no name was typed.
+    pub fn entry(album: &Option<String>, name: Option<&String>) -> Option<Self> {
+        Some(TypedFile::Entry { album: album.clone(), name: name?.clone() })
+    }
+}
+
+/// A request to the node. The struct travels as a whole over the control socket, and the node calls its method `run`.
+pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
+    /// Its name on the socket, in kebab-case. If clap fills this very struct, it is also the name that people type.
+    const NAME: &str;
+
+    /// The least trusted who may send it. It has no default, so that a new command has to choose.
+    const ACCESS: Access;
+
+    /// What it can show to people who have not seen that so far. It has no default either.
+    const REVEALS: Reveals<Self>;
+
+    /// A struct that implements [`Show`]. A command with several forms of reply gets an enum from `reply_forms!`.
+    type Reply: ReplyType;
+
+    /// As `ACCESS`, for commands where that depends on their arguments. `ACCESS` is then the strictest case.
+    fn access(&self) -> Access {
+        Self::ACCESS
+    }
+
+    /// Whether the command creates the home if that is missing, unless it only looks. That is right for commands that bring an
+    /// account, or that store a setting before there is one. `missing_home.rs` explains why the others must not.
+    const MAY_MAKE_HOME: bool = false;
+
+    /// The album that is enough for this request, so that a node which is started for it need not load the others
+    /// (`node::loading`). By default the whole home is loaded. `needs_one_album!` writes this method.
+    ///
+    /// One album is enough if the command reads no other album, and nothing of the trash's files, purges or vaults. Such a command
+    /// also needs a line in `peer/tests/doors/one_album.rs`, which compares its answers from both kinds of node.
+    fn one_album(&self) -> Option<OneAlbum> {
+        None
+    }
+
+    /// The names of images in this request. `completes_names_in!` writes this method, or `deletes_by_names_in!` for a command that
+    /// deletes images or files.
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        None
+    }
+
+    /// The entry or file that the request makes under a name which the user has chosen.
+    fn typed_file(&self) -> Option<TypedFile> {
+        None
+    }
+
+    /// Whether the album that `album` returns may have been typed as an argument, as in `/deleteAlbum old`. The commands that the
+    /// reply offers then have to name it.
+    const TAKES_ALBUM_AS_ARGUMENT: bool = false;
+
+    /// Whether a watched folder or a phone sends it, with no person there. It may then come before the node has heard from any member.
+    const IS_UNATTENDED: bool = false;
+
+    /// Whether a node that was started for this request first takes in the members' changes. It does not for a command that stops
+    /// the exchange with somebody, or that begins an exchange of its own.
+    const NEEDS_FIRST_SYNC: bool = true;
+
+    /// Whether Ctrl-C waits for the reply, which tells what was done by then. Other commands are dropped at once.
+    const IS_AWAITED_AFTER_STOP: bool = false;
+
+    /// `false` for requests that the prompt or the gallery sends all the time, as background work would never get its turn.
+    const PAUSES_BACKGROUND_WORK: bool = true;
+
+    /// Whether the command never changes anything, so that `watch` may repeat it. Some commands neither only look nor
+    /// change an album: `logout`, for example, changes something on this machine.
+    const ONLY_LOOKS: bool = false;
+
+    /// As `ONLY_LOOKS`, for commands where that depends on their arguments.
+    fn only_looks(&self) -> bool {
+        Self::ONLY_LOOKS
+    }
+
+    /// Whether the command changes an album, or enters one. A process that runs a node for this command alone then waits
+    /// a moment before it ends the node, so that members who are online and this machine have the same album and images.
+    /// `changes_album!` writes this method and `album`.
+    fn changes(&self) -> bool {
+        false
+    }
+
+    /// The album that a changing command names; `None`: the current one.
+    fn album(&self) -> Option<&str> {
+        None
+    }
+
+    /// The album in which the request selects images, and the flags by which it does. `selects_by!` writes this method.
+    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
+        None
+    }
+
+    /// The request for the next part of a list, if the reply has only a part of it.
+    fn next_page(&self, _reply: &Self::Reply) -> Option<Self> {
+        None
+    }
+
+    /// Takes the password that the door has read, if the typed command has asked for one with a [`PasswordCommand`] that holds this
+    /// request.
+    fn set_password(&mut self, _password: Secret) {}
+
+    /// Carries the command out. Only the node's loop may touch the node's state. So this method gives it closures, with
+    /// `Handle::with`: one for each time that it reads or edits something. Slow work happens between them. Dropping the
+    /// future cancels the command before its next closure.
+    ///
+    /// `progress_sender` is closed when the user stops the command (Ctrl-C). Long work looks at that, ends early, and
+    /// replies with what is done by then.
+    fn run(
+        self,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> impl Future<Output = Result<Self::Reply>> + Send;
+}
+
+/// Says in an `impl Command` that the request always changes the album that its field `album` names.
+#[macro_export]
+macro_rules! changes_album {
+    () => {
+        fn changes(&self) -> bool {
+            true
+        }
+
+        fn album(&self) -> Option<&str> {
+            self.album.as_deref()
+        }
+    };
+}
+pub use changes_album;
+
+/// Says in an `impl Command` that the album in the field `album` is enough, and what the command does with it: `ReadsFacts`,
+/// `ReadsFiles` or `Edits`.
+#[macro_export]
+macro_rules! needs_one_album {
+    ($usage:ident) => {
+        fn one_album(&self) -> Option<::node::loading::OneAlbum> {
+            let usage = ::node::loading::AlbumUse::$usage;
+            Some(::node::loading::OneAlbum { label: self.album.clone(), usage })
+        }
+    };
+}
+pub use needs_one_album;
+
+/// Says in an `impl Command` which field has names of images whose file extension may be left out. The images are looked for in
+/// the album, unless a second argument says `Trash` or `AlbumAndTrash`.
+#[macro_export]
+macro_rules! completes_names_in {
+    ($($field:ident).+ $(, $among:ident)?) => {
+        fn typed_names(&mut self) -> Option<$crate::selection::short_names::TypedNames<'_>> {
+            use $crate::selection::short_names::{NameField, TypedNames};
+
+            let names = NameField::names(&mut self.$($field).+);
+            Some(TypedNames::new(&self.album, names)$(.among($crate::selection::short_names::Among::$among))?)
+        }
+    };
+}
+pub use completes_names_in;
+
+/// As `completes_names_in!`, for a command that deletes images or files. It takes only whole names.
+#[macro_export]
+macro_rules! deletes_by_names_in {
+    ($($field:ident).+) => {
+        fn typed_names(&mut self) -> Option<$crate::selection::short_names::TypedNames<'_>> {
+            use $crate::selection::short_names::{NameField, TypedNames};
+
+            Some(TypedNames::new(&self.album, NameField::names(&mut self.$($field).+)).for_deletion())
+        }
+    };
+}
+pub use deletes_by_names_in;
+
+/// Says in an `impl Command` which field has the flags that select images. `--place` and `--rating` are looked up before it runs.
+#[macro_export]
+macro_rules! selects_by {
+    ($($field:ident).+) => {
+        fn selection(&mut self) -> Option<(Option<&str>, &mut $crate::selection::select::SelectFlags)> {
+            Some((self.album.as_deref(), &mut self.$($field).+))
+        }
+    };
+}
+pub use selects_by;

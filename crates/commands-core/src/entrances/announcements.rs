@@ -1,0 +1,365 @@
+//! What an album tells its members of the links that lead to it, published ones, those for guests, and TVs (docs/internals/protocol.md §22).
+//!
+//! A link is *announced* by two notes, which its maker writes together:
+//!
+//! | note | its key | who removes it |
+//! |---|---|---|
+//! | the *permit*, without which the link has to end | the link's id | whoever ends the link |
+//! | the *open note*, which says that it can still be opened | the id, `open`, and its terms | the link's computer, once that is untrue |
+//!
+//! So a link that has lost its permit is *ending*, and nobody calls it ended until its own computer does. The link of an earlier
+//! release has only a permit.
+
+use crdt::note::{Field, Note, NoteView};
+
+use super::time_text;
+use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
+use crate::outsiders::cuts::Lineage;
+use crate::outsiders::hidden_parts::albums_without_boxes;
+use crate::outsiders::is_edited;
+use crate::prelude::*;
+
+const OPEN: &str = "open";
+const SELECTION: &str = "selection";
+const TV: &str = "tv";
+const CHOSEN: &str = "chosen";
+const UNTIL: &str = "until=";
+/// How many links a line names.
+const NAMED_MAX: usize = 3;
+
+/// What an album tells its members of a link.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Publication {
+    pub id: String,
+    pub album: String,
+    pub album_id: String,
+    pub by: String,
+    /// Empty for a guest link.
+    pub host: String,
+    pub made: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_guest_link: bool,
+    /// Whether its one guest is a television.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_tv: bool,
+    /// Whether it shows only a part of the album.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_selection: bool,
+    /// Whether that part is photos which were picked one by one, so that it gets no new ones.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_chosen: bool,
+    /// Whether it has to end, and its computer has not confirmed that it did.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_ending: bool,
+}
+
+impl Publication {
+    /// The links by which outsiders may see an album now, the oldest first.
+    pub fn all_of(album: &Album, name_of: impl Fn(&UserId) -> String) -> Vec<Self> {
+        let mut notes_by_link: BTreeMap<(String, UserId), Vec<Note>> = BTreeMap::new();
+        for NoteView { user, note, .. } in album.publications() {
+            notes_by_link.entry((id_in(&note.key).to_owned(), user)).or_default().push(note);
+        }
+
+        let mut links = Vec::new();
+        for ((id, maker), notes) in notes_by_link {
+            let terms: Vec<&str> = notes.iter().flat_map(|note| note.key.split(' ').skip(1)).collect();
+            let until = terms.iter().find_map(|term| term.strip_prefix(UNTIL)?.parse::<u64>().ok());
+            if until.is_some_and(|until| until <= clock_ms()) {
+                continue;
+            }
+
+            let place = notes[0].value.clone().unwrap_or_default();
+            let is_guest_link = place == GUEST_PLACE;
+            let has_permit = notes.iter().any(|note| is_permit(&note.key));
+            links.push(Publication {
+                id,
+                album: album.name().to_owned(),
+                album_id: album.id().hex(),
+                by: name_of(&maker),
+                host: if is_guest_link { String::new() } else { place },
+                made: rfc3339(notes[0].at),
+                is_guest_link,
+                is_tv: terms.contains(&TV),
+                is_selection: terms.contains(&SELECTION),
+                is_chosen: terms.contains(&CHOSEN),
+                is_ending: !has_permit || !album.may(&maker, Role::Contributor) || album.is_deleted(),
+            });
+        }
+        links.sort_by(|a, b| a.made.cmp(&b.made));
+        links
+    }
+
+    /// Those of an album's links that may show a photo which is added now.
+    pub fn following(node: &Snapshot, album: &Album) -> Vec<Self> {
+        let mut links = Self::all_of(album, |user| node.name_of(user));
+        links.retain(|link| !link.is_ending && !link.is_chosen);
+        links
+    }
+
+    /// The album's links, if it shows an edit for one of these photos. Whatever replaces that edit may show more than it did, as
+    /// after a crop.
+    pub fn showing_edits_of(
+        node: &Snapshot,
+        album: &Album,
+        photos: impl IntoIterator<Item = BlobHash>,
+    ) -> Vec<Self> {
+        if !photos.into_iter().any(|photo| is_edited(album, &photo)) {
+            return Vec::new();
+        }
+
+        let mut links = Self::all_of(album, |user| node.name_of(user));
+        links.retain(|link| !link.is_ending);
+        links
+    }
+
+    /// Names the links that other members serve, with programs that may be older.
+    pub fn names_of_others(node: &Snapshot, album: &Album) -> Vec<MembersLink> {
+        let me = node.user().map(|me| node.name_of(&me));
+        let links = Self::all_of(album, |user| node.name_of(user));
+        let of_others = links.into_iter().filter(|link| Some(&link.by) != me.as_ref());
+        of_others.map(|link| MembersLink { link: link.short_text(), by: link.by }).collect()
+    }
+
+    pub fn text(&self) -> String {
+        let by = shorten(&self.by, USER_NAME_COLUMNS);
+        let what = match self.is_guest_link {
+            true if self.is_tv => format!("shown on a TV by {by}"),
+            true => format!("shown to guests by {by}"),
+            false => format!("published by {by} at {}", shorten(&self.host, IMAGE_NAME_COLUMNS)),
+        };
+        let ending =
+            if self.is_ending { "; it is to end, but its computer has not confirmed that" } else { "" };
+
+        format!("{what} since {}{ending}", time_text(&self.made))
+    }
+
+    /// `bob's link at example.org (a selection)`
+    pub fn short_text(&self) -> String {
+        let by = shorten(&self.by, USER_NAME_COLUMNS);
+        let name = match self.is_guest_link {
+            true if self.is_tv => format!("{by}'s TV"),
+            true => format!("{by}'s guest link"),
+            false => format!("{by}'s link at {}", shorten(&self.host, IMAGE_NAME_COLUMNS)),
+        };
+
+        match (self.is_ending, self.is_selection) {
+            (true, _) => format!("{name} (ending)"),
+            (false, true) => format!("{name} (a selection)"),
+            (false, false) => name,
+        }
+    }
+}
+
+/// Names some links in one line. Those that read alike are named once.
+pub fn links_text<'a>(links: impl IntoIterator<Item = &'a Publication>) -> String {
+    let names: BTreeSet<String> = links.into_iter().map(Publication::short_text).collect();
+    let named: Vec<&str> = names.iter().take(NAMED_MAX).map(String::as_str).collect();
+
+    match names.len() - named.len() {
+        0 => named.join(", "),
+        others => format!("{} and {others} more", named.join(", ")),
+    }
+}
+
+/// The line that says who sees the photos that were just added to an album. Empty if only its members do.
+pub fn audience_line(links: &[Publication]) -> String {
+    let Some(first) = links.first() else { return String::new() };
+    let verb = if links.iter().all(|link| link.is_selection) { "may be" } else { "are" };
+
+    let album = shorten(&first.album, IMAGE_NAME_COLUMNS);
+    format!("{album} is public: new photos {verb} seen by whoever has {}\n", links_text(links))
+}
+
+/// The line that says who sees a picture that has just replaced an edit. Empty if only the album's members do.
+pub fn replaced_edit_line(links: &[Publication]) -> String {
+    let Some(first) = links.first() else { return String::new() };
+    let verb = if links.iter().all(|link| link.is_selection) { "may be" } else { "is" };
+
+    let album = shorten(&first.album, IMAGE_NAME_COLUMNS);
+    format!(
+        "{album} is public: the picture that replaces the edit {verb} seen by whoever has {}\n",
+        links_text(links)
+    )
+}
+
+/// The kind of a link, with what members learn of it.
+pub enum Terms {
+    Published { host: Option<String>, extent: Extent },
+    Guests { until: u64, extent: Extent },
+    Tv { until: u64 },
+}
+
+/// How much of its album a link shows.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Extent {
+    WholeAlbum,
+    /// Whatever some flags select, also in future.
+    Selection,
+    ChosenPhotos,
+}
+
+/// A link as its maker tells the members of it.
+pub struct Announcement {
+    /// The album's id.
+    pub album: String,
+    pub id: String,
+    pub made: u64,
+    pub terms: Terms,
+}
+
+impl Announcement {
+    /// Tells the members of a new link.
+    pub async fn write(self, node: &Handle) -> Result<()> {
+        let write = move |node: &mut Node| {
+            let notes = vec![self.note(self.id.clone()).into(), self.open_note().into()];
+            edit_by(node, Origin::Person, node.album_id(Some(&self.album))?, notes, Vec::new())
+        };
+        wait_until_stored(node.with(write).await??).await
+    }
+
+    /// Replaces the open note of a link, if it has one with other terms.
+    pub async fn renew(self, node: &Handle) -> Result<()> {
+        let write = move |node: &mut Node| {
+            let album = node.album(Some(&self.album))?;
+            let open_note = self.open_note();
+
+            let mut outdated = notes_of(album, &self.id);
+            outdated.retain(|view| !is_permit(&view.note.key) && view.note.key != open_note.key);
+            if outdated.is_empty() {
+                return Ok(None);
+            }
+            edit_by(
+                node,
+                Origin::Person,
+                album.id(),
+                vec![open_note.into()],
+                outdated.iter().map(|view| view.id).collect(),
+            )
+        };
+        wait_until_stored(node.with(write).await??).await
+    }
+
+    fn open_note(&self) -> Note {
+        let id = &self.id;
+        let (key, extent) = match self.terms {
+            Terms::Published { extent, .. } => (format!("{id} {OPEN}"), extent),
+            Terms::Guests { until, extent } => (format!("{id} {OPEN} {UNTIL}{until}"), extent),
+            Terms::Tv { until } => (format!("{id} {OPEN} {UNTIL}{until} {TV}"), Extent::WholeAlbum),
+        };
+
+        self.note(match extent {
+            Extent::WholeAlbum => key,
+            Extent::Selection => format!("{key} {SELECTION}"),
+            Extent::ChosenPhotos => format!("{key} {SELECTION} {CHOSEN}"),
+        })
+    }
+
+    fn note(&self, key: String) -> Note {
+        let place = match &self.terms {
+            Terms::Published { host, .. } => host.clone(),
+            Terms::Guests { .. } | Terms::Tv { .. } => Some(GUEST_PLACE.to_owned()),
+        };
+        Note { key, ..Note::of_album(Field::Published, place, self.made) }
+    }
+}
+
+/// Which notes of a link are removed.
+#[derive(Clone, Copy)]
+pub enum Retraction {
+    /// Its computer is told to end it.
+    Permit,
+    /// Its own computer says that it has ended.
+    Confirmation,
+    /// Nobody waits for its computer any more.
+    Everything,
+}
+
+/// Errors: `denied` if the link is another member's, and the user is no curator.
+pub async fn retract(node: &Handle, album: String, id: String, retraction: Retraction) -> Result<()> {
+    let write = move |node: &mut Node| {
+        let album = node.album(Some(&album))?;
+        let me = node.user();
+
+        let mut notes = notes_of(album, &id);
+        if matches!(retraction, Retraction::Confirmation) {
+            notes.retain(|view| Some(view.user) == me);
+        }
+        if notes.iter().any(|view| Some(view.user) != me) {
+            rights::require_role_even_if_deleted(node, album, Role::Curator)?;
+        }
+        if matches!(retraction, Retraction::Permit) {
+            notes.retain(|view| is_permit(&view.note.key));
+        }
+
+        let origin = match retraction {
+            Retraction::Permit | Retraction::Everything => Origin::Person,
+            Retraction::Confirmation => Origin::Background,
+        };
+        edit_by(node, origin, album.id(), Vec::new(), notes.iter().map(|view| view.id).collect())
+    };
+    wait_until_stored(node.with(write).await??).await
+}
+
+/// Whether the album still lets this link of this user be open.
+pub fn has_permit(album: &Album, id: &str, maker: &str) -> bool {
+    album.publications().iter().any(|view| view.note.key == id && view.user.hex() == maker)
+}
+
+/// Whether a fact is one of the notes of a guest link.
+pub fn is_of_guest_link(fact: &Fact) -> bool {
+    matches!(fact, Fact::Note(note) if note.field == Field::Published && note.value.as_deref() == Some(GUEST_PLACE))
+}
+
+pub(super) fn notes_of(album: &Album, id: &str) -> Vec<NoteView> {
+    album.publications().into_iter().filter(|view| id_in(&view.note.key) == id).collect()
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MembersLink {
+    pub by: String,
+    /// As in `bob's link at example.org`.
+    pub link: String,
+}
+
+/// A part of the replies of commands that make the album show another picture.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HideWarning {
+    /// Set if a picture with a `hide` is shown now: the links of other members, whose programs may not know that filter.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub links_of_others: Option<Vec<MembersLink>>,
+    /// The user's other albums that have such a photo, and show it without that box.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_hidden_in: Vec<String>,
+}
+
+impl HideWarning {
+    /// `covered` are the pictures with a `hide` that the album shows from now on.
+    pub fn of(node: &Snapshot, album: &Album, covered: &[Lineage]) -> Self {
+        HideWarning {
+            links_of_others: (!covered.is_empty()).then(|| Publication::names_of_others(node, album)),
+            not_hidden_in: albums_without_boxes(node, album, covered),
+        }
+    }
+
+    pub fn warnings(&self) -> Vec<String> {
+        let Some(links) = &self.links_of_others else { return Vec::new() };
+        let mut warnings = vec!["members can still open the original, with all that is hidden".to_owned()];
+
+        if !links.is_empty() {
+            let links: Vec<&str> = links.iter().map(|served| served.link.as_str()).collect();
+            let links = links.join(", ");
+            warnings.push(format!(
+                "these links may give it out too, if an older calotype serves them: {}",
+                clean(&links)
+            ));
+        }
+
+        if !self.not_hidden_in.is_empty() {
+            let albums = human::list_names(&self.not_hidden_in, 5);
+            warnings.push(format!("the box counts only in this album, and not in {albums} or their links"));
+        }
+        warnings
+    }
+}

@@ -1,0 +1,33 @@
+//! Checks that the user still has an album, and may let others into it.
+
+use crate::prelude::*;
+
+/// The album of a guest link.
+/// Errors: `denied` if its maker has lost it; `auth` while nobody is logged in, when that cannot be told.
+pub fn shared_album<'a>(node: &'a Node, album: &str, maker: &str) -> Result<&'a Album> {
+    let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+    let id = AlbumId::from_hex(album).filter(|id| user.hex() == maker && node.entered_albums.contains(id));
+    // After a failed write an album is away for a moment, which must not end its links.
+    if id.is_some_and(|id| node.engine.album(&id).is_none()) {
+        return Err(Failure::new(Code::Busy, "the album is being read again", "try again"));
+    }
+    // Its links are about to move, and must not end before that.
+    let successor = id
+        .map(|id| node.followed(id))
+        .filter(|followed| Some(*followed) != id && node.entered_albums.contains(followed));
+    if successor
+        .is_some_and(|id| node.engine.album(&id).is_none_or(|album| require_right(node, album).is_ok()))
+    {
+        return Err(Failure::new(Code::Busy, "the album has just been continued", "try again"));
+    }
+    let album = id.and_then(|id| node.engine.album(&id)).filter(|album| require_right(node, album).is_ok());
+    album.ok_or_else(|| Failure::new(Code::Denied, "this link has ended", "ask for a new one"))
+}
+
+/// Checks that the user may show an album to guests. Who may only look at it may not pass it on.
+pub fn require_right(node: &Snapshot, album: &Album) -> Result<()> {
+    if node.is_revoked() {
+        return Err(edit_failure(EditError::Author(crdt::AuthorError::Revoked)));
+    }
+    rights::require_role(node, album, Role::Contributor)
+}

@@ -1,0 +1,69 @@
+//! What a request can reveal that the user may have wanted to keep to themselves. Each command has to declare it
+//! (`Command::REVEALS`), and a person is asked before such a request is carried out.
+
+use node::run::Snapshot;
+use serde::{Deserialize, Serialize};
+
+use crate::command::Result;
+
+/// `R` is the request.
+pub enum Reveals<R> {
+    Nothing,
+    /// It can show what a crop or a `hide` has left out of a photo. The function finds the photos of which it would
+    /// (`outsiders/uncovering.rs`).
+    CutParts(fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>),
+    /// It lets others see an album, and so also what phones send there later. The function says which album, or `None` if these
+    /// arguments share nothing new (`phones/feeders.rs`). They also see what only other albums hide of its photos.
+    Album(fn(&R) -> Option<SharedAlbum>),
+    /// As `Album`, for a link whose terms decide which pictures it shows. `uncovered` finds those that other albums hide a part of.
+    Link {
+        album: fn(&R) -> Option<String>,
+        uncovered: fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>,
+    },
+    /// It carries out another request, which declares that itself.
+    AsInnerRequest,
+}
+
+/// The album that a request lets others see.
+pub enum SharedAlbum {
+    /// `None` is the current album.
+    Named(Option<String>),
+    /// That of the published link with this id.
+    OfLink(String),
+}
+
+/// A photo of which more would be seen than its edit shows.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct UncoveredPhoto {
+    pub photo: String,
+    /// The name of the edit; `null` if it has left the album.
+    pub edit: Option<String>,
+    /// Whether a box of `hide` is lost, and not only a crop or a background.
+    pub hides: bool,
+    /// The album that has this edit. It is left out if the photo only loses the edit of the album that it comes from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub album: Option<String>,
+}
+
+/// A [`Reveals`] whose function has been given its request, so that all requests can be treated alike.
+pub enum Revealed<'a> {
+    Nothing,
+    CutParts(FindUncovered<'a>),
+    Album(SharedAlbum),
+    Link(Option<String>, FindUncovered<'a>),
+}
+
+type FindUncovered<'a> = Box<dyn FnOnce(&Snapshot) -> Result<Vec<UncoveredPhoto>> + 'a>;
+
+impl<R> Reveals<R> {
+    pub(crate) fn by(self, request: &R) -> Revealed<'_> {
+        match self {
+            Reveals::CutParts(find) => Revealed::CutParts(Box::new(move |node| find(request, node))),
+            Reveals::Album(which) => which(request).map_or(Revealed::Nothing, Revealed::Album),
+            Reveals::Link { album, uncovered } => {
+                Revealed::Link(album(request), Box::new(move |node| uncovered(request, node)))
+            }
+            Reveals::Nothing | Reveals::AsInnerRequest => Revealed::Nothing,
+        }
+    }
+}

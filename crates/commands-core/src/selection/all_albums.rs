@@ -1,0 +1,234 @@
+//! The flag `--all-albums`, and the albums that a request's label then stands for.
+
+use std::cell::OnceCell;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use crdt::note::Field;
+use crdt::{DatedFile, ImageView};
+use node::find::photo::Photo;
+use node::find::{Scope, scope};
+use node::stacks::{self, ShownVersion};
+use node::timeline::{self, Timeline};
+use node::view::HoldingAlbum;
+
+use crate::prelude::*;
+use crate::selection::select::placed_entries;
+
+/// The label that stands for all albums. No album can have this name, so a command that does not know it refuses.
+pub const ALL_ALBUMS: &str = "\0all albums";
+
+/// What replies then have in place of an album's name.
+const NAME: &str = "All photos";
+
+// A command flattens this into its arguments.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct AllAlbumsFlag {
+    /// Include all albums on this computer; a file that is in several albums counts once
+    #[arg(long)]
+    all_albums: bool,
+}
+
+impl AllAlbumsFlag {
+    /// The request's field `album`. The flag goes before `--album`, which a script may have been given for all its lines.
+    pub fn label(self, context: &Context<'_>) -> Option<String> {
+        if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() }
+    }
+
+    /// What a hint adds to a command, so that it looks where the reply with this name has looked.
+    pub fn for_hint(album: &str) -> &'static str {
+        if album == NAME { " --all-albums" } else { "" }
+    }
+}
+
+/// The albums whose photos are the user's.
+fn library(node: &Snapshot) -> impl Iterator<Item = &Album> {
+    let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
+    entered.filter(|album| album.has_genesis() && !album.is_deleted())
+}
+
+/// This album, which may be deleted or archived, and then the user's other albums.
+pub fn library_with<'a>(node: &'a Snapshot, album: &'a Album) -> Vec<&'a Album> {
+    [album].into_iter().chain(library(node).filter(|other| other.id() != album.id())).collect()
+}
+
+/// The albums that a label meant when a command began. Another album may be entered while it runs.
+#[derive(Clone)]
+pub struct Meant {
+    pub scope: Scope,
+    is_all: bool,
+}
+
+impl From<AlbumId> for Meant {
+    fn from(album: AlbumId) -> Self {
+        Self { scope: album.into(), is_all: false }
+    }
+}
+
+impl Meant {
+    pub async fn by(node: &Handle, label: Option<String>) -> Result<Self> {
+        let is_all = label.as_deref() == Some(ALL_ALBUMS);
+        let find = move |node: &mut Node| {
+            if !is_all {
+                return node.album(label.as_deref()).map(|album| album.id().into());
+            }
+            Ok(Self { scope: library(node).map(Album::id).collect(), is_all })
+        };
+        node.with(find).await?
+    }
+
+    /// Calls `read` with a snapshot of the node.
+    pub async fn read<T: Send + 'static>(
+        &self,
+        node: &Handle,
+        read: impl FnOnce(&Shelf<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let (Self { scope, is_all }, handle) = (self.clone(), node.clone());
+        let off_loop = move |node: &Snapshot| {
+            let albums = scope.albums().iter().map(|id| album_here(node, *id)).collect::<Result<_>>()?;
+            read(&Shelf { node, handle, albums, is_all, timelines: OnceCell::new(), merged: OnceCell::new() })
+        };
+        node.read_snapshot(off_loop).await?
+    }
+}
+
+/// An entry, with the position of its album on a [`Shelf`].
+pub type Shelved = (usize, ImageView);
+
+/// The albums of a scope, at one moment.
+pub struct Shelf<'a> {
+    pub node: &'a Snapshot,
+    pub albums: Vec<&'a Album>,
+    handle: Handle,
+    is_all: bool,
+    timelines: OnceCell<Vec<Arc<Timeline>>>,
+    merged: OnceCell<Arc<Vec<DatedFile>>>,
+}
+
+impl<'a> Shelf<'a> {
+    /// The album, unless all were asked for.
+    pub fn single(&self) -> Option<&'a Album> {
+        self.albums.first().copied().filter(|_| !self.is_all)
+    }
+
+    pub fn name(&self) -> String {
+        self.single().map_or(NAME, Album::name).to_owned()
+    }
+
+    /// In the order of the albums.
+    pub fn timelines(&self) -> &[Arc<Timeline>] {
+        self.timelines
+            .get_or_init(|| self.albums.iter().map(|album| timeline::current(self.node, album)).collect())
+    }
+
+    /// The files that lie beneath no other in some album, the newest first.
+    pub fn tops(&self) -> &[DatedFile] {
+        match self.timelines() {
+            [timeline] => timeline.tops(),
+            all => {
+                self.merged.get_or_init(|| scope::merged_timeline(&self.handle, &self.albums, all)).as_slice()
+            }
+        }
+    }
+
+    /// The file that stands for this one among the tops.
+    pub fn top_of(&self, file: BlobHash) -> BlobHash {
+        let timelines = self.timelines();
+        let is_top_in = |at: usize| !timelines[at].stacks().is_beneath(&file) && self.has(at, &file);
+        let stacked = timelines.iter().map(|it| it.stacks()).filter(|stacks| stacks.entries_beneath() > 0);
+        let above = stacked.filter_map(|stacks| stacks.top_above(&file)).min();
+        above.filter(|_| !(0..timelines.len()).any(is_top_in)).unwrap_or(file)
+    }
+
+    pub fn file_count(&self) -> usize {
+        crdt::FileNumbers::of(&self.albums).count()
+    }
+
+    /// What the albums together say about a file.
+    pub fn photo(&self, file: BlobHash) -> Photo<'_> {
+        Photo::among(&self.albums, file)
+    }
+
+    /// The dates of the files whose date was corrected in some album. All other files have that of their entries.
+    pub(crate) fn corrected_dates(&self) -> HashMap<BlobHash, Option<String>> {
+        let notes = self.albums.iter().flat_map(|album| album.words_in(&[Field::Taken]));
+        notes.map(|(file, ..)| (file, self.photo(file).taken())).collect()
+    }
+
+    /// The version that an album shows of a photo, turned as the photo is.
+    pub fn shown_version(&self, at: usize, photo: BlobHash) -> Option<ShownVersion> {
+        let album = self.albums[at];
+        let mut version = stacks::current(self.node, album).shown_version(album, &photo)?;
+        let turn = self.photo(photo).turn_of(album, &BlobHash::from_hex(&version.hash)?);
+
+        if turn % 180 != version.turn % 180 {
+            std::mem::swap(&mut version.width, &mut version.height);
+        }
+        Some(ShownVersion { turn, ..version })
+    }
+
+    /// The entry whose name and words a file has.
+    pub fn entry_of(&self, file: &BlobHash) -> Option<Shelved> {
+        scope::entries_of(&self.albums, file).into_iter().next()
+    }
+
+    /// The albums that have an entry's file, its own first. None for a single album, whose guests are not to learn its id.
+    pub fn albums_with(&self, (own, view): &Shelved) -> Vec<HoldingAlbum> {
+        let others = (0..self.albums.len()).filter(|at| at != own && self.has(*at, &view.image.hash));
+        let all = [*own].into_iter().chain(others).filter(|_| self.is_all).map(|at| self.albums[at]);
+        all.map(|album| HoldingAlbum { name: album.name().to_owned(), id: album.id().hex() }).collect()
+    }
+
+    /// The entries for a reply, in the same order.
+    pub fn entries(&self, shelved: Vec<Shelved>) -> Vec<ImageEntry> {
+        let order: Vec<_> = shelved.iter().map(|entry| (entry.0, self.albums_with(entry))).collect();
+        let mut views = vec![Vec::new(); self.albums.len()];
+        shelved.into_iter().for_each(|(at, view)| views[at].push(view));
+        let by_album = self.albums.iter().zip(views);
+        let mut entries: Vec<_> =
+            by_album.map(|(album, views)| placed_entries(self.node, album, views).into_iter()).collect();
+        let next_entry = |(at, albums): (usize, _)| {
+            let entry = ImageEntry { albums, ..entries[at].next()? };
+            Some(self.with_newest_facts(at, entry))
+        };
+        order.into_iter().filter_map(next_entry).collect()
+    }
+
+    /// Gives an entry of one album the turn and the date that its photo has among all.
+    fn with_newest_facts(&self, at: usize, mut entry: ImageEntry) -> ImageEntry {
+        let may_differ = self.is_all && (entry.albums.len() > 1 || entry.stack.is_some());
+        let Some(file) = BlobHash::from_hex(&entry.hash).filter(|_| may_differ) else { return entry };
+        let album = self.albums[at];
+
+        let mut top = file;
+        if let Some(place) = &mut entry.stack {
+            top = stacks::current(self.node, album).top_above(&file).unwrap_or(file);
+            place.shows = self.shown_version(at, top);
+        }
+
+        ImageEntry { turn: self.photo(top).turn_of(album, &file), taken: self.photo(file).taken(), ..entry }
+    }
+
+    /// What `find` finds in each album. A member or a name need be known in only one of them.
+    pub fn find_in_each(&self, find: &dyn Fn(&Album) -> Result<Vec<ImageView>>) -> Result<Vec<Shelved>> {
+        let (mut found, mut unknown) = (Vec::new(), Vec::new());
+        for (at, album) in self.albums.iter().enumerate() {
+            match find(album) {
+                Ok(views) => found.extend(views.into_iter().map(|view| (at, view))),
+                Err(failure) if failure.code == Code::NotFound && self.is_all => unknown.push(failure),
+                Err(failure) => return Err(failure),
+            }
+        }
+        match (unknown.len() == self.albums.len(), unknown.pop()) {
+            (true, Some(failure)) => {
+                Err(Failure { message: format!("{}, nor in another album", failure.message), ..failure })
+            }
+            _ => Ok(found),
+        }
+    }
+
+    fn has(&self, album: usize, file: &BlobHash) -> bool {
+        self.albums[album].glances_of(file).next().is_some()
+    }
+}

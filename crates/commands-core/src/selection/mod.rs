@@ -1,0 +1,14 @@
+//! Which images a command acts on: by names and patterns, by flags such as `--tag`, in one album or in all.
+
+pub mod all_albums;
+pub mod at_place;
+pub mod camera_facts;
+pub mod entries;
+pub mod image_choice;
+pub mod page_image;
+pub mod person;
+pub mod select;
+pub mod shared_names;
+pub mod short_names;
+pub mod twins;
+pub mod typed_dates;

@@ -1,0 +1,75 @@
+//! Applies the flags that select images to several albums. A file is selected if it matches all flags in one of them.
+
+use std::collections::{HashMap, HashSet};
+
+use super::SelectFlags;
+use crate::prelude::*;
+use crate::selection::all_albums::{Shelf, Shelved};
+
+impl SelectFlags {
+    /// The page that the flags ask for, with each file once, and how many files match. With `ranked` only these files count, in
+    /// their order unless `--sort` asks for another.
+    pub fn find_across(&self, shelf: &Shelf<'_>, ranked: Option<&[BlobHash]>) -> Result<(Vec<Shelved>, u64)> {
+        let unpaged = Self { sort: None, reverse: false, limit: None, offset: 0, ..self.clone() };
+        if let Some(files) = ranked.filter(|_| self.sort.is_none() && !unpaged.narrows()) {
+            return Ok(self.page_of_ranked(shelf, files));
+        }
+        let dates = shelf.corrected_dates();
+        let mut found = shelf.find_in_each(&|album| {
+            let mut views = match ranked {
+                Some(files) => files.iter().flat_map(|file| album.images_of_blob(file)).collect(),
+                None => unpaged.possible_images(album),
+            };
+
+            // A photo is selected and sorted by its newest date, of which this album may not know.
+            if ranked.is_none() && self.taken.is_some() {
+                views.retain(|view| !dates.contains_key(&view.image.hash));
+                views.extend(dates.keys().flat_map(|file| album.images_of_blob(file)));
+                views.sort_by_key(|view| (view.lamport, view.id.seq));
+            }
+            for view in &mut views {
+                if let Some(taken) = dates.get(&view.image.hash) {
+                    view.image.taken.clone_from(taken);
+                }
+            }
+
+            Ok(unpaged.select_from(shelf.node, album, views)?.views)
+        })?;
+        // Lamport times of two albums cannot be compared, so age goes by the clocks.
+        let ranks: HashMap<&BlobHash, usize> = ranked.into_iter().flatten().zip(0..).collect();
+        found.sort_by_cached_key(|(_, view)| (ranks.get(&view.image.hash).copied(), view.image.at));
+        let mut seen = HashSet::new();
+        let (albums, views): (Vec<_>, Vec<_>) =
+            found.into_iter().filter(|(_, view)| seen.insert(view.image.hash)).unzip();
+        let order = self.sort(
+            shelf.node,
+            &|position| shelf.albums[albums[position]],
+            &views,
+            (0..views.len()).collect(),
+        );
+        let page = self.page_of(order).map(|position| (albums[position], views[position].clone()));
+        Ok((page.collect(), views.len() as u64))
+    }
+
+    /// Reads no entry beyond the page.
+    fn page_of_ranked(&self, shelf: &Shelf<'_>, files: &[BlobHash]) -> (Vec<Shelved>, u64) {
+        let mut shown = files.to_vec();
+        if self.stacks {
+            let hits: HashSet<&BlobHash> = files.iter().collect();
+            shown.retain(|file| {
+                let top = shelf.top_of(*file);
+                top == *file || !hits.contains(&top)
+            });
+        }
+        if self.reverse {
+            shown.reverse();
+        }
+        let total = shown.len() as u64;
+        (self.page_of(shown).filter_map(|file| shelf.entry_of(&file)).collect(), total)
+    }
+
+    /// What `--offset` and `--limit` leave.
+    pub fn page_of<T>(&self, all: Vec<T>) -> impl Iterator<Item = T> + use<T> {
+        all.into_iter().skip(self.offset).take(self.limit.unwrap_or(usize::MAX))
+    }
+}

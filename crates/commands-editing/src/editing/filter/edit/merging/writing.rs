@@ -1,0 +1,103 @@
+//! Adds the pictures of merged edits to the album, with their notes, as one command that no person has asked for.
+
+use crdt::fact::Image;
+use crdt::note::{Field, Note};
+use crdt::overruled::mark_as_merge;
+use node::overruled::Merging;
+use node::stacks::Stacks;
+
+use super::DueMerge;
+use commands_albums::images::adding::{note_stored, read_stacks, stored_files};
+use commands_albums::images::replaced_edits::dispensable_entries;
+use commands_core::outsiders::cuts::Edits;
+use commands_core::prelude::*;
+
+/// Returns whether it wrote anything.
+pub(super) async fn write(node: &Handle, id: AlbumId, pictures: Vec<(DueMerge, Image)>) -> Result<bool> {
+    let stacks = read_stacks(node, id).await?;
+
+    let start_writing = move |node: &mut Node| {
+        let album = album_here(node, id)?;
+        rights::require_role(node, album, Role::Contributor)?;
+
+        // The new notes replace all choices that are here by now, so none may have come while the pictures were made.
+        let current = pictures.into_iter().filter(|(due, _)| is_still_due(album, due));
+        let (accepted, refused): (Vec<_>, Vec<_>) =
+            current.partition(|(due, picture)| can_be_shown(album, &stacks, due, picture));
+
+        let mut replaced = Vec::new();
+        for (due, _) in &accepted {
+            let rivals: BTreeSet<BlobHash> = due.rival_pictures.iter().map(|rival| rival.hash).collect();
+            replaced.extend(rivals.into_iter().map(|rival| (due.photo, rival)));
+        }
+        let removes = dispensable_entries(node, album, &replaced, &[]);
+
+        let facts = facts_for(album, &accepted);
+        for (due, _) in refused {
+            Merging::of(node).note_failed(due.rival_ids);
+        }
+
+        note_stored(node, stored_files(accepted.iter().map(|(_, picture)| picture)))?;
+        edit_by(node, Origin::Background, id, facts, removes)
+    };
+    let durable = node.with(start_writing).await??;
+
+    let has_written = durable.is_some();
+    wait_until_stored(durable).await?;
+    Ok(has_written)
+}
+
+fn is_still_due(album: &Album, due: &DueMerge) -> bool {
+    let mut files = due.rival_pictures.iter().map(|rival| rival.hash).chain([due.photo]);
+    album.rival_ids(&due.photo) == due.rival_ids && files.all(|file| !album.images_of_blob(&file).is_empty())
+}
+
+/// The album may have the same file already, and then goes by the recipe that it knows. That one must have all cuts too, which it has
+/// not if one member's box lies outside the other's crop.
+fn can_be_shown(album: &Album, stacks: &Stacks, due: &DueMerge, picture: &Image) -> bool {
+    if album.images_of_blob(&picture.hash).is_empty() {
+        return true;
+    }
+
+    let edits = Edits::of(album);
+    let is_of_this_photo = stacks.top_above(&picture.hash) == Some(due.photo);
+    is_of_this_photo && edits.undone_by(stacks, due.photo, edits.lineage(picture.hash).as_ref()).is_none()
+}
+
+fn facts_for(album: &Album, merges: &[(DueMerge, Image)]) -> Vec<Fact> {
+    let now = clock_ms();
+    let mut entries = Vec::new();
+    let mut notes = Vec::new();
+
+    for (due, picture) in merges {
+        // A known file gets another entry, so that it stays if somebody replaces it meanwhile. Entries of one name show as one.
+        let known_name =
+            album.entries_from(&picture.hash).next().filter(|(_, known, _)| known.hash == picture.hash);
+        let name = known_name.map_or_else(|| picture.name.clone(), |(_, known, _)| known.name);
+
+        // The same time in the entry and in the note marks the picture as made to be shown.
+        entries.push(Fact::Image(Image { name, at: now, ..picture.clone() }));
+        notes.push(Note::of_file(due.photo, Field::Top, Some(picture.hash.hex()), now));
+
+        let turn = album.noted(&turned_like(due), Field::Turn);
+        if turn != album.noted(&picture.hash, Field::Turn) {
+            notes.push(Note::of_file(picture.hash, Field::Turn, turn.map(str::to_owned), now));
+        }
+    }
+
+    let mut facts: Vec<Fact> = entries.into_iter().chain(notes.into_iter().map(Fact::from)).collect();
+    if let Some((_, picture)) = merges.first() {
+        mark_as_merge(&mut facts, picture.hash, now);
+    }
+    facts
+}
+
+/// The file whose turn the merged edit gets. That is the photo, unless a rival rotates it: its author has set it upright already.
+fn turned_like(due: &DueMerge) -> BlobHash {
+    let rotates = |recipe: &str| recipe.split('+').any(|step| step.starts_with("rotate"));
+    let is_rotated = |rival: &&Image| rival.version.as_ref().is_some_and(|version| rotates(&version.recipe));
+
+    let rotated_rival =
+        due.rival_pictures.iter().find(is_rotated).filter(|_| rotates(&due.recipe.to_string()));
+    rotated_rival.map_or(due.photo, |rival| rival.hash)
+}

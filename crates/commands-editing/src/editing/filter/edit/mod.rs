@@ -1,0 +1,244 @@
+//! `filter --show` and `filter --separate`. Unlike plain `filter` they change what people see of the album, so neither may bring
+//! back what an edit has left out.
+//!
+//! `plan.rs` makes a job for each photo, `job.rs` makes its picture, and `adding.rs` writes all of them as one command.
+//! `merging/` uses the same jobs for edits that members have made apart.
+//!
+//! Effects of `EditPhotos`: part of `filter`.
+
+mod adding;
+mod job;
+pub mod merging;
+mod plan;
+
+use std::sync::Arc;
+
+use decoder::explain::ExplainedError as _;
+use filters::vocabulary::{Replacing, liked_name};
+
+pub(super) use self::job::Jobs;
+use self::plan::Planner;
+
+use super::making::{VersionMaker, filter_images};
+use super::named::images_to_filter;
+
+use super::{FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages};
+use commands_core::arguments::recipe_words::open_form;
+
+use crate::editing::nobody::sources_without_person;
+use crate::editing::versions::read_open_recipe;
+use crate::editing::versions::upright::Wording;
+use commands_albums::images::adding::{check_image_name, entries_of, require_right_to_add};
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::{ImageChoice, means_one_image};
+
+/// What becomes of a filtered picture, if it is not just added as a version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum EditKind {
+    /// The steps are added to the edit that the photo shows, and it shows the result.
+    Show,
+    /// The result is a photo of its own.
+    Separate,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct EditPhotos {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub recipe: String,
+    pub new_name: Option<String>,
+    pub kind: EditKind,
+    /// Whether each step replaces the earlier one of its kind. Otherwise only a recipe with `look:` or `like:` does that.
+    pub replaces: bool,
+    pub wording: Wording,
+    /// Whether it is one image, whose result the user has seen in the gallery's editor.
+    pub is_previewed: bool,
+}
+
+/// How closely the user has looked at what is edited.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Attention {
+    /// A selection, which may be given again after it was stopped.
+    Many,
+    /// One image, by its name.
+    One,
+    /// One image, whose result the user has seen in the editor.
+    Previewed,
+}
+
+impl EditPhotos {
+    async fn edit(
+        self,
+        node: &Handle,
+        attention: Attention,
+        progress_sender: &ProgressSender,
+    ) -> Result<FilteredImages> {
+        let EditPhotos { album, which, recipe, new_name, kind, replaces, wording, .. } = self;
+        let id = require_right_to_add(node, album).await?;
+        let new_name = new_name.as_deref().map(check_image_name).transpose()?;
+        let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
+        let replacing = replacing_for(&open_form(&recipe)?, kind, replaces);
+
+        let make_plan = move |node: &Snapshot| {
+            let album = album_here(node, id)?;
+            let views = if which.names.is_empty() {
+                which.select.find(node, album)?.views
+            } else {
+                images_to_filter(node, album, &which)?
+            };
+            Ok::<_, Failure>(
+                Planner::new(node, album, steps, kind, replacing, attention, wording).plan(views),
+            )
+        };
+        let (mut report, jobs, hint) = node.read_snapshot(make_plan).await??;
+
+        let jobs_with_picture = jobs.iter().filter(|job| !job.shows_original);
+        let sources = jobs_with_picture.map(|job| (job.name.clone(), job.source.clone())).collect();
+        let jobs = Arc::new(Jobs::new(id, kind, attention, jobs));
+        let mut made =
+            filter_images(node, sources, progress_sender, &VersionMaker::Edits(jobs.clone())).await;
+        report.failed.extend(made.failed);
+
+        // A photo that needs no change gives no picture, like one whose work was stopped.
+        let unchanged = jobs.unchanged_names();
+        report.left = made.left.saturating_sub(unchanged.len() as u64);
+
+        let has_own_name = new_name.is_some();
+        if let (Some(name), [(_, image)]) = (new_name, &mut made.versions[..]) {
+            image.name = name;
+        }
+        let mut edited = adding::add(node, jobs, made.versions, has_own_name, report).await?;
+        edited.remarks.unchanged = unchanged;
+        edited.remarks.hint = hint;
+        Ok(edited)
+    }
+}
+
+/// Which steps of a photo's edit make way for this recipe. The stored steps that scripts have always written are only appended.
+fn replacing_for(recipe: &str, kind: EditKind, replaces: bool) -> Replacing {
+    let mut steps = recipe.split('+');
+
+    if kind == EditKind::Separate {
+        Replacing::Nothing
+    } else if steps.clone().any(|step| liked_name(step).is_some()) {
+        Replacing::LookAndSliders
+    } else if replaces || steps.any(|step| step.starts_with("look:")) {
+        Replacing::SameKinds
+    } else {
+        Replacing::Nothing
+    }
+}
+
+impl Command for EditPhotos {
+    const NAME: &str = "edit-photos";
+    const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(which.select);
+    completes_names_in!(which.names);
+    changes_album!();
+
+    type Reply = FilterReply;
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        TypedFile::entry(&self.album, self.new_name.as_ref())
+    }
+
+    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let id = require_right_to_add(node, self.album.clone()).await?;
+        // The current album may change while this command runs.
+        self.album = Some(id.hex());
+
+        let single_name = match &self.which.names[..] {
+            [name] if means_one_image(node, self.album.as_deref(), name).await? => Some(name.clone()),
+            _ => None,
+        };
+        let attention = match single_name {
+            _ if self.is_previewed => Attention::Previewed,
+            Some(_) => Attention::One,
+            None => Attention::Many,
+        };
+
+        let wording = self.wording;
+        let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
+        let mut report = Box::pin(self.edit(node, attention, progress_sender)).await?;
+        if looks_for_person && wording == Wording::Typed {
+            report.remarks.nobody.nobody_found = tokio::select! {
+                names = sources_without_person(node, id, &report.made) => names,
+                () = progress_sender.closed() => Vec::new(),
+            };
+        }
+
+        // Only the list can say that the work was stopped.
+        let was_stopped = report.left > 0 && progress_sender.is_closed();
+        let Some(name) = single_name.filter(|_| !was_stopped) else {
+            return report.into_result(wording).map(FilterReply::Many);
+        };
+
+        let remarks = std::mem::take(&mut report.remarks);
+        let result = match remarks.unedited.first() {
+            Some(photo) => reply_for_original(node, id, photo.clone(), report).await,
+            None => reply_for_one(node, id, name, report).await,
+        };
+        match result {
+            Ok(reply) => Ok(FilteredImage { remarks, ..reply }.into()),
+            Err(failure) => Err(remarks.add_to_hint(failure)),
+        }
+    }
+}
+
+async fn reply_for_one(
+    node: &Handle,
+    id: AlbumId,
+    name: String,
+    mut report: FilteredImages,
+) -> Result<FilteredImage> {
+    if let Some(failed) = report.failed.pop() {
+        return Err(Failure::new(failed.code, failed.message, failed.hint));
+    }
+
+    let read_entry = move |node: &Snapshot| {
+        let album = album_here(node, id)?;
+        let new = !report.made.is_empty();
+        let known: Vec<BlobHash> =
+            report.already.iter().filter_map(|known| BlobHash::from_hex(&known.hash)).collect();
+
+        let image = report.made.pop().or_else(|| entries_of(node, album, &known).pop());
+        let image = image.ok_or_else(|| filters::FilterError::Cancelled.failure())?;
+
+        // The recipe starts from the original, also if a version was named.
+        let entry = BlobHash::from_hex(&image.hash).and_then(|file| album.images_of_blob(&file).pop());
+        let source = entry.and_then(|view| album.images_of_blob(&view.image.version?.source).pop());
+        let source = source.map_or(name, |view| view.name);
+        Ok(FilteredImage { album: report.album, image, source, new, remarks: FilterRemarks::default() })
+    };
+    node.read_snapshot(read_entry).await?
+}
+
+/// The reply for one photo whose edit has no step left.
+async fn reply_for_original(
+    node: &Handle,
+    id: AlbumId,
+    name: String,
+    report: FilteredImages,
+) -> Result<FilteredImage> {
+    let read_entry = move |node: &Snapshot| {
+        let album = album_here(node, id)?;
+        let photo = image_named(album, &name)?;
+
+        let image = node.image_entry(album, &photo);
+        Ok(FilteredImage {
+            album: report.album,
+            image,
+            source: photo.name,
+            new: false,
+            remarks: FilterRemarks::default(),
+        })
+    };
+    node.read_snapshot(read_entry).await?
+}
+
+fn failed(source: String, failure: Failure) -> FailedVersion {
+    FailedVersion { source, code: failure.code, message: failure.message, hint: failure.hint }
+}

@@ -1,0 +1,308 @@
+//! Decides for each chosen photo which recipe runs on which file.
+
+use std::sync::Arc;
+
+use codec::UndecodedMedia;
+use crdt::ImageView;
+use crdt::fact::{Image, Version};
+use filters::Recipe;
+use filters::vocabulary::{OpenRecipe, Replacing, changes_nothing};
+use node::stacks::{self, Stacks};
+
+use super::job::Job;
+use super::{Attention, failed};
+use crate::editing::filter::EditKind;
+use crate::editing::filter::{FilteredImages, KnownVersion};
+use crate::editing::versions::sizing::{
+    advise_better, offer_better, recipe_for, size_of_photo, text_for_report,
+};
+use crate::editing::versions::upright::{Wording, upright};
+use commands_core::arguments::offered_line::offered_line;
+use commands_core::common::transfers::{is_within_reach, not_here};
+use commands_core::outsiders::cuts::{Edits, GENERATIONS_MAX, Lineage, has_cut, has_hide, is_of_look};
+use commands_core::outsiders::hidden_parts::HiddenParts;
+use commands_core::outsiders::left_out::undecoded_kind;
+use commands_core::outsiders::{Grant, Outside, Withheld};
+use commands_core::prelude::*;
+
+pub(super) struct Planner<'a> {
+    node: &'a Snapshot,
+    album: &'a Album,
+    stacks: Arc<Stacks>,
+    edits: Edits<'a>,
+    /// What the user has typed.
+    steps: OpenRecipe,
+    kind: EditKind,
+    replacing: Replacing,
+    attention: Attention,
+    wording: Wording,
+}
+
+impl<'a> Planner<'a> {
+    pub fn new(
+        node: &'a Snapshot,
+        album: &'a Album,
+        steps: OpenRecipe,
+        kind: EditKind,
+        replacing: Replacing,
+        attention: Attention,
+        wording: Wording,
+    ) -> Self {
+        Planner {
+            node,
+            album,
+            stacks: stacks::current(node, album),
+            edits: Edits::of(album),
+            steps,
+            kind,
+            replacing,
+            attention,
+            wording,
+        }
+    }
+
+    /// The report has the photos that get no job. The hint offers a better recipe, if this one will hardly show or clips.
+    pub fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>, Option<String>) {
+        let mut report = FilteredImages { album: self.album.name().to_owned(), ..FilteredImages::default() };
+        let is_of_many = self.attention == Attention::Many;
+        let mut seen = BTreeSet::new();
+        let mut jobs = Vec::new();
+        let mut bases = Vec::new();
+
+        for view in views {
+            let photo = self.stacks.top_above(&view.image.hash).and_then(|top| self.entry(&top));
+            let photo = photo.unwrap_or_else(|| view.clone());
+            let base = self.base_of(view, &photo);
+
+            let is_film = undecoded_kind(&photo).is_some_and(UndecodedMedia::is_film);
+            if !seen.insert(base.image.hash) || (is_film && is_of_many) {
+                continue;
+            }
+            report.total += 1;
+            bases.push(base.clone());
+
+            if is_film && self.kind == EditKind::Show {
+                let why = format!("{} is a video, and only photos can show an edit", photo.name);
+                report.failed.push(failed(
+                    photo.name,
+                    Failure::new(
+                        Code::Usage,
+                        why,
+                        "without --show, /filter adds a filtered copy beneath the video",
+                    ),
+                ));
+            } else if is_of_many && self.kind == EditKind::Show && self.has_steps(&base) {
+                report.already.push(KnownVersion {
+                    source: photo.name,
+                    name: base.name,
+                    hash: base.image.hash.hex(),
+                });
+            } else {
+                match self.job(&photo, base) {
+                    Ok(job) => jobs.push(job),
+                    Err(failure) => report.failed.push(failed(photo.name, failure)),
+                }
+            }
+        }
+
+        report.recipe = text_for_report(self.album, bases.iter().map(|base| &base.image), &self.steps);
+        let hint =
+            jobs.first().filter(|_| self.wording == Wording::Typed).and_then(|job| self.hint(job, &bases));
+        (report, jobs, hint)
+    }
+
+    fn hint(&self, first_job: &Job, bases: &[ImageView]) -> Option<String> {
+        let text = self.steps.to_string();
+        let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image);
+
+        match (bases, self.kind) {
+            ([base], EditKind::Show) => offer_better(
+                &text,
+                size_of_base(base),
+                "/undo and then /filter",
+                &[first_job.name.as_str()],
+                &["--show".to_owned()],
+            ),
+            ([base], EditKind::Separate) => offer_better(
+                &text,
+                size_of_base(base),
+                "/filter",
+                &[base.name.as_str()],
+                &["--separate".to_owned()],
+            ),
+            _ => advise_better(&text, bases.iter().map(size_of_base)),
+        }
+    }
+
+    fn entry(&self, file: &BlobHash) -> Option<ImageView> {
+        self.album.images_of_blob(file).into_iter().next()
+    }
+
+    /// The picture to which the steps are added.
+    fn base_of(&self, chosen: ImageView, photo: &ImageView) -> ImageView {
+        let is_version_beneath = chosen.image.version.is_some() && chosen.image.hash != photo.image.hash;
+        let is_one = self.attention != Attention::Many;
+        let is_meant_itself = match self.kind {
+            EditKind::Show => is_one && is_version_beneath,
+            EditKind::Separate => is_one || is_version_beneath,
+        };
+
+        if is_meant_itself {
+            return chosen;
+        }
+        self.stacks.shown(self.album, &photo.image.hash).unwrap_or_else(|| photo.clone())
+    }
+
+    /// Whether this picture has the steps already: as its last ones, or where they would take their places.
+    fn has_steps(&self, base: &ImageView) -> bool {
+        let texts =
+            |recipe: &Recipe| -> Vec<String> { recipe.steps().iter().map(ToString::to_string).collect() };
+        let Ok(own_steps) = recipe_for(self.album, &base.image, &self.steps) else { return false };
+        let mut added = texts(&own_steps);
+        let mut present =
+            self.edits.lineage(base.image.hash).map(|lineage| lineage.steps).unwrap_or_default();
+
+        let is_only_look = added.iter().all(|step| is_of_look(step));
+        if is_only_look && self.replacing != Replacing::Nothing {
+            let present: Vec<&str> = present.iter().map(String::as_str).collect();
+            let added: Vec<&str> = added.iter().map(String::as_str).collect();
+            return self.replacing.apply(&present, &added) == present;
+        }
+
+        if is_only_look {
+            present.retain(|step| is_of_look(step));
+        } else if let Ok(steps) = upright(self.album, &base.image.hash, &own_steps, self.wording) {
+            added = texts(&steps);
+        }
+        present.ends_with(&added)
+    }
+
+    fn job(&self, photo: &ImageView, base: ImageView) -> Result<Job> {
+        let base_file = base.image.hash;
+        let base_pixels = base.image.version.as_ref().map(|version| version.pixels.0);
+        let steps = recipe_for(self.album, &base.image, &self.steps)?;
+        let steps = upright(self.album, &base_file, &steps, self.wording)?;
+        let (source, recipe) = match self.kind {
+            EditKind::Show => self.one_recipe(base.image, steps),
+            EditKind::Separate => (base.image, steps),
+        };
+
+        let recipe_text = recipe.to_string();
+        let shows_original = self.replacing != Replacing::Nothing
+            && source.hash == photo.image.hash
+            && recipe_text.split('+').all(changes_nothing);
+
+        let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe_text));
+        let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
+        match (self.kind, undone) {
+            (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
+            (EditKind::Show, None) => {}
+            (EditKind::Separate, _) => {
+                self.check_separate(photo, undone)?;
+                self.check_other_albums(source.hash, lineage.as_ref())?;
+            }
+        }
+
+        if !shows_original && !is_within_reach(self.node, &source.hash) {
+            return Err(not_here(self.node, &source.hash, &source.name));
+        }
+        Ok(Job {
+            name: photo.name.clone(),
+            photo: photo.image.hash,
+            base: base_file,
+            base_pixels: base_pixels.filter(|_| source.hash != base_file),
+            hides: has_hide(&self.steps.to_string()),
+            shows_original,
+            source,
+            recipe,
+            lineage,
+        })
+    }
+
+    /// A photo of its own goes out on links, whatever holds for the photo that it was made of.
+    fn check_separate(&self, photo: &ImageView, undone: Option<BlobHash>) -> Result<()> {
+        let outside = Outside::with_stacks(self.album, self.stacks.clone(), Grant::default());
+        if outside.withholds(&photo.image.hash) == Some(Withheld::Waiting) {
+            let why = format!("a visitor has sent {}, and no member has approved it yet", photo.name);
+            return Err(Failure::new(Code::Usage, why, "see /answers"));
+        }
+
+        let Some(edit) = undone else { return Ok(()) };
+        let is_intended = match self.attention {
+            Attention::Previewed => true,
+            // Whoever crops the next print out of a scan wants another part of it.
+            Attention::One => !self.edits.hides(edit) && self.steps.to_string().split('+').any(is_new_frame),
+            Attention::Many => false,
+        };
+        if is_intended {
+            return Ok(());
+        }
+
+        let mut refusal = self.edits.refusal(&photo.name, edit);
+        if let Some(edit) = self.entry(&edit).filter(|_| self.edits.lost_cut(&photo.image.hash).is_none()) {
+            let offer = offered_line("/filter", &[&edit.name, "RECIPE"], &["--separate".to_owned()]);
+            refusal.hint = format!("start from the edit: {offer}");
+        }
+        Err(refusal)
+    }
+
+    /// The gallery's editor has asked the user about what other albums hide.
+    fn check_other_albums(&self, source: BlobHash, picture: Option<&Lineage>) -> Result<()> {
+        if self.attention == Attention::Previewed {
+            return Ok(());
+        }
+
+        match HiddenParts::in_other_albums(self.node, self.album).shown_by(source, picture) {
+            Some(uncovered) => Err(uncovered.refusal()),
+            None => Ok(()),
+        }
+    }
+
+    /// The earliest file from which one recipe makes the edit of `base` with the new steps. That is the original, unless the recipe
+    /// would be too long, or has a step that cannot be run here. If no step is left, the recipe has only those that change nothing.
+    fn one_recipe(&self, base: Image, steps: Recipe) -> (Image, Recipe) {
+        let new_text = steps.to_string();
+        let new_steps: Vec<&str> = new_text.split('+').collect();
+
+        let mut source = base;
+        let mut recipe = steps;
+        let mut earlier_text = String::new();
+
+        for _ in 0..GENERATIONS_MAX {
+            let Some(version) = &source.version else { break };
+            let Some(earlier) = self.entry(&version.source) else { break };
+
+            earlier_text = format!("{}+{earlier_text}", version.recipe);
+            let earlier_steps: Vec<&str> = earlier_text.split_terminator('+').collect();
+            let joined = self.replacing.apply(&earlier_steps, &new_steps).join("+");
+            if joined.is_empty() {
+                source = earlier.image;
+                continue;
+            }
+            let Ok(longer) = joined.parse::<Recipe>() else { break };
+
+            let lacks_background =
+                longer.background_file().is_some_and(|file| self.entry(&BlobHash(file)).is_none());
+            if may_move_cut(&earlier.image, version, &joined) || lacks_background {
+                break;
+            }
+
+            source = earlier.image;
+            recipe = longer;
+        }
+        (source, recipe)
+    }
+}
+
+/// Whether a recipe's cuts may lie elsewhere in `source` than they did for the author of `version`. Another decoder may find a picture
+/// of another size in a RAW.
+pub(super) fn may_move_cut(source: &Image, version: &Version, recipe: &str) -> bool {
+    let media = source.shape.as_ref().and_then(|shape| codec::Media::from_mime(&shape.media));
+    let has_same_decoder = media.is_some_and(|media| codec::pixel_engine(media) == version.pixel_engine);
+
+    stacks::is_raw(source) && !has_same_decoder && has_cut(recipe)
+}
+
+fn is_new_frame(step: &str) -> bool {
+    step.starts_with("crop:") || step.starts_with("unskew:")
+}

@@ -1,0 +1,12 @@
+//! Commands that find photos: by words, by what they show, by place, and the same photo twice. `node::find` does the work.
+
+pub mod duplicates;
+pub mod faces;
+pub mod found;
+pub mod index;
+pub mod keep_best;
+pub mod places;
+pub mod ranking;
+pub mod search;
+pub mod similar;
+pub mod undecided;

@@ -1,0 +1,38 @@
+//! The commands of this crate. Within a group, the help lists them in this order.
+
+use commands_core::command::{Entry, Group};
+
+use crate::{editing, find, viewing};
+
+pub const COMMANDS: &[Entry] = &[
+    Entry::typed::<editing::filter::Arguments>("filter", Group::Images),
+    Entry::request::<editing::filter::Filter>(),
+    Entry::request::<editing::filter::FilterMany>(),
+    Entry::request::<editing::filter::EditPhotos>(),
+    Entry::typed::<editing::filters::Filters>("filters", Group::Images),
+    Entry::typed::<viewing::preview::Preview>("preview", Group::Images),
+    Entry::typed::<viewing::compare::Arguments>("compare", Group::Images),
+    Entry::command::<editing::verify::Verify>(Group::Images),
+    Entry::typed::<editing::stage::Arguments>("stage", Group::Images),
+    Entry::request::<editing::stage::Stage>(),
+    Entry::request::<editing::recipe_names::NameRecipes>(),
+    Entry::request::<editing::stage_made::StageRows>(),
+    Entry::typed::<viewing::browse_album::Arguments>("browse", Group::Images),
+    Entry::request::<viewing::browse_album::ContactSheet>(),
+    Entry::typed::<viewing::show::Arguments>("show", Group::Images),
+    Entry::request::<viewing::show::Picture>(),
+    Entry::typed::<viewing::open::Locate>("open", Group::Images),
+    Entry::request::<viewing::open::Locate>(),
+    Entry::command::<find::search::Search>(Group::Find),
+    Entry::command::<find::similar::Similar>(Group::Find),
+    Entry::command::<find::places::Places>(Group::Find),
+    Entry::command::<find::duplicates::Duplicates>(Group::Find),
+    Entry::typed::<find::keep_best::Arguments>("keep-best", Group::Find),
+    Entry::request::<find::keep_best::KeepBest>(),
+    Entry::request::<find::keep_best::KeepCopies>(),
+    Entry::typed::<find::index::Arguments>("index", Group::Find),
+    Entry::request::<find::index::Index>(),
+    Entry::command::<find::faces::list_faces::Faces>(Group::Find),
+    Entry::command::<find::faces::name_faces::NameFaces>(Group::Find),
+    Entry::request::<viewing::picture_of::PictureOf>(),
+];

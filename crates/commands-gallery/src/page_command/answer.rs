@@ -1,0 +1,88 @@
+//! The reply of a command as a page gets it: the keys that its browser may know, the ids for an undo, and the history in words.
+
+use serde_json::{Map, Value, json};
+
+use super::keys::{Detail, keys_for_browser};
+use commands_core::changes::effects::{Effect, LogEntry, effects_text, inherited_text};
+use commands_core::prelude::*;
+use commands_core::selection::page_image::PageImage;
+use commands_upkeep::history::log::History;
+
+/// Most images that an entry of the history shows.
+const PICTURES_MAX: usize = 6;
+
+/// The JSON object for the page. The gallery's server passes it on as it is.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct PageAnswer(pub Map<String, Value>);
+
+impl PageAnswer {
+    pub(super) fn of(reply: &Reply, detail: Detail) -> Result<Self> {
+        let mut answer = keys_for_browser(reply, detail)?;
+        let command = reply.as_show().undo_id();
+        answer.entry("commands").or_insert(json!(Vec::from_iter(command)));
+
+        if let (Some(history), Some(Value::Array(entries))) =
+            (reply.get::<History>(), answer.get_mut("entries"))
+        {
+            for (entry, shown) in history.entries.iter().zip(entries) {
+                shown["text"] = json!(entry_text(entry));
+                shown["pictures"] = json!(pictures(entry));
+
+                // From the effects, the page would make a sentence that credits the carrier with them.
+                if history.inherited.contains(&entry.id) {
+                    shown["text"] = json!(inherited_text(&entry.did));
+                    shown["did"] = json!([]);
+                }
+            }
+        }
+        Ok(PageAnswer(answer))
+    }
+
+    /// The failure, with only what the page gets of the part that was done. A question for a terminal is dropped.
+    pub(super) fn within(mut failure: Failure, detail: Detail) -> Failure {
+        let done = failure.any_reply().and_then(|reply| keys_for_browser(reply, detail).ok());
+        failure.reply = None;
+        failure.question = None;
+
+        match done {
+            Some(keys) => failure.with_reply(PageAnswer(keys)),
+            None => failure,
+        }
+    }
+}
+
+impl Show for PageAnswer {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        commands_core::printing::json_line::to_line(self).into()
+    }
+}
+
+fn entry_text(entry: &LogEntry) -> String {
+    match effects_text(&entry.did) {
+        text if text.is_empty() => "took something back, but nothing was left of it".to_owned(),
+        text => text,
+    }
+}
+
+/// The first images that a command was about, each once.
+fn pictures(entry: &LogEntry) -> Vec<PageImage> {
+    let named = entry.did.iter().flat_map(|effect| match effect {
+        Effect::Added(names) | Effect::Restored(names) | Effect::Removed(names) => {
+            names.images.iter().map(|image| (&image.hash, &image.name)).collect()
+        }
+        Effect::Noted(notes) | Effect::Unnoted(notes) => {
+            notes.notes.iter().map(|note| (&note.hash, &note.name)).collect()
+        }
+        Effect::Rated { name, hash, .. } => vec![(hash, name)],
+        _ => Vec::new(),
+    });
+    let is_purge = entry.did.iter().any(|effect| matches!(effect, Effect::Purged(_)));
+    let mut pictures: Vec<PageImage> = Vec::new();
+    for (hash, name) in named.filter(|(hash, _)| !is_purge && !hash.is_empty()) {
+        if pictures.len() < PICTURES_MAX && pictures.iter().all(|picture| picture.hash != *hash) {
+            pictures.push(PageImage { hash: hash.clone(), name: name.clone() });
+        }
+    }
+    pictures
+}

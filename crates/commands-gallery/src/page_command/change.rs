@@ -1,0 +1,186 @@
+//! The page's commands that add, rate, remove, restore and filter images. Each makes the request of the typed command, and replies
+//! with a [`ChangeReport`].
+
+use crdt::ImageView;
+
+use super::input::Input;
+use super::rule::Work;
+use super::{PageUploads, Runner};
+use crate::web::change_report::{ChangeReport, FailedImage};
+use crate::web::page_entries::{entries_with_hashes, removed_entries};
+use commands_albums::images::add_image::{AddImage, FoundBy};
+use commands_albums::images::rate_image::{RateImage, Stars};
+use commands_albums::images::remove_image::RemoveImage;
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::ImageChoice;
+use commands_core::selection::page_image::PageImage;
+use commands_core::selection::select::SelectFlags;
+use commands_editing::editing::filter::{EditKind, EditPhotos, FilterMany};
+use commands_editing::editing::versions::upright::Wording;
+use commands_upkeep::purge::restore::RestoreImages;
+
+const QUICKER_HINT: &str = "somebody else was quicker; /log tells who";
+
+pub(super) struct Change {
+    pub request: Request,
+    album: AlbumId,
+    /// What is known before the request runs.
+    report: ChangeReport,
+}
+
+impl Change {
+    pub async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
+        let result = runner.carry_out(self.request).await;
+        let done = result.as_ref().map_or_else(|failure| failure.any_reply(), Some);
+        let warnings = done.map(|reply| reply.warnings.clone()).unwrap_or_default();
+
+        let mut reply = Reply::new(self.report.complete(runner.node, self.album, result).await?);
+        // The page has asked its user about what is uncovered, before it sent the command.
+        *reply.warnings = Warnings { uncovered: Vec::new(), ..*warnings };
+        Ok(reply)
+    }
+}
+
+/// The page's album, and those of the page's images that it has.
+struct Chosen {
+    album: AlbumId,
+    /// It lists the other images as failed.
+    report: ChangeReport,
+    views: Vec<ImageView>,
+}
+
+impl Chosen {
+    fn in_album(album: &Album, images: Vec<PageImage>) -> Result<Self> {
+        let entries = entries_with_hashes(images, |hash| album.images_of_blob(hash));
+        Self::new(album, entries, "not in the album any more")
+            .map_err(|failure| failure.because(Reason::ImageRemoved))
+    }
+
+    fn in_trash(album: &Album, images: Vec<PageImage>) -> Result<Self> {
+        let removed = removed_entries(album);
+        let entries = entries_with_hashes(images, |hash| removed.get(hash).cloned().unwrap_or_default());
+        Self::new(album, entries, "not in the trash any more")
+    }
+
+    /// Errors: `not_found` if all images are missing.
+    fn new(
+        album: &Album,
+        (views, missing): (Vec<ImageView>, Vec<String>),
+        why_missing: &str,
+    ) -> Result<Self> {
+        if views.is_empty() {
+            let name = missing.first().map_or("the image", String::as_str);
+            return Err(Failure::new(Code::NotFound, format!("{name} is {why_missing}"), QUICKER_HINT));
+        }
+
+        let failed = |name| FailedImage { name, message: why_missing.into(), hint: QUICKER_HINT.into() };
+        let report = ChangeReport { failed: missing.into_iter().map(failed).collect(), ..Default::default() };
+        Ok(Chosen { album: album.id(), report, views })
+    }
+
+    /// `make_request` gets the album and the images, as requests name them.
+    fn change_by<C: Command>(self, make_request: impl FnOnce(Option<String>, ImageChoice) -> C) -> Work {
+        let Chosen { album, report, views } = self;
+        let which = ImageChoice { names: Vec::new(), select: SelectFlags::of_entries(views) };
+        let request = make_request(Some(album.hex()), which).into();
+
+        Work::Change(Box::new(Change { request, album, report }))
+    }
+}
+
+pub(super) fn add(page: &mut Input<'_>) -> Result<Work> {
+    let PageUploads { paths } = page.uploads()?;
+    // Of a folder that was dropped on the page, removed images are left out.
+    let found_by = if page.get("from_folder")? { FoundBy::FolderSearch } else { FoundBy::User };
+
+    let album = page.album_itself()?.id();
+    let request =
+        AddImage { album: Some(album.hex()), paths, found_by: Some(found_by), ..AddImage::default() };
+    Ok(Work::Change(Box::new(Change { request: request.into(), album, report: ChangeReport::default() })))
+}
+
+/// `stars: None` takes the user's rating back.
+pub(super) fn rate(album: &Album, images: Vec<PageImage>, stars: Option<u8>) -> Result<Work> {
+    let chosen = Chosen::in_album(album, images)?;
+    Ok(chosen.change_by(|album, which| RateImage { album, which, stars: Stars(stars) }))
+}
+
+pub(super) fn remove(page: &mut Input<'_>) -> Result<Work> {
+    let (images, stacks) = (page.images()?, page.get("stacks")?);
+    let chosen = Chosen::in_album(page.album_itself()?, images)?;
+    Ok(chosen.change_by(|album, which| RemoveImage { album, which: which.with_stacks(stacks) }))
+}
+
+pub(super) fn restore(page: &mut Input<'_>) -> Result<Work> {
+    let (images, stacks) = (page.images()?, page.get("stacks")?);
+    let chosen = Chosen::in_trash(page.album_itself()?, images)?;
+    Ok(chosen.change_by(|album, which| RestoreImages { album, which: which.with_stacks(stacks) }))
+}
+
+/// What the page sends with `filter`.
+pub(super) struct FilterWish {
+    pub images: Vec<PageImage>,
+    pub recipe: String,
+    pub purpose: FilterPurpose,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum FilterPurpose {
+    /// The photos get a further version, and go on showing what they show.
+    AddVersion,
+    /// The editor has sent the whole recipe of one photo, so its result replaces the edit.
+    ReplaceEdit,
+    /// The recipe is added to the edits that the photos show.
+    AddSteps,
+    /// "Save as a new photo".
+    Separate,
+}
+
+impl FilterWish {
+    pub fn read(page: &mut Input<'_>) -> Result<Self> {
+        let (images, recipe) = (page.images()?, page.required("recipe")?);
+        let (separate, on_shown, show) = (page.get("separate")?, page.get("on_shown")?, page.get("show")?);
+
+        let purpose = match (separate, on_shown, show) {
+            (true, ..) => FilterPurpose::Separate,
+            (_, true, _) => FilterPurpose::AddSteps,
+            // Nobody has looked at each result, so the edits that the photos show have to stay.
+            (.., true) if images.len() > 1 => FilterPurpose::AddSteps,
+            (.., true) => FilterPurpose::ReplaceEdit,
+            _ => FilterPurpose::AddVersion,
+        };
+        Ok(FilterWish { images, recipe, purpose })
+    }
+}
+
+pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
+    let FilterWish { images, recipe, purpose } = FilterWish::read(page)?;
+    let is_previewed = images.len() == 1;
+    let chosen = Chosen::in_album(page.album_itself()?, images)?;
+    let wording = Wording::Editor;
+
+    Ok(match purpose {
+        FilterPurpose::AddVersion | FilterPurpose::ReplaceEdit => {
+            chosen.change_by(|album, which| FilterMany {
+                album,
+                names: Vec::new(),
+                recipe,
+                select: which.select,
+                lab: None,
+                together: false,
+                wording,
+                show: purpose == FilterPurpose::ReplaceEdit,
+            })
+        }
+        FilterPurpose::AddSteps | FilterPurpose::Separate => chosen.change_by(|album, which| EditPhotos {
+            album,
+            which,
+            recipe,
+            new_name: None,
+            kind: if purpose == FilterPurpose::Separate { EditKind::Separate } else { EditKind::Show },
+            replaces: true,
+            wording,
+            is_previewed,
+        }),
+    })
+}

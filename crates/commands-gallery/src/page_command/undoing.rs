@@ -1,0 +1,114 @@
+//! The page's Undo. One click may have written several commands, and in several albums, so it takes back a list of them.
+
+use crdt::note::Field;
+
+use super::Runner;
+use super::input::Input;
+use super::rule::Work;
+use crate::web::change_report::{ChangeReport, FailedImage};
+use commands_core::changes::effects::Effect;
+use commands_core::prelude::*;
+use commands_upkeep::history::undo::{Undo, UndoReport, outcome_text, uncovered_by_undos};
+
+pub(super) struct Undoing {
+    /// The last command first.
+    undos: Vec<Undo>,
+    sender: Access,
+}
+
+pub(super) fn undo(page: &mut Input<'_>) -> Result<Work> {
+    let commands: Vec<String> = page.required("commands")?;
+    let usual_album = page.album_itself()?.id();
+
+    let undo_of = |command: String| {
+        let album = album_with_command(page.node, usual_album, &command);
+        Undo { album: Some(album.hex()), command: Some(command) }
+    };
+    Ok(Work::Undo(Undoing { undos: commands.into_iter().map(undo_of).collect(), sender: page.sender() }))
+}
+
+impl Undoing {
+    /// Stops at the first command that cannot be undone.
+    pub async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
+        let mut report = ChangeReport::default();
+        let mut warnings = Warnings::default();
+
+        for undo in self.undos {
+            let reply = match undo_one(runner, undo, self.sender).await {
+                Ok(reply) => reply,
+                Err(failure) if report.commands.is_empty() => return Err(failure),
+                Err(Failure { message, hint, .. }) => {
+                    report.failed.push(FailedImage { name: String::new(), message, hint });
+                    break;
+                }
+            };
+            for link in &reply.warnings.still_shown {
+                if !warnings.still_shown.contains(link) {
+                    warnings.still_shown.push(link.clone());
+                }
+            }
+            warnings.heir_warning = warnings.heir_warning.or_else(|| reply.warnings.heir_warning.clone());
+
+            let undone: UndoReport = reply.take()?;
+            report.did = outcome_text(&undone);
+            report.album = undone.album;
+            report.done += undone.did.iter().map(changed_images).sum::<u64>();
+            report.later_work.extend(undone.later_work);
+            report.replacement_seen_by.extend(undone.replacement_seen_by);
+            // Undoing these undos, in this order, brings everything back.
+            report.commands.insert(0, undone.id);
+        }
+
+        let mut reply = Reply::new(report);
+        *reply.warnings = warnings;
+        Ok(reply)
+    }
+
+    /// What would be uncovered after the last of the undos.
+    pub fn uncovered(self, node: &Snapshot) -> Vec<UncoveredPhoto> {
+        let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
+        for undo in self.undos {
+            by_album.entry(undo.album.clone()).or_default().push(undo);
+        }
+        by_album.values().flat_map(|undos| uncovered_by_undos(undos, node).unwrap_or_default()).collect()
+    }
+}
+
+async fn undo_one(runner: &Runner<'_>, undo: Undo, sender: Access) -> Result<Reply> {
+    // What an undo does depends on those before it, so this is checked just before each.
+    if sender < Access::Paired {
+        let planned = undo.clone();
+        let needed = runner.node.read_snapshot(move |node| access_to_undo(node, &planned)).await??;
+        sender.require(needed)?;
+    }
+    runner.carry_out(undo.into()).await
+}
+
+/// An undo can call a purge back, and the undo of an undo can delete the album again.
+fn access_to_undo(node: &Snapshot, undo: &Undo) -> Result<Access> {
+    let (album, plan) = undo.plan(node)?;
+    let access_to = |id| match album.fact(id).map(|element| element.fact) {
+        Some(Fact::Image(_) | Fact::Rating { .. } | Fact::Chat { .. } | Fact::Album { .. }) => {
+            Access::Visitor
+        }
+        Some(Fact::Note(note)) if note.field != Field::Deleted => Access::Visitor,
+        _ => Access::Paired,
+    };
+    let facts = plan.revision.again.iter().chain(&plan.revision.removes);
+    Ok(facts.map(access_to).max().unwrap_or(Access::Visitor))
+}
+
+/// The album that has a command: usually the page's, but a copy is a command of the album that it went to.
+fn album_with_command(node: &Snapshot, usual: AlbumId, command: &str) -> AlbumId {
+    let has_it = |album: &&Album| !album.ops_named(command).is_empty();
+    node.engine.album(&usual).into_iter().chain(node.engine.albums()).find(has_it).map_or(usual, Album::id)
+}
+
+/// How many images a command added, removed, restored or rated by this effect.
+fn changed_images(effect: &Effect) -> u64 {
+    match effect {
+        Effect::Added(names) | Effect::Removed(names) | Effect::Restored(names) => names.count,
+        Effect::Rated { .. } => 1,
+        _ => 0,
+    }
+}

@@ -1,0 +1,37 @@
+//! Finds an album's entries for the images that a page names by the hash of their bytes.
+
+use crdt::ImageView;
+
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::view_of_removed;
+use commands_core::selection::page_image::PageImage;
+
+/// Returns the entries with these bytes, and the names of images that have no entry. If several entries have the same
+/// bytes, the name decides.
+pub(crate) fn entries_with_hashes(
+    images: Vec<PageImage>,
+    entries_of_hash: impl Fn(&BlobHash) -> Vec<ImageView>,
+) -> (Vec<ImageView>, Vec<String>) {
+    let (mut found, mut missing) = (Vec::new(), Vec::new());
+    for image in images {
+        let mut entries =
+            BlobHash::from_hex(&image.hash).map(|hash| entries_of_hash(&hash)).unwrap_or_default();
+        if entries.len() > 1 {
+            entries.retain(|view| view.name == image.name);
+        }
+        if entries.is_empty() {
+            missing.push(image.name);
+        }
+        found.append(&mut entries);
+    }
+    (found, missing)
+}
+
+/// The entries in the album's trash, by their files.
+pub(crate) fn removed_entries(album: &Album) -> BTreeMap<BlobHash, Vec<ImageView>> {
+    let mut removed: BTreeMap<BlobHash, Vec<ImageView>> = BTreeMap::new();
+    for view in album.gone() {
+        removed.entry(view.image.hash).or_default().push(view_of_removed(&view));
+    }
+    removed
+}

@@ -1,0 +1,32 @@
+//! Fetches an original for the gallery, which is about to send it to a browser.
+//!
+//! Effects of `Borrow`: part of `export`.
+
+use commands_core::common::transfers;
+use commands_core::prelude::*;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Borrow {
+    /// The file's hash, hex.
+    pub hash: String,
+    /// What to call it in messages.
+    pub name: String,
+    /// The hash of the file that was sent before, and may be freed now.
+    pub done: Option<String>,
+}
+
+impl Command for Borrow {
+    const NAME: &str = "borrow";
+    const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let no_hash = || Failure::new(Code::Usage, "that is no hash", "give 64 hex digits");
+        let blob = BlobHash::from_hex(&self.hash).ok_or_else(no_hash)?;
+        transfers::end_use(node, self.done.iter().filter_map(|hash| BlobHash::from_hex(hash)).collect());
+        transfers::require(node, blob, &self.name, progress_sender).await?;
+        reply_done(format!("{} is here", self.name))
+    }
+}

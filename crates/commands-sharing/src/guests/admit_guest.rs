@@ -1,0 +1,53 @@
+//! The node's part in letting a guest in: whether the link's maker still has the album, and whether the link gives an image.
+//!
+//! Effects of `AdmitGuest`: part of `guest-link`.
+
+use commands_core::entrances::shared_album::shared_album;
+use commands_core::outsiders::{Grant, Outside};
+use commands_core::prelude::*;
+
+/// Asks whether a guest may have an answer. The gallery sends it for each request of a guest.
+/// Errors: `denied` if the link is dead; `not_found` for an image that is not in the album, or is withheld; `auth`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct AdmitGuest {
+    /// Ids of the album and of the link's maker.
+    pub album: String,
+    pub maker: String,
+    pub grant: Grant,
+    /// The image that the guest asks for.
+    pub hash: Option<String>,
+    /// Whether the guest asks only for its details or comments. An edited photo has those under the hash of its original.
+    pub asks_only_words: bool,
+}
+
+impl Command for AdmitGuest {
+    const NAME: &str = "admit-guest";
+    const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let AdmitGuest { album, maker, grant, hash, asks_only_words } = self;
+        let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+
+        if let Some(hash) = hash {
+            let file = BlobHash::from_hex(&hash).ok_or_else(not_given)?;
+            let check = move |node: &Snapshot| {
+                let outside = Outside::of(node, album_here(node, id)?, grant);
+                let photo = outside.photo_with(&file).ok_or_else(not_given)?;
+
+                let is_given = photo.gives(&file) || (asks_only_words && photo.file() == file);
+                if is_given { Ok(()) } else { Err(not_given()) }
+            };
+            node.read_snapshot(check).await??;
+        }
+        reply_done("the guest may come in")
+    }
+}
+
+/// It is the same for an image that is withheld and for one that the album does not have.
+fn not_given() -> Failure {
+    Failure::new(Code::NotFound, "the album does not have this image", "load the page again")
+}

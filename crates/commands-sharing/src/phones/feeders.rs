@@ -1,0 +1,73 @@
+//! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
+//! connections. Such a request says so itself (`Command::REVEALS`). The page has its own list in `core/feeders.js`.
+//!
+//! Effects of `Feeders`: none.
+
+use super::connections::{ConnectionList, entries};
+use commands_core::entrances::{ConnectionKind, Record, folder_of};
+use commands_core::prelude::*;
+use commands_core::reveals::Revealed;
+
+/// Most connections that the warning names.
+const NAMED_MAX: usize = 5;
+
+/// Asks for the open connections that add to an album.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Feeders {
+    pub album: Option<String>,
+    /// Id of a published link, whose album is meant in place of `album`.
+    pub link: Option<String>,
+}
+
+impl Feeders {
+    /// What has to be asked before this request, if it lets others see an album.
+    pub fn before(request: &Request) -> Option<Feeders> {
+        match request.revealed() {
+            Revealed::Album(SharedAlbum::Named(album)) | Revealed::Link(album, _) => {
+                Some(Feeders { album, link: None })
+            }
+            Revealed::Album(SharedAlbum::OfLink(link)) => Some(Feeders { album: None, link: Some(link) }),
+            Revealed::Nothing | Revealed::CutParts(_) => None,
+        }
+    }
+
+    /// What a person has to know before they share the album; `None` if nothing feeds it.
+    pub fn warning(feeders: &ConnectionList) -> Option<String> {
+        let album = shorten(feeders.connections.first()?.album.as_deref()?, IMAGE_NAME_COLUMNS);
+        let mut names = Vec::new();
+        for entry in &feeders.connections {
+            let kind = if entry.kind == ConnectionKind::Phone { "phone" } else { "folder" };
+            names.push(format!("the {kind} {}", entry.label.as_ref().unwrap_or(&entry.id)));
+        }
+
+        let names = human::list_names(&names, NAMED_MAX);
+        let names = clean(&names);
+        Some(format!(
+            "{album} gets all that comes from {names}: whoever you share it with also sees what is sent later\n\
+             to share only some photos, /copyImage them to another album\n"
+        ))
+    }
+}
+
+impl Command for Feeders {
+    const NAME: &str = "feeders";
+    const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+
+    type Reply = ConnectionList;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let find_album =
+            move |node: &mut Node| node.album(self.album.as_deref()).map(|album| album.id().hex());
+        let album = match &self.link {
+            Some(link) => Some(crate::published::album_of_link(node, link).await?),
+            None => Some(node.with(find_album).await??),
+        };
+
+        let folder = folder_of(node).await?;
+        let mut record: Record = blocking(move || folder.read()).await?;
+        record.connections.retain(|connection| connection.ended.is_none() && connection.album == album);
+        Ok(ConnectionList { connections: entries(node, record).await?, ended: Vec::new() })
+    }
+}

@@ -1,0 +1,359 @@
+//! `get-or-set` (get the OR-Set): shows the inner state of the album's CRDT. This file reads the state into the reply, an
+//! [`OrSet`]; `get_or_set/page.rs` lays that out as text.
+//!
+//! The elements of the set are facts: an image, a rating, a chat line, a member's role. An op is one signed edit, which adds
+//! facts and removes others. An actor writes ops, and numbers the facts that it adds; actor and number together are the
+//! fact's dot.
+//!
+//! Effects of `get-or-set`: none.
+
+mod page;
+
+use crdt::FactId;
+use crdt::id::ActorId;
+use engine::{Sizes, Strategy};
+use node::strategy_name;
+use serde_json::Value;
+
+pub(crate) use self::page::WriterNames;
+use commands_core::changes::history_reader::find_past_image;
+use commands_core::prelude::*;
+
+/// Edits that a peer lacks in the example of what would be sent, unless `--behind` says otherwise.
+const EDITS_BEHIND_DEFAULT: usize = 10;
+/// Digits of a device's key that an actor's name has; more if they do not tell the album's devices apart.
+const DEVICE_DIGITS: usize = 4;
+/// Hex digits of a device's key.
+const KEY_DIGITS: usize = 64;
+
+/// Show the album's CRDT (elements, dots, clock), for developers
+///
+/// An album is an observed-remove set in which adds win (OR-Set; Shapiro et al. 2011). Every add has its own dot, which
+/// consists of the writer (a user's device) and a number. A removal lists the dots that its author had seen, so an element
+/// that is added concurrently stays. The clock is the version vector: for each writer, it has the last number that has
+/// reached this computer.
+///
+/// Removed elements are listed with the ops that removed them. Held ops are those whose authors lacked permission.
+///
+/// The output then shows what each strategy would send: op sends each edit separately, delta sends the missing edits as one
+/// group (Almeida et al. 2018), and state sends everything. Two replicas have equal digests if and only if they have
+/// converged.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype get-or-set --json
+  calotype get-or-set --limit 20 --skip 20
+  /getOrSet sunset.jpg")]
+pub struct GetOrSet {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Only the newest N elements (default: all)
+    #[arg(long, short = 'n', value_name = "N")]
+    pub limit: Option<usize>,
+    /// Skip the N newest elements; with --limit, this shows an earlier page
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub skip: usize,
+    /// Show what would be sent to a peer that lacks the last N edits
+    #[arg(long, value_name = "N", default_value_t = EDITS_BEHIND_DEFAULT)]
+    pub behind: usize,
+    /// Show only the elements of this image, live and removed
+    #[arg(value_name = "NAME")]
+    pub image: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct OrSet {
+    pub album: String,
+    /// This replica's actor, base64url; `null` before its first op.
+    pub replica: Option<String>,
+    /// The version vector: for each actor the number (seq) of its last op here. An op on hold counts only if a valid one
+    /// builds on it.
+    pub clock: BTreeMap<String, u64>,
+    /// Live facts with their dots, the oldest first, on every device in the same order; with `limit` only a page of them.
+    pub elements: Vec<Element>,
+    pub total: u64,
+    /// How many newer live facts there are after this page.
+    pub skipped: u64,
+    pub actors: Vec<Actor>,
+    /// The names of the images and users that the listed facts mention, by their hashes and ids as the facts write them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub mentioned: BTreeMap<String, String>,
+    /// Removed facts in the same order; with `limit` only the newest ones.
+    pub removed: Vec<Tombstone>,
+    pub removed_total: u64,
+    /// Number of ops on hold.
+    pub held: u64,
+    /// The ops on hold in the order of their arrival; with `limit` only the last ones.
+    pub held_ops: Vec<HeldOp>,
+    /// Number of ops that wait until the ops that they build on have arrived.
+    pub waiting: u64,
+    /// Number of ops received, those on hold included.
+    pub ops: u64,
+    /// What each strategy (`op`, `delta`, `state`) would send now.
+    pub sends: Vec<StrategyCosts>,
+    pub digest: String,
+    /// The name of the image to which the lists and their totals are limited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Element {
+    pub dot: RawDot,
+    pub kind: String,
+    pub value: Value,
+}
+
+/// (actor, seq): identifies one added fact.
+pub type RawDot = (String, u64);
+
+/// One writer of ops: a device of a user. A device has a new actor if its data folder was restored from a copy.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Actor {
+    /// Its id, base64url.
+    pub actor: String,
+    /// `user/device`, with the first digits of the device's key; `user/device/2` for the device's second actor.
+    pub name: String,
+    pub user: String,
+    pub device: String,
+}
+
+/// A fact that was removed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Tombstone {
+    pub dot: RawDot,
+    pub kind: String,
+    /// The fact as it was signed.
+    pub value: Value,
+    /// The ops that remove it, as (actor, last seq): an op has a number for each of its facts.
+    pub by: Vec<RawDot>,
+}
+
+/// An op that has no effect, because its author had no right to it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct HeldOp {
+    /// (actor, first seq).
+    pub dot: RawDot,
+    pub facts: u64,
+}
+
+/// What one way of sending changes to other members (`--replication`) would cost in three cases.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StrategyCosts {
+    /// `op`, `delta`, `state`.
+    pub strategy: String,
+    /// The cost of one more edit, if it is as large as the last op.
+    pub edit: Cost,
+    /// The cost for a peer that lacks the last `behind.edits` ops.
+    pub behind: Cost,
+    /// The cost for a peer that has nothing of the album yet.
+    pub empty: Cost,
+}
+
+/// Messages and bytes for something that is sent once. Each connected member gets a copy.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Cost {
+    /// Ops that are new to the peer.
+    pub edits: u64,
+    /// All ops that are sent, also those that the peer has already.
+    pub ops: u64,
+    pub messages: u64,
+    pub bytes: u64,
+}
+
+impl Command for GetOrSet {
+    const NAME: &str = "get-or-set";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
+
+    type Reply = OrSet;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let read_state = move |node: &Snapshot| {
+            let id = node.album(self.album.as_deref())?.id();
+
+            // The costs are those of the whole album, and working them out reads all its ops.
+            let sizes = if self.image.is_none() { node.engine.snapshot().sizes(&id) } else { None };
+            let album = node.album(self.album.as_deref())?;
+
+            let found = self.image.as_ref().map(|name| find_past_image(album, name)).transpose()?;
+            let (image, file) = found.unzip();
+            let or_set = self.read_or_set(node, album, sizes.as_ref(), file);
+            Ok(OrSet { image, ..or_set })
+        };
+        node.read_snapshot(read_state).await?
+    }
+}
+
+impl Typed for GetOrSet {
+    arguments_are!([One(ImageOrRemoved)]);
+    asks_in_album!();
+}
+
+impl GetOrSet {
+    /// With `file`, only the facts about that file are listed.
+    fn read_or_set(
+        &self,
+        node: &Snapshot,
+        album: &Album,
+        sizes: Option<&Sizes>,
+        file: Option<BlobHash>,
+    ) -> OrSet {
+        let is_listed = |fact: &FactId| file.is_none_or(|file| album.is_about_file(fact, &file));
+
+        let mut live = album.live_facts();
+        live.retain(is_listed);
+        let elements = cut_page(&live, self.limit, self.skip).iter().map(|id| {
+            let (kind, value) = read_fact(album, id);
+            Element { dot: raw_dot(id.actor, id.seq), kind, value }
+        });
+        let mut tombstones = album.tombstones();
+        tombstones.retain(|tombstone| is_listed(&tombstone.id));
+        // `skip` is for the elements alone: of the other two lists the newest are shown on every page.
+        let skip_none = 0;
+        let removed = cut_page(&tombstones, self.limit, skip_none).iter().map(|tombstone| {
+            let (kind, value) = read_fact(album, &tombstone.id);
+            Tombstone {
+                dot: raw_dot(tombstone.id.actor, tombstone.id.seq),
+                kind,
+                value,
+                by: tombstone.by.iter().map(|(actor, seq)| raw_dot(*actor, *seq)).collect(),
+            }
+        });
+        let held_ops = album
+            .op_views()
+            .filter(|op| !op.valid)
+            .filter(|op| {
+                (op.first..=op.last).any(|seq| is_listed(&FactId { actor: op.actor, seq, header: op.hash }))
+            })
+            .map(|op| HeldOp { dot: raw_dot(op.actor, op.first), facts: u64::from(op.facts) });
+        let held_ops: Vec<HeldOp> = held_ops.collect();
+        // A replica that has written nothing yet is not listed as a writer.
+        let has_written = |actor: &ActorId| {
+            let (last_seq, _) = album.last_seq(actor);
+            last_seq > 0
+        };
+        let own_actor = node.engine.me().map(|me| me.author.actor()).filter(has_written);
+        let clock = album.clock().into_iter();
+
+        let elements: Vec<Element> = elements.collect();
+        let removed: Vec<Tombstone> = removed.collect();
+        let facts = elements.iter().map(|element| &element.value);
+        let mentioned =
+            names_in_facts(node, album, facts.chain(removed.iter().map(|tombstone| &tombstone.value)));
+
+        OrSet {
+            album: album.name().to_owned(),
+            replica: own_actor.map(|actor| actor.to_string()),
+            clock: clock.map(|(actor, seq)| (actor.to_string(), seq)).collect(),
+            elements,
+            total: live.len() as u64,
+            skipped: live.len().min(self.skip) as u64,
+            actors: list_actors(node, album),
+            mentioned,
+            removed,
+            removed_total: tombstones.len() as u64,
+            held: album.held_count() as u64,
+            held_ops: cut_page(&held_ops, self.limit, skip_none).to_vec(),
+            waiting: album.waiting_count() as u64,
+            ops: album.op_count() as u64,
+            sends: sizes.map_or_else(Vec::new, |sizes| strategy_costs(sizes, self.behind)),
+            digest: album.digest().hex(),
+            image: None,
+        }
+    }
+}
+
+/// Cuts out a page: the last `limit` elements before the newest `skip`. Of `a b c d e`, limit 2 and skip 1 give `c d`.
+fn cut_page<T>(all: &[T], limit: Option<usize>, skip: usize) -> &[T] {
+    let end = all.len().saturating_sub(skip);
+    let start = limit.map_or(0, |limit| end.saturating_sub(limit));
+    &all[start..end]
+}
+
+fn raw_dot(actor: ActorId, seq: u64) -> RawDot {
+    (actor.to_string(), seq)
+}
+
+/// The kind of a fact, and its whole value.
+fn read_fact(album: &Album, id: &FactId) -> (String, Value) {
+    let text = album.fact(id).map(|element| element.text).unwrap_or_default();
+    let mut value: Value = serde_json::from_str(&text).unwrap_or_default();
+    if let Some(credentials) = value.get_mut("credentials") {
+        *credentials = "hidden".into();
+    }
+    let kind = value.get("kind").and_then(|kind| kind.as_str());
+    (kind.unwrap_or_default().to_owned(), value)
+}
+
+/// Looks up the images and users that facts mention. The facts that name them may be on another page.
+fn names_in_facts<'a>(
+    node: &Snapshot,
+    album: &Album,
+    facts: impl Iterator<Item = &'a Value>,
+) -> BTreeMap<String, String> {
+    let mut names = BTreeMap::new();
+    let mut files: BTreeMap<BlobHash, &str> = BTreeMap::new();
+
+    for fact in facts {
+        if let (Some(text), Ok(file)) = (fact["image"].as_str(), BlobHash::deserialize(&fact["image"])) {
+            files.insert(file, text);
+        }
+        if let (Some(text), Ok(user)) = (fact["user"].as_str(), UserId::deserialize(&fact["user"])) {
+            names.insert(text.to_owned(), node.name_of(&user));
+        }
+    }
+
+    for (file, name) in album.names_of(&files.keys().copied().collect()) {
+        names.extend(files.get(&file).map(|text| (text.to_string(), name)));
+    }
+    names
+}
+
+/// Lists the actors, each with a name: `user/device`, with enough digits to tell all devices apart. If a device has several
+/// actors, all but the first by id are numbered.
+pub(crate) fn list_actors(node: &Snapshot, album: &Album) -> Vec<Actor> {
+    let views = album.actor_views();
+    let mut actor_counts: BTreeMap<PublicKey, u64> = BTreeMap::new();
+    let digits = digits_to_tell_apart(views.iter().map(|view| view.device.hex()).collect());
+    let actors = views.iter().map(|view| {
+        let (user, device) = (node.name_of(&view.user), view.device.hex());
+        let actor_number = actor_counts.entry(view.device).or_default();
+        *actor_number += 1;
+        let mut name = format!("{user}/{}", &device[..digits]);
+        if *actor_number > 1 {
+            name.push_str(&format!("/{actor_number}"));
+        }
+        Actor { actor: view.actor.to_string(), name, user, device }
+    });
+    actors.collect()
+}
+
+/// How many first digits are needed so that no two of these keys, in hex, read the same.
+fn digits_to_tell_apart(mut keys: Vec<String>) -> usize {
+    keys.sort();
+    keys.dedup();
+    let tells_apart = |digits: usize| keys.windows(2).all(|pair| pair[0][..digits] != pair[1][..digits]);
+    (DEVICE_DIGITS..KEY_DIGITS).find(|digits| tells_apart(*digits)).unwrap_or(KEY_DIGITS)
+}
+
+fn strategy_costs(sizes: &Sizes, behind: usize) -> Vec<StrategyCosts> {
+    let sends = [Strategy::Op, Strategy::Delta, Strategy::State].map(|strategy| {
+        let cost = |edits: usize| {
+            let edits = edits.min(sizes.ops());
+            let cost = match edits {
+                0 => engine::Cost::default(),
+                edits => sizes.cost(strategy, edits),
+            };
+            Cost { edits: edits as u64, ops: cost.ops, messages: cost.messages, bytes: cost.bytes }
+        };
+        StrategyCosts {
+            strategy: strategy_name(strategy).to_owned(),
+            edit: cost(1),
+            behind: cost(behind),
+            empty: cost(usize::MAX),
+        }
+    });
+    sends.to_vec()
+}

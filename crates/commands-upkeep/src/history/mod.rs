@@ -1,0 +1,9 @@
+//! Commands that show an album's history, and take things back.
+
+pub mod get_or_set;
+pub mod last_change;
+pub mod log;
+pub mod seen;
+pub mod undo;
+mod undo_move;
+pub mod why;

@@ -1,0 +1,120 @@
+//! `set-role NAME owner`: the owner names an heir, with her root key. When that member continues the album, all follow unasked.
+//!
+//! Effects of `HandOver`: part of `set-role`.
+
+use messages::Elsewhere;
+
+use commands_core::common::named::{albums_in_use, find_member, find_member_of_any};
+use commands_core::common::password::{own_account, unlock_account, with_password};
+use commands_core::prelude::*;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct HandOver {
+    pub album: Option<String>,
+    /// The heir. The owner's own name takes a hand-over back.
+    pub user: String,
+    pub all_albums: bool,
+    pub password: Secret,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct HandedOver {
+    pub heir: String,
+    pub albums: Vec<String>,
+    /// With `--all-albums`: the user's albums of which the heir is no member.
+    pub skipped: Vec<String>,
+    /// Whether the owner has named herself.
+    pub taken_back: bool,
+}
+
+impl HandOver {
+    /// Returns the heir, the albums, and the reply.
+    fn plan(&self, node: &Snapshot) -> Result<(UserId, Vec<AlbumId>, HandedOver)> {
+        let mut albums = albums_in_use(node);
+        albums.retain(|album| node.my_role(album) == Role::Owner);
+        if !self.all_albums || albums.is_empty() {
+            let album = node.album(self.album.as_deref())?;
+            rights::require_role(node, album, Role::Owner)?;
+            albums = vec![album];
+        }
+
+        let heir = match find_member_of_any(node, &albums, &self.user)? {
+            Some(heir) => heir,
+            None => find_member(node, albums[0], &self.user)?.user,
+        };
+
+        let (albums, skipped): (Vec<&Album>, _) =
+            albums.into_iter().partition(|it| it.may(&heir, Role::Viewer));
+        let names = |albums: &[&Album]| albums.iter().map(|album| album.name().to_owned()).collect();
+        let reply = HandedOver {
+            heir: node.name_of(&heir),
+            albums: names(&albums),
+            skipped: names(&skipped),
+            taken_back: node.user() == Some(heir),
+        };
+        Ok((heir, albums.into_iter().map(Album::id).collect(), reply))
+    }
+
+    async fn sign(self, node: &Handle, password: Secret) -> Result<HandedOver> {
+        let (heir, albums, reply) = node.with(move |node| self.plan(node)).await??;
+        let root = unlock_account(node, &own_account(node).await?, &password).await?;
+
+        for id in albums {
+            let root = root.clone();
+            let write = move |node: &mut Node| {
+                let album = album_here(node, id)?;
+                let statement = match album.heir() {
+                    _ if album.owner() == Some(heir) => album.take_back_hand_over(),
+                    Some(named) if named == heir => return Ok(None),
+                    _ => album.hand_over(&root, heir, clock_ms()),
+                };
+                node::succession::write(node, id, &statement).map_err(edit_failure)
+            };
+            wait_until_stored(node.with(write).await??).await?;
+        }
+        Ok(reply)
+    }
+}
+
+impl Command for HandOver {
+    const NAME: &str = "hand-over";
+    const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
+
+    type Reply = HandedOver;
+
+    fn set_password(&mut self, password: Secret) {
+        self.password = password;
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        with_password(self.password.clone(), |password| self.clone().sign(node, password)).await
+    }
+}
+
+impl Show for HandedOver {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (heir, albums) = (clean(&self.heir), human::list_names(&self.albums, 8));
+        if self.taken_back {
+            let notes = "whoever has followed an heir already stays there\n".to_owned();
+            return Page { notes, ..page_with_next(format!("you keep {albums}"), "/status") };
+        }
+
+        let mut notes = "you stay the owner until then, and are a curator afterwards; the same command with your own name \
+                         takes it back\n"
+            .to_owned();
+        if !self.skipped.is_empty() {
+            notes += &format!(
+                "not handed over, as {heir} is no member: {}\n",
+                human::list_names(&self.skipped, 8)
+            );
+        }
+
+        let flag = if self.albums.len() > 1 { " --all-albums" } else { "" };
+        let out =
+            format!("{heir} may take over {albums}; the members' computers will follow when that happens");
+        let type_continue = Elsewhere::TO_TYPE.offer("/continueAlbum");
+        Page { notes, ..page_with_next(out, format!("ask {heir} {type_continue}{flag}")) }
+    }
+}

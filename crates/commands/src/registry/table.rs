@@ -1,0 +1,12 @@
+//! The commands of this crate, and the requests of the core.
+
+use crate::cli::watch;
+use commands_core::command::{Entry, Group};
+use commands_core::control::Watch;
+use commands_core::selection::shared_names::SharedNames;
+
+pub const COMMANDS: &[Entry] = &[
+    Entry::typed::<watch::Arguments>("watch", Group::Sharing),
+    Entry::request::<Watch>(),
+    Entry::request::<SharedNames>(),
+];
