@@ -10,7 +10,7 @@ use axum::extract::{ConnectInfo, FromRequestParts};
 use axum::http::header::{self, HeaderMap};
 use axum::http::request::Parts;
 use axum::http::{Extensions, Method};
-use headers::{Cookie, HeaderMapExt as _};
+use cookie::Cookie;
 use messages::Code;
 
 use crate::accounts::Purpose;
@@ -28,11 +28,10 @@ impl FromRequestParts<Lab> for Account {
     type Rejection = Error;
 
     async fn from_request_parts(parts: &mut Parts, lab: &Lab) -> Result<Account> {
-        let cookies = parts.headers.typed_get::<Cookie>();
         let token = match bearer(&parts.headers) {
             Some(token) => token,
             None if [Method::GET, Method::HEAD].contains(&parts.method) => {
-                cookies.as_ref().and_then(|cookies| cookies.get(COOKIE)).ok_or_else(no_token)?
+                token_in_cookie(&parts.headers).ok_or_else(no_token)?
             }
             None => return Err(no_token()),
         };
@@ -78,6 +77,12 @@ fn no_token() -> Error {
         "this request needs a token",
         "POST /login with name and password gives one; send it as Authorization: Bearer TOKEN",
     )
+}
+
+fn token_in_cookie(headers: &HeaderMap) -> Option<&str> {
+    let lines = headers.get_all(axum::http::header::COOKIE).iter().filter_map(|line| line.to_str().ok());
+
+    lines.flat_map(Cookie::split_parse).flatten().find(|cookie| cookie.name() == COOKIE)?.value_raw()
 }
 
 /// The token in the Authorization header.

@@ -236,12 +236,14 @@ fn of_any_two_commands_typed_apart_each_shows_or_is_marked() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The commands below a folder that say themselves in which cases they change an album.
-fn sometimes_editing(folder: &Path, found: &mut BTreeSet<String>) {
+/// The commands below a folder that change an album, always or in some cases.
+fn editing_commands(folder: &Path, found: &mut BTreeSet<String>) {
     for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
         if path.is_dir() {
-            sometimes_editing(&path, found);
-        } else if fs::read_to_string(&path).is_ok_and(|code| code.contains("    fn changes(&self)")) {
+            editing_commands(&path, found);
+        } else if fs::read_to_string(&path)
+            .is_ok_and(|code| code.contains("\n    fn changes(&self)") || code.contains("changes_album!();"))
+        {
             let module = if path.ends_with("mod.rs") { folder } else { &path };
             found.insert(module.file_stem().unwrap().to_string_lossy().into_owned());
         }
@@ -250,23 +252,13 @@ fn sometimes_editing(folder: &Path, found: &mut BTreeSet<String>) {
 
 #[test]
 fn every_editing_command_is_in_the_table() {
-    let sources = Path::new("../crates/commands/src");
-    let mut sometimes = BTreeSet::new();
-    sometimes_editing(sources, &mut sometimes);
-
-    let registry = fs::read_to_string(sources.join("registry/mod.rs")).unwrap();
-    let lines = registry
-        .split_once("\ncommands! {")
-        .unwrap()
-        .1
-        .lines()
-        .filter_map(|line| line.trim().split_once(':'));
-    let editing =
-        lines.filter(|(name, requests)| requests.contains(" changes ") || sometimes.contains(*name));
-    let editing: BTreeSet<String> = editing.map(|(name, _)| name.to_owned()).collect();
+    let mut editing = BTreeSet::new();
+    for name in ["albums", "editing", "members", "sharing", "upkeep", "gallery"] {
+        editing_commands(Path::new(&format!("../crates/commands-{name}/src")), &mut editing);
+    }
 
     let (rows, left_out) = read_table();
     let listed: BTreeSet<String> = rows.into_iter().map(|row| row.command).chain(left_out).collect();
     let differing: Vec<_> = editing.symmetric_difference(&listed).collect();
-    assert!(differing.is_empty(), "merging_pairs.txt and the registry differ in {differing:?}");
+    assert!(differing.is_empty(), "merging_pairs.txt and the commands differ in {differing:?}");
 }

@@ -597,8 +597,11 @@ impl Show for SyncReport {
             }
             None => String::new(),
         };
-        let vaults: String =
-            self.vaults.iter().map(|it| format!("vault {}\n", commands_members::vaults::state_line(it))).collect();
+        let vaults: String = self
+            .vaults
+            .iter()
+            .map(|it| format!("vault {}\n", commands_members::vaults::state_line(it)))
+            .collect();
         let out = format!("{out}{images}\n{behind}{to_send}{vaults}{}", self.stale_links_note());
         let mut notes: String =
             jobs::needing_attention(&self.jobs).iter().map(|group| group.line() + "\n").collect();

@@ -15,7 +15,6 @@ use axum::http::{Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Redirect};
 use axum::{Extension, Router};
-use headers::{Cookie, HeaderMapExt as _};
 use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use serde_json::json;
@@ -171,10 +170,8 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
 
 /// The paired browser that the request's cookie stands for, and that cookie.
 fn find_browser(record: &Record, request: &Request) -> Option<(Browser, String)> {
-    let cookies = request.headers().typed_get::<Cookie>()?;
-
     // One request is not many guesses.
-    cookies.iter().filter(|(name, _)| *name == COOKIE).take(4).find_map(|(_, cookie)| {
+    crate::pairing::cookies_named(request.headers(), COOKIE).take(4).find_map(|cookie| {
         let hash = Some(secret_hash(cookie));
         let browser = record.browsers.iter().find(|browser| browser.away.cookie_hash == hash)?;
         browser.is_live(clock_ms()).then(|| (browser.clone(), cookie.to_owned()))

@@ -16,7 +16,6 @@ use axum::extract::{Request, State};
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
-use headers::{Cookie, HeaderMapExt as _};
 
 pub use self::link::{NewLink, make_link, show_link, write_forwarding_page};
 pub use self::routes::routes;
@@ -103,10 +102,8 @@ fn find_browser(
     headers: &HeaderMap,
     name: &str,
 ) -> Option<(Browser, String)> {
-    let cookies = headers.typed_get::<Cookie>()?;
-
     // Another server of this machine can add cookies of this name, but one request is not many guesses.
-    cookies.iter().filter(|(key, _)| *key == name).take(4).find_map(|(_, value)| {
+    cookies_named(headers, name).take(4).find_map(|value| {
         let (hash, ip) = (secret_hash(value), connection.entrance.address.ip());
         let is_it = |it: &&Browser| it.cookie_hash == hash && it.address.ip() == ip && it.is_live(clock_ms());
         record.browsers.iter().find(is_it).map(|browser| (browser.clone(), value.to_owned()))
@@ -223,4 +220,25 @@ fn new_link_advice(guard: &Guard) -> &'static [&'static str] {
         return &[refusal::USE_LAUNCHER, refusal::PAIR_PHONE, refusal::USE_TERMINAL];
     }
     &[refusal::ASK_FOR_CODE]
+}
+
+/// The values of a request's cookies of this name. Other servers of this computer set cookies too, with any text.
+pub(crate) fn cookies_named<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = &'a str> {
+    let lines = headers.get_all(axum::http::header::COOKIE).iter().filter_map(|line| line.to_str().ok());
+    let cookies = lines.flat_map(cookie::Cookie::split_parse).flatten();
+
+    cookies.filter(move |cookie| cookie.name() == name).filter_map(|cookie| cookie.value_raw())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_foreign_cookie_with_a_stray_quote_hides_no_other() {
+        let line = r#"size=5"; own=a; other=b; own=c"#.parse().unwrap();
+        let headers = HeaderMap::from_iter([(axum::http::header::COOKIE, line)]);
+
+        assert_eq!(Vec::from_iter(cookies_named(&headers, "own")), ["a", "c"]);
+    }
 }
