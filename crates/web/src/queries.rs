@@ -20,7 +20,7 @@ use super::responses::{
 };
 use commands::api::{
     Access, AlbumCards, Detail, Details, FilterChoice, FilterList, GetImages, HomeAlbums, Members,
-    MyStanding, Reply, SelectFlags, Sort, Stage, StageAct, Standing, Status, Successions, Trash, Wording,
+    MyStanding, Reply, SelectFlags, Sort, Stage, StageAct, Standing, Successions, Trash, Wording,
     keys_for_browser,
 };
 use commands::sharing::Browser;
@@ -87,10 +87,6 @@ pub async fn show_image(
 pub async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     let album = Some(album);
     json_response(gallery.node.ask(Members { album }).await)
-}
-
-pub async fn show_status(State(gallery): GalleryState) -> Answer {
-    json_response(gallery.node.ask(Status { album: None }).await)
 }
 
 pub async fn list_successions(State(gallery): GalleryState) -> Answer {

@@ -44,7 +44,6 @@ fn table(gallery: &Gallery) -> PageRoutes {
         .route(&path("api/command"), Anywhere, post(command::handle_command))
         .route(&path("api/image/{hash}"), Anywhere, get(queries::show_image))
         .route(&path("api/members"), Anywhere, get(queries::list_members))
-        .route(&path("api/status"), Anywhere, get(queries::show_status))
         .route(&path("api/events"), Anywhere, get(news::stream_news))
         .route(&path("api/me"), Anywhere, get(queries::show_standing))
         .route(&path("api/stage"), Anywhere, get(queries::show_stage))

@@ -43,7 +43,6 @@ away    api/home
 away    api/successions
 away    api/images
 away    api/members
-away    api/status
 away    api/stage
 away    api/trash
 away    api/filters

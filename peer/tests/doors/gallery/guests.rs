@@ -99,7 +99,7 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
         }
     }
     let of_members = [
-        "index.html", "api/home", "api/images", "api/members", "api/status", "api/events", "api/trash",
+        "index.html", "api/home", "api/images", "api/members", "api/events", "api/trash",
         "api/stage", "api/browsers", "api/guest-links", "download/1", "../../api/home",
         "albums/all/api/tiles", "albums/all/api/months",
     ];

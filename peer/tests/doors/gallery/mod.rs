@@ -268,7 +268,7 @@ fn a_link_is_good_for_one_browser_and_no_other_page() {
 
     // Every address is behind the cookie, also one that does not exist.
     let paths = [
-        "", "page.css", "main.js", "icon.svg", "api/images", "api/members", "api/status", "api/events",
+        "", "page.css", "main.js", "icon.svg", "api/images", "api/members", "api/events",
         "api/me", "api/trash", "download/1", "none",
     ];
     for path in paths {
@@ -388,7 +388,7 @@ fn the_page_is_told_what_the_commands_print() {
     let found = browser.get("api/images?name=*onerror*").json();
     assert_eq!((&found["total"], &found["images"][0]["name"]), (&1.into(), &markup.into()));
     assert_eq!(browser.get("api/members").json(), alice.json(&["members", "--album", "trip"]));
-    assert_eq!(browser.get("api/status").json()["user"], "alice");
+    assert_eq!(browser.get("api/home").json()["user"], "alice");
 
     // By bytes, whatever is called like them.
     let details = browser.get(&format!("api/image/{hash}")).json();

@@ -53,7 +53,7 @@ impl Detail {
 }
 
 /// The keys of one type of reply. Each text has names with spaces between them.
-struct ReplyKeys {
+struct GivenKeys {
     is_for: fn(&Reply) -> bool,
     is_question: bool,
     basic: &'static str,
@@ -61,23 +61,23 @@ struct ReplyKeys {
     full_details: &'static str,
 }
 
-const fn reply<T: Show + 'static>(basic: &'static str) -> ReplyKeys {
+const fn reply<T: Show + 'static>(basic: &'static str) -> GivenKeys {
     let is_for = |reply: &Reply| reply.get::<T>().is_some();
-    ReplyKeys { is_for, is_question: false, basic, visitor_details: "", full_details: "" }
+    GivenKeys { is_for, is_question: false, basic, visitor_details: "", full_details: "" }
 }
 
 /// The facts of a [`Question`] that the page asks in its own words.
-const fn question<T: Show + 'static>(basic: &'static str) -> ReplyKeys {
-    ReplyKeys { is_question: true, ..reply::<T>(basic) }
+const fn question<T: Show + 'static>(basic: &'static str) -> GivenKeys {
+    GivenKeys { is_question: true, ..reply::<T>(basic) }
 }
 
-impl ReplyKeys {
+impl GivenKeys {
     const fn visitor_details(self, visitor_details: &'static str) -> Self {
-        ReplyKeys { visitor_details, ..self }
+        GivenKeys { visitor_details, ..self }
     }
 
     const fn full_details(self, full_details: &'static str) -> Self {
-        ReplyKeys { full_details, ..self }
+        GivenKeys { full_details, ..self }
     }
 
     fn of(reply: &Reply) -> Option<&'static Self> {
@@ -99,7 +99,7 @@ impl ReplyKeys {
 /// Errors: `internal` if no browser gets a reply of this type.
 pub fn keys_for_browser(reply: &Reply, detail: Detail) -> Result<Map<String, Value>> {
     let internal = |why: String| Failure::new(Code::Internal, why, "please report this");
-    let Some(allowed) = ReplyKeys::of(reply) else {
+    let Some(allowed) = GivenKeys::of(reply) else {
         return Err(internal(format!("a browser does not get a reply of the type {}", reply.form().kind)));
     };
 
@@ -112,7 +112,7 @@ pub fn keys_for_browser(reply: &Reply, detail: Detail) -> Result<Map<String, Val
 /// The facts of the failure's question, if the page asks that question itself.
 pub(super) fn facts_for_page(failure: &Failure) -> Option<Reply> {
     let facts = Question::<Request>::of(failure)?.facts.as_ref()?;
-    ReplyKeys::of(facts)?.is_question.then(|| facts.clone())
+    GivenKeys::of(facts)?.is_question.then(|| facts.clone())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The keys that browsers get of each type of reply. A key or a type that is not listed here stays on this computer.
 
-use super::{ReplyKeys, question, reply};
+use super::{GivenKeys, question, reply};
 use crate::web::browse::{MonthCounts, TilePage};
 use crate::web::change_report::ChangeReport;
 use crate::web::page_find::{HitList, MapMarks, PlaceOverview};
@@ -77,9 +77,8 @@ use commands_upkeep::succession::successions::SuccessionNotes;
 use commands_upkeep::system::health::LibraryHealth;
 use commands_upkeep::system::household::{HouseholdList, PersonsCode, RemovedPerson};
 use commands_upkeep::system::notices::NoticeSwitches;
-use commands_upkeep::system::status::NodeState;
 
-pub(super) const REPLIES: &[ReplyKeys] = &[
+pub(super) const REPLIES: &[GivenKeys] = &[
     // Images.
     reply::<DoneMessage>("done"),
     reply::<Images>("album images total offset in_album stacked held"),
@@ -212,12 +211,6 @@ pub(super) const REPLIES: &[ReplyKeys] = &[
     reply::<AddedLibrary>(
         "name kind place created previews_only albums bytes new_secret told_albums moved_from closed \
          household",
-    ),
-    reply::<NodeState>(
-        "user album role peers pending_bytes pending_images download_rate seconds_left to_send vaults \
-         disk_bytes disk_full only_copies safe_images unsafe_images unlocated_images lost set_aside \
-         previews_only versions inexact central central_address central_machine peer_address revoked \
-         home pid replication refused refused_from phones safety jobs links",
     ),
     reply::<StorageUse>("bytes limit copies other_bytes disk_room albums set_aside"),
     reply::<LibraryHealth>("safety jobs")
