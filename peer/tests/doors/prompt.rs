@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use crate::world::terminal::Person;
 use crate::world::{self, PATIENCE, World, wait_for};
-use commands::api::{Chat, Reply, Say};
+use commands::api::{Chat, Say};
 use rustix::process::Signal;
 
 /// Alice is half-way through a line when bob says something: it appears above, and her line is as it was. Tab finishes

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use commands::api::{KeepCopies, Reply};
+use commands::api::KeepCopies;
 use serde_json::{Value, json};
 
 use crate::images::stacks::add_stacks;

@@ -1,10 +1,6 @@
 //! `--rating`, which is also the example of a flag that was added to released commands.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::os::unix::net::UnixListener;
-use std::sync::mpsc;
-
-use serde_json::{Value, json};
+use std::io::BufRead as _;
 
 use crate::world::terminal::Person;
 use crate::world::{Home, World};

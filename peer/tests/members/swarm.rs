@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use commands::api::{AddUser, CreateAlbum, EnterAlbum, GetImages, Reply};
+use commands::api::{AddUser, CreateAlbum, EnterAlbum, GetImages};
 use serde_json::{Value, json};
 
 use crate::world::{Up, World, bitmap, wait_for};

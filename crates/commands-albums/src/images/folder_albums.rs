@@ -8,9 +8,9 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FolderAlbums {
     /// What `add-image` says of each folder. The folders after a Ctrl-C are missing.
-    pub(crate) albums: Vec<AddedImages>,
+    pub albums: Vec<AddedImages>,
     /// The names of the folders that got no album, because they have no photo.
-    pub(crate) empty_folders: Vec<String>,
+    pub empty_folders: Vec<String>,
 }
 
 pub(super) async fn add_as_albums(

@@ -39,37 +39,37 @@ pub struct RecoveredAccount {
     pub vault: Option<crate::account::recovering::VaultRecovery>,
     /// How many different photos came, if `vault.photos` counts some of them more than once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) distinct_photos: Option<u64>,
+    pub distinct_photos: Option<u64>,
     /// The people of the household who are back too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) recovered_people: Vec<String>,
+    pub recovered_people: Vec<String>,
     /// The people who need their own words, each with the command that brings them back.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) people_to_recover: BTreeMap<String, String>,
+    pub people_to_recover: BTreeMap<String, String>,
     /// The published links of the recovered accounts, in words. A vault does not have their keys.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) links_left_behind: Vec<String>,
+    pub links_left_behind: Vec<String>,
     /// Present if a vault had the account's settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) vault_settings: Option<VaultSettings>,
+    pub vault_settings: Option<VaultSettings>,
     /// Present if a vault has named a central server other than the built-in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) vault_central: Option<VaultCentral>,
+    pub vault_central: Option<VaultCentral>,
     /// The albums that a vault lists, and does not have.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) albums_not_found: Vec<String>,
+    pub albums_not_found: Vec<String>,
     /// The purges that can still be cancelled. A thief may have made them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) open_purges: Vec<OpenPurge>,
+    pub open_purges: Vec<OpenPurge>,
     /// The albums in which work of the user's revoked computers is on hold.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) on_hold: Vec<HeldWork>,
+    pub on_hold: Vec<HeldWork>,
     /// What has become of the household's accounts on computers that were revoked before the vault was read.
     #[serde(flatten)]
-    pub(crate) other_accounts: OtherAccounts,
+    pub other_accounts: OtherAccounts,
     /// Present if no central server tells the members of the albums from a vault where this computer is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) member_search: Option<MemberSearch>,
+    pub member_search: Option<MemberSearch>,
 }
 
 impl RecoveredAccount {

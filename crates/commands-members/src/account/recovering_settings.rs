@@ -8,7 +8,7 @@ use commands_core::settings::restoring::is_protection;
 
 /// The settings that `recover` has found in a vault.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct VaultSettings {
+pub struct VaultSettings {
     /// The name of the computer that wrote them, and when it did.
     computer: String,
     date: String,
@@ -18,7 +18,7 @@ pub(crate) struct VaultSettings {
 
 /// The central server that a vault names for the account.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct VaultCentral {
+pub struct VaultCentral {
     address: String,
     is_connected: bool,
 }

@@ -94,7 +94,7 @@ pub(super) async fn add_unlisted_albums(node: &Handle, account: &mut RecoveredAc
 
 /// How the members of albums that came from a vault find this computer.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct MemberSearch {
+pub struct MemberSearch {
     /// Whether those in the local network do that by themselves.
     local_network: bool,
 }

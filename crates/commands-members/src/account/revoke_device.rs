@@ -87,9 +87,9 @@ pub struct RevokedDevice {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unread_vaults: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) shut_out: Option<ShutOutReceipt>,
+    pub shut_out: Option<ShutOutReceipt>,
     #[serde(flatten)]
-    pub(crate) other_accounts: OtherAccounts,
+    pub other_accounts: OtherAccounts,
 }
 
 impl Command for RevokeDevice {

@@ -21,7 +21,7 @@ const LEFT_SPACE: &str = "accounts-left";
 /// What has become of the other accounts on a revoked computer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct OtherAccounts {
+pub struct OtherAccounts {
     /// The people whose devices there are revoked too.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) also_revoked: Vec<RevokedPerson>,

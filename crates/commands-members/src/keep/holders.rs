@@ -56,16 +56,16 @@ pub struct HolderList {
     pub in_album: u64,
     /// One for each of its images, in their order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) verdicts: Vec<ImageSafety>,
+    pub verdicts: Vec<ImageSafety>,
     /// The members who use a successor that the user does not follow.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) gone_on: Vec<GoneOn>,
+    pub gone_on: Vec<GoneOn>,
     /// Whether a backup, a tree or another computer's vault may be among the places that are counted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) counts_further_copies: bool,
+    pub counts_further_copies: bool,
     /// The originals that no member has, but a backup, an export or another computer's vault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) recoverable: Vec<Recoverable>,
+    pub recoverable: Vec<Recoverable>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -115,7 +115,7 @@ fn other_albums(node: &Snapshot, id: AlbumId) -> Vec<(&Album, Custody<'_>)> {
 
 /// The verdict about one image.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(crate) struct ImageSafety {
+pub struct ImageSafety {
     /// Number of computers and vaults that count.
     places: u32,
     safe: bool,

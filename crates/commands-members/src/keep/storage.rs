@@ -163,16 +163,16 @@ pub struct StorageUse {
     pub set_aside: Vec<SetAsideFolder>,
     /// In the first home of a household: the other homes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) household: Vec<PersonsReport>,
+    pub household: Vec<PersonsReport>,
     /// The files that are set aside for other members.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) kept_for: Vec<node::purge::keepers::KeptFor>,
+    pub kept_for: Vec<node::purge::keepers::KeptFor>,
     /// How many stored files no album lists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) unlisted_files: Option<u64>,
+    pub unlisted_files: Option<u64>,
     /// For the folders of files that are set aside: the album that they come from, if it is on this computer.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) set_aside_from: BTreeMap<String, String>,
+    pub set_aside_from: BTreeMap<String, String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -57,12 +57,12 @@ pub struct Membership {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unread_vaults: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) shut_out: Option<ShutOutReceipt>,
+    pub shut_out: Option<ShutOutReceipt>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) other_albums: Option<OtherAlbums>,
+    pub other_albums: Option<OtherAlbums>,
     /// Whether the member gets nothing from this computer although they were let in.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) still_paused: bool,
+    pub still_paused: bool,
 }
 
 /// A change of somebody's role that was written into the album.

@@ -39,7 +39,7 @@ pub struct RemoveUser {
 /// What a removal says about the other albums here.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct OtherAlbums {
+pub struct OtherAlbums {
     /// With `--all-albums`: the further removals.
     also_removed: Vec<FurtherRemoval>,
     /// The albums that the person is still in, and from which this user may remove them.

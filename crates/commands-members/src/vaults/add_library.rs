@@ -55,7 +55,7 @@ pub struct AddedLibrary {
     pub household: Vec<CoveredPerson>,
     /// That nobody has shown to have the words which open the vault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) cautions: Vec<SafetyCaution>,
+    pub cautions: Vec<SafetyCaution>,
 }
 
 impl Command for AddLibrary {

@@ -124,7 +124,7 @@ pub struct AddedVault {
     pub moved_from: Option<String>,
     /// That nobody has shown to have the words which open the vault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) cautions: Vec<SafetyCaution>,
+    pub cautions: Vec<SafetyCaution>,
 }
 
 /// Checks the name that the user has given a vault.

@@ -50,16 +50,16 @@ pub struct VaultList {
     pub vaults: Vec<VaultStatus>,
     /// The vaults from before an album was continued.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) former_vaults: Vec<FormerVault>,
+    pub former_vaults: Vec<FormerVault>,
     /// The albums that `--all-albums` does not list, because they have no vault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) albums_without_vault: Vec<String>,
+    pub albums_without_vault: Vec<String>,
     /// The user's albums that this computer lacks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) missing_albums: Vec<AbsentAlbum>,
+    pub missing_albums: Vec<AbsentAlbum>,
     /// The other people of the household, whose vaults their own homes list and check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) people_left_out: Vec<String>,
+    pub people_left_out: Vec<String>,
 }
 
 /// The numbers of the files that `--check` has found damaged, and that `--tidy` has deleted.

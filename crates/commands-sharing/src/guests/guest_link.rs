@@ -130,7 +130,7 @@ pub struct GuestLinkEntry {
     pub until: String,
     /// The photos of the album that guests do not get. Only the reply of `guest-link` has them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) withheld: Vec<LeftOut>,
+    pub withheld: Vec<LeftOut>,
 }
 
 impl GuestLinkEntry {

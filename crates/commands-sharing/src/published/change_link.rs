@@ -177,7 +177,7 @@ pub struct ChangedLink {
     pub is_former_open: bool,
     /// The photos of which visitors get to see more. They are reported among the shared warnings.
     #[serde(skip)]
-    pub(crate) uncovered: Vec<UncoveredPhoto>,
+    pub uncovered: Vec<UncoveredPhoto>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

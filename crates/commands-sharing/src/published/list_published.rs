@@ -93,7 +93,7 @@ pub struct PublishedList {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cautions: Vec<Caution>,
     #[serde(flatten)]
-    pub(crate) outside: OutsideAnswers,
+    pub outside: OutsideAnswers,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

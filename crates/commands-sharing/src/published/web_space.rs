@@ -116,7 +116,7 @@ pub struct WebSpaceReport {
     pub has_answer_key: bool,
     /// Whether visitors can send, if that was tried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) sending: Option<Box<SendingResult>>,
+    pub sending: Option<Box<SendingResult>>,
 }
 
 impl Command for ManageWebSpace {

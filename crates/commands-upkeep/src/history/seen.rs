@@ -37,7 +37,7 @@ pub struct MissedChanges {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_shown: Vec<node::overruled::NotShown>,
     #[serde(default, skip_serializing_if = "Activity::is_empty")]
-    pub(crate) activity: Activity,
+    pub activity: Activity,
     /// Says that photos of this user are shown under other names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub changed_names: Option<String>,

@@ -100,7 +100,7 @@ pub struct PurgeQuestion {
     /// A hash of the entries that would go.
     pub fingerprint: String,
     #[serde(flatten)]
-    pub(crate) remarks: PurgeRemarks,
+    pub remarks: PurgeRemarks,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -118,7 +118,7 @@ pub struct PurgedImages {
     /// This machine first, then the members' devices that it knows.
     pub devices: Vec<DeviceState>,
     #[serde(flatten)]
-    pub(crate) remarks: PurgeRemarks,
+    pub remarks: PurgeRemarks,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -235,7 +235,7 @@ enum Planned {
 /// What the reply and the question both say besides the list of images.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct PurgeRemarks {
+pub struct PurgeRemarks {
     /// That members use another album instead, and keep there what is purged in this one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     successions: Vec<SuccessionNote>,

@@ -71,13 +71,13 @@ pub struct PurgeList {
     pub total: u64,
     /// The purges that do not reach an earlier or a later album.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) successions: Vec<SuccessionNote>,
+    pub successions: Vec<SuccessionNote>,
     /// The vaults from before the album was continued that have purged files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_vaults: Vec<FormerVault>,
     /// The hashes of the listed images that are edited versions.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) purged_edits: BTreeSet<String>,
+    pub purged_edits: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -69,13 +69,13 @@ pub struct TrashList {
     pub expires_after: Option<u64>,
     /// Changes that do not show because they lost a conflict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) overruled: Vec<OverruledWork>,
+    pub overruled: Vec<OverruledWork>,
     /// The ids of the removals that only repeat what was done in an old album.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) inherited: BTreeSet<String>,
+    pub inherited: BTreeSet<String>,
     /// How many replaced edits are left out of the list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) earlier_edits: Option<u64>,
+    pub earlier_edits: Option<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

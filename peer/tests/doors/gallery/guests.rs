@@ -99,9 +99,9 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
         }
     }
     let of_members = [
-        "index.html", "api/home", "api/images", "api/members", "api/events", "api/trash",
-        "api/stage", "api/browsers", "api/guest-links", "download/1", "../../api/home",
-        "albums/all/api/tiles", "albums/all/api/months",
+        "index.html", "api/home", "api/images", "api/members", "api/events", "api/trash", "api/stage",
+        "api/browsers", "api/guest-links", "download/1", "../../api/home", "albums/all/api/tiles",
+        "albums/all/api/months",
     ];
     let of_other = [format!("albums/{other}/api/tiles"), format!("albums/{other}/small/{private}")];
     for route in of_members

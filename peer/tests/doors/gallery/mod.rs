@@ -268,8 +268,8 @@ fn a_link_is_good_for_one_browser_and_no_other_page() {
 
     // Every address is behind the cookie, also one that does not exist.
     let paths = [
-        "", "page.css", "main.js", "icon.svg", "api/images", "api/members", "api/events",
-        "api/me", "api/trash", "download/1", "none",
+        "", "page.css", "main.js", "icon.svg", "api/images", "api/members", "api/events", "api/me",
+        "api/trash", "download/1", "none",
     ];
     for path in paths {
         let path = format!("GET {}{path}", browser.place);

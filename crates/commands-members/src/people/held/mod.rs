@@ -104,18 +104,18 @@ pub struct HeldList {
     pub dropped: u64,
     /// The words that the listed commands have written.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) overruled: Vec<OverruledWork>,
+    pub overruled: Vec<OverruledWork>,
     /// By id, what the commands have done that change members, or that the counts do not describe.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) did: BTreeMap<String, Vec<Effect>>,
+    pub did: BTreeMap<String, Vec<Effect>>,
     /// The ids of the commands that their author's name does not accept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) only_by_id: Vec<String>,
+    pub only_by_id: Vec<String>,
     /// The names of the photos whose held edit is not repeated, because somebody else has edited them too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) edited_meanwhile: Vec<String>,
+    pub edited_meanwhile: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) lost_invitations: Vec<LostInvitation>,
+    pub lost_invitations: Vec<LostInvitation>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -46,7 +46,7 @@ pub struct AnswerList {
     /// Id of the command, hex, if it wrote something.
     pub id: Option<String>,
     #[serde(flatten)]
-    pub(crate) outside: OutsideAnswers,
+    pub outside: OutsideAnswers,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

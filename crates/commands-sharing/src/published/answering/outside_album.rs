@@ -53,7 +53,7 @@ impl RefusedAnswer {
 /// A part of the replies of `published` and `answers`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct OutsideAnswers {
+pub struct OutsideAnswers {
     /// The files that wait beyond the limit of a link.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     over_limit: Vec<OverLimit>,

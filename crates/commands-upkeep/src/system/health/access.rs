@@ -19,7 +19,7 @@ const ALBUMS_NAMED: usize = 3;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct AccessReport {
+pub struct AccessReport {
     /// The removals and revocations that were typed here in the last 30 days.
     pub(crate) receipts: Vec<ShutOutReceipt>,
     /// The other accounts on those revoked computers, as far as they are not revoked.

@@ -110,7 +110,7 @@ pub async fn describe(node: &Handle, reports: Vec<(Job, JobHealth)>) -> Result<V
 }
 
 impl JobStatus {
-    pub(crate) fn new(job: Job, health: JobHealth, album: Option<String>, now: u64) -> Self {
+    pub fn new(job: Job, health: JobHealth, album: Option<String>, now: u64) -> Self {
         let state = health.state(now);
         let fix = (state == JobState::Attention).then(|| fix_for(&job, &health, album.as_deref()));
         JobStatus {

@@ -64,7 +64,7 @@ pub struct HealthDetails {
     pub unlisted_files: Option<u64>,
     /// Removals and revocations, and where they have not taken effect.
     #[serde(skip_serializing_if = "AccessReport::is_empty")]
-    pub(crate) access: AccessReport,
+    pub access: AccessReport,
     /// The last rehearsal of a restore from each vault.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rehearsals: Vec<RehearsedCopy>,

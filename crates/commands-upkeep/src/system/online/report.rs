@@ -29,7 +29,7 @@ pub struct OnlineReport {
     pub overruled: Vec<OverruledWork>,
     /// By album, what each member did, if more has come than is shown.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) activity: BTreeMap<String, Activity>,
+    pub activity: BTreeMap<String, Activity>,
     /// The ids of the entries by which a computer has merged edits.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub merges: BTreeSet<String>,

@@ -153,19 +153,19 @@ pub struct NodeState {
     pub not_shown: Vec<NotShown>,
     /// The albums in which photos of visitors wait for a member.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) waiting_photos: Vec<WaitingPhotos>,
+    pub waiting_photos: Vec<WaitingPhotos>,
     /// The user's photos that others have purged, and that this computer lacks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub purged_by_others: Vec<PurgedByOthers>,
     /// The purges that may be a thief's, and that can still be cancelled.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) open_purges: Vec<OpenPurge>,
+    pub open_purges: Vec<OpenPurge>,
     /// The members who use a successor that the user does not follow.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) gone_on: Vec<GoneOn>,
+    pub gone_on: Vec<GoneOn>,
     /// For the albums in `lost`: those who have left them, and may still have the originals.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) former_members: Vec<FormerMembers>,
+    pub former_members: Vec<FormerMembers>,
     /// What is wrong with the central and needs a person, as `doctor` reports it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub central_problems: Vec<Finding>,
