@@ -199,7 +199,7 @@ const NODE_EXCEPTIONS: &[(&str, &str)] = &[
     // `doctor` explains what `discovery` has measured, while `discovery` returns its result in a type of `doctor`.
     ("health/diagnose/internet.rs", "discovery::internet::dht_silence"),
     ("health/diagnose/routes.rs", "discovery::internet::open_port"),
-    // A recovered account enters the albums that its members list. `returning` has a released path inside `account`.
+    // A recovered account enters the albums that its members list.
     ("account/returning/mod.rs", "albums::entering::keep_album"),
     // Signing in starts the network layer, and with it the task that answers guests.
     ("account/signing_in.rs", "code::hosting"),
@@ -252,7 +252,7 @@ fn short_paths(root_code: &str) -> BTreeMap<&str, Vec<&str>> {
     found
 }
 
-/// The paths in a file of `node` that lead to a higher rank than its own, with short paths written out.
+/// The paths in a file of `node` that lead to a higher rank than its own, with the re-exports of the root written out.
 fn upward_paths_in_node(
     file: &str,
     code: &str,
@@ -264,7 +264,7 @@ fn upward_paths_in_node(
 
     let mut upward = Vec::new();
     for mut path in paths_in(file, code) {
-        // One short path can lead to another, as `check` does to `fsck::check`.
+        // One re-export can lead to another.
         while let Some(long_path) = path.first().and_then(|name| short_paths.get(name)) {
             path = [long_path.as_slice(), &path[1..]].concat();
         }

@@ -211,7 +211,7 @@ fn public_fields_of_node() -> Vec<String> {
     names
 }
 
-/// The fields are public because they were released so. Only `node` writes them.
+/// The fields are public so that commands can read them. Only `node` writes them.
 #[test]
 fn commands_do_not_write_the_fields_of_node() {
     const WRITES: [&str; 13] = [

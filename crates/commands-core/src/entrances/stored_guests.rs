@@ -1,7 +1,6 @@
 //! How the record stores a guest link that shows only chosen photos.
 //!
-//! An earlier release would ignore a new field, and show the whole album. So the photos are written into the field `album`, as
-//! `ID only HASH HASH`. That release finds no such album, lets nobody in, and ends the link.
+//! The photos stand in the field `album`, as `ID only HASH HASH`.
 
 use serde::de::Error as _;
 use serde::{Deserializer, Serializer};

@@ -1,7 +1,6 @@
 //! A published link, and its files in the home's private folder `gallery/`: `published-ID.link`, `.status`, `.ledger` and `.lock`.
 //!
-//! A link to chosen photos has `.chosen` in place of `.link`. An earlier release would send its whole album, and so must not find it.
-//! So has a link that takes answers, whose waiting photos that release would show.
+//! A link to chosen photos has `.chosen` in place of `.link`, and so has a link that takes answers.
 
 use std::fs::{self, File, TryLockError};
 
