@@ -24,7 +24,7 @@ async fn start_pcp(answers_after: Option<Duration>) -> (Request, Arc<Mutex<PcpRo
                 continue;
             }
 
-            let mut router = served.lock().unwrap();
+            let mut router = served.lock();
             router.is_mapped = packet[4..8] != [0; 4];
             let Some(delay) = router.answers_after else { continue };
 
@@ -47,10 +47,10 @@ async fn a_mapping_whose_answer_never_came_is_given_back() {
     let (request, router) = start_pcp(None).await;
     let unanswered = Unanswered::default();
     assert_eq!(request.send_at(Pace::Quick, &unanswered).await.unwrap_err(), Error::Silent);
-    assert!(router.lock().unwrap().is_mapped);
+    assert!(router.lock().is_mapped);
 
     unanswered.give_back(Some(request.gateway)).await;
-    assert!(!router.lock().unwrap().is_mapped);
+    assert!(!router.lock().is_mapped);
 }
 
 #[tokio::test]
@@ -59,15 +59,15 @@ async fn a_late_answer_counts_and_lost_renewals_end_a_mapping_only_with_its_leas
     let unanswered = Unanswered::default();
     let mut mapping = request.send_at(Pace::Patient, &unanswered).await.unwrap();
 
-    router.lock().unwrap().answers_after = None;
+    router.lock().answers_after = None;
     mapping.keep(&unanswered).await.unwrap();
     assert_eq!(mapping.renew_after(), REPEAT_MAX);
 
-    router.lock().unwrap().answers_after = Some(Duration::ZERO);
+    router.lock().answers_after = Some(Duration::ZERO);
     mapping.keep(&unanswered).await.unwrap();
     assert_eq!(mapping.renew_after(), RENEWAL_MAX);
 
-    router.lock().unwrap().answers_after = None;
+    router.lock().answers_after = None;
     mapping.confirmed_at -= Duration::from_secs(LEASE_SECONDS.into());
     assert_eq!(mapping.keep(&unanswered).await, Err(Error::Silent));
 }
