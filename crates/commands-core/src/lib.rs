@@ -8,8 +8,8 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes` |
-//! | on the core | `control`, `common`, `outsiders`, `entrances` |
+//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes`, `control` |
+//! | on the core | `common`, `outsiders`, `entrances` |
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]

@@ -63,6 +63,10 @@ fn every_command_works_and_fails_as_its_golden_says() {
     for call in CALLS.iter().chain(LINES) {
         let mut redact = Redact::new(&world.path(""));
         let story = Story { world: &world, home: world.home(call.home), call };
+        // The node fills a new vault in the background.
+        if call.name == "rehearse" {
+            story.home.ok(&["sync"]);
+        }
         let golden = format!("{}{}", story.good(&mut redact), story.bad(&mut redact));
         // Without ffmpeg the doctor has one more thing to say.
         if call.name == "doctor" && !crate::readers::are_installed(&["ffmpeg"]) {

@@ -222,8 +222,6 @@ const NODE_EXCEPTIONS: &[(&str, &str)] = &[
     ("discovery/central/session.rs", "code::own_codes"),
     ("discovery/lan/mod.rs", "code::nearby"),
     // A node that was started with one album finishes its start when it has loaded the others.
-    ("run/handle.rs", "startup::Serve"),
-    ("loading/rest.rs", "startup::keep_running"),
     ("loading/rest.rs", "startup::start_chores"),
 ];
 

@@ -116,8 +116,10 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
                 assert!(!text.contains(foreign), "{}: {foreign} outside crates/net", file.display());
             }
         }
-        // Its tests hold the database as another program does.
-        let holds = file.ends_with("node/src/run/disk_failure_tests.rs");
+        // Their tests open the database as another program does.
+        let holds = ["node/src/run/disk_failure_tests.rs", "node/src/loading/migration.rs"]
+            .iter()
+            .any(|path| file.ends_with(path));
         // Today's store would migrate a recorded database, which has to stay in the release's format.
         let is_recording = file.ends_with("peer/tests/released/moving.rs");
         let stores = ["crates/store", "crates/jobs", "central"];

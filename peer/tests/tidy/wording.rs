@@ -78,7 +78,8 @@ fn every_reason_of_a_failure_has_a_text_in_the_gallery_and_is_in_the_manual() {
 }
 
 /// Strings that are no messages: how their file's path begins, what they contain, and why they keep their words.
-const DATA_STRINGS: [(&str, &str, &str); 3] = [
+const DATA_STRINGS: [(&str, &str, &str); 4] = [
+    ("crates/commands-gallery/src/page_command/keys/table.rs", "", "These are the names of JSON keys."),
     ("crates/commands/src/ui/samples/", "", "Only tests use these samples."),
     ("crates/jobs/src/", "machine", "It is the name of a column in stored databases."),
     ("lab/src/http/auth.rs", "(this machine)", "It is the name of an account in stored databases."),

@@ -1,6 +1,5 @@
 //! The warnings that the reply of any command may get. The registry looks for them before and after it runs a command.
 
-use crate::outsiders::uncovering::uncovered_lines;
 use crate::prelude::*;
 use crate::selection::shared_names::{self, SharedName};
 
@@ -104,4 +103,27 @@ impl WrongExtension {
 
         format!("warning: despite its file extension, {} is {what}; {}\n", clean(name), clean(fix))
     }
+}
+
+/// Most photos that a question or a warning names.
+const NAMED_MAX: usize = 5;
+
+/// One line for each photo. `verb` is "shows" or "would show".
+pub fn uncovered_lines(photos: &[UncoveredPhoto], verb: &str) -> String {
+    let mut lines = String::new();
+
+    for UncoveredPhoto { photo, edit, hides, album } in photos.iter().take(NAMED_MAX) {
+        let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
+        let photo = shorten(photo, IMAGE_NAME_COLUMNS);
+        let cut = if *hides { "hides in" } else { "leaves out of" };
+        let place =
+            album.as_deref().map(|album| format!(", in the album {}", clean(album))).unwrap_or_default();
+        lines += &format!("this {verb} what {edit} {cut} {photo}{place}\n");
+    }
+
+    if photos.len() > NAMED_MAX {
+        let others = human::count((photos.len() - NAMED_MAX) as u64, "more photo", "more photos");
+        lines += &format!("the same goes for {others}\n");
+    }
+    lines
 }

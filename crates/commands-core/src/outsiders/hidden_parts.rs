@@ -7,8 +7,8 @@ use node::find::photo::Photo;
 use node::stacks;
 
 use super::cuts::{Edits, Lineage, has_hide};
-use super::uncovering::uncovered_lines;
 use super::{Grant, OutgoingPhoto, Outside};
+use crate::command::uncovered_lines;
 use crate::prelude::*;
 use crate::selection::all_albums::library_with;
 use crate::selection::select::SelectFlags;

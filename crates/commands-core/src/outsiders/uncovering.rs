@@ -15,29 +15,6 @@ use crate::prelude::*;
 use crate::reveals::Revealed;
 use crate::selection::select::SelectFlags;
 
-/// Most photos that a question or a warning names.
-const NAMED_MAX: usize = 5;
-
-/// One line for each photo. `verb` is "shows" or "would show".
-pub fn uncovered_lines(photos: &[UncoveredPhoto], verb: &str) -> String {
-    let mut lines = String::new();
-
-    for UncoveredPhoto { photo, edit, hides, album } in photos.iter().take(NAMED_MAX) {
-        let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
-        let photo = shorten(photo, IMAGE_NAME_COLUMNS);
-        let cut = if *hides { "hides in" } else { "leaves out of" };
-        let place =
-            album.as_deref().map(|album| format!(", in the album {}", clean(album))).unwrap_or_default();
-        lines += &format!("this {verb} what {edit} {cut} {photo}{place}\n");
-    }
-
-    if photos.len() > NAMED_MAX {
-        let others = human::count((photos.len() - NAMED_MAX) as u64, "more photo", "more photos");
-        lines += &format!("the same goes for {others}\n");
-    }
-    lines
-}
-
 /// The photos of which a request would show more than is seen now. What is wrong with the request is for the request itself to say,
 /// so here that counts as uncovering nothing.
 pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<UncoveredPhoto> {

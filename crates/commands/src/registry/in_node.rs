@@ -13,11 +13,12 @@ use serde::Deserialize;
 
 use super::typed_extension;
 use commands_albums::albums::heir_warning::WarningsBefore;
+use commands_core::command::uncovered_lines;
 use commands_core::command::{
     Command as _, Otherwise, PartlyDone as _, Question, Reply, Request, Result, SentRequest,
 };
 use commands_core::control::{Watch, lines};
-use commands_core::outsiders::uncovering::{uncovered_by_request, uncovered_lines};
+use commands_core::outsiders::uncovering::uncovered_by_request;
 use commands_core::reveals::{Revealed, UncoveredPhoto};
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;

@@ -140,12 +140,13 @@ fn what_the_page_may_ask_for_is_a_closed_list() {
     let gallery = Gallery::start(&alice, &[]);
     let browser = gallery.enter();
     let path = world.path("a.bmp");
+    let upload = browser.post("api/upload?name=b.bmp", BYTES, &world::bmp(2)).json()["upload"].clone();
     for wish in [
         json!({"command": "shutdown"}),
         json!("shutdown"),
         json!({"shutdown": null}),
         json!({"command": "add", "fields": {"paths": [path]}}),
-        json!({"command": "add", "uploads": [], "fields": {"paths": [path]}}),
+        json!({"command": "add", "uploads": [upload], "fields": {"paths": [path]}}),
         json!({"command": "export", "fields": {"dir": "/tmp"}}),
         json!({"command": "add", "uploads": [], "paths": [path]}),
         json!({"command": "add-image", "fields": {"paths": [path]}}),

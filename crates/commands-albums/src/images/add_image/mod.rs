@@ -33,9 +33,9 @@ pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::images::folder_albums::{FolderAlbums, add_as_albums};
+use commands_core::command::uncovered_lines;
 use commands_core::outsiders::WAITING_TAG;
 use commands_core::outsiders::hidden_parts::uncovered_by_adding;
-use commands_core::outsiders::uncovering::uncovered_lines;
 use commands_core::prelude::*;
 use commands_core::rights::will_contribute;
 
