@@ -12,7 +12,7 @@ pub struct Error(pub Failure);
 
 /// Makes an error. Call it as `error::new`.
 pub fn new(code: Code, message: impl Into<String>, hint: impl Into<String>) -> Error {
-    Error(Failure::new(code, message, hint))
+    Failure::new(code, message, hint).into()
 }
 
 /// Makes an error for a bug in this program.
@@ -36,7 +36,8 @@ pub fn explained(error: &impl ExplainedError) -> Error {
 
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Error {
-        Error(failure)
+        // The libraries mark the commands of calotype in their hints, and no door spells them here.
+        Error(Failure { hint: messages::marks::without_marks(&failure.hint), ..failure })
     }
 }
 

@@ -92,7 +92,7 @@ impl CodecError {
             }
             CodecError::Unsupported { .. } => "export it as JPEG, PNG or WebP and add that",
             CodecError::OnlyKept { .. } => {
-                "/open NAME shows it in the system's viewer; /filter NAME RECIPE without further flags filters a video"
+                "\0/open NAME shows it in the system's viewer; \0/filter NAME RECIPE without further flags filters a video"
             }
             CodecError::TooLarge { .. } | CodecError::FileTooLarge { .. } => "scale it down and add that",
             CodecError::ClipTooLong { .. } => "cut it shorter, or scale it down",

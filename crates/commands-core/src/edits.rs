@@ -10,7 +10,7 @@
 
 use std::ops::ControlFlow;
 
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::run::{EditTurn, LargeEdit, LastCheck, Wish};
 
 use crate::prelude::*;
@@ -44,9 +44,11 @@ pub fn write_edit_by(
 /// A long command found its album before.
 fn refuse_if_quit(node: &Node, album: AlbumId) -> Result<()> {
     match node::albums::has_quit(node, &album) {
-        true => {
-            Err(Failure::new(Code::NotFound, "you have quit this album meanwhile", "/list shows your albums"))
-        }
+        true => Err(Failure::new(
+            Code::NotFound,
+            "you have quit this album meanwhile",
+            "\0/list shows your albums",
+        )),
         false => Ok(()),
     }
 }
@@ -185,24 +187,24 @@ pub fn edit_failure(error: EditError) -> Failure {
         EditError::NoUser => Failure::new(
             Code::Auth,
             "nobody is logged in",
-            "/register NAME for a new account, /login NAME for yours",
+            "\0/register NAME for a new account, \0/login NAME for yours",
         ),
         EditError::NoAlbum => Failure::new(
             Code::Unreachable,
             "the album is not downloaded yet",
-            "it comes as soon as another member is online; see /peers",
+            "it comes as soon as another member is online; see \0/peers",
         ),
         EditError::Author(AuthorError::Role { need, have }) => rights::missing_role_failure(need, have),
         EditError::Author(AuthorError::Stranger) => Failure::new(
             Code::Denied,
             "you are not a member of this album",
-            format!("ask its owner to {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser")),
+            format!("ask its owner to let you in with {ELSEWHERE}\0/addUser"),
         )
         .because(Reason::NotAMember),
         EditError::Author(AuthorError::Revoked) => Failure::new(
             Code::Denied,
             "this device was revoked on another of yours: nobody accepts what it adds",
-            "use another of your devices; /export saves the images that are here",
+            "use another of your devices; \0/export saves the images that are here",
         ),
         EditError::Author(_) => Failure::new(Code::Internal, message, "please report this"),
     }

@@ -21,7 +21,9 @@ pub use terminal::did_you_mean;
 pub use serde::de::Deserialize;
 pub use short_derive::Deserialize;
 pub use terminal::table::{lay_out_rows, left, right, sentence};
-pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
+pub use terminal::{
+    Paint, as_argument, clean, clean_advice, human, quote_if_needed, shorten, shorten_advice,
+};
 
 pub use crate::arguments::check;
 pub use crate::arguments::context::Context;

@@ -4,12 +4,12 @@
 //! Roles are ordered: none < viewer < contributor < curator < owner. A role may do all that the lower ones may.
 
 use crdt::story::GoneView;
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 
 use crate::prelude::*;
 
 /// This ends the hints that send people to ask the owner.
-const IF_OWNER_IS_GONE: &str = "if they are permanently gone, /continueAlbum goes on without them";
+const IF_OWNER_IS_GONE: &str = "if they are permanently gone, \0/continueAlbum goes on without them";
 
 /// Checks that the user who is logged in has a role, or a higher one, and that the album is not deleted.
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
@@ -25,12 +25,12 @@ pub fn refuse_if_deleted(node: &Snapshot, album: &Album) -> Result<()> {
     let (message, hint, reason) = match node.my_role(album) {
         Role::Owner => (
             format!("you have deleted {name}, so it cannot be changed"),
-            "/log shows the deletion's ID, /undo ID takes it back; /quitAlbum frees the album's disk space",
+            "\0/log shows the deletion's ID, \0/undo ID takes it back; \0/quitAlbum frees the album's disk space",
             Reason::AlbumDeletedByYou { album: name.to_owned() },
         ),
         _ => (
             format!("{owner} has deleted {name}, so it cannot be changed"),
-            "your copy stays; /copyImage NAME --to ALBUM and /export DIR take images out of it, /quitAlbum frees its disk space",
+            "your copy stays; \0/copyImage NAME --to ALBUM and \0/export DIR take images out of it, \0/quitAlbum frees its disk space",
             Reason::AlbumDeleted { album: name.to_owned(), by: owner },
         ),
     };
@@ -48,7 +48,7 @@ pub fn require_role_even_if_deleted(node: &Snapshot, album: &Album, needed_role:
     }
     if node.handle.vaults.awaited_link(album, &me).is_some() {
         let why = "you are not let in yet: that happens automatically when a curator has been online";
-        return Err(Failure::new(Code::Denied, why, "/sync looks for it"));
+        return Err(Failure::new(Code::Denied, why, "\0/sync looks for it"));
     }
     if let Some(failure) = refusal_of_removed(node, album).filter(|_| own_role > Role::None) {
         return Err(failure);
@@ -86,7 +86,7 @@ pub fn refusal_of_removed(node: &Snapshot, album: &Album) -> Option<Failure> {
             album.name()
         );
         failure.hint =
-            "no member has confirmed it; the images that you have stay: /getImages, /export".into();
+            "no member has confirmed it; the images that you have stay: \0/getImages, \0/export".into();
     }
     Some(failure)
 }
@@ -94,9 +94,9 @@ pub fn refusal_of_removed(node: &Snapshot, album: &Album) -> Option<Failure> {
 /// A hint for a member whose role is too low: who can do it instead, and how the owner gives the role.
 pub(crate) fn promotion_hint(node: &Snapshot, album: &Album, needed_role: Role) -> String {
     let name_of = |user: Option<UserId>| user.map(|user| node.name_of(&user)).unwrap_or_default();
-    let set_role = format!("/setRole {} {needed_role}", as_argument(&name_of(node.user())));
+    let set_role = format!("\0/setRole {} {needed_role}", as_argument(&name_of(node.user())));
 
-    let ask_owner = format!("ask {} {}", name_of(album.owner()), Elsewhere::TO_TYPE.offer(&set_role));
+    let ask_owner = format!("ask {} to type {ELSEWHERE}{set_role}", name_of(album.owner()));
     format!("{}; to do it yourself, {ask_owner}", whom_to_ask(node, album, &[]))
 }
 
@@ -136,9 +136,8 @@ pub fn removal_in_album(node: &Snapshot, album: &Album) -> Option<Failure> {
 
 fn removal_failure(album: &Album, remover: &str) -> Failure {
     let message = format!("you were removed from {} by {remover}", album.name());
-    let let_in = Elsewhere::LET_YOU_IN_AGAIN_WITH.offer("/addUser");
     let hint = format!(
-        "the images that you have stay here: /getImages, /export; a curator or the owner can {let_in}"
+        "the images that you have stay here: \0/getImages, \0/export; a curator or the owner can let you in again with {ELSEWHERE}\0/addUser"
     );
     Failure::new(Code::Denied, message, hint)
         .because(Reason::RemovedFromAlbum { album: album.name().to_owned(), by: remover.to_owned() })
@@ -154,15 +153,15 @@ pub async fn require_role_in(node: &Handle, album_label: Option<&str>, needed_ro
 
 pub fn missing_role_failure(needed_role: Role, own_role: Role) -> Failure {
     if own_role == Role::None {
-        let hint = format!("ask its owner to {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser"));
+        let hint = format!("ask its owner to let you in with {ELSEWHERE}\0/addUser");
         return Failure::new(Code::Denied, "you are not a member of this album", hint)
             .because(Reason::NotAMember);
     }
     let hint = match needed_role {
         Role::Curator | Role::Owner => {
-            format!("ask its owner; /members shows who that is; {IF_OWNER_IS_GONE}")
+            format!("ask its owner; \0/members shows who that is; {IF_OWNER_IS_GONE}")
         }
-        _ => "ask its owner or a curator; /members shows who that is".to_owned(),
+        _ => "ask its owner or a curator; \0/members shows who that is".to_owned(),
     };
     Failure::new(Code::Denied, format!("this needs the role {needed_role}, and yours is {own_role}"), hint)
         .because(Reason::RoleTooLow)
@@ -179,7 +178,7 @@ pub fn require_role_for_change(
     if former_role == Role::Owner {
         // No role would help, so nobody is sent to ask for one. Only who is no member is told that first.
         require_role(node, album, Role::Viewer)?;
-        let hint = "the owner can hand the album over with /setRole USER owner";
+        let hint = "the owner can hand the album over with \0/setRole USER owner";
         let message = match new_role {
             Role::None => "the owner cannot be removed",
             _ => "the owner's role cannot be changed",

@@ -224,9 +224,8 @@ impl Host {
 
         let op_counts = running.stored_op_counts().to_vec();
         let read = move |node: &node::run::Snapshot| lost_changes::lines(node, &op_counts);
-        if let Ok((statements, offers)) = running.handle().read_snapshot(read).await {
-            ui.print_message(&statements);
-            ui.print_message(&ui.spell_offers(&offers));
+        if let Ok(lines) = running.handle().read_snapshot(read).await {
+            ui.print_message(&lines);
         }
     }
 
@@ -355,7 +354,7 @@ fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {
                 commands_members::vaults::state_line(vault)
             ));
         }
-        ui.print_message(&crate::cli::names::respell(&report.other_problems_note(), ui.spelling));
+        ui.print_message(&report.other_problems_note());
     }
 }
 

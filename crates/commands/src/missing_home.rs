@@ -42,7 +42,7 @@ pub(crate) fn may_make_home(task: &DoorTask) -> bool {
 /// Makes a temporary folder, and returns it with settings whose home is in it.
 pub(crate) fn stand_in(settings: &Settings) -> Result<(TempDir, Settings)> {
     let folder = tempfile::tempdir().map_err(|_| {
-        Failure::new(Code::NotFound, no_home_text(&settings.home.value), "/register NAME makes one")
+        Failure::new(Code::NotFound, no_home_text(&settings.home.value), "\0/register NAME makes one")
     })?;
 
     let mut stand_in = settings.clone();

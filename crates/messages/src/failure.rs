@@ -49,7 +49,7 @@ pub struct Failure {
     pub code: Code,
     /// Says what failed and why, with the names and values concerned. Begins in lower case.
     pub message: String,
-    /// What to do about it. May be empty.
+    /// What to do about it. May be empty. Its commands have [marks](crate::marks).
     pub hint: String,
     /// How long to wait before trying again, in milliseconds, if trying again can help.
     #[serde(default, skip_serializing_if = "Option::is_none")]

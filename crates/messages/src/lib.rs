@@ -8,16 +8,16 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod cause;
-mod elsewhere;
 mod failure;
+pub mod marks;
 mod news;
 mod reason;
 
 use serde::{Deserialize, Serialize};
 
 pub use cause::Cause;
-pub use elsewhere::Elsewhere;
 pub use failure::*;
+pub use marks::ELSEWHERE;
 pub use news::*;
 pub use reason::Reason;
 

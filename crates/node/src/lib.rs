@@ -149,7 +149,7 @@ fn explain_home_error(error: &HomeError) -> Failure {
         HomeError::Busy { .. } => (Code::Busy, "stop that process, or use another --home"),
         HomeError::InUseElsewhere { .. } => (
             Code::Busy,
-            "end calotype there first; to use two computers at once, give each a home of its own with /approveDevice",
+            "end calotype there first; to use two computers at once, give each a home of its own with \0/approveDevice",
         ),
         HomeError::NotOurs { .. } => (Code::Denied, "run this as that user, or use another --home"),
         HomeError::NotAHome { .. } => (Code::Denied, "use another --home, or move those files away"),

@@ -31,7 +31,7 @@ pub fn privacy_hint(error: &str) -> Option<&'static str> {
 fn privacy_hint_on(system: &str, error: &str) -> Option<&'static str> {
     (system == "macos" && error.to_lowercase().contains("operation not permitted")).then_some(
         "macOS guards Desktop, Documents, Downloads and other disks: in System Settings > Privacy & Security > Full Disk Access add \
-         calotype if it runs as a service, else your terminal, and start it again (calotype service restart)",
+         calotype if it runs as a service, else your terminal, and start it again (\0calotype service restart)",
     )
 }
 

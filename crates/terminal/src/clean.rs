@@ -3,6 +3,7 @@
 
 use std::borrow::Cow;
 
+use messages::marks::MARK;
 use platform::names::Style;
 use unicode_width::UnicodeWidthChar;
 
@@ -52,6 +53,19 @@ pub fn clean_uncut(text: &str) -> Cow<'_, str> {
     Cow::Owned(cleaned)
 }
 
+/// Like [`clean`], for a sentence of ours that may offer commands. It keeps their [marks](messages::marks), which `clean` removes.
+pub fn clean_advice(text: &str) -> String {
+    match text.char_indices().filter(|(_, c)| *c != MARK).nth(TEXT_MAX) {
+        Some((end, _)) => clean_advice_uncut(&text[..end]) + "…",
+        None => clean_advice_uncut(text),
+    }
+}
+
+/// Like [`clean_advice`], but without a limit on the length.
+pub fn clean_advice_uncut(text: &str) -> String {
+    text.split(MARK).map(clean_uncut).collect::<Vec<_>>().join(&MARK.to_string())
+}
+
 /// Whether a character is a joiner without which its neighbours would read differently. A woman and a rocket make an astronaut,
 /// and Persian and the scripts of South Asia spell with both joiners.
 fn is_needed_joiner(before: Option<char>, character: char, after: Option<char>) -> bool {
@@ -80,7 +94,15 @@ pub fn reads_as(name: &str, typed: &str) -> bool {
 
 /// The clean text, cut to a width of `columns`. A text that was cut ends with `…`.
 pub fn shorten(text: &str, columns: usize) -> String {
-    let text = clean(text);
+    cut_to_columns(&clean(text), columns)
+}
+
+/// Like [`shorten`], but it keeps the marks of commands, as [`clean_advice`] does. They have no width.
+pub fn shorten_advice(text: &str, columns: usize) -> String {
+    cut_to_columns(&clean_advice(text), columns)
+}
+
+fn cut_to_columns(text: &str, columns: usize) -> String {
     let width = |c: char| c.width().unwrap_or(0);
     let mut out = String::new();
     let mut out_width = 0;
@@ -104,7 +126,7 @@ pub fn shorten(text: &str, columns: usize) -> String {
 }
 
 /// A name as it must be typed at the prompt or in a shell: in quotes if it needs them. Quotes do not help a name that
-/// begins with `-`: see [`as_argument`]. A name such as `/storage` is quoted too, so that a hint does not take it for a command.
+/// begins with `-`: see [`as_argument`].
 pub fn quote_if_needed(name: &str) -> String {
     match Style::HERE {
         Style::Unix => quote_for_unix(clean(name)),
@@ -112,23 +134,11 @@ pub fn quote_if_needed(name: &str) -> String {
     }
 }
 
-/// A name for the middle of a sentence in a hint. It is quoted only if a part of it could be taken for a command.
-pub fn quote_if_like_command(name: &str) -> String {
-    let mut words = name.split(|c: char| c.is_whitespace() || "`(\"'".contains(c));
-    if words.any(is_like_command) { quote_if_needed(name) } else { name.to_owned() }
-}
-
-/// Whether a word has the form of a command at the prompt, as `/storage` has and `/storage/photos` has not.
-fn is_like_command(word: &str) -> bool {
-    let Some(rest) = word.strip_prefix('/') else { return false };
-    rest.starts_with(|c: char| c.is_ascii_alphabetic()) && !rest.contains('/')
-}
-
 /// Double quotes, which cmd knows too. But in those PowerShell would run a command, as in `$(…)`. It also takes typographic quotes
 /// for plain ones.
 fn quote_for_windows(name: Cow<'_, str>) -> String {
     let needs_no_quotes = |c: char| c.is_alphanumeric() || "._-~+:/\\".contains(c);
-    if !name.is_empty() && name.chars().all(needs_no_quotes) && !is_like_command(&name) {
+    if !name.is_empty() && name.chars().all(needs_no_quotes) {
         return name.into_owned();
     }
     if !name.contains(['$', '`', '"', '“', '”', '„']) {
@@ -141,11 +151,7 @@ fn quote_for_windows(name: Cow<'_, str>) -> String {
 fn quote_for_unix(name: Cow<'_, str>) -> String {
     let needs_no_quotes = |c: char| c.is_alphanumeric() || "._-~+,:@%/".contains(c);
     // A shell replaces a `~` at the beginning by the user's home folder.
-    if !name.is_empty()
-        && name.chars().all(needs_no_quotes)
-        && !name.starts_with('~')
-        && !is_like_command(&name)
-    {
+    if !name.is_empty() && name.chars().all(needs_no_quotes) && !name.starts_with('~') {
         return name.into_owned();
     }
     // A name may come from somebody else, and in double quotes a shell would run a command in it, as in `$(…)`. So a name with
@@ -226,6 +232,17 @@ mod tests {
     }
 
     #[test]
+    fn only_advice_keeps_its_marks_and_they_take_no_room() {
+        assert_eq!(clean("see\x1b \0/log"), "see /log");
+        assert_eq!(clean_advice("see\x1b \0/log"), "see \0/log");
+        assert_eq!(shorten_advice("see \0/log", 8), "see \0/log");
+        assert_eq!(shorten_advice("\0/log or \0/chat", 8), "\0/log or…");
+
+        let longest = format!("\0{}", "/".repeat(TEXT_MAX));
+        assert_eq!(clean_advice(&longest), longest);
+    }
+
+    #[test]
     fn a_name_copied_from_a_list_is_recognised() {
         for name in ["👨\u{200d}👩\u{200d}👧.jpg", "می\u{200c}خواهم.jpg", "a\u{fe0e}.jpg", "plain.jpg"]
         {
@@ -253,7 +270,7 @@ mod tests {
         check("it's.jpg", "\"it's.jpg\"");
         check("写真.jpg", "写真.jpg");
         check("", "''");
-        check("/storage", "'/storage'");
+
         check("/storage/photos", "/storage/photos");
         check("$(rm)", "'$(rm)'");
         check("it's $(rm)", r"'it'\''s $(rm)'");

@@ -48,7 +48,15 @@ pub fn duration(seconds: u64) -> String {
 
 /// A list with at most `shown_max` names: `alice`, `alice and bob`, `alice, bob and 3 more`.
 pub fn list_names(names: &[String], shown_max: usize) -> String {
-    let shorten = |name: &String| crate::shorten(name, 40);
+    list(names, shown_max, |name| crate::shorten(name, 40))
+}
+
+/// As [`list_names`], for commands that are offered. They keep their marks.
+pub fn list_offers(offers: &[String], shown_max: usize) -> String {
+    list(offers, shown_max, |offer| crate::shorten_advice(offer, 40))
+}
+
+fn list(names: &[String], shown_max: usize, shorten: fn(&String) -> String) -> String {
     match names {
         [] => String::new(),
         [one] => shorten(one),

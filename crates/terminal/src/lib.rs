@@ -13,7 +13,7 @@ pub mod qr;
 pub mod table;
 pub mod time;
 
-pub use clean::{as_argument, clean, quote_if_needed, reads_as, shorten};
+pub use clean::{as_argument, clean, clean_advice, quote_if_needed, reads_as, shorten, shorten_advice};
 pub use human::bytes;
 pub use nearest::{did_you_mean, nearest};
 pub use paint::{Color, Paint};

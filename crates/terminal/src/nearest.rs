@@ -50,7 +50,7 @@ fn common_prefix_len(a: &str, b: &str) -> usize {
 pub fn did_you_mean(typed: &str, known: &[String], otherwise: &str) -> Hint {
     let Some(near) = nearest(typed, known) else { return otherwise.into() };
 
-    Hint { text: format!("did you mean {}?", crate::clean::quote_if_like_command(near)), suggests_name: true }
+    Hint { text: format!("did you mean {near}?"), suggests_name: true }
 }
 
 #[cfg(test)]

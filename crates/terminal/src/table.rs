@@ -45,9 +45,9 @@ pub fn left(text: impl AsRef<str>) -> Cell {
 }
 
 /// The last cell of a row, for a text whose end matters. It is cleaned, and never cut to fit the screen. Whoever prints the page
-/// folds a line that is too wide.
+/// folds a line that is too wide. It may offer commands.
 pub fn sentence(text: impl AsRef<str>) -> Cell {
-    let plain = crate::shorten(text.as_ref(), SENTENCE_MAX);
+    let plain = crate::shorten_advice(text.as_ref(), SENTENCE_MAX);
     Cell { painted: plain.clone(), plain, is_right_aligned: false, is_sentence: true }
 }
 

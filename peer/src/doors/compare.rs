@@ -131,7 +131,7 @@ fn to_same_size(name_a: &str, a: Raster, name_b: &str, b: Raster) -> Result<Same
             describe(name_a, &a),
             describe(name_b, &b)
         );
-        Failure::new(Code::Usage, message, "/show NAME --source shows both side by side")
+        Failure::new(Code::Usage, message, "\0/show NAME --source shows both side by side")
     };
     let scale_to_size_of = |small: &Raster, large: &Raster| -> Result<Raster> {
         let recipe: Recipe =

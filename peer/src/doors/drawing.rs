@@ -97,5 +97,5 @@ async fn filter(
 
     let options =
         PreviewOptions { recipe, out: output.out.clone(), width: output.width, beside: output.beside };
-    super::preview::preview(shown, options, *ui, stop.clone()).await
+    super::preview::preview(shown, options, ui.clone(), stop.clone()).await
 }

@@ -22,12 +22,12 @@ const LOCK_WAIT: Duration = Duration::from_secs(5);
 pub fn run(invocation: &Invocation) -> Result<u8> {
     let (ui, home) = (invocation.ui(), invocation.settings.home.value.clone());
     block_on(async move {
-        let (home_checked, mut failure) = check_home(home.clone(), ui).await?;
+        let (home_checked, mut failure) = check_home(home.clone(), &ui).await?;
 
         let mut household = Vec::new();
         for person in commands::fsck::homes_checked_with(&home)? {
             let mut entry = PersonsReport::about(&person);
-            let found = match check_home(person.path, ui).await {
+            let found = match check_home(person.path, &ui).await {
                 Ok((checked, damage)) => {
                     entry.missing_originals = checked.missing_originals;
                     entry.rescue = checked.rescue;
@@ -62,12 +62,13 @@ pub fn run(invocation: &Invocation) -> Result<u8> {
 }
 
 /// Returns what was checked in one home, what it lacks, and the failure that tells of its damage.
-async fn check_home(home: PathBuf, ui: Ui) -> Result<(CheckedHome, Option<Failure>)> {
+async fn check_home(home: PathBuf, ui: &Ui) -> Result<(CheckedHome, Option<Failure>)> {
     let control = Control::for_home(&home);
-    commands::host::wait_while_suspended(&control, &ui).await?;
+    commands::host::wait_while_suspended(&control, ui).await?;
 
+    let meter_ui = ui.clone();
     let check_here = move || -> Result<_> {
-        let mut meter = Meter::new(&ui);
+        let mut meter = Meter::new(&meter_ui);
         let (report, rescue) = node::fsck::check_and_rescue(&home, LOCK_WAIT, &mut |so_far| {
             meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
             // The check goes on.
@@ -77,7 +78,7 @@ async fn check_home(home: PathBuf, ui: Ui) -> Result<(CheckedHome, Option<Failur
         Ok(CheckedHome { report, missing_originals, rescue, household: Vec::new() })
     };
 
-    let answer = ask_with_progress(CheckHome {}.into(), &control, &ui, &CancellationToken::new()).await;
+    let answer = ask_with_progress(CheckHome {}.into(), &control, ui, &CancellationToken::new()).await;
     let (checked, healing_hint) = match answer {
         Ok(reply) => (
             reply.take()?,

@@ -20,7 +20,7 @@ use commands::command_line::{self, TypedLine};
 use commands::control::Control;
 use commands::names::Spelling;
 use commands::ui::help::{self, HelpPages};
-use commands::ui::{Ui, clean, offers, quote_if_needed};
+use commands::ui::{Ui, clean, quote_if_needed};
 use commands::{Context, DoorTask, PromptCommand};
 
 /// The request for the next page of a list, with the `--album` and the typed line of that list.
@@ -126,7 +126,8 @@ impl LineReader<'_> {
         }
 
         // In a story the output goes into a file, but a person reads it all the same.
-        let ui = Ui { has_person: self.ui.has_person || matches!(self.source, Source::Story), ..self.ui };
+        let ui =
+            Ui { has_person: self.ui.has_person || matches!(self.source, Source::Story), ..self.ui.clone() };
         let quoted: Vec<_> = guess.iter().map(|word| quote_if_needed(word)).collect();
         ui.print_remark(&format!("taken as /{}", clean(&quoted.join(" "))));
         Some(meaning)
@@ -136,7 +137,7 @@ impl LineReader<'_> {
     fn read_command(&self, words: &[String]) -> Result<LineMeaning> {
         let invocation = self.invocation;
         if let Some(entry) = self.plain_entry(words)? {
-            let ui = Ui { json: invocation.flags.json, ..self.ui };
+            let ui = Ui { json: invocation.flags.json, ..self.ui.clone() };
             return Ok(LineMeaning::Task(DoorTask::Ask(entry.into()), ui, ParsedLine::default()));
         }
 
@@ -154,7 +155,7 @@ impl LineReader<'_> {
         };
 
         let named_album = line.flags.album.clone();
-        offers::set_album(named_album.clone());
+        self.ui.scope.set_album(named_album.clone());
 
         let mut flags = invocation.line_flags(line.flags);
         if let Source::Prompt { album, .. } = self.source {
@@ -166,7 +167,7 @@ impl LineReader<'_> {
             json: flags.json,
             is_verbose: line.verbose || self.ui.is_verbose,
             wants_no_questions: flags.yes || flags.no_input,
-            ..self.ui
+            ..self.ui.clone()
         };
 
         let task = match (line.command, self.source) {
@@ -207,16 +208,16 @@ impl LineReader<'_> {
     fn next_page(&self, ui: Ui) -> Result<LineMeaning> {
         match self.source {
             Source::Prompt { next_page: Some((request, album, flags)), .. } => {
-                offers::set_album(album.clone());
+                self.ui.scope.set_album(album.clone());
                 Ok(LineMeaning::Task(DoorTask::Ask(request.clone()), ui, flags.clone()))
             }
             Source::Prompt { next_page: None, .. } => {
-                Err(Failure::new(Code::NotFound, "there is no next page", "/getImages shows the first one"))
+                Err(Failure::new(Code::NotFound, "there is no next page", "\0/getImages shows the first one"))
             }
             Source::Story | Source::Script => Err(Failure::new(
                 Code::Usage,
                 "a script has no pages: every list is printed whole",
-                "leave /more out, or ask for a part with --limit and --offset",
+                "leave \0/more out, or ask for a part with --limit and --offset",
             )),
         }
     }

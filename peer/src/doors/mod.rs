@@ -93,6 +93,8 @@ struct Invocation {
     no_sync: bool,
     /// Whether replies come with their details.
     is_verbose: bool,
+    /// What offered commands have to name.
+    scope: offers::LineScope,
 }
 
 impl Invocation {
@@ -101,6 +103,7 @@ impl Invocation {
         Ui {
             is_verbose: self.is_verbose,
             wants_no_questions: self.flags.yes || self.flags.no_input,
+            scope: self.scope.clone(),
             ..Ui::new(self.flags.json, Spelling::Shell, self.settings.color.value)
         }
     }
@@ -243,8 +246,8 @@ fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Opt
     start_logging(cli.process.verbose, default_filter);
 
     // The lines of a prompt or a script inherit `--album`. The next command in the shell does not.
-    offers::set_album(cli.flags.album.clone().filter(|_| cli.command.is_some()));
-    offers::set_home(cli.process.home.as_deref());
+    let offered_album = cli.flags.album.clone().filter(|_| cli.command.is_some());
+    let scope = offers::LineScope::new(offered_album, cli.process.home.as_deref());
 
     let invocation = Invocation {
         settings,
@@ -255,6 +258,7 @@ fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Opt
         keep_going: cli.keep_going,
         no_sync: cli.process.no_sync,
         is_verbose: cli.process.verbose > 0,
+        scope,
     };
     Ok((invocation, cli.command))
 }
@@ -274,9 +278,24 @@ fn start_logging(verbosity: u8, default_filter: Option<&str>) {
     };
     let _ = tracing_subscriber::fmt()
         .with_env_filter(tracing_subscriber::EnvFilter::new(filter))
-        .with_writer(std::io::stderr)
+        .with_writer(|| LogWriter)
         .with_ansi(std::io::stderr().is_terminal())
         .try_init();
+}
+
+/// Writes to stderr, without the marks that a logged hint may have.
+struct LogWriter;
+
+impl std::io::Write for LogWriter {
+    fn write(&mut self, line: &[u8]) -> std::io::Result<usize> {
+        let text = commands::api::marks::without_marks(&String::from_utf8_lossy(line));
+        std::io::stderr().write_all(text.as_bytes())?;
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        std::io::stderr().flush()
+    }
 }
 
 /// Runs asynchronous work and returns its exit code.

@@ -23,7 +23,7 @@ use commands::api::{
 };
 use commands::control::{Control, MAYBE_DONE_HINT};
 use commands::host::{Host, LOCK_WAIT};
-use commands::ui::{Ui, offers};
+use commands::ui::Ui;
 use household::Gathering;
 
 /// How long the process waits at its end until others have the change, in milliseconds.
@@ -73,7 +73,7 @@ pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
 }
 
 async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Result<u8> {
-    offers::note_album_argument(&task, None);
+    ui.scope.note_album_argument(&task, None);
 
     let mut interrupt = Interrupt::listen()?;
     let deadline = Instant::now() + LOCK_WAIT;

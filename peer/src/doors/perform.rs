@@ -131,7 +131,7 @@ async fn run_door_task(
             if ui.json {
                 ui.print_reply(&reply)?;
             } else {
-                ui.print_remark("the system's viewer has a copy; /save NAME makes one that you can edit");
+                ui.print_remark("the system's viewer has a copy; \0/save NAME makes one that you can edit");
                 if saved.lacks_turn {
                     ui.print_message("it is not turned there: only photos that calotype can draw are\n");
                 }
@@ -148,7 +148,7 @@ async fn run_door_task(
         DoorTask::Compare { request, out, width } => {
             picture::ask_terminal(ui);
             let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.take()?;
-            let (result, drawing) = compare::compare(shown, out, width, *ui).await?;
+            let (result, drawing) = compare::compare(shown, out, width, ui.clone()).await?;
             show_result(Reply::new(result), drawing.as_deref(), ui)?;
         }
         DoorTask::Watch if ui.json => {
@@ -168,7 +168,7 @@ async fn run_door_task(
         DoorTask::WatchFolder(folder) => folder::run(&folder, control, ui, stop).await?,
         DoorTask::Follow(export) => super::follow::run(export.take()?, control, ui, stop).await?,
         DoorTask::Repeat { every, line, request, json } => {
-            let ui = Ui { json: json || ui.json, ..*ui };
+            let ui = Ui { json: json || ui.json, ..ui.clone() };
             repeat::run(every, &line, &request, control, &ui).await?;
         }
         DoorTask::Gallery(wish) => Box::pin(web::print_link(wish, control, ui)).await??,
@@ -199,9 +199,9 @@ pub(super) async fn warn_of_unknown_album(album: String, control: &Control, ui: 
     if let Err(failure) = control.ask_at_once(request.into()).await
         && matches!(failure.code, Code::NotFound | Code::Ambiguous)
     {
-        let (message, hint) = (terminal::clean(&failure.message), terminal::clean(&failure.hint));
+        let (message, hint) = (terminal::clean(&failure.message), terminal::clean_advice(&failure.hint));
         ui.print_message(&format!("warning: nothing is added from the folder for now: {message}\n"));
-        ui.print_message(&ui.spell_offers(&format!("{hint}\n")));
+        ui.print_message(&format!("{hint}\n"));
     }
 }
 
@@ -309,7 +309,7 @@ pub(super) async fn open_viewer(path: &str) -> Result<()> {
         Failure::new(
             Code::Internal,
             error.to_string(),
-            "/save NAME PATH writes it where another program finds it",
+            "\0/save NAME PATH writes it where another program finds it",
         )
     })
 }

@@ -20,8 +20,9 @@ pub fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> {
     block_on(async {
         let (mut interrupt, stop) = (Interrupt::listen()?, CancellationToken::new());
         let is_stopped = stop.clone();
+        let meter_ui = ui.clone();
         let work = run_blocking(move || {
-            let mut meter = Meter::new(&ui);
+            let mut meter = Meter::new(&meter_ui);
             RestoreBackup::restore(&dir, &settings, &mut |done, total| {
                 meter.update(&Progress::new("restoring", done, total, "bytes"));
                 !is_stopped.is_cancelled()

@@ -17,7 +17,7 @@ use commands::control::Control;
 use commands::host::Host;
 use commands::names::Spelling;
 use commands::resolver::RefusedLine;
-use commands::ui::{Ui, offers};
+use commands::ui::Ui;
 use commands::{Context, DoorTask, GlobalFlags, PromptCommand, ShellCommand};
 
 /// How long a node may take to start if it is needed only for a hint.
@@ -52,7 +52,8 @@ impl<'a> Place<'a> {
         let control = self.control.as_ref().or(own_host.as_ref().map(|host| &host.control));
 
         let flags = self.flags(GlobalFlags::default());
-        let words = Box::pin(line.resolve(failure, control, &self.invocation.context(&flags))).await;
+        let context = self.invocation.context(&flags);
+        let words = Box::pin(line.resolve(failure, control, &context, &self.invocation.scope)).await;
 
         if let Some(host) = own_host {
             host.close().await;
@@ -132,14 +133,15 @@ pub fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) -> u8 {
     };
 
     // The line as a whole may not be valid, but its flags say which home is meant.
-    let offered_album = offers::Scope::of_line().album;
+
     let flags = commands::parse_shell(with_program_name(&line.general_flags()));
     let Some((invocation, _)) = flags.ok().and_then(|(cli, parsed)| read_invocation(cli, parsed).ok()) else {
         return report_failure(ui, &failure);
     };
 
-    // Reading the flags without their command has made the hints forget the album.
-    offers::set_album(offered_album);
+    // Read without their command, the flags name no album for the hints.
+    invocation.scope.set_album(ui.scope.get().album);
+    let ui = &Ui { scope: invocation.scope.clone(), ..ui.clone() };
 
     let mut resolved = Vec::new();
     let result = block_on(async {

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use commands::command_line;
-use commands::names::{Spelling, respell};
+use commands::names::Spelling;
 use commands::ui::offers::Scope;
 
 use crate::world::terminal::Person;
@@ -72,7 +72,7 @@ fn world_with_images() -> World {
     world
 }
 
-/// The samples of all replies, news and failures, and the hint of each command's golden failure, in the prompt's spelling.
+/// The samples of all replies, news and failures, and the hint of each command's golden failure, with their commands marked.
 fn recorded_texts() -> String {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let read_all = |folder: &str| -> String {
@@ -90,10 +90,17 @@ fn recorded_texts() -> String {
     let mut names = commands::names::prompt_command_names().to_vec();
     names.sort_by_key(|name| std::cmp::Reverse(name.len()));
     for name in names {
-        text =
-            text.replace(&format!("calotype {name}"), &format!("/{}", commands::names::to_camel_case(&name)));
+        let at_prompt = format!("/{}", commands::names::to_camel_case(&name));
+        text = text.replace(&format!("calotype {name}"), &at_prompt);
     }
-    text
+
+    let is_command = |word: &str| {
+        let name = word.trim_start_matches('(').trim_end_matches([',', ';', ':', '.', '?', ')']);
+        name.strip_prefix('/').and_then(commands::prompt_command).is_some()
+    };
+    let mark =
+        |word: &str| if is_command(word.trim_end()) { word.replacen('/', "\0/", 1) } else { word.to_owned() };
+    text.split_inclusive([' ', '\n']).map(mark).collect()
 }
 
 /// The samples have made-up ids and names, so a command may answer that it does not find them. But it must be understood, and find
@@ -106,7 +113,7 @@ fn the_offers_of_all_recorded_replies_run() {
     fill_album(&alice, "trip");
 
     let scope = Scope { album: Some("trip".into()), home: None };
-    let printed = respell(&scope.apply(&recorded_texts()), Spelling::Shell);
+    let printed = scope.spell(&recorded_texts(), Spelling::Shell);
     let mut offers = Vec::from_iter(BTreeSet::from_iter(offers_in(&printed)));
     offers.sort_by_key(|words| words[0].ends_with("-album"));
 

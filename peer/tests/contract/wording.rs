@@ -159,3 +159,23 @@ fn what_was_typed_is_never_taken_for_a_command() {
     let refused = alice.run(&["create-album", "/storage"], "");
     assert!(refused.err.starts_with("error: \"/storage\" cannot be the name"), "{refused:?}");
 }
+
+#[test]
+fn chat_with_the_mark_of_a_command_stays_as_it_was_said() {
+    const SAID: &str = "see \0/storage";
+
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    // Neither a shell nor a script passes this character on.
+    peers[1].control().get(commands::api::Say::new(None, SAID));
+    world.sync(&["alice", "bob"]);
+
+    let alice = world.home("alice");
+    assert!(alice.ok(&["chat"]).contains("bob: see /storage"));
+
+    // `Home::run` would take it for a mark that got out.
+    for command in ["chat", "get-or-set"] {
+        let json = String::from_utf8(alice.command(&[command, "--json"]).output().unwrap().stdout).unwrap();
+        assert!(json.contains(r#""text":"see \u0000/storage""#), "{json}");
+    }
+}

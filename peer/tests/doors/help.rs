@@ -41,7 +41,7 @@ fn words_of(line: &str) -> Vec<String> {
 fn hint_for(line: &str) -> String {
     let words = words_of(line);
     let error = commands::parse_line(&words).expect_err(line);
-    commands::usage::failure_of_line(&error, &words, Spelling::Slash).hint
+    messages::marks::without_marks(&commands::usage::failure_of_line(&error, &words, Spelling::Slash).hint)
 }
 
 fn page(spelling: Spelling, topic: &[&str]) -> String {

@@ -175,3 +175,64 @@ fn no_message_has_a_retired_word() {
     assert!(checked_count > 1000, "only {checked_count} strings were found");
     assert!(offences.is_empty(), "{}", offences.join("\n"));
 }
+
+/// Strings whose commands have no mark: a part of their file's path, what they contain, and why.
+const UNMARKED_STRINGS: [(&str, &str, &str); 14] = [
+    ("", "\"Example", "The help shows examples as they are typed."),
+    ("/ui/help/", "", "The help finds its commands by itself."),
+    ("/cli/walk.rs", "", "Only tests use it."),
+    ("/ui/goldens.rs", "", "Only tests use it."),
+    ("/cli/usage.rs", "echo /list", "The line is for the prompt, also if it is shown in the shell."),
+    ("/cli/bare.rs", "/say", "The line goes into the prompt's history."),
+    ("/slips/habits.rs", "", "The lines go into the prompt's history."),
+    ("/cli/command_line.rs", "/addImage {line}", "The line is carried out."),
+    ("/script/groups.rs", "", "It compares what was typed."),
+    ("/doors/demo/", "", "Stories have lines as they are typed at the prompt."),
+    ("crates/browse/", "", "The screen of /browse always has the prompt's spelling."),
+    ("crates/page/", "", "It is shown in a browser."),
+    ("crates/lab-client/", "/login", "It is a route of the job service."),
+    ("crdt/", "", "It is a line of chat."),
+];
+
+/// The commands of the prompt that a string literal names without the mark before them.
+fn unmarked_commands(literal: &str) -> Vec<String> {
+    let text = literal.replace("\\n", " ");
+    let words = text.split(|c: char| c.is_whitespace() || "\"'`(),;:?".contains(c));
+
+    let is_command = |word: &&str| {
+        let name = word.strip_prefix('/').map(commands::names::to_kebab_case);
+        name.is_some_and(|name| commands::names::prompt_command_names().contains(&name))
+    };
+    words.map(|word| word.trim_end_matches('.')).filter(is_command).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_command_without_its_mark_is_found() {
+    let literal = r#""\0/list, /getImages\n/undo. /storage/a /index.jpg a/log (/sync)""#;
+
+    assert_eq!(unmarked_commands(literal), ["/getImages", "/undo", "/sync"]);
+}
+
+/// Without its mark, a command keeps its slash in the shell, and acts on the wrong album.
+#[test]
+fn every_offered_command_has_its_mark() {
+    let mut offences = Vec::new();
+    let mut marked_count = 0;
+
+    for (path, code) in shipped_code() {
+        let before_tests = code.split("\nmod tests {").next().unwrap();
+
+        for literal in string_literals(before_tests) {
+            let is_listed =
+                UNMARKED_STRINGS.iter().any(|&(file, part, _)| path.contains(file) && literal.contains(part));
+            if !is_listed {
+                let commands = unmarked_commands(literal).into_iter();
+                offences.extend(commands.map(|command| format!("{path}: write \\0{command} in {literal}")));
+            }
+            marked_count += literal.matches("\\0/").count();
+        }
+    }
+
+    assert!(marked_count > 500, "only {marked_count} marks were found");
+    assert!(offences.is_empty(), "{}", offences.join("\n"));
+}

@@ -268,6 +268,12 @@ impl Home<'_> {
 
         // The test harness shows this only if the test fails.
         println!("{}: {args:?} ended with {}\n{:.2000}{:.2000}", self.name, run.code, run.out, run.err);
+
+        // So each test also checks that the mark of an offered command does not get out, as text or in JSON.
+        let has_mark = |text: &String| {
+            ["\0/", "\0calotype", r"\u0000/", r"\u0000calotype"].iter().any(|mark| text.contains(mark))
+        };
+        assert!(!has_mark(&run.out) && !has_mark(&run.err), "{run:?}");
         run
     }
 

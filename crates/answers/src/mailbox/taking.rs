@@ -193,7 +193,7 @@ impl Mailbox<'_> {
         let count_before = queue.len();
         queue.retain(|(_, file)| self.is_thorough || file.retries.is_due(self.now_ms));
         if queue.len() < count_before {
-            let hint = "it waits on the web space; /published --update tries it again, and says why";
+            let hint = "it waits on the web space; \0/published --update tries it again, and says why";
             self.note_trouble(Failure::new(Code::Internal, "a file could not be added", hint));
         }
 

@@ -138,7 +138,7 @@ fn require_owner(node: &Node, album: &Album, part: AlbumPart) -> Result<()> {
         AlbumPart::Description => ("describe", format!("ask {owner}")),
         AlbumPart::Cover => ("choose the cover of", format!("ask {owner}")),
         AlbumPart::Deleted => {
-            ("delete", "/quitAlbum ends your membership and frees the album's disk space".to_owned())
+            ("delete", "\0/quitAlbum ends your membership and frees the album's disk space".to_owned())
         }
     };
     Err(Failure::new(Code::Denied, format!("only its owner can {deed} {}", album.name()), hint))
@@ -178,14 +178,16 @@ impl ChangedAlbum {
             (AlbumPart::Deleted, ..) => {
                 let next = match self.id.as_deref().map(human::short_id) {
                     Some(id) => {
-                        format!("/undo {id} takes the deletion back; /quitAlbum frees its disk space here")
+                        format!(
+                            "\0/undo {id} takes the deletion back; \0/quitAlbum frees its disk space here"
+                        )
                     }
-                    None => "/quitAlbum frees its disk space here".to_owned(),
+                    None => "\0/quitAlbum frees its disk space here".to_owned(),
                 };
                 let notes = "each member is told, and decides whether to keep a copy; yours is still here\n";
                 return Page { notes: notes.to_owned(), ..page_with_next(format!("deleted {album}"), next) };
             }
         };
-        page_with_next(out, "/list, /undo")
+        page_with_next(out, "\0/list, \0/undo")
     }
 }

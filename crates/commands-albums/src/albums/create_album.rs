@@ -59,7 +59,7 @@ pub fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
     };
     if node.engine.albums().any(is_mine) {
         let message = format!("you have an album {name:?} already");
-        let hint = format!("/enterAlbum {}, or choose another name", as_argument(name));
+        let hint = format!("\0/enterAlbum {}, or choose another name", as_argument(name));
         return Err(
             Failure::new(Code::Exists, message, hint).because(Reason::AlbumExists { name: name.to_owned() })
         );
@@ -107,7 +107,7 @@ impl Command for CreateAlbum {
 pub async fn create(node: &Handle, typed_name: &str) -> Result<AlbumId> {
     let name = crdt::name::album_name(typed_name).map_err(|error| {
         let message = format!("{typed_name:?} cannot be an album's name: {error}");
-        Failure::new(Code::Usage, message, "for example: /createAlbum trip")
+        Failure::new(Code::Usage, message, "for example: \0/createAlbum trip")
     })?;
 
     let create = move |node: &mut Node| {

@@ -67,6 +67,6 @@ fn text_failure(error: NameError) -> Failure {
                 format!("a description cannot contain the character {}", character.escape_unicode());
             Failure::new(Code::Usage, message, "leave it out")
         }
-        _ => Failure::new(Code::Usage, "the description is empty", "/describeAlbum --clear removes it"),
+        _ => Failure::new(Code::Usage, "the description is empty", "\0/describeAlbum --clear removes it"),
     }
 }

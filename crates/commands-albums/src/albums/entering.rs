@@ -220,7 +220,7 @@ impl Show for EnteredAlbum {
         page.out.extend(self.let_in.as_deref().map(members_line));
         page.out.extend(self.followed.iter().map(FollowedAlbum::lines));
         if let Some(why) = &self.not_followed {
-            page.notes += &format!("warning: it replaces no album, because {}\n", clean(why));
+            page.notes += &format!("warning: it replaces no album, because {}\n", clean_advice(why));
         }
         page
     }
@@ -232,7 +232,7 @@ impl EnteredAlbum {
         let name = clean(&self.album);
         if self.created {
             let out = format!("created {name} and entered it; you are its owner");
-            return page_with_next(out, "/addImage PATH; /invite makes a code that others /join with");
+            return page_with_next(out, "\0/addImage PATH; \0/invite makes a code that others \0/join with");
         }
         let (owner, role) = (clean(&self.owner), clean(&self.role));
         let images = human::count(self.distinct.unwrap_or(self.images), "image", "images");
@@ -240,13 +240,13 @@ impl EnteredAlbum {
         if self.role == "none" {
             let out = format!("entered {name} of {owner}: {images}; you are not a member");
             let notes = "your copy can be read, but it gets nothing new and cannot be changed\n".to_owned();
-            return Page { notes, ..page_with_next(out, "/getImages, /export DIR, /quitAlbum") };
+            return Page { notes, ..page_with_next(out, "\0/getImages, \0/export DIR, \0/quitAlbum") };
         }
 
         let out = format!("entered {name} of {owner}: {images}, {members}, you are {role}");
         if self.deleted {
             let notes = "it is deleted, so it cannot be changed\n".to_owned();
-            return Page { notes, ..page_with_next(out, "/getImages, /export DIR, /quitAlbum") };
+            return Page { notes, ..page_with_next(out, "\0/getImages, \0/export DIR, \0/quitAlbum") };
         }
         let notes = format!("you {}\n", rights::describe_role(&self.role));
         Page { notes, ..page_with_next(out, next_steps(&self.role)) }
@@ -256,5 +256,5 @@ impl EnteredAlbum {
 /// The next steps to suggest to somebody who has entered an album with this role.
 pub fn next_steps(role: &str) -> &'static str {
     let may_add = Role::try_from(role.to_owned()).is_ok_and(|role| role >= Role::Contributor);
-    if may_add { "/getImages, /addImage PATH" } else { "/getImages, /rateImage NAME STARS" }
+    if may_add { "\0/getImages, \0/addImage PATH" } else { "\0/getImages, \0/rateImage NAME STARS" }
 }

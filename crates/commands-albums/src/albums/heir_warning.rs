@@ -68,13 +68,13 @@ pub fn warning(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
     let Doubt { heir, old, reason } = find(node, album)?;
     let heir = node.name_of(&heir);
     let (old_label, label) = (node.name_with_owner(old), node.name_with_owner(album));
-    let staying = format!("/enterAlbum {} --yes stays", quote_if_needed(&label));
+    let staying = format!("\0/enterAlbum {} --yes stays", quote_if_needed(&label));
 
     let (way_out, warning) = match reason {
         Reason::Removed => {
             let text =
                 format!("{heir} is no longer a member of {old_label}, but gets what you add to {label}");
-            let fix = format!("/enterAlbum {} goes back, and {staying}", quote_if_needed(&old_label));
+            let fix = format!("\0/enterAlbum {} goes back, and {staying}", quote_if_needed(&old_label));
             (old.id(), note(SuccessionKind::HeirRemoved, album, heir, text, fix))
         }
         Reason::AnotherWasNamed(offer) => {
@@ -82,8 +82,10 @@ pub fn warning(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
             let text = format!(
                 "{old_label} was handed over to {named}, not to {heir}, who gets what you add to {label}"
             );
-            let fix =
-                format!("/enterAlbum {} follows {named}, and {staying}", human::short_id(&offer.next.hex()));
+            let fix = format!(
+                "\0/enterAlbum {} follows {named}, and {staying}",
+                human::short_id(&offer.next.hex())
+            );
             (offer.next, note(SuccessionKind::OtherHeirNamed, album, named, text, fix))
         }
     };

@@ -200,7 +200,7 @@ impl Show for Albums {
         if self.albums.is_empty() {
             return Page {
                 notes: format!("no albums yet\n{notes}"),
-                next: Some("/createAlbum NAME, or /join CODE with a code from a friend".to_owned()),
+                next: Some("\0/createAlbum NAME, or \0/join CODE with a code from a friend".to_owned()),
                 ..Page::default()
             };
         }

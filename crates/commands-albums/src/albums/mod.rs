@@ -31,7 +31,7 @@ pub fn named_album(words: &[String], context: &Context<'_>) -> Result<Option<Str
 /// Tells a member that the owner has deleted an album, and what they can do.
 pub fn deletion_text(owner: &str, album: &str) -> String {
     format!(
-        "{} deleted {}. Your copy stays. /export DIR saves its photos; free its disk space with /quitAlbum {}",
+        "{} deleted {}. Your copy stays. \0/export DIR saves its photos; free its disk space with \0/quitAlbum {}",
         shorten(owner, USER_NAME_COLUMNS),
         clean(album),
         as_argument(album)

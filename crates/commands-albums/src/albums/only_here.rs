@@ -52,7 +52,7 @@ impl OnlyHere {
         let photos = human::count(count, "photo is", "photos are");
 
         format!(
-            "{photos} in no other album of yours; to keep the whole album in a private one: /createAlbum kept, then /copyImage '*' --to kept \
+            "{photos} in no other album of yours; to keep the whole album in a private one: \0/createAlbum kept, then \0/copyImage '*' --to kept \
              --album {}\n",
             quote_if_needed(album)
         )

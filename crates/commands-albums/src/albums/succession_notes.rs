@@ -106,7 +106,7 @@ fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
         let is_name_taken = in_use.owner() == Some(offer.by);
         let label = if is_name_taken { human::short_id(&offer.next.hex()) } else { format!("{name}@{heir}") };
 
-        let fix = format!("/enterAlbum {} follows", as_argument(&label));
+        let fix = format!("\0/enterAlbum {} follows", as_argument(&label));
         (Kind::Offered, format!("{heir} continued {name}; {went}"), fix)
     };
 
@@ -210,12 +210,12 @@ fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
             album,
             owner,
             text,
-            format!("/continueAlbum --album {argument} takes it on"),
+            format!("\0/continueAlbum --album {argument} takes it on"),
         ))
     } else if node.user() == album.owner() {
         let heir = node.name_of(&heir);
         let text = format!("{heir} has yet to take {name} on");
-        let fix = format!("/setRole {} owner --album {argument} keeps it yours", quote_if_needed(&owner));
+        let fix = format!("\0/setRole {} owner --album {argument} keeps it yours", quote_if_needed(&owner));
         Some(note(Kind::AwaitsHeir, album, heir, text, fix))
     } else {
         None
@@ -233,7 +233,7 @@ fn of_removals(node: &Snapshot, album: &Album) -> Vec<SuccessionNote> {
         let (user, argument) = (node.name_of(&user), quote_if_needed(album.name()));
         let text = format!("{user} was removed from {}, but is a member of yours", node.name_with_owner(old));
         let fix = format!(
-            "/removeUser {} --album {argument} does the same; /continueAlbum --album {argument} keeps them",
+            "\0/removeUser {} --album {argument} does the same; \0/continueAlbum --album {argument} keeps them",
             quote_if_needed(&user)
         );
         note(Kind::Removed, album, user, text, fix)
@@ -267,8 +267,8 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
     let text =
         format!("the old album {} has {photos} that {} lacks", node.name_with_owner(archive), album.name());
     let fix = match is_heir {
-        true => format!("/continueAlbum --album {} brings them along", quote_if_needed(album.name())),
-        false => format!("/getImages --album {} shows them", human::short_id(&archive.id().hex())),
+        true => format!("\0/continueAlbum --album {} brings them along", quote_if_needed(album.name())),
+        false => format!("\0/getImages --album {} shows them", human::short_id(&archive.id().hex())),
     };
     Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
 }
@@ -295,7 +295,7 @@ fn of_uncopied(node: &Snapshot, archive: &Album, album: &Album) -> Option<Succes
         node.name_with_owner(archive),
         album.name()
     );
-    let fix = "/sync copies them to this album's vault, once the storage is within reach".to_owned();
+    let fix = "\0/sync copies them to this album's vault, once the storage is within reach".to_owned();
     Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
 }
 
@@ -344,7 +344,7 @@ pub fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<SuccessionNote
     let fix = match plans.iter().filter_map(|plan| names.get(&plan.file)).min() {
         Some(name) => {
             format!(
-                "/purge --album {} {} deletes it there too",
+                "\0/purge --album {} {} deletes it there too",
                 quote_if_needed(album.name()),
                 as_argument(name)
             )
@@ -409,7 +409,7 @@ fn of_links_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<Su
     }
     if !invitations.is_empty() {
         names.push(human::count(invitations.len() as u64, "invitation link", "invitation links"));
-        fixes.push("/invite --link makes a new invitation");
+        fixes.push("\0/invite --link makes a new invitation");
     }
     if names.is_empty() {
         return None;

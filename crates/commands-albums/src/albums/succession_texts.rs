@@ -63,7 +63,7 @@ impl SuccessionNote {
     }
 
     pub fn line(&self) -> String {
-        format!("{}; {}\n", clean(&self.text), clean(&self.fix))
+        format!("{}; {}\n", clean(&self.text), clean_advice(&self.fix))
     }
 }
 

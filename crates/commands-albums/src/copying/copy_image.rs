@@ -29,7 +29,7 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let comments = self.images.whose_comments(context);
-        let (which, to) = self.images.into_parts("/copyImage sunset.jpg --to best")?;
+        let (which, to) = self.images.into_parts("\0/copyImage sunset.jpg --to best")?;
         Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to, comments }.into()))
     }
 }

@@ -128,8 +128,12 @@ impl Plan {
         let (from, to) = (node.album(album.as_deref())?, node.album(Some(to))?);
         if from.id() == to.id() {
             let message = format!("these images are in {} already", to.name());
-            return Err(Failure::new(Code::Usage, message, "--to names the other album; /list shows yours")
-                .because(Reason::SameAlbum { album: to.name().to_owned() }));
+            return Err(Failure::new(
+                Code::Usage,
+                message,
+                "--to names the other album; \0/list shows yours",
+            )
+            .because(Reason::SameAlbum { album: to.name().to_owned() }));
         }
         rights::require_role(node, to, Role::Contributor).map_err(|failure| Failure {
             message: format!("in {}: {}", to.name(), failure.message),
@@ -434,9 +438,9 @@ impl Show for CopiedImages {
         };
         let other_album = format!("--album {}", quote_if_needed(&self.to));
         let next = match (self.moved, &self.id) {
-            (true, _) => format!("/getImages {other_album}, /undo"),
-            (false, Some(_)) => format!("/getImages {other_album}, /undo {other_album}"),
-            (false, None) => format!("/getImages {other_album}"),
+            (true, _) => format!("\0/getImages {other_album}, \0/undo"),
+            (false, Some(_)) => format!("\0/getImages {other_album}, \0/undo {other_album}"),
+            (false, None) => format!("\0/getImages {other_album}"),
         };
         let notes = notes + &left_note(&self.left) + &audience_line(&self.seen_by) + &self.words_notes();
         Page { out, notes, next: Some(next) }

@@ -25,7 +25,7 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let comments = self.images.whose_comments(context);
-        let (which, to) = self.images.into_parts("/moveImage sunset.jpg --to family")?;
+        let (which, to) = self.images.into_parts("\0/moveImage sunset.jpg --to family")?;
         Ok(DoorTask::Ask(MoveImage { album: context.album(), which, to, comments }.into()))
     }
 }

@@ -85,7 +85,7 @@ impl Command for SetDate {
         let to = self.to.as_deref().map(parse_date).transpose().map_err(refusal)?;
         let shift = self.shift.as_deref().map(parse_shift).transpose().map_err(refusal)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
-        let which = which.refuse_if_empty("/setDate scan.jpg --to 1974-08-17")?;
+        let which = which.refuse_if_empty("\0/setDate scan.jpg --to 1974-08-17")?;
         write_notes(node, self.album, Field::Taken, move |node, album, plan| {
             let stacks = which.select.stacks_that_count(node, album);
             let mut views = which.find_chosen(node, album)?;

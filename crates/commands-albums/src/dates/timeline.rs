@@ -144,7 +144,7 @@ impl Show for ImageCounts {
         let last = self.years.last().map_or("none".to_owned(), |it| it.year.to_string());
         Page {
             out: lay_out_rows("", &rows),
-            next: Some(format!("/getImages --taken {last}{}", AllAlbumsFlag::for_hint(&self.album))),
+            next: Some(format!("\0/getImages --taken {last}{}", AllAlbumsFlag::for_hint(&self.album))),
             ..Page::default()
         }
     }

@@ -24,7 +24,7 @@ fn offer_first_album(node: &Node, failure: Failure) -> Failure {
         return failure;
     }
 
-    Failure { hint: "you have no album yet; /createAlbum NAME makes one".to_owned(), ..failure }
+    Failure { hint: "you have no album yet; \0/createAlbum NAME makes one".to_owned(), ..failure }
 }
 
 /// Checks a name for an image, and brings it into normal form.

@@ -281,7 +281,7 @@ async fn export<W: ImageWriter>(
 /// An empty archive would pass for a copy of the photos, and its name could not be used for the next try.
 pub(super) fn nothing_to_pack(album: &str) -> Failure {
     let message = format!("no image of {album} matches, so no archive is written");
-    Failure::new(Code::NotFound, message, "/getImages shows which images the same flags select")
+    Failure::new(Code::NotFound, message, "\0/getImages shows which images the same flags select")
 }
 
 pub(crate) fn chosen_images(

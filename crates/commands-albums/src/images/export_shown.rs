@@ -139,7 +139,8 @@ impl ExportShown {
         };
         for (image, _) in images.extract_if(.., as_stored) {
             let why = "calotype cannot make a JPEG of this type of file";
-            refused.push((image.shown_name, Failure::new(Code::NotAnImage, why, "/save writes it as it is")));
+            refused
+                .push((image.shown_name, Failure::new(Code::NotAnImage, why, "\0/save writes it as it is")));
         }
 
         let keeps_place = |(_, finishing): &mut (ImageToWrite, Option<Finishing>)| {
@@ -147,7 +148,7 @@ impl ExportShown {
         };
         for (image, _) in images.extract_if(.., keeps_place) {
             let why = "calotype cannot remove the location from a file of this size or type";
-            refused.push((image.shown_name, Failure::new(Code::TooLarge, why, "/save writes it as it is")));
+            refused.push((image.shown_name, Failure::new(Code::TooLarge, why, "\0/save writes it as it is")));
         }
 
         for (image, _) in &mut images {

@@ -87,7 +87,7 @@ pub async fn lend_copy(
         Ok(None) => Err(Failure::new(
             Code::NotAnImage,
             format!("{name} is not a picture that calotype knows, so it is not handed to other programs"),
-            "/save NAME PATH writes the file as it is",
+            "\0/save NAME PATH writes the file as it is",
         )),
         Err(BlobError::Missing { .. } | BlobError::Corrupt { .. }) => {
             discard_if_damaged(node, hash).await;
@@ -98,7 +98,7 @@ pub async fn lend_copy(
 }
 
 fn not_downloaded(name: &str) -> Failure {
-    let hint = "/sync fetches what online members have";
+    let hint = "\0/sync fetches what online members have";
     Failure::new(Code::NotFound, format!("{name} is not downloaded yet"), hint)
 }
 

@@ -92,7 +92,7 @@ async fn find_private_album(node: &Handle, name: &str) -> Result<Option<AlbumId>
 
 impl Show for FolderAlbums {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let mut whole = Page { out: String::new(), notes: String::new(), next: Some("/list".to_owned()) };
+        let mut whole = Page { out: String::new(), notes: String::new(), next: Some("\0/list".to_owned()) };
 
         for added in &self.albums {
             let page = added.page(paint, columns);

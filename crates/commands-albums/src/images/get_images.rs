@@ -157,7 +157,8 @@ impl Show for Images {
         let part = ListPart { album: &self.album, shown_count, offset, total, in_album };
         let (note, next) = part.note_and_next();
         let hides_files = is_stacked && self.images.iter().any(|image| stack_remark(image).is_some());
-        let next = next.or_else(|| hides_files.then(|| "/getImages --no-stacks lists every file".to_owned()));
+        let next =
+            next.or_else(|| hides_files.then(|| "\0/getImages --no-stacks lists every file".to_owned()));
 
         let images = self.images.iter().map(|image| (image, None));
         let remarks_of =

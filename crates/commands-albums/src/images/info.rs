@@ -268,7 +268,7 @@ impl Show for ImageInfo {
             false if !self.recoverable.is_empty() => Recoverable::notes(&self.recoverable),
             false if image.lost => format!("{}\n", commands_core::common::holders::LOST_HINT),
             false => {
-                "the original is not on this computer, so lens and exposure are not known; /pin fetches it\n"
+                "the original is not on this computer, so lens and exposure are not known; \0/pin fetches it\n"
                     .to_owned()
             }
         };

@@ -45,7 +45,7 @@ impl Typed for Arguments {
         };
         let (album, which) = (context.album(), ImageChoice { names: self.words, select: self.select });
         Ok(DoorTask::Ask(
-            RateImage { album, which: which.refuse_if_empty("/rateImage sunset.jpg 5")?, stars }.into(),
+            RateImage { album, which: which.refuse_if_empty("\0/rateImage sunset.jpg 5")?, stars }.into(),
         ))
     }
 }
@@ -81,7 +81,7 @@ fn corrected_line(words: &[String]) -> String {
     let stars = words.iter().find(|word| parse_stars(word).is_ok()).map_or("5", String::as_str);
     let name = words.iter().find(|word| *word != stars && word.parse::<f64>().is_err());
 
-    format!("/rateImage {} {stars}", as_argument(name.map_or("NAME", String::as_str)))
+    format!("\0/rateImage {} {stars}", as_argument(name.map_or("NAME", String::as_str)))
 }
 
 impl RateImage {
@@ -160,7 +160,7 @@ async fn rate_images(
     // `parse_stars` has checked this, but anything can be written to the socket.
     if let Some(stars) = stars.filter(|stars| *stars > STARS_MAX) {
         let message = format!("{stars} stars are more than there are");
-        return Err(Failure::new(Code::Usage, message, "rate from 0 to 5: /rateImage NAME 4"));
+        return Err(Failure::new(Code::Usage, message, "rate from 0 to 5: \0/rateImage NAME 4"));
     }
     let plan_ratings = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
@@ -215,7 +215,7 @@ impl Show for RatedImage {
             }
             None => "no ratings left".to_owned(),
         };
-        page_with_next(format!("{change_text} in {}; {average}", clean(&self.album)), "/getImages")
+        page_with_next(format!("{change_text} in {}; {average}", clean(&self.album)), "\0/getImages")
     }
 }
 
@@ -241,7 +241,7 @@ impl Show for RatedImages {
             }
             None => format!("took back your ratings of {count} in {album}: {names}"),
         };
-        page_with_next(change_text, "/getImages, /undo")
+        page_with_next(change_text, "\0/getImages, \0/undo")
     }
 }
 

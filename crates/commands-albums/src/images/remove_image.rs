@@ -5,7 +5,7 @@
 
 use crdt::story::GoneView;
 use crdt::{Found, ImageView};
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::stacks::{self, Reach, Stacks};
 
 use commands_core::changes::effects::RemovedEntry;
@@ -47,7 +47,7 @@ impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
         let (stacks, which) =
-            (self.stacks.in_action(context), which.refuse_if_empty("/removeImage sunset.jpg")?);
+            (self.stacks.in_action(context), which.refuse_if_empty("\0/removeImage sunset.jpg")?);
         Ok(DoorTask::Ask(RemoveImage { album, which: which.with_stacks(stacks) }.into()))
     }
 }
@@ -317,10 +317,9 @@ fn only_of_others(node: &Snapshot, album: &Album, views: &[ImageView]) -> Failur
     let authors: Vec<UserId> = views.iter().map(|view| view.user).collect();
     let name_of = |user: Option<UserId>| user.map(|user| node.name_of(&user)).unwrap_or_default();
     let hint = format!(
-        "{}; {} can make you {} {} curator",
+        "{}; {} can make you a curator with {ELSEWHERE}\0/setRole {} curator",
         rights::whom_to_ask(node, album, &authors),
         name_of(album.owner()),
-        Elsewhere::A_CURATOR_WITH.offer("/setRole"),
         as_argument(&name_of(node.user()))
     );
     Failure::new(Code::Denied, message, hint).because(Reason::ImageOfOtherMember)
@@ -333,16 +332,16 @@ impl Show for RemovedImage {
             let out = format!("took back your {name}, but it stays in {album}: another member added it too");
             return page_with_next(
                 out,
-                format!("/why {} tells who; they and curators can remove it", as_argument(&self.name)),
+                format!("\0/why {} tells who; they and curators can remove it", as_argument(&self.name)),
             );
         }
         let out = format!("removed {} from {}", clean(&self.name), clean(&self.album));
         let names: Vec<String> = self.with.iter().map(|image| image.name.clone()).collect();
         let page = match names.is_empty() {
-            true => page_with_next(out, "/undo brings it back"),
+            true => page_with_next(out, "\0/undo brings it back"),
             false => page_with_next(
                 format!("{out}, and with it {}", human::list_names(&names, 5)),
-                "/undo brings them back; --no-stacks removes one file alone",
+                "\0/undo brings them back; --no-stacks removes one file alone",
             ),
         };
         Page { notes: left_note(&self.left), ..page }
@@ -359,7 +358,7 @@ impl Show for RemovedImages {
         let count = human::count(names.len() as u64, "image", "images");
         // `list_names` cleans the names.
         let out = format!("removed {count} from {}: {}", clean(&self.album), human::list_names(&names, 5));
-        Page { notes: left_note(&self.left), ..page_with_next(out, "/undo brings them back, /getImages") }
+        Page { notes: left_note(&self.left), ..page_with_next(out, "\0/undo brings them back, \0/getImages") }
     }
 }
 

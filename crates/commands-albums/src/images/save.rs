@@ -56,7 +56,11 @@ impl Typed for Arguments {
         if self.words.is_empty() && !self.select.narrows() {
             // Only one word was typed. It is more likely an image than a path.
             let message = format!("where is {} to be saved?", clean(&typed_path.to_string_lossy()));
-            return Err(Failure::new(Code::Usage, message, "the file or folder comes last: /save NAME PATH"));
+            return Err(Failure::new(
+                Code::Usage,
+                message,
+                "the file or folder comes last: \0/save NAME PATH",
+            ));
         }
         let mut path = paths::resolve_path(&typed_path, context)?;
         if ends_with_slash(Path::new(&paths::meant_path(platform::names::Style::HERE, &typed_path))) {
@@ -66,7 +70,7 @@ impl Typed for Arguments {
         let to_image_name = |word: OsString| {
             word.into_string().map_err(|word| {
                 let message = format!("the name {} is not UTF-8", word.display());
-                Failure::new(Code::Usage, message, "/getImages lists the names")
+                Failure::new(Code::Usage, message, "\0/getImages lists the names")
             })
         };
         let names = self.words.into_iter().map(to_image_name).collect::<Result<_>>()?;

@@ -96,7 +96,7 @@ pub async fn bind_watch_folder(
     };
 
     let hint = format!(
-        "choose the album with /config set watch_folder {} --album NAME",
+        "choose the album with \0/config set watch_folder {} --album NAME",
         as_argument(&dir.to_string_lossy())
     );
     let album = found.map_err(|failure| Failure { hint, ..failure })?;

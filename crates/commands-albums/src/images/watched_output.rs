@@ -57,5 +57,9 @@ impl WatchedForOthers {
 fn refusal(watched: &Path) -> Failure {
     let message =
         format!("{} is watched, so these photos would be added to another album", watched.display());
-    Failure::new(Code::Usage, message, "export into a folder outside of it; /copyImage copies between albums")
+    Failure::new(
+        Code::Usage,
+        message,
+        "export into a folder outside of it; \0/copyImage copies between albums",
+    )
 }

@@ -65,10 +65,10 @@ impl Command for Caption {
             let stacked = stacks.apply(SelectFlags::default());
             let (views, caption) = if clear {
                 let which =
-                    ImageChoice { names: words, select }.refuse_if_empty("/caption sunset.jpg --clear")?;
+                    ImageChoice { names: words, select }.refuse_if_empty("\0/caption sunset.jpg --clear")?;
                 (which.find(node, album)?, None)
             } else {
-                let example = "/caption sunset.jpg The last evening";
+                let example = "\0/caption sunset.jpg The last evening";
                 let (views, text) = images_and_text(node, album, words, select, example)?;
                 let with_hint = |failure| Failure { hint: "--clear takes a caption away".into(), ..failure };
                 let caption = checked_words("caption", &text);

@@ -49,7 +49,7 @@ impl Command for Comment {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, words, select } = self;
         write_notes(node, album, Field::Comment, move |node, album, plan| {
-            let example = "/comment sunset.jpg What a sky";
+            let example = "\0/comment sunset.jpg What a sky";
             let (views, text) = images_and_text(node, album, words, select, example)?;
             let comment = checked_words("comment", &text)?;
             views.iter().for_each(|view| plan.write(view, "", Some(comment.clone())));

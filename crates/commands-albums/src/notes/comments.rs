@@ -109,7 +109,7 @@ impl Comments {
             return Err(Failure::new(
                 Code::NotFound,
                 message,
-                format!("/comments {} numbers them", as_argument(&list.name)),
+                format!("\0/comments {} numbers them", as_argument(&list.name)),
             ));
         };
         rights::require_role(
@@ -146,7 +146,7 @@ impl Show for CommentList {
             return format!("{album}: removed what {user} said about {name}: \"{text}\"\n").into();
         }
         if self.comments.is_empty() {
-            let next = Some(format!("/comment {} TEXT", as_argument(&self.name)));
+            let next = Some(format!("\0/comment {} TEXT", as_argument(&self.name)));
             return Page { notes: format!("{name} has no comments yet\n"), next, ..Page::default() };
         }
         comment_lines(&self.comments, "", paint).into()

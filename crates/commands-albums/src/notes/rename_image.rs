@@ -42,7 +42,7 @@ impl Typed for Arguments {
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let new_name = self.words.pop().unwrap_or_default();
         if self.words.is_empty() && !self.select.narrows() {
-            let hint = "the new name comes last: /renameImage IMG_0042.jpg sunset";
+            let hint = "the new name comes last: \0/renameImage IMG_0042.jpg sunset";
             return Err(Failure::new(Code::Usage, "an image and its new name are needed", hint));
         }
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) };
@@ -185,7 +185,7 @@ fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> Result<(&'a str, &'a 
         return Err(Failure::new(
             Code::Usage,
             message,
-            "leave out the file extension: each image keeps its own; /preview NAME brightness:0 --output FILE writes a converted copy",
+            "leave out the file extension: each image keeps its own; \0/preview NAME brightness:0 --output FILE writes a converted copy",
         ));
     }
     Ok(typed.split_at(typed.len() - if is_ending { ending.len() } else { 0 }))

@@ -64,7 +64,7 @@ impl Command for SetPlace {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
-        let which = which.refuse_if_empty("/setPlace scan.jpg --to Rome")?;
+        let which = which.refuse_if_empty("\0/setPlace scan.jpg --to Rome")?;
         let (place, names) = match (self.to, self.clear) {
             (Some(typed), false) => {
                 locate(node, typed).await.map(|(at, names)| (Some(note::place(at)), names))?

@@ -54,7 +54,7 @@ impl Command for SetTop {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which =
-            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/setTop dusk.jpg")?;
+            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("\0/setTop dusk.jpg")?;
 
         write_notes(node, self.album, Field::Top, move |node, album, plan| {
             let stacks = stacks::current(node, album);
@@ -76,7 +76,7 @@ impl Command for SetTop {
                     && other != file
                 {
                     let message = format!("{name} and {} are of one stack", view.name);
-                    return Err(Failure::new(Code::Usage, message, "name the one that is to be shown; /filter --all classic 0% --show takes all looks off"));
+                    return Err(Failure::new(Code::Usage, message, "name the one that is to be shown; \0/filter --all classic 0% --show takes all looks off"));
                 }
                 if let Some(photo) = album.images_of_blob(&top).first() {
                     let has_alternative = || !stacks.others([top], stacks::Reach::Beneath).is_empty();
@@ -146,7 +146,7 @@ fn top_for(album: &Album, stacks: &Stacks, view: &crdt::ImageView) -> Result<Blo
     let top = if stacks.is_beneath(&file) { stacks.top_to_stand_for(album, &file) } else { Some(file) };
     top.ok_or_else(|| {
         let message = format!("{} is neither a photo nor a version of one", view.name);
-        Failure::new(Code::Usage, message, "/info lists the files of a stack")
+        Failure::new(Code::Usage, message, "\0/info lists the files of a stack")
     })
 }
 

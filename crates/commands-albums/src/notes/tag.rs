@@ -53,7 +53,7 @@ impl Command for Tag {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let typed = checked_tag(&self.word)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
-            .refuse_if_empty("/tag beach sunset.jpg")?;
+            .refuse_if_empty("\0/tag beach sunset.jpg")?;
         write_notes(node, self.album, Field::Tag, move |node, album, plan| {
             // The album keeps one spelling.
             let mut known = album.entry_refs().flat_map(|entry| album.tags(&entry.file()));

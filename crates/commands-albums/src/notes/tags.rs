@@ -74,11 +74,11 @@ impl Show for TagList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let Some(first) = self.tags.first() else {
             let notes = format!("{} has no tags yet\n", clean(&self.album));
-            return Page { notes, next: Some("/tag TAG NAMES".to_owned()), ..Page::default() };
+            return Page { notes, next: Some("\0/tag TAG NAMES".to_owned()), ..Page::default() };
         };
         let mut rows = vec![heads(paint, [left("tag"), right("images")])];
         rows.extend(self.tags.iter().map(|it| vec![left(&it.tag), right(human::group_digits(it.images))]));
-        let next = format!("/getImages --tag={}", quote_if_needed(&first.tag));
+        let next = format!("\0/getImages --tag={}", quote_if_needed(&first.tag));
         Page { out: lay_out_rows("", &rows), next: Some(next), ..Page::default() }
     }
 }

@@ -44,10 +44,14 @@ impl Typed for Arguments {
             let message = format!("{typed:?} is not a turn: give 90, 180, 270, -90, left or right");
             let name = self.words.iter().chain([&typed]).find(|word| word.contains('.'));
             let name = as_argument(name.map_or("NAME", String::as_str));
-            return Err(Failure::new(Code::Usage, message, format!("the turn comes last: /turn {name} 90")));
+            return Err(Failure::new(
+                Code::Usage,
+                message,
+                format!("the turn comes last: \0/turn {name} 90"),
+            ));
         };
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) }
-            .refuse_if_empty("/turn sunset.jpg 90")?;
+            .refuse_if_empty("\0/turn sunset.jpg 90")?;
         Ok(DoorTask::Ask(
             Turn { album: context.album(), which, quarters, in_sight: InSight::default() }.into(),
         ))

@@ -53,7 +53,7 @@ impl Command for Untag {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let typed = checked_tag(&self.word)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
-            .refuse_if_empty("/untag beach sunset.jpg")?;
+            .refuse_if_empty("\0/untag beach sunset.jpg")?;
         write_notes(node, self.album, Field::Tag, move |node, album, plan| {
             let known: Vec<String> = count_tags(album).into_iter().map(|tag| tag.tag).collect();
             if !known.iter().any(|tag| is_same_tag(tag, &typed)) {
@@ -61,7 +61,7 @@ impl Command for Untag {
                 return Err(Failure::new(
                     Code::NotFound,
                     message,
-                    did_you_mean(&typed, &known, "/tags lists them"),
+                    did_you_mean(&typed, &known, "\0/tags lists them"),
                 ));
             }
             for view in which.find_stacked(node, album, Reach::Beneath)? {

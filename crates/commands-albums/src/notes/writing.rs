@@ -232,7 +232,7 @@ impl Show for NotedImages {
         if !self.kept_edits.is_empty() {
             let photos = human::list_names(&self.kept_edits, 20);
             page.notes += &format!("skipped, since that would show what their edits leave out: {photos}\n");
-            page.notes += "/filter NAME RECIPE --show adds steps to an edit; /setTop NAME replaces it\n";
+            page.notes += "\0/filter NAME RECIPE --show adds steps to an edit; \0/setTop NAME replaces it\n";
         }
         page.notes.extend(self.hide.warnings().iter().map(|warning| format!("{warning}\n")));
         page
@@ -246,7 +246,7 @@ impl NotedImages {
             names => format!("{why}: {}\n", human::list_names(names, 5)),
         };
         let mut notes = list(&self.unchanged, "so already")
-            + &list(&self.undated, "without a date to shift, which /setDate --to gives")
+            + &list(&self.undated, "without a date to shift, which \0/setDate --to gives")
             + &replaced_edit_line(&self.replacement_seen_by);
         if self.field == Field::Listed
             && self.changed.iter().any(|it| it.value.as_deref() == Some(note::people::FORGOTTEN))
@@ -279,7 +279,7 @@ impl NotedImages {
         Page {
             out: format!("{album}: {}{place}\n", done.text()),
             notes,
-            next: Some("/undo takes it back".to_owned()),
+            next: Some("\0/undo takes it back".to_owned()),
         }
     }
 }

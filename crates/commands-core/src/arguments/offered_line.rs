@@ -2,7 +2,7 @@
 
 use terminal::{clean, quote_if_needed};
 
-/// `command` is in the prompt's spelling, such as `/rateImage`. The arguments get quotes where they need them, and the flags are
+/// `command` is marked, as in `\0/rateImage`. The arguments get quotes where they need them, and the flags are
 /// taken as they are.
 pub fn offered_line(command: &str, arguments: &[&str], flags: &[String]) -> String {
     let mut words = vec![command.to_owned()];

@@ -208,7 +208,7 @@ pub mod any_encoding {
 
 fn no_match(word: &OsStr, path: &Path) -> Failure {
     let word = word.display();
-    let in_hint = |folder: &Path| terminal::clean::quote_if_like_command(&folder.to_string_lossy());
+    let in_hint = |folder: &Path| folder.display().to_string();
 
     if is_pattern(path) {
         let folder = in_hint(path.parent().unwrap_or(path));

@@ -131,7 +131,7 @@ pub fn open_form(recipe: &str) -> Result<String, Failure> {
 pub fn failure_of(misread: &Misread) -> Failure {
     let hint = match misread.error {
         RecipeError::UnknownFilter { .. } if misread.meant_word.is_none() => {
-            "/filters lists the filters, styles and looks".to_owned()
+            "\0/filters lists the filters, styles and looks".to_owned()
         }
         _ => misread.hint(),
     };

@@ -237,9 +237,9 @@ impl Activity {
     /// How to see what [`Activity::lines`] leaves out.
     pub fn way_to_the_rest(&self) -> &'static str {
         match (self.last_chat.is_empty(), self.is_only_chat()) {
-            (true, _) => "/log shows each change",
-            (false, true) => "/chat shows the whole chat",
-            (false, false) => "/log shows each change, and /chat the whole chat",
+            (true, _) => "\0/log shows each change",
+            (false, true) => "\0/chat shows the whole chat",
+            (false, false) => "\0/log shows each change, and \0/chat the whole chat",
         }
     }
 }

@@ -307,7 +307,7 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             let present_names = album.images().map(|view| view.name);
             let removed_names = removed_images.into_iter().map(|view| view.name);
             let names: Vec<String> = present_names.chain(removed_names).collect();
-            let list_hint = "/getImages lists what is here, /trash what was removed";
+            let list_hint = "\0/getImages lists what is here, \0/trash what was removed";
             let hint = node::view::similar_image_hint(name, names, list_hint);
             let message = format!("{} never had an image {name:?}", album.name());
             Err(Failure::new(Code::NotFound, message, hint))

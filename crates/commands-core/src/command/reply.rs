@@ -46,7 +46,7 @@ pub trait Show {
         Warnings::default()
     }
 
-    /// Whether the page's main text names commands to type, which are then spelled for the shell or the prompt as its notes are.
+    /// Whether the commands in the page's main text are spelled for the shell, as those in its notes are. Otherwise they keep their slash.
     fn names_commands(&self) -> bool {
         false
     }

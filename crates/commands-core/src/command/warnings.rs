@@ -36,7 +36,7 @@ impl Warnings {
         notes.extend(
             self.heir_warning
                 .iter()
-                .map(|warning| format!("warning: {}\n", terminal::clean::clean_uncut(warning))),
+                .map(|warning| format!("warning: {}\n", terminal::clean::clean_advice_uncut(warning))),
         );
         notes.extend(self.wrong_extension.iter().map(WrongExtension::line));
         notes
@@ -101,7 +101,7 @@ impl WrongExtension {
             format!("in the format {}", clean(format))
         };
 
-        format!("warning: despite its file extension, {} is {what}; {}\n", clean(name), clean(fix))
+        format!("warning: despite its file extension, {} is {what}; {}\n", clean(name), clean_advice(fix))
     }
 }
 

@@ -59,13 +59,14 @@ impl AbsentAlbum {
                 Self::of_album(album, name, "has not arrived on this computer yet", fix)
             }
             Gap::NotEntered { album, name } => {
-                let fix = format!("/enterAlbum {} fetches it", human::short_id(&album.hex()));
+                let fix = format!("\0/enterAlbum {} fetches it", human::short_id(&album.hex()));
                 Self::of_album(album, name, "is not on this computer", &fix)
             }
             Gap::Unread { album } => {
                 let mut absent =
                     Self::of_album(album, None, "is in a vault, but has not been read from it", "");
-                absent.fix = "let a sync program finish; /vaults --all-albums --check tries again".to_owned();
+                absent.fix =
+                    "let a sync program finish; \0/vaults --all-albums --check tries again".to_owned();
                 absent
             }
             Gap::Closed { vault, place, albums } => {
@@ -74,7 +75,7 @@ impl AbsentAlbum {
                 Self {
                     text: format!("the vault {vault} has {albums} that this computer cannot open"),
                     fix: format!(
-                        "your password opens them: /addVault {place} --all-albums --password-file FILE"
+                        "your password opens them: \0/addVault {place} --all-albums --password-file FILE"
                     ),
                     vault: Some(vault),
                     ..Self::default()
@@ -82,7 +83,7 @@ impl AbsentAlbum {
             }
             Gap::NotSearched { vault } => Self {
                 text: format!("the vault {vault} may have newer albums than this restored or moved home"),
-                fix: "make the vault reachable; /vaults --all-albums then fetches them".to_owned(),
+                fix: "make the vault reachable; \0/vaults --all-albums then fetches them".to_owned(),
                 vault: Some(vault),
                 ..Self::default()
             },
@@ -95,7 +96,7 @@ impl AbsentAlbum {
 
         Self {
             text: format!("your album {name} {state}"),
-            fix: format!("{fix}; if it is permanently gone: /quitAlbum {short_id}"),
+            fix: format!("{fix}; if it is permanently gone: \0/quitAlbum {short_id}"),
             album: Some(name),
             album_id: Some(id.hex()),
             vault: None,
@@ -135,7 +136,7 @@ pub fn rows(absent: &[AbsentAlbum]) -> Vec<(&'static str, String)> {
     let mut rows = Vec::new();
     for album in absent.iter().take(SHOWN_MAX) {
         rows.push(("warning", shorten(&album.text, 2 * REASON_COLUMNS)));
-        rows.push(("", shorten(&album.fix, 2 * REASON_COLUMNS)));
+        rows.push(("", shorten_advice(&album.fix, 2 * REASON_COLUMNS)));
     }
     if absent.len() > SHOWN_MAX {
         rows.push(("warning", format!("{} more like this; --json lists all", absent.len() - SHOWN_MAX)));
@@ -148,7 +149,7 @@ pub fn notes(absent: &[AbsentAlbum]) -> String {
     let mut notes = String::new();
     for album in absent.iter().take(SHOWN_MAX) {
         let text = shorten(&album.text, 2 * REASON_COLUMNS);
-        notes += &format!("left out: {text}; {}\n", shorten(&album.fix, 2 * REASON_COLUMNS));
+        notes += &format!("left out: {text}; {}\n", shorten_advice(&album.fix, 2 * REASON_COLUMNS));
     }
     if absent.len() > SHOWN_MAX {
         notes += &format!("left out: {} more; --json lists all\n", absent.len() - SHOWN_MAX);

@@ -102,7 +102,7 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
     let Some(network) = network else { return String::new() };
     let addresses: Vec<String> = network.addresses.iter().map(|ip| clean(ip).into_owned()).collect();
     let reach = match (&network.closed, &addresses[..]) {
-        (Some(why), _) => format!("it works on this computer only: {}", clean(why)),
+        (Some(why), _) => format!("it works on this computer only: {}", clean_advice(why)),
         (None, []) => {
             "this computer is not in a network: until it is in one, the code works only here".to_owned()
         }
@@ -117,7 +117,7 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
     };
     let internet_note = network.internet_problem.as_ref().map_or_else(String::new, |problem| {
         let verb = if network.internet { "may" } else { "does" };
-        let (what, next) = (clean(&problem.what), clean(&problem.next));
+        let (what, next) = (clean_advice(&problem.what), clean_advice(&problem.next));
         format!("it {verb} not work across the internet: {what}\nfor a guest in another network: {next}\n")
     });
     let address_note = address_lines(network, command_line);

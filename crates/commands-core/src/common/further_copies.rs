@@ -101,7 +101,7 @@ impl FurtherPlace {
         match self.kind {
             _ if self.is_left_behind => None,
             CopyKind::Backup => Some(format!("`calotype backup {folder}`")),
-            CopyKind::Tree => Some(format!("/export {folder} --all-albums")),
+            CopyKind::Tree => Some(format!("\0/export {folder} --all-albums")),
             _ => None,
         }
     }
@@ -109,7 +109,7 @@ impl FurtherPlace {
     /// How to get `count` originals back from here.
     pub fn way_back(&self, count: u64) -> String {
         let them = if count == 1 { "it" } else { "them" };
-        let add_vault = "add that vault here with /addVault PLACE --all-albums --password-file FILE";
+        let add_vault = "add that vault here with \0/addVault PLACE --all-albums --password-file FILE";
 
         let command = match self.writing_command() {
             Some(command) => command,
@@ -178,7 +178,7 @@ impl MissingImages {
     /// The rows at the top of `status`, each with its label.
     pub fn rows(&self) -> [(&'static str, String); 2] {
         let originals = originals_text(&self.album, self.count, &self.names);
-        let fix = shorten(&self.fix, 4 * REASON_COLUMNS);
+        let fix = shorten_advice(&self.fix, 4 * REASON_COLUMNS);
         let Some(place) = &self.place else { return [("LOST", originals), ("", fix)] };
 
         let title = place.title();

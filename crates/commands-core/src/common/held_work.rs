@@ -35,7 +35,7 @@ impl HeldWork {
 
     pub fn line(&self) -> String {
         format!(
-            "warning: on hold in {}: {} of a revoked computer, with {}; /held {} lists them, and the owner can accept them\n",
+            "warning: on hold in {}: {} of a revoked computer, with {}; \0/held {} lists them, and the owner can accept them\n",
             shorten(&self.album, CHOSEN_NAME_COLUMNS),
             human::count(self.commands, "change", "changes"),
             human::count(self.images, "photo", "photos"),
@@ -85,11 +85,11 @@ impl LostInvitation {
         let text = format!("a revoked computer of yours let {user} into {album}, which does not count");
 
         let flags = [flag_with_value("role", &self.role.to_string()), flag_with_value("album", &self.album)];
-        let add_user = offered_line("/addUser", &[&self.user], &flags);
+        let add_user = offered_line("\0/addUser", &[&self.user], &flags);
         (
             text,
             format!(
-                "if that was you, type {add_user}; /held then lists what only they have of that computer's work"
+                "if that was you, type {add_user}; \0/held then lists what only they have of that computer's work"
             ),
         )
     }

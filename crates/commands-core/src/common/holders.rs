@@ -11,10 +11,10 @@ const HOLDERS_SHOWN: usize = 4;
 
 /// What to do about a lost image.
 pub const LOST_HINT: &str =
-    "`calotype backup DIR` gets it from a backup; from a memory card, /addImage FILE puts it back";
+    "`calotype backup DIR` gets it from a backup; from a memory card, \0/addImage FILE puts it back";
 
 /// What to do about an image whose original no member has, in a reply that has not looked into the backups.
-pub const WITHOUT_ORIGINAL_HINT: &str = "/status says whether a backup has it, and how to get it back";
+pub const WITHOUT_ORIGINAL_HINT: &str = "\0/status says whether a backup has it, and how to get it back";
 
 /// Members who have left an album for a successor. Their copies do not count in it, but may well exist.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -169,7 +169,7 @@ pub fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
     match &albums().flat_map(|album| holders_in(node, &Custody::of(node, album), blob)).collect::<Vec<_>>()[..]
     {
         [] if is_in_any_vault(node, blob) => {
-            "a vault has it; /vaults shows whether that is within reach".to_owned()
+            "a vault has it; \0/vaults shows whether that is within reach".to_owned()
         }
         [] if is_lost(node, blob) => {
             if let Some(hint) = Recoverable::hint_from_memory(node, blob) {
@@ -184,9 +184,9 @@ pub fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
                 .to_owned()
         }
         [] if was_never_brought(node, blob) => {
-            "whoever has the file brings it with /addImage FILE".to_owned()
+            "whoever has the file brings it with \0/addImage FILE".to_owned()
         }
-        [] => "/sync fetches what online members have".to_owned(),
+        [] => "\0/sync fetches what online members have".to_owned(),
         holders if holders[0].online => {
             format!("ask again; a copy is at {}", list(holders.iter().map(Holder::text)))
         }

@@ -28,7 +28,7 @@ pub fn find_device(node: &Snapshot, label_or_digits: &str) -> Result<PublicKey> 
         [] => Err(Failure::new(
             Code::NotFound,
             format!("you have no other device {label_or_digits:?}"),
-            "/devices lists them, and a backup's computer once `calotype restore-backup` has merged it",
+            "\0/devices lists them, and a backup's computer once `calotype restore-backup` has merged it",
         )),
         _ => {
             let keys: Vec<String> = devices.iter().map(|device| device.hex()[..8].to_owned()).collect();
@@ -63,7 +63,7 @@ pub fn find_member(node: &Snapshot, album: &Album, name: &str) -> Result<MemberV
         [member] => Ok(member.clone()),
         [] => {
             let names: Vec<String> = members.iter().map(|member| node.name_of(&member.user)).collect();
-            let hint = did_you_mean(name, &names, "/members lists them; /addUser lets somebody in");
+            let hint = did_you_mean(name, &names, "\0/members lists them; \0/addUser lets somebody in");
             let message = format!("no member {name:?} in {}", album.name());
             Err(Failure::new(Code::NotFound, message, hint))
         }
@@ -90,7 +90,11 @@ pub fn find_member_of_any(node: &Snapshot, albums: &[&Album], name: &str) -> Res
     // A name must not stand for one user in this album and for another in the next.
     if users.len() > 1 {
         let message = format!("{} members of your albums are called {name:?}", users.len());
-        return Err(Failure::new(Code::Ambiguous, message, "give the first digits of the id; see /members"));
+        return Err(Failure::new(
+            Code::Ambiguous,
+            message,
+            "give the first digits of the id; see \0/members",
+        ));
     }
     Ok(users.first().copied())
 }

@@ -69,7 +69,7 @@ impl OpenPurge {
         let mut lines: Vec<String> = purges.iter().take(SHOWN_MAX).map(Self::line).collect();
         if purges.len() > SHOWN_MAX {
             lines.push(format!(
-                "{} more purges can be cancelled; /purges lists them",
+                "{} more purges can be cancelled; \0/purges lists them",
                 purges.len() - SHOWN_MAX
             ));
         }
@@ -78,7 +78,7 @@ impl OpenPurge {
 
     fn line(&self) -> String {
         format!(
-            "{} purged {} in {} on another computer; for {} you can cancel that with /purges --call-back {} {}",
+            "{} purged {} in {} on another computer; for {} you can cancel that with \0/purges --call-back {} {}",
             shorten(&self.user, USER_NAME_COLUMNS),
             human::count(self.photos, "photo", "photos"),
             shorten(&self.album, CHOSEN_NAME_COLUMNS),

@@ -77,7 +77,7 @@ impl PersonsReport {
     pub fn rows(&self) -> Vec<(&'static str, String)> {
         let name = shorten(&self.name, USER_NAME_COLUMNS);
         let row = |label: &'static str, text: &str| {
-            (label, format!("{name}: {}", shorten(text, 4 * REASON_COLUMNS)))
+            (label, format!("{name}: {}", shorten_advice(text, 4 * REASON_COLUMNS)))
         };
 
         let mut rows = Vec::new();

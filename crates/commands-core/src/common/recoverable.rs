@@ -176,7 +176,7 @@ impl Recoverable {
 
     /// The lines below such a list, which say how to get the originals back.
     pub fn notes(all: &[Self]) -> String {
-        all.iter().map(|found| shorten(&found.fix, 4 * REASON_COLUMNS) + "\n").collect()
+        all.iter().map(|found| shorten_advice(&found.fix, 4 * REASON_COLUMNS) + "\n").collect()
     }
 
     /// The hint of a failure about one original that no member has. It looks at no disk, so the node's loop may ask. `None` if no
@@ -192,12 +192,12 @@ impl Recoverable {
             CopyKind::Backup => "a backup",
             _ => "an export",
         };
-        Some(format!("{kind} had it: /status says where, and how to get it back"))
+        Some(format!("{kind} had it: \0/status says where, and how to get it back"))
     }
 
     /// The hint for a file whose purge can no longer be cancelled. It looks at no disk. A backup lists no purged file, but deletes none.
     pub fn hint_for_purged(node: &Snapshot, file: &BlobHash) -> String {
-        let hint = "whoever still has the file can add it again with /addImage";
+        let hint = "whoever still has the file can add it again with \0/addImage";
         if !FurtherCopies::of(node).all_records().any(|record| record.kind == CopyKind::Backup) {
             return hint.to_owned();
         }
@@ -209,10 +209,10 @@ impl Recoverable {
     /// What a purge says about its last copies that are in this place too.
     pub fn line_for_purge(&self) -> String {
         let count = self.files.len() as u64;
-        let fix = shorten(&self.fix, 4 * REASON_COLUMNS);
+        let fix = shorten_advice(&self.fix, 4 * REASON_COLUMNS);
 
         format!(
-            "no other computer has {}, but {}: during the purge delay, /restore NAME and then {fix}\n",
+            "no other computer has {}, but {}: during the purge delay, \0/restore NAME and then {fix}\n",
             human::count(count, "of these files", "of these files"),
             self.place.has_text(count)
         )
@@ -228,7 +228,7 @@ impl Recoverable {
                 Some(format!("{}: {}", found.place.has_text(file_count as u64), found.fix))
             }
             _ => Some(
-                "/status says which of them a backup or an export has, and how to get them back".to_owned(),
+                "\0/status says which of them a backup or an export has, and how to get them back".to_owned(),
             ),
         }
     }

@@ -109,7 +109,7 @@ impl RehearsedCopy {
                 let day = shorten(&terminal::time::date(date), USER_NAME_COLUMNS);
                 format!("{}, {day}: {}", self.title(), self.what_was_read())
             }
-            None => format!("{}: not yet; /rehearse tests a restore", self.title()),
+            None => format!("{}: not yet; \0/rehearse tests a restore", self.title()),
         };
         ("rehearsed", text)
     }

@@ -158,7 +158,7 @@ impl Safety {
     /// The command for the worst risk. It leaves out lost photos, since `status` names them with advice of their own.
     pub fn fix(&self) -> Option<String> {
         let worst = self.risks.iter().find(|risk| risk.kind != RiskKind::Lost)?;
-        Some(shorten(&worst.fix, 2 * REASON_COLUMNS))
+        Some(shorten_advice(&worst.fix, 2 * REASON_COLUMNS))
     }
 }
 

@@ -113,7 +113,7 @@ impl ShutOutReceipt {
     /// Adds the receipt to the page of the command that has shut somebody out.
     pub fn add_to(&self, page: &mut Page) {
         page.out += &format!("{}\n", self.line());
-        page.notes.extend(self.advice().map(|advice| format!("{advice}; /status shows who has heard\n")));
+        page.notes.extend(self.advice().map(|advice| format!("{advice}; \0/status shows who has heard\n")));
     }
 }
 

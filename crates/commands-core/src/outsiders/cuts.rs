@@ -161,11 +161,11 @@ impl<'a> Edits<'a> {
 
     /// The refusal of a change that would show again what `edit` leaves out of the photo with this name.
     pub fn refusal(&self, photo: &str, edit: BlobHash) -> Failure {
-        let whole = format!("/setTop {} shows the whole photo", as_argument(photo));
+        let whole = format!("\0/setTop {} shows the whole photo", as_argument(photo));
         let (edit, hint) = match self.album.images_of_blob(&edit).into_iter().next() {
             Some(view) => {
                 let (name, caveat) = (as_argument(&view.name), self.caveat_of(edit).unwrap_or_default());
-                let hint = format!("choose first: /setTop {name} keeps that out{caveat}, {whole}");
+                let hint = format!("choose first: \0/setTop {name} keeps that out{caveat}, {whole}");
                 (view.name, hint)
             }
             None => ("a removed edit".to_owned(), format!("restore that edit first, or {whole}")),

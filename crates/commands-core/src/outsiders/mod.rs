@@ -70,11 +70,11 @@ impl Withheld {
         match self {
             Self::NotChosen => "not chosen for this link",
             Self::OriginalRemoved => "withheld, as its original was removed",
-            Self::EditRemoved => "withheld, as its edit was removed; /setTop NAME shows it unedited",
+            Self::EditRemoved => "withheld, as its edit was removed; \0/setTop NAME shows it unedited",
             Self::BeneathEdit => {
-                "withheld, as it may show what an edit leaves out; after edits made apart, choose one with /setTop NAME"
+                "withheld, as it may show what an edit leaves out; after edits made apart, choose one with \0/setTop NAME"
             }
-            Self::Waiting => "withheld until a member approves it; see /answers",
+            Self::Waiting => "withheld until a member approves it; see \0/answers",
         }
     }
 }

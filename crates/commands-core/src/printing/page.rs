@@ -4,14 +4,14 @@ use terminal::{Paint, clean, human};
 
 use crate::command::Reply;
 
-/// A reply as text for people.
+/// A reply as text for people. Its commands have [marks](messages::marks), which the door spells or removes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Page {
     /// Data, for stdout; whole lines.
     pub out: String,
     /// Remarks, for stderr; whole lines.
     pub notes: String,
-    /// The suggested next step, in the prompt's spelling.
+    /// The suggested next step.
     pub next: Option<String>,
 }
 
@@ -43,10 +43,11 @@ pub fn unremoved_place_note(paths: &[String], parts: &[String]) -> String {
     )
 }
 
-/// One line about a file or image that failed among others, in the prompt's spelling:
+/// One line about a file or image that failed among others:
 /// `  lake.jpg: not downloaded yet; /sync fetches what online members have`.
 pub fn item_line(name: &str, message: &str, hint: &str) -> String {
-    let hint_part = if hint.is_empty() { String::new() } else { format!("; {}", clean(hint)) };
+    let hint_part =
+        if hint.is_empty() { String::new() } else { format!("; {}", terminal::clean_advice(hint)) };
     // Many messages name the file already.
     let name_part = if message.contains(name) { String::new() } else { format!("{}: ", clean(name)) };
     format!("  {name_part}{}{hint_part}\n", clean(message))

@@ -35,7 +35,7 @@ pub fn rating_text(rating: &Rating) -> String {
 pub fn hold_note(image_count: u64) -> String {
     match image_count {
         0 => String::new(),
-        n => format!("{} on hold; /held tells why\n", human::count(n, "image", "images")),
+        n => format!("{} on hold; \0/held tells why\n", human::count(n, "image", "images")),
     }
 }
 
@@ -57,11 +57,11 @@ impl ListPart<'_> {
         let Self { shown_count, offset, total, in_album, .. } = *self;
         let album = clean(self.album);
         if in_album == 0 {
-            return (format!("{album} has no images yet\n"), Some("/addImage PATH".to_owned()));
+            return (format!("{album} has no images yet\n"), Some("\0/addImage PATH".to_owned()));
         }
         if total == 0 {
             let note = format!("none of {} in {album} matches\n", human::count(in_album, "image", "images"));
-            let next = "/getImages shows all, /tags the tags, /places the places; --name has to match the whole name, as in --name '*set*'";
+            let next = "\0/getImages shows all, \0/tags the tags, \0/places the places; --name has to match the whole name, as in --name '*set*'";
             return (note, Some(next.to_owned()));
         }
         let next_offset = offset.saturating_add(shown_count);

@@ -102,7 +102,7 @@ impl ImageChoice {
             return Err(Failure::new(
                 Code::NotFound,
                 message,
-                "/getImages shows all; leave out some of the flags",
+                "\0/getImages shows all; leave out some of the flags",
             ));
         }
         Ok(selected)

@@ -11,7 +11,9 @@ pub fn person_named<'a>(album: &'a Album, typed: &str) -> Result<&'a Person> {
     people.named(&name).ok_or_else(|| {
         let hint = match people.once_named(&name) {
             Some(renamed) => format!("that person is now called {}", renamed.name).into(),
-            None => did_you_mean(&name, &all_names(album), "/people lists them, /namePerson names somebody"),
+            None => {
+                did_you_mean(&name, &all_names(album), "\0/people lists them, \0/namePerson names somebody")
+            }
         };
         Failure::new(Code::NotFound, format!("nobody in {} is called {name:?}", album.name()), hint)
     })

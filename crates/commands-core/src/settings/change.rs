@@ -62,7 +62,7 @@ impl SettingChange {
         let key = typed_key.to_lowercase().replace('-', "_");
         let Some(setting) = settings.iter().find(|setting| setting.key == key) else {
             let keys: Vec<String> = settings.iter().map(|setting| setting.key.to_owned()).collect();
-            let hint = did_you_mean(&key, &keys, "/config show lists them");
+            let hint = did_you_mean(&key, &keys, "\0/config show lists them");
             return Err(Failure::new(Code::Usage, format!("there is no setting {typed_key:?}"), hint));
         };
 

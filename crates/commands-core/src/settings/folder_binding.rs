@@ -64,7 +64,7 @@ impl FolderBinding {
 
         parsed.map(Some).map_err(|error| {
             let message = format!("cannot read {}: {error}", path.display());
-            Failure::new(Code::Damaged, message, format!("/config set {setting} DIR writes it again"))
+            Failure::new(Code::Damaged, message, format!("\0/config set {setting} DIR writes it again"))
         })
     }
 

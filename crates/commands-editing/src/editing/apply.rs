@@ -163,7 +163,7 @@ pub fn recipe_for_editor(recipe: &str, photo: PhotoSize) -> Result<String> {
 pub fn refuse_looks(recipe: &str) -> Result<()> {
     if recipe.split('+').any(|step| liked_name(step).is_some()) {
         let why = "like:NAME takes the look of a photo in an album, and apply works without one";
-        return Err(Failure::new(Code::Usage, why, "type the steps themselves; /info NAME shows them"));
+        return Err(Failure::new(Code::Usage, why, "type the steps themselves; \0/info NAME shows them"));
     }
     Ok(())
 }
@@ -186,8 +186,7 @@ pub fn explain_missing_background(failure: Failure, name: &str) -> Failure {
     // `C:\beach.jpg` has the form NAME:TEXT too.
     if failure.code == Code::NotFound && !name.contains(['\\', '/']) && BackgroundWish::parse(&step).is_some()
     {
-        let hint =
-            "a job service generates a background from a text: give --lab URL to /filter or /stage propose";
+        let hint = "a job service generates a background from a text: give --lab URL to \0/filter or \0/stage propose";
         return Failure { hint: hint.to_owned(), ..failure };
     }
 

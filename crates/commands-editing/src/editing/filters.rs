@@ -78,6 +78,6 @@ impl Show for FilterList {
             out += &format!("\n{}:\n{}", filter.name, lay_out_rows("  ", &rows));
         }
 
-        Page { out, notes: String::new(), next: Some("/filter NAME RECIPE".to_owned()) }
+        Page { out, notes: String::new(), next: Some("\0/filter NAME RECIPE".to_owned()) }
     }
 }

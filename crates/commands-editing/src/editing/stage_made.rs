@@ -86,7 +86,7 @@ impl Command for StageRows {
             let strips = result.map(|result| result.strips()).unwrap_or_default();
             strips.into_iter().find(|strip| strip.rows.start == self.first).ok_or_else(|| {
                 let message = "these rows are not made yet";
-                Failure::new(Code::NotFound, message, "/stage shows how far it is")
+                Failure::new(Code::NotFound, message, "\0/stage shows how far it is")
             })
         };
         let strip = node.with(find_strip).await??;

@@ -69,7 +69,7 @@ impl Command for Verify {
             let view = image_named(album, &self.name)?;
             let Some(version) = view.image.version.clone() else {
                 let message = format!("{} is an original, not a filtered version", view.name);
-                let hint = "/getImages --filter any lists the versions";
+                let hint = "\0/getImages --filter any lists the versions";
                 return Err(Failure::new(Code::Usage, message, hint));
             };
             let source_view = album.images_of_blob(&version.source).into_iter().next();
@@ -192,10 +192,10 @@ impl Show for VersionVerdict {
             Some(false) => (
                 Code::Damaged,
                 format!("{name} is not what it says"),
-                "/why tells who made it, /removeImage takes it out",
+                "\0/why tells who made it, \0/removeImage takes it out",
             ),
             None if AlgorithmCall::is_in(&self.recipe) || self.pixel_engine.starts_with(VIDEO_CODER) => {
-                (Code::Partial, format!("{name} cannot be judged"), "/why tells who added it")
+                (Code::Partial, format!("{name} cannot be judged"), "\0/why tells who added it")
             }
             None => (
                 Code::Partial,

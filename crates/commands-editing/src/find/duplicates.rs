@@ -208,8 +208,10 @@ impl GroupChoice {
 impl Show for DuplicateGroups {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let next = match self.images.iter().any(|image| !image.albums.is_empty()) {
-            true => "/keepBest works within one album; /copyImage NAME --to ALBUM brings the best copy there",
-            false => "/keepBest NAME keeps the best of one group, /keepBest --all of each",
+            true => {
+                "\0/keepBest works within one album; \0/copyImage NAME --to ALBUM brings the best copy there"
+            }
+            false => "\0/keepBest NAME keeps the best of one group, \0/keepBest --all of each",
         };
         Page {
             out: self.table(paint, columns),

@@ -87,15 +87,16 @@ impl FoundImages {
     fn content_note(&self) -> Option<String> {
         let Indexed { model, images, of } = self.indexed?;
         match &self.content_failure {
-            Some(why) => {
-                Some(format!("the search by what the pictures show is incomplete: {}", shorten(why, 300)))
-            }
+            Some(why) => Some(format!(
+                "the search by what the pictures show is incomplete: {}",
+                shorten_advice(why, 300)
+            )),
             // `similar` needs no model if members have sent their vectors.
             None if !model && self.like.is_none() => {
-                Some("to find by what the pictures show too, run /index".to_owned())
+                Some("to find by what the pictures show too, run \0/index".to_owned())
             }
             None if images < of => Some(format!(
-                "{} of {} indexed so far; /index does the rest, or says why not",
+                "{} of {} indexed so far; \0/index does the rest, or says why not",
                 human::group_digits(images),
                 human::count(of, "image", "images")
             )),
@@ -125,7 +126,7 @@ impl Show for FoundImages {
             notes += &format!("nothing has: {}\n", human::list_names(unmatched, 10));
         }
         if total == 0 {
-            let hint = "try fewer words or flags; /tags, /places and /timeline show what there is";
+            let hint = "try fewer words or flags; \0/tags, \0/places and \0/timeline show what there is";
             next = (self.weaker == 0 && self.like.is_none()).then(|| hint.to_owned());
         }
         if self.weaker > 0 && offset.saturating_add(shown_count) >= total {

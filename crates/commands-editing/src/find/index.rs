@@ -291,17 +291,19 @@ impl Show for IndexReport {
         };
         out.extend(self.albums.iter().map(|album| album.line(self.stopped)));
         let (last_line, next) = match (self.has_model, self.stopped, self.freed_bytes) {
-            (true, true, _) => ("stopped; the rest follows in spare time\n".to_owned(), "/index goes on now"),
+            (true, true, _) => {
+                ("stopped; the rest follows in spare time\n".to_owned(), "\0/index goes on now")
+            }
             (false, true, _) => {
-                ("stopped before the model was here\n".to_owned(), "/index goes on from there")
+                ("stopped before the model was here\n".to_owned(), "\0/index goes on from there")
             }
             (true, false, _) => {
-                ("new photos are indexed in spare time\n".to_owned(), "/search dog on a beach")
+                ("new photos are indexed in spare time\n".to_owned(), "\0/search dog on a beach")
             }
-            (false, false, 0) => ("the model is not on this computer\n".to_owned(), "/index fetches it"),
+            (false, false, 0) => ("the model is not on this computer\n".to_owned(), "\0/index fetches it"),
             (false, false, bytes) => (
                 format!("removed the model, which frees {}\n", human::bytes(bytes)),
-                "/index fetches it again",
+                "\0/index fetches it again",
             ),
         };
         Page { out: out + &last_line, notes: String::new(), next: Some(next.to_owned()) }

@@ -101,7 +101,7 @@ impl Show for PlaceList {
         let mut rows = vec![heads(paint, [left("town"), left("country"), right("images")])];
         rows.extend(self.places.iter().map(row));
         let next = format!(
-            "/getImages --place {}{}",
+            "\0/getImages --place {}{}",
             quote_if_needed(&first.town),
             AllAlbumsFlag::for_hint(&self.album)
         );

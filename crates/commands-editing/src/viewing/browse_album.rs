@@ -54,7 +54,7 @@ impl Typed for Arguments {
             return Err(Failure::new(
                 Code::Usage,
                 why,
-                "/getImages lists the images, and /show NAME draws one",
+                "\0/getImages lists the images, and \0/show NAME draws one",
             ));
         }
 

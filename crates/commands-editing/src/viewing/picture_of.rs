@@ -68,6 +68,6 @@ pub fn image_with_hash(album: &Album, hash: &str) -> Result<ImageView> {
     let entry = BlobHash::from_hex(hash).and_then(|hash| album.images_of_blob(&hash).into_iter().next());
     entry.ok_or_else(|| {
         let message = format!("{} does not have this image any more", album.name());
-        Failure::new(Code::NotFound, message, "/getImages lists what is here")
+        Failure::new(Code::NotFound, message, "\0/getImages lists what is here")
     })
 }

@@ -94,7 +94,7 @@ impl Show for PreviewReport {
         };
 
         let size = PhotoSize::new(self.width, self.height);
-        let hint = offer_stronger(&self.recipe, size, "/preview", &[self.source.as_str()], &[]);
+        let hint = offer_stronger(&self.recipe, size, "\0/preview", &[self.source.as_str()], &[]);
         let mut notes = damage_note(&self.source, self.damaged.as_deref());
         notes.extend(hint.map(|hint| format!("{hint}\n")));
         notes.extend(self.nobody.line());
@@ -106,7 +106,7 @@ impl Show for PreviewReport {
             next: (self.path.is_none() && !self.source.starts_with('-')).then(|| {
                 // Whole, as they are meant to be typed.
                 let (source, recipe) = (quote_if_needed(&self.source), quote_if_needed(&self.recipe));
-                format!("/filter {source} {recipe} adds it to the album")
+                format!("\0/filter {source} {recipe} adds it to the album")
             }),
         }
     }

@@ -46,7 +46,7 @@ impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(name) = self.name else {
             if !browse_album::has_full_terminal(context) {
-                let hint = "name it, as in /show sunset.jpg; only at a terminal does it open /browse";
+                let hint = "name it, as in \0/show sunset.jpg; only at a terminal does it open \0/browse";
                 return Err(Failure::new(Code::Usage, "no image is named", hint));
             }
             return browse_album::Arguments::default().into_task(context);
@@ -254,7 +254,7 @@ async fn renewed_preview_file(node: &Handle, view: &ImageView, choice: FileChoic
 }
 
 fn not_downloaded(name: &str) -> Failure {
-    let hint = "/sync fetches what online members have";
+    let hint = "\0/sync fetches what online members have";
     Failure::new(Code::NotFound, format!("{name} is not downloaded yet"), hint)
 }
 

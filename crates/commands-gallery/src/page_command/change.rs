@@ -19,7 +19,7 @@ use commands_editing::editing::filter::{EditKind, EditPhotos, FilterMany};
 use commands_editing::editing::versions::upright::Wording;
 use commands_upkeep::purge::restore::RestoreImages;
 
-const QUICKER_HINT: &str = "somebody else was quicker; /log tells who";
+const QUICKER_HINT: &str = "somebody else was quicker; \0/log tells who";
 
 pub(super) struct Change {
     pub request: Request,

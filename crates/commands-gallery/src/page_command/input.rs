@@ -339,7 +339,7 @@ impl<'a> Input<'a> {
             (views, missing) if views.is_empty() => {
                 let name = shorten(missing.first().map_or("", String::as_str), IMAGE_NAME_COLUMNS);
                 let message = format!("{name} is not in the album any more");
-                Err(Failure::new(Code::NotFound, message, "somebody else was quicker; /log tells who")
+                Err(Failure::new(Code::NotFound, message, "somebody else was quicker; \0/log tells who")
                     .because(Reason::ImageRemoved))
             }
             (views, _) => Ok(views),

@@ -45,7 +45,7 @@ impl Typed for ApproveDevice {
     const MAY_ASK_FOR_PASSWORD: bool = true;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let from = context.own_password_source("/approveDevice")?;
+        let from = context.own_password_source("\0/approveDevice")?;
         let command = PasswordCommand::OfAccount(self.into());
         Ok(DoorTask::NeedsPassword { command, from })
     }
@@ -93,7 +93,7 @@ impl Command for ApproveDevice {
 
 fn offer_other_server(mut failure: Failure) -> Failure {
     if failure.code == Code::Unreachable {
-        failure.hint += "; if the server is permanently gone, /doctor says how to change to another";
+        failure.hint += "; if the server is permanently gone, \0/doctor says how to change to another";
     }
     failure
 }
@@ -180,7 +180,7 @@ impl Command for Approval {
         });
         let Some((outcome, _end_code)) = take_approval.await? else {
             let message = "no code for another computer is waiting";
-            return Err(Failure::new(Code::NotFound, message, "/approveDevice makes one"));
+            return Err(Failure::new(Code::NotFound, message, "\0/approveDevice makes one"));
         };
         match outcome.await {
             Ok(ApprovalOutcome::Approved { device, label }) => {
@@ -189,18 +189,18 @@ impl Command for Approval {
             Ok(ApprovalOutcome::Burnt(why)) => Err(Failure::new(
                 Code::Auth,
                 format!("the code is used up, and no computer was added: {why}"),
-                "if that was you, make a new one: /approveDevice",
+                "if that was you, make a new one: \0/approveDevice",
             )),
             Ok(ApprovalOutcome::Unsure) => Err(Failure::new(
                 Code::Unreachable,
                 "the central server did not confirm the last message: the new computer may be yours now, or not",
-                "type /status on the new computer: it names you if it was added; if not, make a new code: /approveDevice",
+                "type \0/status on the new computer: it names you if it was added; if not, make a new code: \0/approveDevice",
             )),
             // The code has expired, or another one took its place.
             Err(_) => Err(Failure::new(
                 Code::Unreachable,
                 "nobody used the code in time, so it has ended",
-                "/approveDevice makes a new one",
+                "\0/approveDevice makes a new one",
             )),
         }
     }
@@ -232,6 +232,6 @@ impl Show for ApprovedDevice {
             if name.is_empty() { "the computer".into() } else { name },
             human::short_id(&self.device)
         );
-        page_with_next(out, "/devices lists all; /revokeDevice shuts it out if that was not you")
+        page_with_next(out, "\0/devices lists all; \0/revokeDevice shuts it out if that was not you")
     }
 }

@@ -14,7 +14,7 @@
 use ::central::Client;
 use ::central::limits::PASSWORD_BYTES_MAX;
 use crdt::keys::KeyPair;
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::account::{Account, PasswordChange};
 use node::recovery;
 
@@ -67,7 +67,7 @@ impl Typed for Arguments {
             }
             (None, true) if context.can_ask() => OwnerProof::Words(RecoveryWordsSource::Terminal),
             (None, true) => return Err(cannot_ask("the recovery words", "--words-file")),
-            (None, false) => OwnerProof::Password(context.own_password_source("/changePassword")?),
+            (None, false) => OwnerProof::Password(context.own_password_source("\0/changePassword")?),
         };
         let from = match self.new_password_file {
             Some(file) => PasswordSource::File(paths::make_absolute(&file, context)),
@@ -219,13 +219,13 @@ fn without_central(failure: Failure, way_home: Option<String>) -> Failure {
     }
 
     let hint = "try again when the server is back; if it is permanently gone, end calotype and use the built-in one: \
-                `calotype --central embedded change-password`";
+                `\0calotype --central embedded change-password`";
     Failure { hint: way_home.unwrap_or_else(|| hint.to_owned()), ..unchanged(failure) }
 }
 
 fn unfinished(failure: Failure) -> Failure {
     let message = format!("the change of the password is not finished: {}", failure.message);
-    let hint = "type /changePassword again, which now takes the old password or the new one; /login takes one of them";
+    let hint = "type \0/changePassword again, which now takes the old password or the new one; \0/login takes one of them";
     Failure { message, hint: hint.to_owned(), ..failure }
 }
 
@@ -235,8 +235,7 @@ impl Show for ChangedPassword {
         let notes = match self.other_devices.is_empty() {
             true => String::new(),
             false => format!(
-                "each computer locks your account's key separately: {} on {} too, with the earlier password and this one\n",
-                Elsewhere::IF_NOT_YET_TYPE.offer("/changePassword"),
+                "each computer locks your account's key separately: if you have not yet, type {ELSEWHERE}\0/changePassword on {} too, with the earlier password and this one\n",
                 human::list_names(&self.other_devices, 5)
             ),
         };

@@ -62,7 +62,7 @@ impl Command for ConfirmWords {
         let root = KeyPair::from_seed(&*recovery::seed_of(&self.words.0)?);
         if root.public() != account.certificate.root {
             let message = format!("these are the words of another account than {}", account.name);
-            return Err(Failure::new(Code::Auth, message, "/recoveryWords shows the right ones"));
+            return Err(Failure::new(Code::Auth, message, "\0/recoveryWords shows the right ones"));
         }
 
         note_confirmed(node).await?;

@@ -138,7 +138,7 @@ impl Show for DeviceList {
         Page {
             out: lay_out_rows("", &self.devices.iter().map(row).collect::<Vec<_>>()),
             notes: notes.to_owned(),
-            next: Some("/approveDevice adds another computer".to_owned()),
+            next: Some("\0/approveDevice adds another computer".to_owned()),
         }
     }
 }
@@ -155,7 +155,7 @@ fn state_word(device: &Device) -> &'static str {
 fn remark(device: &Device) -> String {
     if !device.unaware.is_empty() {
         return format!(
-            "not recorded in {}; /revokeDevice again does that",
+            "not recorded in {}; \0/revokeDevice again does that",
             human::list_names(&device.unaware, 3)
         );
     }

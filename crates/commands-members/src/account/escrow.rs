@@ -55,7 +55,7 @@ impl Typed for Escrow {
             return Ok(DoorTask::Ask(self.into()));
         }
 
-        let from = context.own_password_source("/escrow on")?;
+        let from = context.own_password_source("\0/escrow on")?;
         Ok(DoorTask::NeedsPassword { command: PasswordCommand::OfAccount(self.into()), from })
     }
 }
@@ -123,11 +123,11 @@ impl Show for EscrowState {
                 notes: "whoever runs the central server, or steals its database, can try out passwords as fast as they like: \
                         choose a long one\n"
                     .to_owned(),
-                next: Some("/escrow off".to_owned()),
+                next: Some("\0/escrow off".to_owned()),
             },
             false => {
                 let how = "another of your devices or the 24 recovery words";
-                page_with_next(format!("to log in as {user} on a new computer you need {how}"), "/recoveryWords, /escrow on")
+                page_with_next(format!("to log in as {user} on a new computer you need {how}"), "\0/recoveryWords, \0/escrow on")
             }
         }
     }

@@ -18,7 +18,7 @@ pub(super) fn cannot_register(owner: &str, user: &str) -> Failure {
 /// The line with which `user` gets on, who has started calotype in the home of `owner`.
 pub(super) fn hint(owner: &str, user: &str) -> String {
     if owner.to_lowercase() == user.to_lowercase() {
-        return format!("/login {}", as_argument(owner));
+        return format!("\0/login {}", as_argument(owner));
     }
 
     // Cargo sets this variable for the program that it runs. Whoever uses `cargo run` may have no `calotype` on their PATH.

@@ -153,7 +153,7 @@ fn account_from_answer(offer: &CheckedOffer, body: &[u8], device: &KeyPair) -> R
     let answer = offer.opened.read_answer(body).map_err(fault_failure)?;
     if let Some(refused) = answer.refused {
         let message = shorten(&refused.message, REASON_COLUMNS);
-        return Err(Failure::new(Code::Auth, message, "make a new code: /approveDevice"));
+        return Err(Failure::new(Code::Auth, message, "make a new code: \0/approveDevice"));
     }
     let (Some(certificate), Some(sealed)) = (answer.cert, answer.sealed_root) else {
         return Err(fault_failure(MessageError::Malformed));
@@ -194,7 +194,7 @@ async fn next_answer(mail: &mut Receiver<Mail>, exchange: ExchangeId) -> Result<
     let answer = codes::next_message(mail, exchange, Instant::now() + ANSWER_WAIT).await;
     answer.ok_or_else(|| {
         let message = "the computer that made the code does not answer";
-        let hint = "leave /approveDevice waiting there until this is done, and try again with a new code";
+        let hint = "leave \0/approveDevice waiting there until this is done, and try again with a new code";
         Failure::new(Code::Unreachable, message, hint)
     })
 }
@@ -206,6 +206,6 @@ fn fault_failure(fault: MessageError) -> Failure {
         }
         _ => "the words of the code are wrong",
     };
-    let hint = "the code is used up now: make a new one with /approveDevice, and type its words exactly";
+    let hint = "the code is used up now: make a new one with \0/approveDevice, and type its words exactly";
     Failure::new(Code::Auth, message, hint)
 }

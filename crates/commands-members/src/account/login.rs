@@ -45,10 +45,10 @@ impl Typed for Login {
 
         let from = match context.generated_password() {
             Some(generated) => generated,
-            None if owner.is_some() => context.password_source("/login", user)?,
-            None => {
-                context.password_source("/login", user).map_err(|failure| offer_to_register(user, failure))?
-            }
+            None if owner.is_some() => context.password_source("\0/login", user)?,
+            None => context
+                .password_source("\0/login", user)
+                .map_err(|failure| offer_to_register(user, failure))?,
         };
         Ok(DoorTask::NeedsPassword { command: PasswordCommand::Login(self.user), from })
     }
@@ -62,7 +62,7 @@ fn offer_to_register(user: &str, failure: Failure) -> Failure {
 
     let name = as_argument(user);
     let hint =
-        format!("this home has no account yet, and /register {name} makes one. Otherwise {}", failure.hint);
+        format!("this home has no account yet, and \0/register {name} makes one. Otherwise {}", failure.hint);
     Failure { hint, ..failure }
 }
 
@@ -143,7 +143,7 @@ fn explain_refusal(error: ClientError, opens_root: bool) -> Failure {
         return failure;
     }
     let hint = "this computer knows that password, but the central server has another: log in with that one, \
-                or set a new one with /changePassword";
+                or set a new one with \0/changePassword";
     Failure { hint: hint.to_owned(), ..failure }
 }
 
@@ -197,7 +197,7 @@ async fn explain_missing_account(
         None => (
             format!("there is no account {user} on this computer yet"),
             format!(
-                "if it was in {home}, mount that disk. Otherwise add it: type /approveDevice on a computer that has the account, then /link CODE here; or /recover {user} with the 24 recovery words"
+                "if it was in {home}, mount that disk. Otherwise add it: type \0/approveDevice on a computer that has the account, then \0/link CODE here; or \0/recover {user} with the 24 recovery words"
             ),
         ),
     };

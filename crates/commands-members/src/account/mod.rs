@@ -80,8 +80,8 @@ impl Session {
 impl Show for Session {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (text, next) = match self.registered {
-            true => ("registered", "/createAlbum NAME, or /join CODE with a code from a friend"),
-            false => ("logged in as", "/list"),
+            true => ("registered", "\0/createAlbum NAME, or \0/join CODE with a code from a friend"),
+            false => ("logged in as", "\0/list"),
         };
         let mut out = format!("{text} {}", clean(&self.user));
         // The address of the built-in central is of no use to anybody.
@@ -94,7 +94,7 @@ impl Show for Session {
         let mut page = page_with_next(out, next);
         if self.needs_change_password {
             page.notes =
-                "another password still opens your account's key on this computer: type /changePassword, \
+                "another password still opens your account's key on this computer: type \0/changePassword, \
                           and give that one as the old password\n"
                     .to_owned();
         }

@@ -21,7 +21,7 @@ const ARRIVE_WAIT: Duration = Duration::from_secs(5);
 const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
 /// Only a vault for all albums has a computer's settings. Without one, nobody can tell which of them the user had changed.
 const SETTINGS_NOTE: &str = "settings do not come with the account: unless you have changed them here, strip_gps is off, so new \
-                             photos keep their location, and lan, mdns, internet and port_mapping are on; see /config show\n";
+                             photos keep their location, and lan, mdns, internet and port_mapping are on; see \0/config show\n";
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct RecoveredAccount {
@@ -175,18 +175,18 @@ impl Show for RecoveredAccount {
         let out = format!("this computer belongs to {user} now, as {label} ({device}); {albums_text}");
         let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
         let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes(self.distinct_photos)));
-        let next = "/list shows your albums";
+        let next = "\0/list shows your albums";
         let mut page = Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) };
 
         if self.albums.is_empty() && self.search.is_none() && self.vault.is_none() {
-            page.notes += "if your other computer has albums, run calotype on both; /list then shows them, and /enterAlbum NAME fetches one\n";
+            page.notes += "if your other computer has albums, run calotype on both; \0/list then shows them, and \0/enterAlbum NAME fetches one\n";
         }
         if !self.recovered_people.is_empty() {
             page.out += &format!("also back: {}\n", human::list_names(&self.recovered_people, 10));
             page.notes += "each of their phones needs a new code: calotype household code NAME\n";
         }
         for (name, command) in &self.people_to_recover {
-            let command = terminal::clean::clean_uncut(command);
+            let command = terminal::clean::clean_advice_uncut(command);
             page.notes += &format!("only their own words bring {} back: {command}\n", clean(name));
         }
         self.other_accounts.add_to(&mut page);
@@ -195,8 +195,7 @@ impl Show for RecoveredAccount {
         page.notes.extend(self.on_hold.iter().map(HeldWork::line));
         page.notes += &self.vault_settings.as_ref().map_or(SETTINGS_NOTE.to_owned(), VaultSettings::notes);
         page.notes.extend(self.vault_central.as_ref().map(VaultCentral::note));
-        page.notes +=
-            "a stolen computer gets your new photos until /revokeDevice shuts it out; /devices lists it\n";
+        page.notes += "a stolen computer gets your new photos until \0/revokeDevice shuts it out; \0/devices lists it\n";
         page.notes.extend(self.links_warning().map(|warning| format!("warning: {warning}\n")));
         page
     }

@@ -50,7 +50,7 @@ async fn check(node: &Handle, user: &str) -> Result<DoneMessage> {
 
 pub(super) async fn hint_for_taken(node: &Handle, user: &str) -> Result<String> {
     let mut hint = format!(
-        "choose another name. If the account is yours, /recover {} brings it into this home with its 24 words",
+        "choose another name. If the account is yours, \0/recover {} brings it into this home with its 24 words",
         as_argument(user)
     );
 
@@ -61,7 +61,7 @@ pub(super) async fn hint_for_taken(node: &Handle, user: &str) -> Result<String> 
             quote_if_needed(&dir.to_string_lossy())
         )),
         CentralChoice::Address(_) => {
-            hint.push_str(", and so does /link CODE with a code from a computer that has it");
+            hint.push_str(", and so does \0/link CODE with a code from a computer that has it");
         }
     }
     Ok(hint)

@@ -79,7 +79,7 @@ impl Typed for Arguments {
         };
         let vault =
             self.place.map(|place| self.flags.place(&place, false, context).map(Box::new)).transpose()?;
-        let from = context.password_source("/recover", &user)?;
+        let from = context.password_source("\0/recover", &user)?;
         Ok(DoorTask::NeedsPassword {
             command: PasswordCommand::Recover {
                 user,
@@ -259,7 +259,10 @@ async fn refuse_if_home_has_account(node: &Handle, root: &KeyPair) -> Result<()>
     let Some(account) = account.filter(|account| account.confirmed) else { return Ok(()) };
     let hint = match account.certificate.root == root.public() {
         true => {
-            format!("/login {}; if you have forgotten the password: /changePassword --forgot", account.name)
+            format!(
+                "\0/login {}; if you have forgotten the password: \0/changePassword --forgot",
+                account.name
+            )
         }
         false => "use another home: calotype --home DIR".to_owned(),
     };

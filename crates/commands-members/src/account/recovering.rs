@@ -296,7 +296,7 @@ async fn find_account(places: &[&Place], root: &KeyPair, failures: &mut Vec<Fail
 
     if account.is_damaged() {
         let message = "a computer's settings and list of albums cannot be read in the vault";
-        failures.push(Failure::new(Code::Damaged, message, "check /config show and /list"));
+        failures.push(Failure::new(Code::Damaged, message, "check \0/config show and \0/list"));
     }
     account
 }
@@ -434,7 +434,8 @@ impl VaultRecovery {
             return None;
         }
 
-        let usual_hint = "see /vaults --all-albums and /storage; other members or vaults may have the rest";
+        let usual_hint =
+            "see \0/vaults --all-albums and \0/storage; other members or vaults may have the rest";
         let hint = cause.unwrap_or(usual_hint.to_owned());
         Some(Failure::new(Code::Partial, parts.join("; "), hint))
     }
@@ -452,7 +453,7 @@ impl VaultRecovery {
             notes += &format!("all albums go into {} as before, later ones too\n", clean(place));
         }
         if self.libraries.is_empty() {
-            notes += "/addVault PLACE --all-albums protects later albums too\n";
+            notes += "\0/addVault PLACE --all-albums protects later albums too\n";
         }
         if self.keeps_old_password {
             notes += "the central server cannot be reached, so the password stays the one that this computer had\n";

@@ -69,19 +69,19 @@ impl VaultSettings {
 
         let computer = shorten(&self.computer, DEVICE_NAME_COLUMNS);
         let day = shorten(&terminal::time::date(&self.date), USER_NAME_COLUMNS);
-        let mut notes = format!("the vault has the settings of {computer} from {day}; see /config show\n");
+        let mut notes = format!("the vault has the settings of {computer} from {day}; see \0/config show\n");
 
         if !added.is_empty() {
             notes += &format!("now set here: {}\n", list(added));
             notes += &format!("if calotype is running, they take effect when you {}\n", node::RESTART_ADVICE);
         }
         for reason in left_out_reasons {
-            notes += &format!("not taken over: {}\n", terminal::clean::clean_uncut(reason));
+            notes += &format!("not taken over: {}\n", terminal::clean::clean_advice_uncut(reason));
         }
         if let Some(url) = notify_url {
             let url = as_argument(&terminal::clean::clean_uncut(url)).to_string();
             notes +=
-                &format!("if this address for notifications is yours, type /config set notify_url {url}\n");
+                &format!("if this address for notifications is yours, type \0/config set notify_url {url}\n");
         }
 
         let (gps, network): (Vec<_>, Vec<_>) =

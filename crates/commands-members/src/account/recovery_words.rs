@@ -27,7 +27,7 @@ impl Typed for RecoveryWords {
     const MAY_ASK_FOR_PASSWORD: bool = true;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let from = context.own_password_source("/recoveryWords")?;
+        let from = context.own_password_source("\0/recoveryWords")?;
         let command = PasswordCommand::OfAccount(self.into());
         Ok(DoorTask::NeedsPassword { command, from })
     }
@@ -71,6 +71,6 @@ async fn read_words(node: &Handle, password: Secret) -> Result<AccountWords> {
 impl Show for AccountWords {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let text = recovery_words_text(&self.user, &self.recovery_words, self.central.as_deref());
-        page_with_next(text, "/confirmWords checks what you wrote down")
+        page_with_next(text, "\0/confirmWords checks what you wrote down")
     }
 }

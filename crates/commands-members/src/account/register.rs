@@ -41,7 +41,7 @@ impl Typed for Register {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = check::new_user_name(&self.user)?;
-        let from = context.password_source("/register", &user);
+        let from = context.password_source("\0/register", &user);
 
         if let Some(owner) = home_owner::read(context) {
             // Without a password the exit code is that of `auth`, whoever owns the home.
@@ -61,7 +61,7 @@ impl Register {
         progress_sender: &ProgressSender,
     ) -> Result<Session> {
         let user = names::new_name(&self.user).map_err(|error| {
-            let hint = "for example: /register alice";
+            let hint = "for example: \0/register alice";
             Failure::new(Code::Usage, format!("{:?} cannot be a user name: {error}", self.user), hint)
         })?;
         let password = self.password;
@@ -106,7 +106,7 @@ async fn was_registered_earlier(client: &Client, account: &Account, user: &str) 
         Ok(_) if account.name == user => Ok(true),
         Ok(_) => {
             let message = format!("this home began the account {} already", account.name);
-            let hint = format!("/register {} with the same password finishes it", account.name);
+            let hint = format!("\0/register {} with the same password finishes it", account.name);
             Err(Failure::new(Code::Exists, message, hint))
         }
         // The account may exist: the connection failed, or the central has no room for another session.
@@ -122,7 +122,7 @@ async fn handle_failed_registration(node: &Handle, user: &str, error: ClientErro
         // The central's answer is missing, so it may have made the account.
         None => Ok(Failure {
             hint: format!(
-                "the account may exist already: /register {user} with the same password finishes it"
+                "the account may exist already: \0/register {user} with the same password finishes it"
             ),
             ..central::client_failure(error)
         }),

@@ -7,7 +7,7 @@
 //! Effects of `revoke-device`: ends a place, ends a right.
 
 use crdt::keys::Revocation;
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::account::revoke_ops::record_revocations;
 use node::shut_out::Subject;
 
@@ -67,7 +67,7 @@ impl Typed for RevokeDevice {
                 "a device cannot come back from this, and nobody can be asked here whether you are sure";
             return Err(Failure::new(Code::Usage, why, "say so with --yes"));
         }
-        let from = context.own_password_source("/revokeDevice DEVICE")?;
+        let from = context.own_password_source("\0/revokeDevice DEVICE")?;
         // Whoever runs this task asks whether the user is sure, unless that is confirmed, and then for the password.
         let command = PasswordCommand::RevokeDevice { device: self.device, is_confirmed };
         Ok(DoorTask::NeedsPassword { command, from })
@@ -190,8 +190,9 @@ async fn revoke(
 
 impl Show for RevokedDevice {
     fn warning(&self) -> Option<String> {
-        let export = Elsewhere::IMAGES_THERE_WITH.offer("/export DIR");
-        let way_back = format!("if you still have the computer, save the {export} and add the files here");
+        let way_back = format!(
+            "if you still have the computer, save the images there with {ELSEWHERE}\0/export DIR and add the files here"
+        );
         let holder = self.label.as_deref().unwrap_or("the computer");
 
         let last_copies = last_copies_warning(holder, &self.last_copies, &way_back);
@@ -209,7 +210,8 @@ impl Show for RevokedDevice {
         if !self.announced {
             out.push_str("; the central server is told when it can be reached");
         }
-        let mut page = Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, "/devices") };
+        let mut page =
+            Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, "\0/devices") };
         self.other_accounts.add_to(&mut page);
         if let Some(receipt) = &self.shut_out {
             receipt.add_to(&mut page);

@@ -360,7 +360,7 @@ impl OtherAccounts {
             Failure::new(
                 Code::Partial,
                 message,
-                "until they have revoked it, /removeUser keeps an album from it",
+                "until they have revoked it, \0/removeUser keeps an album from it",
             )
         })
     }
@@ -379,9 +379,9 @@ impl OtherAccounts {
 
         for person in &self.not_revoked {
             let (name, why) =
-                (shorten(&person.name, USER_NAME_COLUMNS), shorten(&person.why, 2 * REASON_COLUMNS));
+                (shorten(&person.name, USER_NAME_COLUMNS), shorten_advice(&person.why, 2 * REASON_COLUMNS));
             let condition = if person.is_certain { "" } else { "if they had an account there, " };
-            let command = shorten(&person.command, 6 * REASON_COLUMNS);
+            let command = shorten_advice(&person.command, 6 * REASON_COLUMNS);
             page.notes +=
                 &format!("warning: not revoked for {name}: {why}; {condition}they have to type {command}\n");
         }

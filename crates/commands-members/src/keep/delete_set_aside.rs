@@ -95,9 +95,9 @@ impl SetAsideFolder {
         // Without the flag the photos would go to the members of whichever album is the current one.
         let adding = match album {
             Some(album) => {
-                format!("add again: /addImage {} --album {}", as_argument(&self.path), as_argument(album))
+                format!("add again: \0/addImage {} --album {}", as_argument(&self.path), as_argument(album))
             }
-            None => format!("add to the current album: /addImage {}", as_argument(&self.path)),
+            None => format!("add to the current album: \0/addImage {}", as_argument(&self.path)),
         };
 
         let mut owners = String::new();
@@ -110,7 +110,7 @@ impl SetAsideFolder {
             clean(&self.name),
             human::bytes(self.bytes),
             human::list_names(&self.files, NAMES_SHOWN),
-            offered_line("/deleteSetAside", &[&self.name], &["--yes".to_owned()])
+            offered_line("\0/deleteSetAside", &[&self.name], &["--yes".to_owned()])
         )
     }
 }
@@ -129,7 +129,7 @@ impl DeleteSetAside {
             folders.retain(|folder| !name.is_empty() && folder.path.ends_with(name));
             if folders.is_empty() {
                 let message = format!("nothing is set aside from {name}");
-                return Err(Failure::new(Code::NotFound, message, "/storage shows what is"));
+                return Err(Failure::new(Code::NotFound, message, "\0/storage shows what is"));
             }
         }
         let deleted: Vec<String> = folders.iter().flat_map(|folder| folder.names.clone()).collect();

@@ -180,7 +180,7 @@ impl Command for FreeSpace {
         let message = if explained_count == refused_count {
             format!("{who} proved a copy for {albums}, so not freed: {kept}")
         } else {
-            let hint = "/holders shows who has them; that computer must be online, and neither a home of this household nor an older program can prove a copy";
+            let hint = "\0/holders shows who has them; that computer must be online, and neither a home of this household nor an older program can prove a copy";
             hints.push(hint.to_owned());
             format!("{who} proved a copy, so not freed: {kept}")
         };

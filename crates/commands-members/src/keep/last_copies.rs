@@ -292,7 +292,7 @@ impl Show for LastCopyList {
         }
         if !self.in_trash.is_empty() {
             let names = human::list_names(&self.in_trash, NAMES_SHOWN);
-            out.push_str(&format!("what is in the trash can be fetched only after /restore: {names}\n"));
+            out.push_str(&format!("what is in the trash can be fetched only after \0/restore: {names}\n"));
         }
         let away = self.last_copies.len().saturating_sub(self.in_trash.len()) as u64;
         let away = away.saturating_sub(self.within_reach);

@@ -27,7 +27,7 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
-            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/pin sunset.jpg")?;
+            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("\0/pin sunset.jpg")?;
         Ok(DoorTask::Ask(Pin { album: context.album(), which, pinned: true }.into()))
     }
 }
@@ -90,7 +90,7 @@ impl Show for PinnedImages {
         match self.missing_bytes {
             bytes if bytes > 0 && self.pinned => page_with_next(
                 format!("{line}; {} to download\n", human::bytes(bytes)),
-                "/sync waits for them",
+                "\0/sync waits for them",
             ),
             _ => format!("{line}\n").into(),
         }

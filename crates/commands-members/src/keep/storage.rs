@@ -383,7 +383,11 @@ impl Show for StorageUse {
                 rows.push(row(format!("  {} more", others.len()), bytes, String::new()));
             }
             if album.trash_bytes > 0 {
-                rows.push(row("  trash".to_owned(), album.trash_bytes, "/emptyTrash deletes it".to_owned()));
+                rows.push(row(
+                    "  trash".to_owned(),
+                    album.trash_bytes,
+                    "\0/emptyTrash deletes it".to_owned(),
+                ));
             }
         }
         if !self.set_aside.is_empty() {

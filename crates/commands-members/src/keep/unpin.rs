@@ -27,7 +27,7 @@ impl Typed for Unpin {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
-            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/unpin sunset.jpg")?;
+            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("\0/unpin sunset.jpg")?;
         Ok(DoorTask::Ask(Pin { album: context.album(), which, pinned: false }.into()))
     }
 }

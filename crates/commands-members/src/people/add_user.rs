@@ -75,7 +75,7 @@ impl Command for AddUser {
             }
             if self.role.is_some() && old_role != new_role {
                 let message = format!("{name} is {old_role} of {} already", album.name());
-                let hint = format!("/setRole {name} {new_role} changes that");
+                let hint = format!("\0/setRole {name} {new_role} changes that");
                 return Err(Failure::new(Code::Exists, message, hint));
             }
             // They are a member already, and nothing is written.
@@ -120,7 +120,7 @@ async fn ask_central(node: &Handle, name: &str) -> Result<UserId> {
         let has_similar_name = failure.suggests_name();
         failure.message = format!("there is no account {name:?}");
         if !has_similar_name {
-            failure.hint = "check the name, or let them in with a code: /invite".to_owned();
+            failure.hint = "check the name, or let them in with a code: \0/invite".to_owned();
         }
         failure.caused_by(Cause::NoAccount { has_similar_name })
     });

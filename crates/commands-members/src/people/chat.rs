@@ -127,7 +127,7 @@ impl Command for Chat {
                 album: album.name().to_owned(),
                 user: node.name_of(&line.user),
                 at: rfc3339(line.at),
-                text: line.text,
+                text: messages::marks::escape(&line.text),
             });
             Ok(ChatLines { album: album.name().to_owned(), lines: lines.collect(), total: total as u64 })
         };

@@ -52,7 +52,7 @@ impl Command for InviteLink {
             u8::try_from(uses).ok().filter(|_| (1..=::central::limits::MAILBOX_USES_MAX).contains(&uses));
         let (role, seats) = role
             .zip(seats)
-            .ok_or_else(|| Failure::new(Code::Usage, "no link can be for that", "see /help invite"))?;
+            .ok_or_else(|| Failure::new(Code::Usage, "no link can be for that", "see \0/help invite"))?;
         let read = move |node: &mut Node| {
             let id = crate::people::invite::may_invite(node, album.as_deref(), role)?;
             album_here(node, id).map(|album| (id, album.name().to_owned(), shared_vaults(album)))
@@ -67,7 +67,7 @@ impl Command for InviteLink {
         let mut found = Err(Failure::new(
             Code::NotFound,
             format!("a link needs a vault that the members know, and this computer uses none of {album}"),
-            "/addVault PLACE --share; /invite makes a code without one",
+            "\0/addVault PLACE --share; \0/invite makes a code without one",
         ));
         for (fact, vault) in vaults {
             if found.is_err() {
@@ -176,7 +176,7 @@ impl Show for MadeLink {
         Page {
             out: format!("{}\n", clean(&self.link.0)),
             notes,
-            next: Some(format!("/invites; /invite --cancel {} ends it", self.number)),
+            next: Some(format!("\0/invites; \0/invite --cancel {} ends it", self.number)),
         }
     }
 }

@@ -147,7 +147,7 @@ impl Show for InviteList {
         Page {
             out: lay_out_rows("", &self.invites.iter().map(row).collect::<Vec<_>>()),
             notes: notes.to_owned(),
-            next: is_empty.then(|| "/invite ALBUM".to_owned()),
+            next: is_empty.then(|| "\0/invite ALBUM".to_owned()),
         }
     }
 }

@@ -129,7 +129,7 @@ impl Show for MemberList {
         Page {
             out: lay_out_rows("", &self.members.iter().map(row).collect::<Vec<_>>()),
             notes: self.published.iter().map(|it| it.text() + "\n").collect(),
-            next: (self.members.len() == 1).then(|| "/addUser NAME".to_owned()),
+            next: (self.members.len() == 1).then(|| "\0/addUser NAME".to_owned()),
         }
     }
 }

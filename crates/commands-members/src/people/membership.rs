@@ -6,7 +6,7 @@
 use std::cmp::Ordering;
 
 use clap::ValueEnum;
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::shut_out::Subject;
 
 use crate::keep::last_copies::{LastCopy, last_copies_warning};
@@ -177,8 +177,8 @@ pub async fn change_role(
 
         // The owner's change would overrule that removal, and so let them in unasked.
         if role > Role::None && node.is_paused(album.id(), user) {
-            let message = format!("{name} gets nothing of {} now; /status says why", album.name());
-            let hint = format!("/addUser {} --role {role} lets them in", as_argument(&name));
+            let message = format!("{name} gets nothing of {} now; \0/status says why", album.name());
+            let hint = format!("\0/addUser {} --role {role} lets them in", as_argument(&name));
             return Err(Failure::new(Code::Denied, message, hint));
         }
         Ok((album.id(), user))
@@ -222,7 +222,7 @@ pub(super) async fn change_role_of(
 
 impl Show for Membership {
     fn warning(&self) -> Option<String> {
-        let way_back = "to get the files, let them in again, then /pin NAME and /sync; those in the trash first need /restore NAME";
+        let way_back = "to get the files, let them in again, then \0/pin NAME and \0/sync; those in the trash first need \0/restore NAME";
 
         let last_copies =
             last_copies_warning(&self.user, self.last_copies.as_deref().unwrap_or_default(), way_back);
@@ -242,7 +242,8 @@ impl Show for Membership {
         }
         if self.still_paused {
             let user = clean(&self.user);
-            page.notes += &format!("warning: {user} gets nothing from this computer yet; /status says why\n");
+            page.notes +=
+                &format!("warning: {user} gets nothing from this computer yet; \0/status says why\n");
         }
         page
     }
@@ -253,16 +254,18 @@ impl Membership {
         let (user, album) = (clean(&self.user), clean(&self.album));
         let (role, was) = (clean(&self.role), clean(&self.was));
         if role == was {
-            return page_with_next(format!("{user} is {role} of {album} already"), "/members");
+            return page_with_next(format!("{user} is {role} of {album} already"), "\0/members");
         }
         let mut page = match (&*was, &*role) {
-            (_, "none") => page_with_next(format!("{user} is no longer a member of {album}"), "/members"),
+            (_, "none") => page_with_next(format!("{user} is no longer a member of {album}"), "\0/members"),
             ("none", _) => {
-                let enter = Elsewhere::ENTERS_IT_WITH.offer("/enterAlbum");
-                let next = format!("{user} {enter} {}", terminal::as_argument(&self.album));
+                let next = format!(
+                    "{user} enters it with {ELSEWHERE}\0/enterAlbum {}",
+                    terminal::as_argument(&self.album)
+                );
                 page_with_next(format!("{user} is {role} of {album} now"), next)
             }
-            _ => page_with_next(format!("{user} is {role} of {album} now, was {was}"), "/members"),
+            _ => page_with_next(format!("{user} is {role} of {album} now, was {was}"), "\0/members"),
         };
         let rank = |role: &str| Role::try_from(role.to_owned()).unwrap_or(Role::None);
         if rank(&self.role) < rank(&self.was) {
@@ -270,12 +273,13 @@ impl Membership {
                 "none" => "changes that arrive later".to_owned(),
                 role => format!("changes that arrive later and that a {role} may not make"),
             };
-            page.notes =
-                format!("what you have from {user} stays; {later_changes} do not count (/held lists them)\n");
+            page.notes = format!(
+                "what you have from {user} stays; {later_changes} do not count (\0/held lists them)\n"
+            );
         }
         if !self.vaults.is_empty() {
             page.notes += &format!(
-                "{user} reads nothing new in the vault {}, but may still delete it: take their access away, or give /addVault new credentials\n",
+                "{user} reads nothing new in the vault {}, but may still delete it: take their access away, or give \0/addVault new credentials\n",
                 human::list_names(&self.vaults, 3)
             );
         }

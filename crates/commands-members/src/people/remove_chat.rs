@@ -61,7 +61,7 @@ impl OwnLines {
         let (what, it_stays) = match lines.as_slice() {
             [] => {
                 let message = format!("the chat of {} has no such line of yours", album.name());
-                return Err(Failure::new(Code::NotFound, message, "/chat shows who said what"));
+                return Err(Failure::new(Code::NotFound, message, "\0/chat shows who said what"));
             }
             [line] => (format!("\"{}\"", shorten(&line.text, QUOTED_COLUMNS)), "it stays"),
             several => (format!("{} lines", several.len()), "they stay"),

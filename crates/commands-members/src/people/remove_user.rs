@@ -145,7 +145,7 @@ impl OtherAlbums {
         if !self.still_in.is_empty() {
             let (albums, name) = (human::list_names(&self.still_in, ALBUMS_NAMED), as_argument(user));
             page.notes += &format!(
-                "{shown} is still in {albums}; to remove them there too: /removeUser {name} --all-albums\n"
+                "{shown} is still in {albums}; to remove them there too: \0/removeUser {name} --all-albums\n"
             );
         }
         if !self.needs_higher_role.is_empty() {

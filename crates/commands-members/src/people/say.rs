@@ -63,7 +63,7 @@ impl Command for Say {
         }
         if self.text == node::albums::QUIT_LINE {
             let message = "by this line calotype tells the members that you have quit the album";
-            return Err(Failure::new(Code::Usage, message, "/quitAlbum does that; or use other words"));
+            return Err(Failure::new(Code::Usage, message, "\0/quitAlbum does that; or use other words"));
         }
         let write_line = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
@@ -74,7 +74,7 @@ impl Command for Say {
                 album: album.name().to_owned(),
                 user: node.user().map(|me| node.name_of(&me)).unwrap_or_default(),
                 at: rfc3339(at),
-                text: self.text.clone(),
+                text: messages::marks::escape(&self.text),
             };
             let token = node.engine.say(now, id, self.text, at).map_err(edit_failure)?;
             Ok::<_, Failure>((chat_line, node.durable(token)))

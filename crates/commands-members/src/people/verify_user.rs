@@ -6,7 +6,7 @@
 //!
 //! Effects of `verify-user`: none.
 
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::name_keys::key_changed_failure;
 use node::safety_words;
 
@@ -118,12 +118,12 @@ impl VerifyUser {
             }
             (None, None) => {
                 let message = format!("nobody is called {name:?}, neither here nor on the central server");
-                let hint = "/members lists who is in the album";
+                let hint = "\0/members lists who is in the album";
                 return Err(Failure::new(Code::NotFound, message, hint));
             }
         };
         if user == me {
-            let hint = "name somebody else: /verifyUser bob";
+            let hint = "name somebody else: \0/verifyUser bob";
             return Err(Failure::new(Code::Usage, format!("{name} is you"), hint));
         }
         // The name belongs to another key at the central than here: only the known key's words are shown.
@@ -157,15 +157,14 @@ impl Show for SafetyWords {
             return format!("{out}They are those of the key that {user} had before.\n").into();
         }
         if self.verified {
-            return page_with_next(format!("{out}You compared them: this is {user}."), "/members");
+            return page_with_next(format!("{out}You compared them: this is {user}."), "\0/members");
         }
         let name = terminal::quote_if_needed(&self.user);
         Page {
             notes: format!(
-                "{user} sees the {} with your name; compare them on the phone or in person\n",
-                Elsewhere::SAME_WORDS_AFTER.offer("/verifyUser")
+                "{user} sees the same words after {ELSEWHERE}\0/verifyUser with your name; compare them on the phone or in person\n"
             ),
-            next: Some(format!("/verifyUser {name} --yes if they are the same")),
+            next: Some(format!("\0/verifyUser {name} --yes if they are the same")),
             out,
         }
     }

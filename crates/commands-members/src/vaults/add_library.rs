@@ -370,7 +370,7 @@ impl Show for AddedLibrary {
             out += "all of them use the new secret\n";
             if !self.told_albums.is_empty() {
                 notes += &format!(
-                    "the members of {} get it too; keep the old one working until /vaults shows that they have it\n",
+                    "the members of {} get it too; keep the old one working until \0/vaults shows that they have it\n",
                     human::list_names(&self.told_albums, 5)
                 );
             }
@@ -378,13 +378,13 @@ impl Show for AddedLibrary {
         } else {
             let paper = if self.kind == "folder" { "where it is" } else { "its address and secret" };
             notes += &format!(
-                "other members are not told of it; /addVault PLACE --share tells those of one album\n\
+                "other members are not told of it; \0/addVault PLACE --share tells those of one album\n\
                  write down {paper}, beside your 24 words: calotype recover NAME --vault PLACE brings all albums back\n"
             );
         }
         notes.extend(self.warning());
         notes += &super::words::lines(&self.cautions);
 
-        Page { out, notes, next: Some("/status, /vaults --all-albums".to_owned()) }
+        Page { out, notes, next: Some("\0/status, \0/vaults --all-albums".to_owned()) }
     }
 }

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use messages::Progress;
 use node::vaults::{Place, Site, Vault, VaultStatus, shared_vaults};
 use remote::Credentials;
@@ -75,7 +75,7 @@ impl Typed for Arguments {
                 .into()
         };
 
-        let password_from = context.own_password_source("/addVault PLACE").ok();
+        let password_from = context.own_password_source("\0/addVault PLACE").ok();
         Ok(DoorTask::AddVault { request, password_from })
     }
 }
@@ -340,8 +340,7 @@ impl Show for AddedVault {
             out += &format!("this computer no longer looks for it at {}\n", clean(old_place));
         }
         let is_public = Place::stated(place, &[]).is_some_and(|it| it.address.is_public());
-        let after_adding =
-            format!("other {} on their computers", Elsewhere::MEMBERS_USE_IT_AFTER.offer("/addVault"));
+        let after_adding = format!("other members use it after {ELSEWHERE}\0/addVault on their computers");
         let others = match self.shared {
             true if is_public => "other members use it automatically",
             true => after_adding.as_str(),
@@ -367,6 +366,6 @@ impl Show for AddedVault {
         );
         notes.extend(self.warning());
         notes += &super::words::lines(&self.cautions);
-        Page { out, notes, next: Some("/vaults, /invite --link".to_owned()) }
+        Page { out, notes, next: Some("\0/vaults, \0/invite --link".to_owned()) }
     }
 }

@@ -30,7 +30,7 @@ pub struct FormerVault {
 
 impl FormerVault {
     pub(crate) fn delete_command(name: &str, album_id: &str) -> String {
-        offered_line("/removeVault", &[name], &[format!("--delete --album {}", human::short_id(album_id))])
+        offered_line("\0/removeVault", &[name], &[format!("--delete --album {}", human::short_id(album_id))])
     }
 
     pub fn line(&self) -> String {

@@ -272,7 +272,7 @@ fn details(vault: &VaultStatus) -> Vec<(String, String)> {
         ("lacks", if_any(vault.lacking_files, &format!(", {}", human::bytes(vault.lacking_bytes)))),
         ("purged", if_any(vault.purges_pending, " still in it, until the purge delay is over")),
         ("unreadable", if_any(vault.unreadable, " of its log: incomplete, or not written for this computer")),
-        ("trusted", vault.trusted.then(|| "counts as a copy for /freeSpace".to_owned())),
+        ("trusted", vault.trusted.then(|| "counts as a copy for \0/freeSpace".to_owned())),
         ("read", when(&vault.read)),
         ("checked", when(&vault.checked)),
         ("damaged", vault.damaged.map(files)),
@@ -293,7 +293,7 @@ impl VaultList {
     /// One line for each vault.
     fn page_of_all_albums(&self) -> Page {
         if self.vaults.is_empty() {
-            return page_with_next("no album has a vault".to_owned(), "/addVault PLACE --all-albums");
+            return page_with_next("no album has a vault".to_owned(), "\0/addVault PLACE --all-albums");
         }
 
         let row = |vault: &VaultStatus| {
@@ -318,7 +318,7 @@ impl VaultList {
             return self.page_of_all_albums();
         }
         if self.vaults.is_empty() {
-            return page_with_next(format!("{} has no vault", clean(&self.album)), "/addVault PLACE");
+            return page_with_next(format!("{} has no vault", clean(&self.album)), "\0/addVault PLACE");
         }
         let texts = self.vaults.iter().map(|vault| {
             let lines = details(vault).into_iter().filter(|_| vault.state != VaultState::Unused);

@@ -108,7 +108,7 @@ fn library_named(node: &Handle, name: &str) -> Result<Library> {
     }
 
     let names: Vec<String> = libraries.into_iter().map(|library| library.name).collect();
-    let hint = did_you_mean(name, &names, "/vaults --all-albums lists the vaults");
+    let hint = did_you_mean(name, &names, "\0/vaults --all-albums lists the vaults");
     Err(Failure::new(Code::NotFound, format!("no vault {name:?} was added with --all-albums"), hint))
 }
 
@@ -129,13 +129,13 @@ impl NamedVault {
             return Err(Failure::new(
                 Code::NotFound,
                 format!("the album has no vault {name:?}"),
-                did_you_mean(name, &names, "/vaults lists them"),
+                did_you_mean(name, &names, "\0/vaults lists them"),
             ));
         };
         let unused = Failure::new(
             Code::NotFound,
             format!("this computer does not use the vault {name}"),
-            "/addVault PLACE says where it is",
+            "\0/addVault PLACE says where it is",
         );
         Ok(NamedVault {
             album,
@@ -164,13 +164,13 @@ pub fn state_line(vault: &VaultStatus) -> String {
         VaultState::Sending => format!("{} to send; stay on", human::bytes(vault.to_send_bytes)),
         VaultState::Fetching => format!("{} to fetch", human::count(vault.to_fetch_files, "file", "files")),
         VaultState::Waiting => "you can look; adding begins when a curator has been online".to_owned(),
-        VaultState::Unread => "not read yet; /sync waits for it".to_owned(),
+        VaultState::Unread => "not read yet; \0/sync waits for it".to_owned(),
         VaultState::Failed => {
             vault.error.as_ref().map(|it| clean(&it.message).into_owned()).unwrap_or_default()
         }
         VaultState::Unused => {
             format!(
-                "not used here until you type /addVault {}",
+                "not used here until you type \0/addVault {}",
                 vault.place.as_deref().map_or("FOLDER".into(), as_argument)
             )
         }

@@ -51,7 +51,7 @@ pub(crate) fn unread_vaults_warning(names: &[String], who: &str) -> Option<Strin
     }
 
     Some(format!(
-        "the vault {} could not be read: photos that {} has left only there are put on hold once it is read, and /held \
+        "the vault {} could not be read: photos that {} has left only there are put on hold once it is read, and \0/held \
          accept brings them in\n",
         human::list_names(names, 5),
         shorten(who, DEVICE_NAME_COLUMNS)

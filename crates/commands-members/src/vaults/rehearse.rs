@@ -130,7 +130,7 @@ async fn rehearse_vaults(
 
     let mut report = RehearsalReport::default();
     let mut first_failure = None;
-    let mut hint = "/sync sends what this computer has, and /vaults --all-albums shows the rest; then type /rehearse again";
+    let mut hint = "\0/sync sends what this computer has, and \0/vaults --all-albums shows the rest; then type \0/rehearse again";
     for group in groups {
         let mut copy = RehearsedCopy::new("vault", group[0].1.name());
         group.iter().for_each(|(_, vault)| vault.forget_refusal());
@@ -210,7 +210,7 @@ async fn rehearse_vaults(
 
 fn nothing_to_rehearse(dir: Option<PathBuf>) -> Failure {
     let Some(dir) = dir else {
-        return Failure::new(Code::NotFound, "no album has a vault", "/addVault PLACE --all-albums");
+        return Failure::new(Code::NotFound, "no album has a vault", "\0/addVault PLACE --all-albums");
     };
 
     let message = format!("{} has no backup, and no vault of your albums", dir.display());
@@ -264,7 +264,7 @@ impl Show for RehearsalReport {
             );
         }
         if self.copies.iter().any(|copy| copy.made.is_none() && copy.albums > 0) {
-            page.notes += "this used the key of this computer; /confirmWords tests your recovery words\n";
+            page.notes += "this used the key of this computer; \0/confirmWords tests your recovery words\n";
         }
         page
     }

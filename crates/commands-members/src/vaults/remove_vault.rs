@@ -301,7 +301,7 @@ async fn remove(node: &Handle, vault: NamedVault, delete: bool) -> Result<Remova
         let absent = originals.iter().filter(|blob| !node.engine.is_here(blob)).count() as u64;
         if delete && absent > 0 {
             let message = "the vault is not deleted: more photos have come meanwhile";
-            return Err(Failure::new(Code::Denied, message, "/sync fetches them"));
+            return Err(Failure::new(Code::Denied, message, "\0/sync fetches them"));
         }
         Ok((absent, edit_by(node, Origin::Person, album, Vec::new(), facts)?))
     };

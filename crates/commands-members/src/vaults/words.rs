@@ -25,7 +25,7 @@ pub fn unconfirmed_words(node: &Snapshot) -> Option<SafetyCaution> {
         return None;
     }
 
-    let fix = "/recoveryWords shows them; then /confirmWords checks what you wrote down".to_owned();
+    let fix = "\0/recoveryWords shows them; then \0/confirmWords checks what you wrote down".to_owned();
     Some(SafetyCaution { kind: SafetyCautionKind::WordsUnconfirmed, name, date: None, fix })
 }
 
@@ -38,7 +38,7 @@ pub(super) async fn cautions(node: &Handle) -> Result<Vec<SafetyCaution>> {
 /// What the page of such a reply adds to its notes.
 pub(super) fn lines(cautions: &[SafetyCaution]) -> String {
     let warning = |caution: &SafetyCaution| {
-        format!("warning: {}\n{}\n", caution.text(), shorten(&caution.fix, REASON_COLUMNS))
+        format!("warning: {}\n{}\n", caution.text(), shorten_advice(&caution.fix, REASON_COLUMNS))
     };
     cautions.iter().map(warning).collect()
 }

@@ -80,7 +80,7 @@ impl Command for Browsers {
                 Some("all") => record.ports.page = 0,
                 Some(id) if id != "phones" && ended.is_empty() && links == 0 => {
                     let why = format!("no paired browser has the id \"{}\"", shorten(id, USER_NAME_COLUMNS));
-                    return Err(Failure::new(Code::NotFound, why, "/browsers lists them"));
+                    return Err(Failure::new(Code::NotFound, why, "\0/browsers lists them"));
                 }
                 _ => {}
             }
@@ -134,7 +134,7 @@ impl Show for BrowserList {
         if self.browsers.is_empty() {
             notes += "no browser is paired\n";
         }
-        Page { out, notes, next: self.browsers.is_empty().then(|| "/gallery".to_owned()) }
+        Page { out, notes, next: self.browsers.is_empty().then(|| "\0/gallery".to_owned()) }
     }
 }
 

@@ -170,7 +170,7 @@ impl GuestLinkEntry {
 
         let lines = names_by_reason
             .iter()
-            .map(|(why, names)| format!("{}: {}\n", human::list_names(names, 5), clean(why)));
+            .map(|(why, names)| format!("{}: {}\n", human::list_names(names, 5), clean_advice(why)));
         lines.collect()
     }
 
@@ -223,7 +223,7 @@ impl Command for MakeGuestLink {
             let now = clock_ms();
             if record.guests.iter().filter(|guest| guest.is_live(now)).count() >= GUEST_LINKS_MAX {
                 let why = format!("{GUEST_LINKS_MAX} guest links are open, which is the most");
-                return Err(Failure::new(Code::TooLarge, why, "end one with /guestLinks --end ID"));
+                return Err(Failure::new(Code::TooLarge, why, "end one with \0/guestLinks --end ID"));
             }
             let address = match &record.proxy {
                 Some(proxy) => (THIS_MACHINE, proxy.port).into(),
@@ -328,7 +328,7 @@ impl Show for GuestLinkEntry {
         }
         notes += &self.withheld_lines();
 
-        let next = format!("/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
+        let next = format!("\0/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
         Page {
             out: format!("{}\n", shorten(&self.url, commands_core::entrances::URL_COLUMNS)),
             notes,

@@ -115,7 +115,7 @@ impl Command for GuestLinks {
             })?;
             if let Some(id) = which.filter(|it| it != "all" && ended.is_empty()) {
                 let why = format!("no open guest link has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
-                return Err(Failure::new(Code::NotFound, why, "/guestLinks lists them"));
+                return Err(Failure::new(Code::NotFound, why, "\0/guestLinks lists them"));
             }
             let entry = |guest: &Guest| {
                 let name = names.get(&guest.album).cloned().unwrap_or_else(|| human::short_id(&guest.album));
@@ -165,6 +165,6 @@ impl Show for GuestLinkList {
         if is_empty {
             notes += "no guest link is open\n";
         }
-        Page { out, notes, next: is_empty.then(|| "/guestLink".to_owned()) }
+        Page { out, notes, next: is_empty.then(|| "\0/guestLink".to_owned()) }
     }
 }

@@ -163,7 +163,7 @@ impl ProxyState {
         }
         if !self.ended_connections.is_empty() {
             let phones = human::count(self.ended_connections.len() as u64, "phone", "phones");
-            text += &format!("ended the backup of {phones}; /connect phone sets each up again\n");
+            text += &format!("ended the backup of {phones}; \0/connect phone sets each up again\n");
         }
         text
     }
@@ -185,8 +185,8 @@ impl Show for ProxyState {
             ""
         };
         let (what, next) = match self.phones {
-            true => ("guest links and the addresses for phones", "/connect phone"),
-            false => ("guest links", "/guestLink"),
+            true => ("guest links and the addresses for phones", "\0/connect phone"),
+            false => ("guest links", "\0/guestLink"),
         };
         let mut out = format!("{what} begin with {url}; the proxy passes them on to {upstream}\n");
         if self.browsers {

@@ -143,7 +143,7 @@ fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Resul
         .any(|old| old.id.eq_ignore_ascii_case(id) && old.ended == Some(Ending::LedgerLost))
     {
         let why = "that connection cannot be renewed, as the list of its files was lost or copied";
-        return Err(Failure::new(Code::NotFound, why, "/connect phone makes a new one"));
+        return Err(Failure::new(Code::NotFound, why, "\0/connect phone makes a new one"));
     }
 
     let mut open = record.connections.iter_mut().filter(|connection| connection.ended.is_none());
@@ -151,7 +151,7 @@ fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Resul
         || {
             let kind = if kind == ConnectionKind::Phone { "phone" } else { "folder" };
             let why = format!("no connected {kind} has the id \"{}\"", shorten(id, USER_NAME_COLUMNS));
-            Failure::new(Code::NotFound, why, "/connections lists them")
+            Failure::new(Code::NotFound, why, "\0/connections lists them")
         },
     )
 }
@@ -235,7 +235,7 @@ impl Command for Connect {
                 to_renew(record, id, kind)?;
             } else if record.live_connections().count() >= CONNECTIONS_MAX {
                 let why = format!("{CONNECTIONS_MAX} connections are open, which is the most");
-                return Err(Failure::new(Code::TooLarge, why, "end one with /connections --end ID"));
+                return Err(Failure::new(Code::TooLarge, why, "end one with \0/connections --end ID"));
             }
             let proxy_port =
                 record.proxy.as_ref().filter(|proxy| is_phone && proxy.phones).map(|proxy| proxy.port);
@@ -350,7 +350,7 @@ impl Show for NewConnection {
         if !self.connection.served {
             notes += &unserved_note("it");
         }
-        Page { out, notes, next: Some("/connections".to_owned()) }
+        Page { out, notes, next: Some("\0/connections".to_owned()) }
     }
 }
 

@@ -37,7 +37,7 @@ impl Typed for Connections {
             return Err(Failure::new(
                 Code::Usage,
                 why,
-                "end one by its id, which /connections shows; or leave --album out",
+                "end one by its id, which \0/connections shows; or leave --album out",
             ));
         }
 
@@ -261,7 +261,7 @@ impl Command for Connections {
             }
             if let Some(id) = which.filter(|it| it != "all" && ended.is_empty()) {
                 let why = format!("no connection has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
-                return Err(Failure::new(Code::NotFound, why, "/connections lists them"));
+                return Err(Failure::new(Code::NotFound, why, "\0/connections lists them"));
             }
             let mut listed = record.clone();
             listed
@@ -284,6 +284,6 @@ impl Show for ConnectionList {
         if self.connections.is_empty() {
             notes += "nothing is connected\n";
         }
-        Page { out, notes, next: self.connections.is_empty().then(|| "/connect phone".to_owned()) }
+        Page { out, notes, next: self.connections.is_empty().then(|| "\0/connect phone".to_owned()) }
     }
 }

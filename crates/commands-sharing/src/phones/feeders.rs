@@ -44,7 +44,7 @@ impl Feeders {
         let names = clean(&names);
         Some(format!(
             "{album} gets all that comes from {names}: whoever you share it with also sees what is sent later\n\
-             to share only some photos, /copyImage them to another album\n"
+             to share only some photos, \0/copyImage them to another album\n"
         ))
     }
 }

@@ -351,7 +351,7 @@ impl ChangeLink {
 }
 
 fn has_ended() -> Failure {
-    Failure::new(Code::NotFound, "the link has ended", "/publish makes a new one")
+    Failure::new(Code::NotFound, "the link has ended", "\0/publish makes a new one")
 }
 
 /// The album's name, and the pictures that a link with these terms shows.

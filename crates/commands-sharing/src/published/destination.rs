@@ -49,7 +49,7 @@ impl Destination {
             Ok(json) => {
                 return serde_json::from_slice(&json).map_err(|_| {
                     let why = format!("{} is damaged", path.display());
-                    Failure::new(Code::Damaged, why, "name it again: /webSpace PLACE --url ADDRESS")
+                    Failure::new(Code::Damaged, why, "name it again: \0/webSpace PLACE --url ADDRESS")
                 });
             }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
@@ -69,7 +69,7 @@ impl Destination {
     /// Errors: `usage` if none is remembered.
     pub(super) async fn required(folder: &GalleryFolder) -> Result<Self> {
         Self::remembered(folder).await?.ok_or_else(|| {
-            let hint = "name one once: /webSpace PLACE --url ADDRESS. Share in the gallery has a guide";
+            let hint = "name one once: \0/webSpace PLACE --url ADDRESS. Share in the gallery has a guide";
             Failure::new(Code::Usage, "no web space is set up", hint).because(Reason::NoWebSpace)
         })
     }
@@ -136,7 +136,8 @@ impl Destination {
         }
 
         let why = format!("the web space {} is not there, or has lost its links", self.place.address);
-        let hint = "connect its disk; or use it as it is, by naming it again: /webSpace PLACE --url ADDRESS";
+        let hint =
+            "connect its disk; or use it as it is, by naming it again: \0/webSpace PLACE --url ADDRESS";
         Err(Failure::new(Code::Unreachable, why, hint))
     }
 

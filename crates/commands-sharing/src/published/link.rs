@@ -201,7 +201,7 @@ impl LinkFiles {
             return Ok((files, link));
         }
         let why = format!("no open link of this computer has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
-        Err(Failure::new(Code::NotFound, why, "/published lists them"))
+        Err(Failure::new(Code::NotFound, why, "\0/published lists them"))
     }
 
     /// `None` if it is gone.

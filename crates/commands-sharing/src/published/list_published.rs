@@ -244,7 +244,7 @@ impl Command for Publications {
         list.links.sort_by(|a, b| a.made.cmp(&b.made));
         if let Some(id) = to_resend {
             let why = format!("no link of this computer has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
-            return Err(Failure::new(Code::NotFound, why, "/published lists them"));
+            return Err(Failure::new(Code::NotFound, why, "\0/published lists them"));
         }
         if let Some(failure) = failure {
             return Err(failure.with_reply(list));
@@ -254,7 +254,7 @@ impl Command for Publications {
         {
             let told = list.elsewhere.extract_if(.., |it| it.id == id).last().ok_or_else(|| {
                 let why = format!("no published link has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
-                Failure::new(Code::NotFound, why, "/published lists them")
+                Failure::new(Code::NotFound, why, "\0/published lists them")
             })?;
             list.elsewhere.extend(end_elsewhere(node, told, self.forget).await?);
             list.given_up.push(id);
@@ -401,13 +401,14 @@ impl PublishedLink {
         let is_cut = self.status.left_out.len() >= LEFT_OUT_NAMED_MAX;
         let at_least = if is_cut { ", at least" } else { "" };
         let lines = by_reason.iter().map(|(why, names)| {
-            format!("{}: {}{at_least}\n", shorten(why, REASON_COLUMNS), human::list_names(names, 10))
+            format!("{}: {}{at_least}\n", shorten_advice(why, REASON_COLUMNS), human::list_names(names, 10))
         });
         lines.chain(self.answers.iter().map(|answers| answers.lines())).chain(self.warning()).collect()
     }
 
     fn explain(&self, what: &str, failure: &Failure) -> String {
-        let (message, hint) = (shorten(&failure.message, URL_COLUMNS), shorten(&failure.hint, URL_COLUMNS));
+        let (message, hint) =
+            (shorten(&failure.message, URL_COLUMNS), shorten_advice(&failure.hint, URL_COLUMNS));
         format!("the link {} {what}: {message}\n{hint}\n", shorten(&self.id, USER_NAME_COLUMNS))
     }
 }
@@ -417,8 +418,8 @@ impl Show for PublishedLink {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let code = terminal::qr::qr(&self.url, paint, columns).unwrap_or_default();
         let next = match self.problem {
-            Some(_) => "/published --update tries it again".to_owned(),
-            None => format!("/published --end {} deletes it", shorten(&self.id, USER_NAME_COLUMNS)),
+            Some(_) => "\0/published --update tries it again".to_owned(),
+            None => format!("\0/published --end {} deletes it", shorten(&self.id, USER_NAME_COLUMNS)),
         };
         let (url, notes) = (format!("{}\n", shorten(&self.url, URL_COLUMNS)), self.description());
         match columns {
@@ -487,7 +488,7 @@ impl Show for PublishedList {
             );
         }
         notes += &Caution::lines(&self.cautions);
-        let next = out.is_empty().then(|| "/publish PLACE --url ADDRESS".to_owned());
+        let next = out.is_empty().then(|| "\0/publish PLACE --url ADDRESS".to_owned());
         if out.is_empty() {
             notes = "nothing is published\n".to_owned();
         }

@@ -173,7 +173,7 @@ impl Command for Publish {
         let others = LinkFiles::all(&files.folder).await;
         if others.len() >= LINKS_MAX {
             let why = format!("this computer has {LINKS_MAX} published links, which is the most");
-            return Err(Failure::new(Code::TooLarge, why, "end one with /published --end ID"));
+            return Err(Failure::new(Code::TooLarge, why, "end one with \0/published --end ID"));
         }
         if named.is_none() {
             destination.refuse_folder_that_is_away(&files.folder).await?;

@@ -73,7 +73,7 @@ pub(super) async fn goes_on(
         None => Ok(true),
         Some(Since::Ended) => Ok(false),
         Some(Since::Updated) if !is_asked_for => {
-            let hint = format!("check with /published --view {} what this home would show", link.id);
+            let hint = format!("check with \0/published --view {} what this home would show", link.id);
             Err(Failure::new(
                 Code::Denied,
                 "it has changed since the backup was made, and is left as it is",

@@ -24,7 +24,7 @@ impl SameDisk {
         }
 
         let why = format!("the disk of the web space {} went away during the upload", folder.display());
-        Err(Failure::new(Code::Unreachable, why, "connect it again; /published --update then goes on"))
+        Err(Failure::new(Code::Unreachable, why, "connect it again; \0/published --update then goes on"))
     }
 }
 

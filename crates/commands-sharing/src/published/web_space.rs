@@ -263,14 +263,14 @@ impl Show for WebSpaceReport {
         let mut lines = Caution::lines(&self.cautions);
         if let Some(Failure { message, hint, .. }) = &self.problem {
             lines += &format!("browsers do not get its files yet: {}\n", shorten(message, URL_COLUMNS));
-            lines += &format!("{}\n", shorten(hint, URL_COLUMNS));
+            lines += &format!("{}\n", shorten_advice(hint, URL_COLUMNS));
         }
         (!lines.is_empty()).then_some(lines)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (Some(place), Some(url)) = (&self.place, &self.url) else {
-            let next = Some("/webSpace PLACE --url ADDRESS".to_owned());
+            let next = Some("\0/webSpace PLACE --url ADDRESS".to_owned());
             return Page { out: "no web space is set up\n".to_owned(), notes: String::new(), next };
         };
 
@@ -291,13 +291,13 @@ impl Show for WebSpaceReport {
         let mut notes = self.warning().unwrap_or_default();
         if let Some(problem) = sending_problem {
             out += &format!("visitors cannot send photos there: {}\n", clean(&problem.message));
-            notes += &format!("{}\n", clean(&problem.hint));
+            notes += &format!("{}\n", clean_advice(&problem.hint));
             return Page { out, notes, next: None };
         }
 
         if self.sending.is_some() {
             out += "visitors can send photos there\n";
         }
-        Page { out, notes, next: Some("/publish".to_owned()) }
+        Page { out, notes, next: Some("\0/publish".to_owned()) }
     }
 }

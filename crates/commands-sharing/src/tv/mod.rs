@@ -102,7 +102,7 @@ impl Command for InviteTv {
             let ip = lan_address(lan).unwrap_or(THIS_MACHINE);
             if !is_private_address(ip) {
                 let why = format!("this computer's address {ip} is not one of a home's network");
-                return Err(Failure::new(Code::Denied, why, "join the TV's network, or use /guestLink"));
+                return Err(Failure::new(Code::Denied, why, "join the TV's network, or use \0/guestLink"));
             }
 
             let entrance = folder.open_port(record, Audience::Televisions, (ip, 0), Holder::Other)?.entrance;
@@ -138,7 +138,7 @@ impl Show for TvAddress {
         }
 
         let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
-        let next = format!("/tv DIGITS --album {}", quote_if_needed(&album));
+        let next = format!("\0/tv DIGITS --album {}", quote_if_needed(&album));
         Page { out: format!("{}\n", shorten(&self.url, URL_COLUMNS)), notes, next: Some(next) }
     }
 }
@@ -232,7 +232,7 @@ impl Command for AdmitTv {
             let televisions = &mut record.televisions;
             if televisions.live(now).filter(|tv| tv.secret_hash != code.secret_hash).count() >= TVS_MAX {
                 let why = format!("{TVS_MAX} TVs see an album, which is the most");
-                return Err(Failure::new(Code::TooLarge, why, "end one with /guestLinks --end ID"));
+                return Err(Failure::new(Code::TooLarge, why, "end one with \0/guestLinks --end ID"));
             }
 
             let tv = Television {
@@ -271,12 +271,12 @@ impl Command for AdmitTv {
 fn own_code(televisions: &Televisions, digits: &str, now: u64) -> Result<(WaitingCode, SocketAddr)> {
     let Some(address) = televisions.invited_at(now) else {
         let why = format!("no TV shows the digits {digits}, as none is awaited");
-        let hint = "each /tv lets one TV in, within 15 minutes; type /tv again";
+        let hint = "each \0/tv lets one TV in, within 15 minutes; type \0/tv again";
         return Err(Failure::new(Code::NotFound, why, hint));
     };
     let Some(code) = televisions.code_with(digits, now) else {
         let why = format!("no TV shows the digits {digits}");
-        let hint = "digits change after five minutes; if the TV shows none, /tv gives it new ones";
+        let hint = "digits change after five minutes; if the TV shows none, \0/tv gives it new ones";
         return Err(Failure::new(Code::NotFound, why, hint));
     };
     Ok((code.clone(), address))
@@ -298,7 +298,7 @@ fn checked_digits(typed: &str) -> Result<String> {
     Err(Failure::new(
         Code::Usage,
         why,
-        "type the digits that the TV shows; /tv alone shows the address for it",
+        "type the digits that the TV shows; \0/tv alone shows the address for it",
     ))
 }
 
@@ -315,7 +315,7 @@ impl Show for TvEntry {
         if !self.served {
             notes += &unserved_note("the TV");
         }
-        let next = format!("/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
+        let next = format!("\0/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
         Page { out, notes, next: Some(next) }
     }
 }

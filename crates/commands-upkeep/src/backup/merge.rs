@@ -294,10 +294,10 @@ impl Merged {
         if let Some(computer) = &self.not_revoked {
             let computer = shorten(computer, REASON_COLUMNS);
             notes += &format!(
-                "{computer} made this backup; if that computer is lost, /revokeDevice shuts it out\n"
+                "{computer} made this backup; if that computer is lost, \0/revokeDevice shuts it out\n"
             );
         }
-        Page { out, notes, next: Some("/status".to_owned()) }
+        Page { out, notes, next: Some("\0/status".to_owned()) }
     }
 
     fn revocation_notes(&self) -> String {
@@ -311,7 +311,7 @@ impl Merged {
         }
         if !self.on_hold_in.is_empty() {
             let albums = human::list_names(&self.on_hold_in, 10);
-            notes += &format!("edits of a revoked computer are on hold in {albums}; /held lists them\n");
+            notes += &format!("edits of a revoked computer are on hold in {albums}; \0/held lists them\n");
         }
         if !self.removed_again.is_empty() {
             let members = human::list_names(&self.removed_again, 20);
@@ -319,7 +319,7 @@ impl Merged {
         }
         if !self.not_purged.is_empty() {
             let names = human::list_names(&self.not_purged, 20);
-            notes += &format!("purged on that computer, but still shown: {names}; /purge deletes them\n");
+            notes += &format!("purged on that computer, but still shown: {names}; \0/purge deletes them\n");
         }
         notes
     }

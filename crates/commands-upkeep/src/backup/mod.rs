@@ -199,7 +199,7 @@ fn lacking_lines(images: &[node::backup::LackingImage]) -> String {
         lacking.entry((&image.album, &image.why)).or_default().push(image.name.clone());
     }
     for ((album, why), names) in lacking {
-        let (album, why) = (shorten(album, IMAGE_NAME_COLUMNS), shorten(why, REASON_COLUMNS));
+        let (album, why) = (shorten(album, IMAGE_NAME_COLUMNS), shorten_advice(why, REASON_COLUMNS));
         notes += &format!("lacking in {album} ({why}): {}\n", human::list_names(&names, NAMES_SHOWN));
     }
     notes

@@ -174,7 +174,7 @@ pub(super) fn damage_notes(report: &RestoreReport) -> String {
     if !report.lacking.is_empty() {
         let count = human::count(report.lacking.len() as u64, "original is", "originals are");
         notes += &super::lacking_lines(&report.lacking);
-        notes += &format!("{count} not restored; /holders tells whether other computers have a copy\n");
+        notes += &format!("{count} not restored; \0/holders tells whether other computers have a copy\n");
     }
     notes
 }
@@ -261,7 +261,7 @@ impl Show for RestoredBackup {
         for setting in protections_off {
             let setting = clean(setting);
             page.notes += &format!(
-                "warning: a setting that protected your privacy is off; /config set {setting} turns it on\n"
+                "warning: a setting that protected your privacy is off; \0/config set {setting} turns it on\n"
             );
         }
 

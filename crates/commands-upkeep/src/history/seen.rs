@@ -127,7 +127,7 @@ impl Show for MissedChanges {
 
         out += &self.deletion_line();
         out.extend(self.changed_names.iter().map(|text| format!("{}\n", clean(text))));
-        out.extend(self.not_shown.iter().map(|work| work.text("/") + "\n"));
+        out.extend(self.not_shown.iter().map(|work| work.text("\0/") + "\n"));
         out.into()
     }
 }

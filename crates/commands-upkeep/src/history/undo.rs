@@ -60,7 +60,7 @@ impl Typed for Undo {
         };
         if let Some(digits) = self.command.as_ref().filter(|digits| !is_id(digits)) {
             let message = format!("{digits:?} is not the id of a command");
-            return Err(Failure::new(Code::Usage, message, "/log shows them, as in /undo 3f2a9c1b"));
+            return Err(Failure::new(Code::Usage, message, "\0/log shows them, as in \0/undo 3f2a9c1b"));
         }
         self.album = context.album();
         Ok(DoorTask::Ask(self.into()))
@@ -298,7 +298,7 @@ fn refuse_if_inherited(
 
     let id = human::short_id(&entry.id);
     let message = format!("{id} is not undone: it only brought along what members did in the old album");
-    Err(Failure::new(Code::Denied, message, "/removeImage NAME removes an image"))
+    Err(Failure::new(Code::Denied, message, "\0/removeImage NAME removes an image"))
 }
 
 pub(super) fn makes_guest_link(album: &Album, command: &history::Command) -> bool {
@@ -383,13 +383,13 @@ fn find_command(album: &Album, digits: &str) -> Result<HeaderHash> {
 
 fn unknown_command(digits: &str, album: &Album) -> Failure {
     let message = format!("{} has no command {digits}", album.name());
-    Failure::new(Code::NotFound, message, "/log shows them")
+    Failure::new(Code::NotFound, message, "\0/log shows them")
 }
 
 /// Explains to the user why a command cannot be taken back.
 fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
     let short_id = |command: &history::Command| command.id.hex()[..8].to_owned();
-    let log_hint = "/undo ID takes back an earlier command; /log shows them".to_owned();
+    let log_hint = "\0/undo ID takes back an earlier command; \0/log shows them".to_owned();
     let (code, message, hint) = match error {
         UndoError::Nothing if album.continues().is_some() => {
             let message = format!(
@@ -410,13 +410,13 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
             let hint = match album.deeds(&command).into_iter().next() {
                 Some(Deed::Removed { images, .. }) if !images.is_empty() => {
                     format!(
-                        "/restore {} brings it back, if you added it or are a curator",
+                        "\0/restore {} brings it back, if you added it or are a curator",
                         as_argument(&images[0].name)
                     )
                 }
                 Some(Deed::Added { images, .. } | Deed::Restored { images, .. }) if !images.is_empty() => {
                     let name = as_argument(&images[0].name);
-                    format!("/removeImage {name} removes it, if your role allows")
+                    format!("\0/removeImage {name} removes it, if your role allows")
                 }
                 _ => "they can undo it themselves".to_owned(),
             };
@@ -424,7 +424,7 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
         }
         UndoError::Undone(command) => {
             let undoing_id = command.undone_by.map(|id| id.hex()[..8].to_owned());
-            let hint = format!("/undo {} does it again", undoing_id.unwrap_or_default());
+            let hint = format!("\0/undo {} does it again", undoing_id.unwrap_or_default());
             let message = format!("{} is undone already", short_id(&command));
             return Failure::new(Code::Exists, message, hint).because(Reason::AlreadyUndone);
         }
@@ -437,15 +437,15 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
             let effect = HistoryReader::new(node, album).entry(&command).did.into_iter().next();
             let (what, remedy) = match effect {
                 Some(Effect::MemberAdded { user, .. }) => {
-                    (format!("that {user} was let in"), format!("/removeUser {user} ends the membership"))
+                    (format!("that {user} was let in"), format!("\0/removeUser {user} ends the membership"))
                 }
                 Some(Effect::MemberChanged { user, role }) if role == "none" => {
-                    (format!("that {user} was removed"), format!("/addUser {user} lets them in again"))
+                    (format!("that {user} was removed"), format!("\0/addUser {user} lets them in again"))
                 }
                 Some(Effect::Created { .. }) => {
-                    ("that an album was made".to_owned(), "/deleteAlbum ends it".to_owned())
+                    ("that an album was made".to_owned(), "\0/deleteAlbum ends it".to_owned())
                 }
-                _ => ("who may do what".to_owned(), "/getMetadata shows who may do what".to_owned()),
+                _ => ("who may do what".to_owned(), "\0/getMetadata shows who may do what".to_owned()),
             };
             let id = short_id(&command);
             let message = format!("{what} is not undone ({id}): others may have built on it");
@@ -481,11 +481,11 @@ impl Show for UndoReport {
         let (out, next) = match outcome_text(self) {
             effects if effects.is_empty() => (
                 format!("nothing is left to undo of \"{undone}\" in {album}\n"),
-                "/undo goes one step further back".to_owned(),
+                "\0/undo goes one step further back".to_owned(),
             ),
             effects => (
                 format!("undid in {album}: {undone}\n  {effects}\n"),
-                format!("/undo {id} does it again, /undo goes one step further back"),
+                format!("\0/undo {id} does it again, \0/undo goes one step further back"),
             ),
         };
         let is_any_lost =
@@ -497,10 +497,10 @@ impl Show for UndoReport {
         Page {
             out: out + &also.out + &later_work.concat(),
             notes: also.notes
-                + &left_note("gone", "removed already; /restore NAME brings it back")
+                + &left_note("gone", "removed already; \0/restore NAME brings it back")
                 + &left_note("here", "in the album again already")
-                + &left_note("unwanted", "still removed, as others removed it too; /trash tells who")
-                + &left_note("purged", "purged since; /purges tells by whom")
+                + &left_note("unwanted", "still removed, as others removed it too; \0/trash tells who")
+                + &left_note("purged", "purged since; \0/purges tells by whom")
                 + &replaced_edit_line(&self.replacement_seen_by),
             next: Some(next),
         }
@@ -512,7 +512,7 @@ fn check_undo(node: &Snapshot, album: &Album, undo: &mut Revision) -> Result<Vec
     let removes: BTreeSet<_> = undo.removes.iter().copied().collect();
     let (called_back, others): (Vec<Purge>, Vec<Purge>) =
         album.purges().into_iter().partition(|purge| removes.contains(&purge.id));
-    let earlier_hint = "/undo ID takes back an earlier command; /log shows them";
+    let earlier_hint = "\0/undo ID takes back an earlier command; \0/log shows them";
     require_right_and_time(node, album, &called_back)
         .map_err(|failure| Failure { hint: format!("{}; {earlier_hint}", failure.hint), ..failure })?;
     let purged: BTreeMap<_, _> = album.purged_by(&others).into_iter().map(|it| (it.id, it.image)).collect();

@@ -36,13 +36,13 @@ async fn undo_beside_successor(
     let argument = quote_if_needed(successor);
     if link.is_removal {
         let message = format!("the move is not undone, as {successor} has changed its owner since");
-        let hint = format!("/moveImage NAME --to {argument} moves an image back");
+        let hint = format!("\0/moveImage NAME --to {argument} moves an image back");
         return Err(Failure::new(Code::Denied, message, hint));
     }
 
     let brought_back = undo.carry_out(node).await?;
     let message = format!("the copies are not taken out of {successor}, as it has changed its owner since");
-    let hint = format!("/removeImage --album {argument} NAME takes one out");
+    let hint = format!("\0/removeImage --album {argument} NAME takes one out");
     Err(Failure::new(Code::Partial, message, hint).with_reply(brought_back))
 }
 
@@ -64,7 +64,7 @@ pub(crate) async fn undo_with_other_half(node: &Handle, undo: Undo) -> Result<Un
     if brought_back.left.iter().any(|entry| entry.why != "here") {
         let message = format!("not all images can come back to {}, so the copies stay", brought_back.album);
         let failure =
-            Failure::new(Code::Partial, message, "/removeImage takes copies out of the other album");
+            Failure::new(Code::Partial, message, "\0/removeImage takes copies out of the other album");
         return Err(failure.with_reply(brought_back));
     }
     let taken_out = undo_of(adding).carry_out(node).await.map_err(|failure| {

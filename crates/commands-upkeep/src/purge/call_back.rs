@@ -35,7 +35,7 @@ pub(crate) fn named_purges(
     }
     let Some(name) = files.values().next() else { return Ok(None) };
     if !other_names.is_empty() || which.select.narrows() {
-        let hint = format!("cancel its purge separately: /restore {}", as_argument(name));
+        let hint = format!("cancel its purge separately: \0/restore {}", as_argument(name));
         return Err(Failure::new(Code::Usage, format!("{name} is purged, and not in the trash"), hint));
     }
     let (purges, others): (Vec<Purge>, Vec<Purge>) =
@@ -44,7 +44,7 @@ pub(crate) fn named_purges(
     let still_purged: BTreeSet<BlobHash> = album.purged_by(&others).iter().map(|it| it.image.hash).collect();
     if let Some((_, name)) = files.iter().find(|(file, _)| still_purged.contains(file)) {
         let message = format!("{name} was purged with the image that it was made of");
-        return Err(Failure::new(Code::NotFound, message, "restore that image; /purges lists it"));
+        return Err(Failure::new(Code::NotFound, message, "restore that image; \0/purges lists it"));
     }
     Ok(Some(purges))
 }
@@ -53,7 +53,7 @@ pub(crate) fn named_purges(
 pub fn plan(node: &Snapshot, album: &Album, purges: &[Purge]) -> Result<(Returning, AlbumId, Wish)> {
     require_right_and_time(node, album, purges)?;
     let files = album.purged_by(purges).iter().map(|entry| entry.image.hash).collect();
-    let nothing = || Failure::new(Code::NotFound, "no purge is named", "/purges lists them");
+    let nothing = || Failure::new(Code::NotFound, "no purge is named", "\0/purges lists them");
     let revision = album.call_back(purges).ok_or_else(nothing)?;
     Ok((Returning::Purged(files, still_in_time(album, &revision)), album.id(), Wish::Revision(revision)))
 }

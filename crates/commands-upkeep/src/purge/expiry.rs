@@ -22,7 +22,7 @@ impl ExpireTrash {
             return Ok(Self { album, after: None });
         }
         match period::parse(time).map_err(wrong)?.as_secs() {
-            0 => Err(wrong("/emptyTrash deletes at once")),
+            0 => Err(wrong("\0/emptyTrash deletes at once")),
             seconds => Ok(Self { album, after: Some(seconds) }),
         }
     }

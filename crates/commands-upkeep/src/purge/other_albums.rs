@@ -37,7 +37,7 @@ impl AlsoInAlbum {
 
     pub(super) fn line(&self) -> String {
         format!(
-            "the album {} still shows {}, and its members keep that; /purge {} --album {} deletes it there\n",
+            "the album {} still shows {}, and its members keep that; \0/purge {} --album {} deletes it there\n",
             shorten(&self.album, CHOSEN_NAME_COLUMNS),
             human::list_names(&self.images, 5),
             as_argument(self.images.first().map_or("NAME", String::as_str)),

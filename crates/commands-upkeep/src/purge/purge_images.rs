@@ -66,7 +66,7 @@ impl Typed for Arguments {
         // A file that was not named is deleted for good only if somebody has seen it listed, or has asked for it.
         let stacks = self.stacks.or(!context.flags.yes);
         let which = ImageChoice { names: self.names, select: self.select }.with_stacks(stacks);
-        Purge::task(Some(which.refuse_if_empty("/purge sunset.jpg")?), context)
+        Purge::task(Some(which.refuse_if_empty("\0/purge sunset.jpg")?), context)
     }
 }
 
@@ -403,7 +403,7 @@ fn plan_chosen(
             .first()
             {
                 Some((_, name)) => {
-                    let hint = "/purges tells which devices have deleted it";
+                    let hint = "\0/purges tells which devices have deleted it";
                     Err(Failure::new(Code::Exists, format!("{name} is purged already"), hint))
                 }
                 None => Err(failure),
@@ -412,7 +412,7 @@ fn plan_chosen(
         (view, _) => view,
     };
     let (takes_pairs, which) =
-        (which.select.stacks, which.with_stacks(false).refuse_if_empty("/purge sunset.jpg")?);
+        (which.select.stacks, which.with_stacks(false).refuse_if_empty("\0/purge sunset.jpg")?);
     let mut views: Vec<ImageView> = which.find_among(node, album, list_all, find_one)?;
     if takes_pairs {
         // A JPEG in the trash takes no RAW along that was left in the album.
@@ -479,8 +479,10 @@ fn refuse_unchosen_twins(album: &Album, chosen: &[ImageView]) -> Result<()> {
                 "{} in the trash is the same file as {} in the album; nothing was deleted",
                 view.name, twin.name
             );
-            let hint =
-                format!("it takes no disk space of its own; /purge {} deletes both", as_argument(&twin.name));
+            let hint = format!(
+                "it takes no disk space of its own; \0/purge {} deletes both",
+                as_argument(&twin.name)
+            );
             return Err(Failure::new(Code::Ambiguous, message, hint));
         }
     }
@@ -677,9 +679,9 @@ impl PurgedImages {
         let chosen: BTreeSet<_> = self.purged.iter().filter(|it| !it.is_version).map(|it| &it.hash).collect();
         let next = match self.devices.len() > 1 && self.delay > 0 && self.last_copies < chosen.len() as u64 {
             true => format!(
-                "/purges tells who has confirmed; /undo {id} cancels it within {delay}, and gets the files from computers that have them"
+                "\0/purges tells who has confirmed; \0/undo {id} cancels it within {delay}, and gets the files from computers that have them"
             ),
-            false => "/purges tells who has confirmed".to_owned(),
+            false => "\0/purges tells who has confirmed".to_owned(),
         };
         let out =
             format!("purged {}{}", images_text(&self.purged, &self.album), device_rows(&self.devices, paint));

@@ -176,7 +176,7 @@ impl Command for CallBack {
             purges.retain(|purge| commands == [purge.command]);
             if purges.is_empty() {
                 let message = format!("{} has no purge {:?}", album.name(), self.digits);
-                return Err(Failure::new(Code::NotFound, message, "/purges lists them with their digits"));
+                return Err(Failure::new(Code::NotFound, message, "\0/purges lists them with their digits"));
             }
             call_back::plan(node, album, &purges)
         };
@@ -357,7 +357,7 @@ impl Show for PurgeList {
         notes.extend(self.former_vaults.iter().map(FormerVault::line));
 
         let open_purge = self.purges.iter().find(|purge| purge.seconds_left > 0);
-        let next = open_purge.map(|purge| format!("/purges --call-back {}", human::short_id(&purge.id)));
+        let next = open_purge.map(|purge| format!("\0/purges --call-back {}", human::short_id(&purge.id)));
         Page { out: self.purges.iter().map(entry).collect(), notes, next }
     }
 }

@@ -49,8 +49,8 @@ impl Typed for Arguments {
     arguments_are!([Many(Removed)]);
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let which =
-            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/restore sunset.jpg")?;
+        let which = ImageChoice { names: self.names, select: self.select }
+            .refuse_if_empty("\0/restore sunset.jpg")?;
         let which = which.with_stacks(self.stacks.in_action(context));
         Ok(DoorTask::Ask(RestoreImages { album: context.album(), which }.into()))
     }
@@ -138,7 +138,7 @@ impl RestoreImages {
     fn plan(self, node: &Snapshot) -> Result<(Returning, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
-        let which = self.which.refuse_if_empty("/restore sunset.jpg")?;
+        let which = self.which.refuse_if_empty("\0/restore sunset.jpg")?;
         let removed_images = album.gone();
         if let Some(purges) = call_back::named_purges(album, &removed_images, &which)? {
             return call_back::plan(node, album, &purges);
@@ -156,7 +156,7 @@ impl RestoreImages {
             }
         }
         let Some(revision) = album.restore(&ids) else {
-            let hint = "/trash lists what can be restored";
+            let hint = "\0/trash lists what can be restored";
             return Err(Failure::new(Code::Usage, "no image is named", hint));
         };
         Ok((
@@ -254,11 +254,11 @@ fn formerly_named<'a>(album: &Album, gone: &'a [GoneView], name: &str) -> Found<
 fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
     if let Found::One(view) = album.image_named(name) {
         let message = format!("{} is not in the trash: it is in {}", view.name, album.name());
-        let hint = "/trash lists what can be restored";
+        let hint = "\0/trash lists what can be restored";
         return Failure::new(Code::Exists, message, hint);
     }
     let names: Vec<String> = gone.iter().map(|view| view.name.clone()).collect();
-    let hint = node::view::similar_image_hint(name, names, "/trash lists what can be restored");
+    let hint = node::view::similar_image_hint(name, names, "\0/trash lists what can be restored");
     let message = format!("no image {name:?} in the trash of {}", album.name());
     Failure::new(Code::NotFound, message, hint)
 }
@@ -280,7 +280,7 @@ impl Show for RestoredImages {
         let next = if self.restored.iter().any(|image| image.lost) {
             WITHOUT_ORIGINAL_HINT
         } else {
-            "/getImages, /undo"
+            "\0/getImages, \0/undo"
         };
         let mut page =
             Page { out: lines.join("\n") + "\n", notes: String::new(), next: Some(next.to_owned()) };

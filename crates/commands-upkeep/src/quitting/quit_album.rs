@@ -196,12 +196,12 @@ async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, bo
             if let Some(heir) = album.heir() {
                 let heir = node.name_of(&heir);
                 let hint = format!(
-                    "you can quit once {heir} has typed /continueAlbum and you have followed; /status tells how far that is"
+                    "you can quit once {heir} has typed \0/continueAlbum and you have followed; \0/status tells how far that is"
                 );
                 return Err(Failure::new(Code::Denied, message, hint));
             }
 
-            let hint = "/setRole USER owner hands it over, and /deleteAlbum ends it for all members; after that /quitAlbum frees its disk space";
+            let hint = "\0/setRole USER owner hands it over, and \0/deleteAlbum ends it for all members; after that \0/quitAlbum frees its disk space";
             return Err(Failure::new(Code::Denied, message, hint));
         }
         Ok((id, has_other_members(node, album)))
@@ -344,7 +344,7 @@ impl Show for QuitQuestion {
         if !self.here {
             return format!(
                 "This takes {album} off your list. It is not on this computer, so its members cannot be told, and you stay one \
-                 of them.\nTo end your membership, first /enterAlbum {}.\n{offer}",
+                 of them.\nTo end your membership, first \0/enterAlbum {}.\n{offer}",
                 as_argument(&self.album)
             )
             .into();
@@ -353,7 +353,7 @@ impl Show for QuitQuestion {
             format!("This ends your membership of {album}, and deletes it on this computer ({bytes}).\n");
         if !self.last_copies.is_empty() {
             out += &format!(
-                "Last copies: no other member is known to have {}. /sync passes them on; /export saves them.\n",
+                "Last copies: no other member is known to have {}. \0/sync passes them on; \0/export saves them.\n",
                 images_text(&self.last_copies)
             );
         }
@@ -390,7 +390,7 @@ impl Show for QuitReport {
         if !self.set_aside.is_empty() {
             let names: Vec<String> = self.set_aside.iter().map(|file| file.name.clone()).collect();
             notes += &format!(
-                "set aside, as too few members proved a copy: {}; /storage shows where\n",
+                "set aside, as too few members proved a copy: {}; \0/storage shows where\n",
                 images_text(&names)
             );
         }
@@ -409,6 +409,6 @@ impl Show for QuitReport {
             notes += "it was not on this computer, so its members were not told; a curator can end your membership\n";
         }
         let out = format!("quit {} and freed {}", clean(&self.album), human::bytes(self.bytes));
-        Page { notes, ..page_with_next(out, "/list") }
+        Page { notes, ..page_with_next(out, "\0/list") }
     }
 }

@@ -5,7 +5,7 @@
 
 use crdt::carry::Scope;
 use crdt::succession::Unfit;
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use messages::Progress;
 use node::succession;
 use tokio::time::{Instant, sleep};
@@ -148,7 +148,7 @@ impl ContinueAlbum {
             self.narrow_down(node, &mut albums)?;
         }
         let Some(first) = albums.first() else {
-            let hint = "/list shows your albums; one that is not entered needs /enterAlbum NAME first";
+            let hint = "\0/list shows your albums; one that is not entered needs \0/enterAlbum NAME first";
             return Err(Failure::new(Code::NotFound, "no album of another owner is on this computer", hint));
         };
 
@@ -179,7 +179,7 @@ impl ContinueAlbum {
             albums.retain(is_handed_over);
         } else if owners.len() > 1 {
             let owners = human::list_names(&names_of(node, &Vec::from_iter(owners)), 5);
-            let hint = "name one album of the owner who is gone: /continueAlbum --all-albums --album NAME";
+            let hint = "name one album of the owner who is gone: \0/continueAlbum --all-albums --album NAME";
             return Err(Failure::new(Code::Ambiguous, format!("you are in albums of {owners}"), hint));
         }
         Ok(())
@@ -192,7 +192,7 @@ fn old_album<'a>(node: &'a Snapshot, named: &'a Album) -> Result<&'a Album> {
         return Ok(named);
     }
     named.continues().and_then(|id| node.engine.album(&id)).filter(|old| old.has_genesis()).ok_or_else(|| {
-        let hint = "/setRole USER owner hands it over to a member";
+        let hint = "\0/setRole USER owner hands it over to a member";
         Failure::new(Code::Usage, format!("you own {} already", named.name()), hint)
     })
 }
@@ -247,11 +247,11 @@ fn find_or_begin(node: &mut Node, id: AlbumId) -> Result<(AlbumId, Option<Durabl
     if old.offers().iter().any(|offer| offer.by == me && !node::albums::has_quit(node, &offer.next)) {
         let message =
             format!("you have continued {} on another computer, and that has not arrived here", old.name());
-        let hint = "switch it on and type /sync; if it is lost, /revokeDevice lets you begin again";
+        let hint = "switch it on and type \0/sync; if it is lost, \0/revokeDevice lets you begin again";
         return Err(Failure::new(Code::Unreachable, message, hint));
     }
     commands_albums::albums::create_album::refuse_own_name(node, old.name()).map_err(|failure| Failure {
-        hint: "give that one another name first: /renameAlbum NEW --album NAME@YOU".to_owned(),
+        hint: "give that one another name first: \0/renameAlbum NEW --album NAME@YOU".to_owned(),
         ..failure
     })?;
     node::swarm::require_room_for_album(node, None)?;
@@ -273,7 +273,7 @@ fn write_members(
         let name = node.name_of(member);
         let message = format!("you have continued {} with {name} already", successor.name());
         let hint =
-            format!("/removeUser --album {} {}", quote_if_needed(successor.name()), as_argument(&name));
+            format!("\0/removeUser --album {} {}", quote_if_needed(successor.name()), as_argument(&name));
         return Err(Failure::new(Code::Exists, message, hint));
     }
 
@@ -370,7 +370,7 @@ impl ContinuedAlbum {
         if !self.vaults.is_empty() {
             lines += &format!(
                 "  whoever is left out reads nothing new in the vault {}, but may still delete it: take their access away, \
-                 or give /addVault new credentials\n",
+                 or give \0/addVault new credentials\n",
                 human::list_names(&self.vaults, 3)
             );
         }
@@ -386,14 +386,13 @@ impl Show for ContinuedAlbums {
         }
 
         let to_ask: Vec<_> = self.albums.iter().filter(|album| album.created && !album.handed_over).collect();
-        let type_enter = Elsewhere::TO_TYPE.offer("/enterAlbum");
         let next = match to_ask[..] {
-            [] => "/members".to_owned(),
+            [] => "\0/members".to_owned(),
             [one] => {
                 let label = format!("{}@{}", one.album, one.owner);
-                format!("ask each member {type_enter} {}", as_argument(&label))
+                format!("ask each member to type {ELSEWHERE}\0/enterAlbum {}", as_argument(&label))
             }
-            _ => format!("ask each member {type_enter} --all-albums"),
+            _ => format!("ask each member to type {ELSEWHERE}\0/enterAlbum --all-albums"),
         };
         Page { out: self.albums.iter().map(ContinuedAlbum::lines).collect(), notes, next: Some(next) }
     }

@@ -4,7 +4,7 @@
 //!
 //! Effects of `enter-album`: adds a place.
 
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
 
@@ -153,14 +153,14 @@ fn offer_ways_in(node: &Node, name: &str, failure: Failure) -> Failure {
         return failure;
     };
 
-    let mut own_way = format!("/createAlbum {} makes it", as_argument(name));
+    let mut own_way = format!("\0/createAlbum {} makes it", as_argument(name));
     if !known_albums(node).is_empty() {
-        own_way += ", and /list shows your albums";
+        own_way += ", and \0/list shows your albums";
     }
 
     let user = as_argument(&account.name);
-    let let_in = Elsewhere::LET_YOU_IN_WITH.offer("/addUser");
-    let hint = format!("{own_way}; if it is somebody else's, they can {let_in} {user}");
+    let hint =
+        format!("{own_way}; if it is somebody else's, they can let you in with {ELSEWHERE}\0/addUser {user}");
     Failure { hint, ..failure }
 }
 

@@ -5,7 +5,7 @@
 
 use crdt::succession::Unfit;
 use engine::Shelf;
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::succession;
 use tokio::time::{Instant, sleep};
 
@@ -86,7 +86,7 @@ impl FollowAlbums {
         let heirs: BTreeSet<UserId> = offers.iter().map(|(_, offer)| offer.by).collect();
         if heirs.len() > 1 {
             let heirs = human::list_names(&names_of(node, &Vec::from_iter(heirs)), 5);
-            let hint = "say whom you follow: /enterAlbum NAME@USER --all-albums";
+            let hint = "say whom you follow: \0/enterAlbum NAME@USER --all-albums";
             return Err(Failure::new(Code::Ambiguous, format!("{heirs} have continued albums"), hint));
         }
         Ok(offers.into_iter().map(|(_, offer)| offer.next).collect())
@@ -290,7 +290,7 @@ pub(super) fn last_heard(node: &Snapshot, user: UserId) -> Option<u64> {
 }
 
 pub(super) fn explain(unfit: Unfit) -> Failure {
-    let ask_owner = format!("its owner can {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser"));
+    let ask_owner = format!("its owner can let you in with {ELSEWHERE}\0/addUser");
     let (code, why, hint) = match unfit {
         Unfit::Incomplete => (
             Code::Unreachable,
@@ -303,7 +303,7 @@ pub(super) fn explain(unfit: Unfit) -> Failure {
             "that album was begun by a member or a computer that is shut out of yours",
             "your album stays as it is",
         ),
-        _ => (Code::NotFound, "that album continues none of yours", "/list shows the albums you may enter"),
+        _ => (Code::NotFound, "that album continues none of yours", "\0/list shows the albums you may enter"),
     };
     Failure::new(code, why, hint)
 }
@@ -323,7 +323,7 @@ impl Show for FollowedAlbums {
             count => format!("followed {}\n", human::count(count, "album", "albums")),
         };
         out.extend(self.albums.iter().map(FollowedAlbum::lines));
-        Page { out, notes: super::failure_lines(&self.failed), next: Some("/list".to_owned()) }
+        Page { out, notes: super::failure_lines(&self.failed), next: Some("\0/list".to_owned()) }
     }
 
     fn shortfall(&self) -> Option<Failure> {

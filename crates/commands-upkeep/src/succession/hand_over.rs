@@ -2,7 +2,7 @@
 //!
 //! Effects of `HandOver`: part of `set-role`.
 
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 
 use commands_core::common::named::{albums_in_use, find_member, find_member_of_any};
 use commands_core::common::password::{own_account, unlock_account, with_password};
@@ -98,7 +98,7 @@ impl Show for HandedOver {
         let (heir, albums) = (clean(&self.heir), human::list_names(&self.albums, 8));
         if self.taken_back {
             let notes = "whoever has followed an heir already stays there\n".to_owned();
-            return Page { notes, ..page_with_next(format!("you keep {albums}"), "/status") };
+            return Page { notes, ..page_with_next(format!("you keep {albums}"), "\0/status") };
         }
 
         let mut notes = "you stay the owner until then, and are a curator afterwards; the same command with your own name \
@@ -114,7 +114,6 @@ impl Show for HandedOver {
         let flag = if self.albums.len() > 1 { " --all-albums" } else { "" };
         let out =
             format!("{heir} may take over {albums}; the members' computers will follow when that happens");
-        let type_continue = Elsewhere::TO_TYPE.offer("/continueAlbum");
-        Page { notes, ..page_with_next(out, format!("ask {heir} {type_continue}{flag}")) }
+        Page { notes, ..page_with_next(out, format!("ask {heir} to type {ELSEWHERE}\0/continueAlbum{flag}")) }
     }
 }

@@ -29,8 +29,8 @@ pub(super) async fn repeat(node: &Handle, archive: AlbumId, followed: AlbumId) -
     Box::pin(node::purge::sweep(node)).await;
 
     let photos = human::count(count, "photo", "photos");
-    let shown = terminal::clean::quote_if_like_command(&album);
-    let text = format!("your purge of {photos} in the old album was repeated in {shown}; /purges lists it");
+
+    let text = format!("your purge of {photos} in the old album was repeated in {album}; \0/purges lists it");
     warn(node, album, text).await
 }
 

@@ -52,5 +52,5 @@ fn failure_text(album: &str, failure: &Failure) -> String {
 }
 
 fn failure_lines(failed: &[String]) -> String {
-    failed.iter().map(|text| format!("{}\n", clean(text))).collect()
+    failed.iter().map(|text| format!("{}\n", clean_advice(text))).collect()
 }

@@ -50,9 +50,9 @@ pub(super) async fn announce(node: &Handle, album: AlbumId, names: Vec<String>) 
     let report = move |node: &mut Node| {
         let Some(name) = node.engine.album(&album).map(|album| album.name().to_owned()) else { return };
         let text = format!(
-            "your removal of {} in the album that you left was repeated in {}; /trash lists what can be restored",
+            "your removal of {} in the album that you left was repeated in {}; \0/trash lists what can be restored",
             human::list_names(&names, 5),
-            terminal::clean::quote_if_like_command(&name)
+            name
         );
         node::news::report(node, Some(name), messages::News::Warning { text });
     };

@@ -62,7 +62,7 @@ impl Arguments {
         let Arguments { user, all_albums, .. } = self;
 
         let flag = if all_albums { " --all-albums" } else { "" };
-        let line = format!("/setRole {} owner{flag}", quote_if_needed(&user));
+        let line = format!("\0/setRole {} owner{flag}", quote_if_needed(&user));
         let from = context.own_password_source(&line)?;
 
         let request = HandOver { album: context.album(), user, all_albums, password: Secret::default() };

@@ -61,7 +61,7 @@ fn find_target(node: &Node, name_or_digits: &str) -> Result<Target> {
     });
     if users.is_empty() && devices.is_empty() {
         let message = format!("no member or device {name_or_digits:?}");
-        return Err(Failure::new(Code::NotFound, message, "/peers lists them"));
+        return Err(Failure::new(Code::NotFound, message, "\0/peers lists them"));
     }
     Ok(Target { users, devices })
 }

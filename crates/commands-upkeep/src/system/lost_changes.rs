@@ -10,8 +10,8 @@ use commands_core::prelude::*;
 const NAMED_MAX: usize = 3;
 
 /// Lines about the changes that were made since the node started, and do not show. `stored_op_counts` has the size of each album at
-/// that start. The lines that offer commands come separately, since only those may be respelled.
-pub fn lines(node: &Snapshot, stored_op_counts: &[(AlbumId, u64)]) -> (String, String) {
+/// that start.
+pub fn lines(node: &Snapshot, stored_op_counts: &[(AlbumId, u64)]) -> String {
     let mut statements = String::new();
     let mut offers = String::new();
 
@@ -32,14 +32,14 @@ pub fn lines(node: &Snapshot, stored_op_counts: &[(AlbumId, u64)]) -> (String, S
             let label = if is_name_enough { quote_if_needed(album.name()) } else { album.id().hex() };
             let offer = match &lost[..] {
                 [OverruledWork { name: Some(name), count: 1, .. }] => {
-                    format!("/info --album={label} {}", as_argument(name))
+                    format!("\0/info --album={label} {}", as_argument(name))
                 }
-                _ => format!("/log --overruled --album={label}"),
+                _ => format!("\0/log --overruled --album={label}"),
             };
             offers.push_str(&format!("see {offer}\n"));
         }
     }
-    (statements, offers)
+    statements + &offers
 }
 
 /// The first overruled change of each such command.

@@ -177,7 +177,7 @@ fn find_removed_images(node: &Snapshot, album: &Album, texts: &BTreeSet<String>)
 
 fn restore_hint(node: &Snapshot, album: &Album, image: &GoneView) -> String {
     let name = commands_core::selection::image_choice::shown_name_of_removed(album, image);
-    let restore = format!("/restore {} brings it back", as_argument(&name));
+    let restore = format!("\0/restore {} brings it back", as_argument(&name));
 
     if rights::require_role(node, album, Role::Contributor).is_ok() && rights::may_restore(node, album, image)
     {

@@ -45,7 +45,7 @@ impl Command for Offline {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if !node.with(|node| node.signed_in).await? {
-            return Err(Failure::new(Code::Auth, "nobody is logged in, so nothing syncs", "/login NAME"));
+            return Err(Failure::new(Code::Auth, "nobody is logged in, so nothing syncs", "\0/login NAME"));
         }
         if node.is_offline() {
             return reply_done("this peer is offline already");
@@ -86,5 +86,5 @@ pub(super) fn with_offline_notice(page: Page, is_offline: bool) -> Page {
     }
 
     let out = format!("OFFLINE: this peer syncs with nobody\n{}", page.out);
-    Page { out, notes: page.notes, next: Some("/online".to_owned()) }
+    Page { out, notes: page.notes, next: Some("\0/online".to_owned()) }
 }

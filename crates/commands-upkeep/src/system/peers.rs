@@ -243,7 +243,7 @@ impl PeerList {
         if self.peers.is_empty() {
             return Page {
                 notes: "no other members yet\n".to_owned(),
-                next: Some("/addUser NAME".to_owned()),
+                next: Some("\0/addUser NAME".to_owned()),
                 ..Page::default()
             };
         }

@@ -360,7 +360,10 @@ fn progress_of(doing: &str, left: Amount, most: &mut Amount) -> Option<Progress>
 impl SyncReport {
     pub fn stale_links_note(&self) -> String {
         let line = |id: &String| {
-            format!("the published link {} is out of date: see /published\n", shorten(id, USER_NAME_COLUMNS))
+            format!(
+                "the published link {} is out of date: see \0/published\n",
+                shorten(id, USER_NAME_COLUMNS)
+            )
         };
         self.stale_links.iter().map(line).collect()
     }
@@ -378,7 +381,7 @@ impl SyncReport {
         };
         let others: Vec<JobStatus> = self.jobs.iter().filter(|job| !is_named(job)).cloned().collect();
         let groups = jobs::needing_attention(&others);
-        groups.iter().map(|group| format!("{}; see /status\n", group.line())).collect()
+        groups.iter().map(|group| format!("{}; see \0/status\n", group.line())).collect()
     }
 
     /// With how many of its vaults the album is in sync. A vault that this computer does not use is not counted.
@@ -447,7 +450,7 @@ fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u
         Failure::new(
             Code::Unreachable,
             message,
-            "it goes on automatically as soon as one of them is; see /peers",
+            "it goes on automatically as soon as one of them is; see \0/peers",
         )
     } else {
         let message = format!("{} is not in sync yet after {} s", report.album, timeout_ms.div_ceil(1000));
@@ -462,9 +465,9 @@ fn no_copy_failure(state: SyncState) -> Failure {
     let (code, hint) = match state.is_anybody_online {
         true => (
             Code::Partial,
-            "those online keep only previews, or lack disk space or an update; see /holders --copies 1",
+            "those online keep only previews, or lack disk space or an update; see \0/holders --copies 1",
         ),
-        false => (Code::Unreachable, "switch on another computer of yours, or add a member with /invite"),
+        false => (Code::Unreachable, "switch on another computer of yours, or add a member with \0/invite"),
     };
     Failure::new(code, message, hint).with_reply(state.report)
 }
@@ -610,7 +613,7 @@ impl Show for SyncReport {
     }
 
     fn shortfall(&self) -> Option<Failure> {
-        let hint = "wait longer with --timeout, or see /peers";
+        let hint = "wait longer with --timeout, or see \0/peers";
         // With `--one-copy` the command has done its job before all are in sync.
         (!self.synced && self.to_send.is_none_or(|it| it.bytes > 0))
             .then(|| Failure::new(Code::Partial, "not everything is in sync yet", hint))

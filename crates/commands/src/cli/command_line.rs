@@ -47,7 +47,7 @@ pub fn read(line: &str) -> Result<TypedLine> {
     };
     match words.first() {
         Some(name) if !name.is_empty() => Ok(TypedLine::Command(words)),
-        _ => Err(Failure::new(Code::Usage, "a slash needs a command", "/help lists them")),
+        _ => Err(Failure::new(Code::Usage, "a slash needs a command", "\0/help lists them")),
     }
 }
 

@@ -48,54 +48,6 @@ pub fn prompt_command_names() -> &'static [String] {
     })
 }
 
-/// Messages are written with the prompt's spelling of commands (`/addImage`). This function puts them into the spelling
-/// of the place that shows the message: in the shell, `/addImage` becomes `calotype add-image`. Text in quotes stays as it is.
-pub fn respell(text: &str, spelling: Spelling) -> String {
-    if spelling == Spelling::Slash || !text.contains('/') {
-        return text.to_owned();
-    }
-
-    let mut out = String::with_capacity(text.len() + 16);
-    let mut copied = 0;
-    for CommandName { name, span } in commands_in(text) {
-        out.push_str(&text[copied..span.start]);
-        out.push_str("calotype ");
-        out.push_str(&name);
-        copied = span.end;
-    }
-    out + &text[copied..]
-}
-
-/// The name of a command in a message.
-pub(crate) struct CommandName {
-    /// In kebab-case.
-    pub name: String,
-    /// Where it stands, with its slash.
-    pub span: std::ops::Range<usize>,
-}
-
-/// The commands that a hint offers. Its writer marks each with a slash, and puts names and other values into quotes.
-pub(crate) fn commands_in(text: &str) -> impl Iterator<Item = CommandName> {
-    let quoted = quoted_parts(text);
-    commands_at_word_starts(text)
-        .filter(move |command| !quoted.iter().any(|part| part.contains(&command.span.start)))
-}
-
-/// All words of a text that read as a command in the prompt's spelling, also those in quotes.
-pub(crate) fn commands_at_word_starts(text: &str) -> impl Iterator<Item = CommandName> {
-    text.match_indices('/').filter_map(|(slash, _)| {
-        // A slash within a path, as in `a/list`, does not begin a command.
-        let word_begins =
-            text[..slash].chars().next_back().is_none_or(|c| c.is_whitespace() || "`(\"'".contains(c));
-        if !word_begins {
-            return None;
-        }
-
-        let word = command_at_start(&text[slash + 1..])?;
-        Some(CommandName { name: to_kebab_case(word), span: slash..slash + 1 + word.len() })
-    })
-}
-
 /// The name of a command with which the text after a slash begins. `quit` does not count, as the shell does not have it.
 pub(crate) fn command_at_start(text: &str) -> Option<&str> {
     let length = text.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(text.len());
@@ -111,45 +63,6 @@ pub(crate) fn command_at_start(text: &str) -> Option<&str> {
     (name != "quit" && prompt_command_names().contains(&name)).then_some(word)
 }
 
-/// Where a text has something in single or double quotes.
-fn quoted_parts(text: &str) -> Vec<std::ops::Range<usize>> {
-    let mut parts: Vec<std::ops::Range<usize>> = Vec::new();
-
-    for (start, quote) in text.char_indices().filter(|(_, c)| matches!(c, '\'' | '"')) {
-        let is_inside = parts.last().is_some_and(|part| part.contains(&start));
-        // An apostrophe, as in "Bob's", opens nothing.
-        let opens = text[..start].chars().next_back().is_none_or(|c| c.is_whitespace() || "`(=".contains(c));
-
-        if opens
-            && !is_inside
-            && let Some(rest) = after_closing_quote(&text[start + 1..], quote)
-        {
-            parts.push(start..text.len() - rest.len());
-        }
-    }
-
-    parts
-}
-
-/// What follows the quote that closes a quoted part; `None` if the line has no such quote.
-fn after_closing_quote(mut text: &str, quote: char) -> Option<&str> {
-    loop {
-        let (before, rest) = text.split_at(text.find([quote, '\n'])?);
-
-        // This is how a Unix shell and PowerShell write a single quote within single quotes.
-        if let Some(after) = rest.strip_prefix(r"'\''").or(rest.strip_prefix("''")) {
-            text = after;
-            continue;
-        }
-
-        text = rest.strip_prefix(quote)?;
-        let is_escaped = quote == '"' && before.ends_with('\\');
-        if !is_escaped && !text.starts_with(char::is_alphanumeric) {
-            return Some(text);
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use terminal::nearest;
@@ -162,37 +75,6 @@ mod tests {
             assert_eq!(to_kebab_case(&to_camel_case(name)), *name);
         }
         assert_eq!(to_camel_case("get-or-set"), "getOrSet");
-    }
-
-    #[test]
-    fn messages_take_the_spelling_of_the_door() {
-        let check = |text: &str, expect: &str| assert_eq!(respell(text, Spelling::Shell), expect, "{text}");
-        check("/addUser bob", "calotype add-user bob");
-        check("try /getImages, or /list", "try calotype get-images, or calotype list");
-        check("see /tmp/list and a/list", "see /tmp/list and a/list");
-        check("/list/x", "/list/x");
-        check("/help lists them", "calotype help lists them");
-        check("/", "/");
-        check("plain", "plain");
-        assert_eq!(respell("/addUser bob", Spelling::Slash), "/addUser bob");
-    }
-
-    #[test]
-    fn values_in_a_hint_are_not_respelled() {
-        let check = |text: &str, expect: &str| assert_eq!(respell(text, Spelling::Shell), expect, "{text}");
-        check("/addImage /index.jpg", "calotype add-image /index.jpg");
-        check("see /index.", "see calotype index.");
-        check("Bob's /list and Eve's /log", "Bob's calotype list and Eve's calotype log");
-        check("the '90s: /list", "the '90s: calotype list");
-
-        for name in ["/storage", "my /storage", "it's /storage", "$5 for the boys' /storage"] {
-            for value in [terminal::as_argument(name), format!("{name:?}")] {
-                check(
-                    &format!("/enterAlbum {value}, /list"),
-                    &format!("calotype enter-album {value}, calotype list"),
-                );
-            }
-        }
     }
 
     #[test]

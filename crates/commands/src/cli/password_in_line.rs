@@ -26,7 +26,7 @@ pub(super) fn failure(error: &clap::Error, words: &[String], spelling: Spelling)
         Spelling::Shell => "give --password-stdin",
     };
     let hint = format!(
-        "/{command} NAME asks for the password. In a script, {in_script}, or give --password-file FILE"
+        "\0/{command} NAME asks for the password. In a script, {in_script}, or give --password-file FILE"
     );
     Some(Failure::new(Code::Usage, "this command takes one name, and no password after it", hint))
 }

@@ -34,7 +34,7 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
             if let Some(commands) = commands.filter(|commands| commands.iter().all(|name| name != first)) {
                 failure.hint = suggestion_hint(&with_arguments(commands, rest), spelling).text;
             } else if is_unknown && *first == "apply" {
-                failure.hint.push_str("; /filter NAME RECIPE filters an image of the album");
+                failure.hint.push_str("; \0/filter NAME RECIPE filters an image of the album");
             } else if is_unknown && failure.suggests_name() {
                 let arguments = [std::slice::from_ref(second), rest].concat();
                 failure.hint =
@@ -48,16 +48,16 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
         }
         // `ls -l`
         (ErrorKind::UnknownArgument, ["ls", ..]) if is_long_listing(error) => {
-            "/getImages lists the images, and /getMetadata shows all their details"
+            "\0/getImages lists the images, and \0/getMetadata shows all their details"
                 .clone_into(&mut failure.hint);
         }
         // Without the name of an image, people want to open the album.
         (ErrorKind::MissingRequiredArgument, ["open"]) => {
-            failure.hint.push_str("; /gallery opens the album in a web browser");
+            failure.hint.push_str("; \0/gallery opens the album in a web browser");
         }
         // Without a code, they want a link to the album.
         (ErrorKind::MissingRequiredArgument, ["link"]) => {
-            failure.hint.push_str("; /guestLink makes a link to the album");
+            failure.hint.push_str("; \0/guestLink makes a link to the album");
         }
         _ => {}
     }
@@ -182,11 +182,11 @@ fn hint_for_no_command(typed: &str) -> Option<String> {
 
 fn suggestion_hint(commands: &[String], spelling: Spelling) -> Hint {
     if commands.is_empty() {
-        return "/help lists the commands".into();
+        return "\0/help lists the commands".into();
     }
 
     let commands: Vec<String> = commands.iter().map(|words| spell_command(words, spelling)).collect();
-    let text = format!("did you mean {}? /help lists the commands", commands.join(" or "));
+    let text = format!("did you mean {}? \0/help lists the commands", commands.join(" or "));
     Hint { text, suggests_name: true }
 }
 
@@ -216,7 +216,7 @@ fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) 
 fn spell_command(words: &str, spelling: Spelling) -> String {
     let (name, arguments) = words.split_at(words.find(' ').unwrap_or(words.len()));
     match spelling {
-        Spelling::Slash => format!("/{}{arguments}", names::to_camel_case(name)),
+        Spelling::Slash => format!("\0/{}{arguments}", names::to_camel_case(name)),
         Spelling::Shell => format!("calotype {words}"),
     }
 }
@@ -244,8 +244,8 @@ pub(crate) fn respell_usage(usage: &str, spelling: Spelling) -> String {
     // Some commands define their own usage line.
     let at_prompt = usage.strip_prefix("calotype ").unwrap_or(usage);
     match (spelling, at_prompt.split_once(' ')) {
-        (Spelling::Slash, Some((name, rest))) => format!("/{} {rest}", names::to_camel_case(name)),
-        (Spelling::Slash, None) => format!("/{}", names::to_camel_case(at_prompt)),
+        (Spelling::Slash, Some((name, rest))) => format!("\0/{} {rest}", names::to_camel_case(name)),
+        (Spelling::Slash, None) => format!("\0/{}", names::to_camel_case(at_prompt)),
         (Spelling::Shell, _) => usage.to_owned(),
     }
 }
@@ -288,7 +288,7 @@ mod tests {
     fn wrong_words_name_their_remedy() {
         let show = |failure: Failure| {
             assert_eq!(failure.code, Code::Usage);
-            format!("{}\n  {}\n", failure.message, failure.hint)
+            messages::marks::without_marks(&format!("{}\n  {}\n", failure.message, failure.hint))
         };
         let all = [
             show(shell(&["ad-image"])),

@@ -66,7 +66,7 @@ impl Typed for Arguments {
         };
         let Some(request) = repeatable_request else {
             let message = format!("{} cannot be repeated: it may change something", clean(&typed_name));
-            return Err(Failure::new(Code::Usage, message, "for example /watch 2s status"));
+            return Err(Failure::new(Code::Usage, message, "for example \0/watch 2s status"));
         };
         Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
     }
@@ -126,12 +126,12 @@ mod tests {
         }
         let why = refused(&["watch", "2s", "/removeImage", "a.jpg"]);
         assert!(why.message.starts_with("/removeImage cannot be repeated"), "{why:?}");
-        assert_eq!(why.hint, "for example /watch 2s status");
+        assert_eq!(why.hint, "for example \0/watch 2s status");
         assert!(refused(&["watch", "2s", "rm", "a.jpg"]).message.starts_with("rm cannot be repeated"));
         assert_eq!(refused(&["watch", "2s"]).code, Code::Usage);
         assert_eq!(
             refused(&["watch", "2s", "/stats"]).hint,
-            "did you mean /status? /help lists the commands"
+            "did you mean \0/status? \0/help lists the commands"
         );
     }
 }

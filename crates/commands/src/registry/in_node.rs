@@ -231,7 +231,7 @@ fn with_offline_hint(mut failure: Failure, node: &Handle) -> Failure {
         && node.is_offline()
         && failure.cause() != Some(&messages::Cause::Offline)
     {
-        failure.hint = format!("this peer is offline, so try /online first; {}", failure.hint);
+        failure.hint = format!("this peer is offline, so try \0/online first; {}", failure.hint);
         return failure.caused_by(messages::Cause::Offline);
     }
     failure

@@ -85,7 +85,7 @@ impl Content {
         let is_possible =
             self.is_picture && WRITABLE_EXTENSIONS.contains(&promised_extension(path)?.as_str());
         is_possible
-            .then(|| offered_line("/preview", &[image, NEUTRAL_RECIPE], &[flag_with_value("output", path)]))
+            .then(|| offered_line("\0/preview", &[image, NEUTRAL_RECIPE], &[flag_with_value("output", path)]))
     }
 }
 
@@ -95,7 +95,7 @@ fn check_path(path: &Path, image: Option<&str>) -> Option<WrongExtension> {
     let extension = promised_extension(&name)?;
 
     if path.is_dir() {
-        let fix = "/export --zip FILE writes the images into one file".to_owned();
+        let fix = "\0/export --zip FILE writes the images into one file".to_owned();
         return Some(WrongExtension { name, format: WrongExtension::FOLDER.to_owned(), fix });
     }
 
@@ -125,7 +125,7 @@ async fn check_entry(node: &Handle, label: Option<String>, name: String) -> Opti
         return None;
     }
 
-    let renaming = offered_line("/renameImage", &[&view.name, &content.true_name(&name)?], &[]);
+    let renaming = offered_line("\0/renameImage", &[&view.name, &content.true_name(&name)?], &[]);
     let mut fix = format!("{renaming} corrects the name");
 
     // `preview` replaces a file that exists, and one with the entry's own name may well be in the user's folder.

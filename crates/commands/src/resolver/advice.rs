@@ -1,8 +1,6 @@
 //! Writes the hint for a line whose words do not fit its command: a name is of the wrong kind, the order is wrong, a flag or the
 //! quotes are missing. Such a line is only offered, and never carried out.
 
-use terminal::clean::quote_if_like_command;
-
 use super::grammar::{Grammar, Slot, Thing};
 use super::knowledge::{Knowledge, file_name};
 use super::line::Line;
@@ -16,37 +14,41 @@ use commands_upkeep::system::meanings::{NamedKind, WordMeaning};
 
 /// What these commands do for a name of another kind, if that is their only argument. `{}` stands for the name.
 const OTHER_COMMANDS: &[(&[&str], NamedKind, &str)] = &[
-    (&["join", "open", "show"], NamedKind::Album, "/enterAlbum {} enters it"),
+    (&["join", "open", "show"], NamedKind::Album, "\0/enterAlbum {} enters it"),
     (
         &["remove-image", "purge", "trash"],
         NamedKind::Album,
-        "/deleteAlbum {} ends it for all members, and /quitAlbum {} only for you",
+        "\0/deleteAlbum {} ends it for all members, and \0/quitAlbum {} only for you",
     ),
     (
         &["leave-album", "remove-user"],
         NamedKind::Album,
-        "/leaveAlbum closes the current album, and /quitAlbum {} ends your membership",
+        "\0/leaveAlbum closes the current album, and \0/quitAlbum {} ends your membership",
     ),
-    (&["add-user"], NamedKind::Album, "/invite {} makes a code for it"),
-    (&["add-image"], NamedKind::Album, "/enterAlbum {} enters it, and /addImage PATH then adds photos"),
-    (&["remove-image", "purge", "delete-album"], NamedKind::Member, "/removeUser {} removes that member"),
+    (&["add-user"], NamedKind::Album, "\0/invite {} makes a code for it"),
+    (&["add-image"], NamedKind::Album, "\0/enterAlbum {} enters it, and \0/addImage PATH then adds photos"),
+    (&["remove-image", "purge", "delete-album"], NamedKind::Member, "\0/removeUser {} removes that member"),
     (
         &["invite", "add-image"],
         NamedKind::Member,
-        "/setRole {} ROLE changes the role, and /invite makes a code for somebody new",
+        "\0/setRole {} ROLE changes the role, and \0/invite makes a code for somebody new",
     ),
-    (&["offline"], NamedKind::Member, "/block {} stops syncing with only that member"),
-    (&["online"], NamedKind::Member, "/unblock {} allows syncing with that member again"),
+    (&["offline"], NamedKind::Member, "\0/block {} stops syncing with only that member"),
+    (&["online"], NamedKind::Member, "\0/unblock {} allows syncing with that member again"),
     (
         &["delete-album", "quit-album", "remove-user", "trash"],
         NamedKind::Image,
-        "/removeImage {} moves it to the trash",
+        "\0/removeImage {} moves it to the trash",
     ),
-    (&["enter-album", "join", "gallery"], NamedKind::Image, "/show {} shows it"),
-    (&["filters"], NamedKind::Image, "/filter {} RECIPE applies a filter to it"),
-    (&["undo"], NamedKind::Image, "/why {} tells its story, and /undo alone takes back your last command"),
-    (&["restore"], NamedKind::Image, "/trash lists what can be restored"),
-    (&["members"], NamedKind::Image, "/people {} lists who is in it"),
+    (&["enter-album", "join", "gallery"], NamedKind::Image, "\0/show {} shows it"),
+    (&["filters"], NamedKind::Image, "\0/filter {} RECIPE applies a filter to it"),
+    (
+        &["undo"],
+        NamedKind::Image,
+        "\0/why {} tells its story, and \0/undo alone takes back your last command",
+    ),
+    (&["restore"], NamedKind::Image, "\0/trash lists what can be restored"),
+    (&["members"], NamedKind::Image, "\0/people {} lists who is in it"),
 ];
 
 /// Commands whose last argument has to follow a flag.
@@ -193,7 +195,7 @@ impl Adviser<'_> {
             None if is_in_place || (rest.is_empty() && is_main_kind) => way_to_look_at(meaning)?,
             None => return None,
         };
-        Some(format!("{} is {what}: {advice}", quote_if_like_command(meaning.name())))
+        Some(format!("{} is {what}: {advice}", meaning.name()))
     }
 
     fn other_command(&self, meaning: &WordMeaning, rest: &[usize]) -> Option<String> {
@@ -202,7 +204,7 @@ impl Adviser<'_> {
         if command == "rename-image" && meaning.kind == NamedKind::Album && !rest.is_empty() {
             let new_name = self.line.words_at(rest).join(" ");
             return Some(offered_line(
-                "/renameAlbum",
+                "\0/renameAlbum",
                 &[&new_name],
                 &[flag_with_value("album", &meaning.text)],
             ));
@@ -277,7 +279,7 @@ impl Adviser<'_> {
 
         let Some(image) = file_name(path).and_then(|name| self.knowledge.meaning(name, NamedKind::Image))
         else {
-            let add = offered_line("/addImage", &[path], &[]);
+            let add = offered_line("\0/addImage", &[path], &[]);
             let advice = format!("that is a path on this computer, and {add} adds it to the album");
 
             // The node's hint stays, because the album may have the file under another name.
@@ -309,9 +311,9 @@ impl Adviser<'_> {
 
         let name_flag = flag_with_value("name", pattern);
         match self.line.name.as_str() {
-            "info" => Some(format!("/getMetadata {name_flag} shows the details of several images")),
-            "show" | "open" => Some(format!("/browse {} shows several images", as_argument(pattern))),
-            "list" => Some(format!("/list is for albums, and /getImages {name_flag} lists images")),
+            "info" => Some(format!("\0/getMetadata {name_flag} shows the details of several images")),
+            "show" | "open" => Some(format!("\0/browse {} shows several images", as_argument(pattern))),
+            "list" => Some(format!("\0/list is for albums, and \0/getImages {name_flag} lists images")),
             _ => None,
         }
     }
@@ -321,9 +323,10 @@ impl Adviser<'_> {
         let words = self.line.words_at(&self.line.arguments);
 
         match (self.line.name.as_str(), &words[..]) {
-            ("chat", _) if !self.line.has_flag("remove") => {
-                Some(format!("/chat shows the messages, and {} sends one", offered_line("/say", &words, &[])))
-            }
+            ("chat", _) if !self.line.has_flag("remove") => Some(format!(
+                "\0/chat shows the messages, and {} sends one",
+                offered_line("\0/say", &words, &[])
+            )),
             ("add-user" | "remove-user", [first, _, ..]) => {
                 Some(format!("name one person at a time: {}", self.line.offer(&[first], &[])))
             }
@@ -363,18 +366,18 @@ impl Adviser<'_> {
 
         let [word] = words[..] else { return None };
         let may_be_user = check::new_user_name(word).is_ok() && file_extension(word).is_none();
-        let add_user = offered_line("/addUser", &[word], &flags);
+        let add_user = offered_line("\0/addUser", &[word], &flags);
 
         match (self.line.name.as_str(), self.line.typed_name.as_str()) {
             ("invite", _) if may_be_user => Some(self.beside_suggestion(format!(
-                "{add_user} adds somebody who has an account, and /invite makes a code for anybody else"
+                "{add_user} adds somebody who has an account, and \0/invite makes a code for anybody else"
             ))),
             ("invite", _) if word.contains('@') => {
-                Some("/invite makes a code, which you then send to that person yourself".to_owned())
+                Some("\0/invite makes a code, which you then send to that person yourself".to_owned())
             }
             ("join", _) if album.is_none() && word.chars().all(char::is_alphabetic) => Some(format!(
-                "/join takes the code that a member has given you; {} enters an album to which you were added",
-                offered_line("/enterAlbum", &[word], &[])
+                "\0/join takes the code that a member has given you; {} enters an album to which you were added",
+                offered_line("\0/enterAlbum", &[word], &[])
             )),
             (_, "add") if may_be_user => {
                 Some(format!("{}; if it is a person, type {add_user}", self.failure.hint))
@@ -402,10 +405,11 @@ impl Adviser<'_> {
 
 /// The advice for a name that the typed command has no use for.
 fn way_to_look_at(meaning: &WordMeaning) -> Option<String> {
-    let list = |flag: &str| format!("/getImages {} lists the images", flag_with_value(flag, meaning.name()));
+    let list =
+        |flag: &str| format!("\0/getImages {} lists the images", flag_with_value(flag, meaning.name()));
 
     match meaning.kind {
-        NamedKind::Image => Some(format!("/info {} shows its details", as_argument(meaning.name()))),
+        NamedKind::Image => Some(format!("\0/info {} shows its details", as_argument(meaning.name()))),
         NamedKind::Removed => meaning.hint.clone(),
         NamedKind::Album => Some(list("album")),
         NamedKind::Member => Some(list("by")),

@@ -219,7 +219,7 @@ impl Line {
     /// The same command with other arguments and further flags, for a hint.
     pub(super) fn offer(&self, arguments: &[&str], more_flags: &[String]) -> String {
         let command = match self.is_command_of_prompt() {
-            true => format!("/{}", to_camel_case(&self.name)),
+            true => format!("\0/{}", to_camel_case(&self.name)),
             false => format!("calotype {}", self.name),
         };
 

@@ -87,6 +87,7 @@ impl RefusedLine {
         failure: Failure,
         control: Option<&Control>,
         context: &Context<'_>,
+        scope: &crate::ui::offers::LineScope,
     ) -> Result<Vec<String>> {
         // The prompt takes a caption as one word, but the beginning of that may belong to the image's name.
         let split_line =
@@ -97,7 +98,7 @@ impl RefusedLine {
             Some(Verdict::Run(words)) => Ok(words),
             Some(Verdict::Refuse(better_failure)) => {
                 // The door has not noted the album of a line that it could not parse, and has taken the `bob` of `/invite bob` for one.
-                crate::ui::offers::set_album(self.line.flag_value("album").map(str::to_owned));
+                scope.set_album(self.line.flag_value("album").map(str::to_owned));
                 Err(better_failure)
             }
             None => Err(failure),

@@ -146,7 +146,7 @@ impl HomeService {
             Err(error) => {
                 let message = format!("{} is damaged: {error}", self.folder.launch_file().display());
                 let hint =
-                    "install the service again, with the flags that it had: calotype service install FLAGS";
+                    "install the service again, with the flags that it had: \0calotype service install FLAGS";
                 Kind::Damaged(Failure::new(Code::Damaged, message, hint))
             }
         }
@@ -192,7 +192,8 @@ impl HomeService {
         }
 
         let why = report.problem.unwrap_or_else(|| format!("{} has not started it", service.manager()));
-        let hint = "mend that and type `calotype service restart`, or end its tries: calotype service stop";
+        let hint =
+            "mend that and type `\0calotype service restart`, or end its tries: \0calotype service stop";
         Err(Failure::new(Code::Partial, format!("the service is installed, and does not run: {why}"), hint))
     }
 
@@ -219,7 +220,7 @@ impl HomeService {
         let mut remark = None;
         if !dropped.is_empty() {
             remark = Some(
-                "a restart takes no new flags; to change them: calotype service install FLAGS".to_owned(),
+                "a restart takes no new flags; to change them: \0calotype service install FLAGS".to_owned(),
             );
         }
         Ok(ServiceReport { dropped, remark, ..report })
@@ -296,7 +297,7 @@ impl HomeService {
         }
 
         let why = problem.unwrap_or_else(|| "it has not started yet".to_owned());
-        let hint = "try again, or see: calotype service status";
+        let hint = "try again, or see: \0calotype service status";
         Err(Failure::new(Code::Unreachable, format!("the service does not run: {why}"), hint))
     }
 
@@ -310,7 +311,7 @@ impl HomeService {
             report.next = report
                 .manager
                 .as_ref()
-                .map(|_| "to keep calotype running: calotype service install".to_owned());
+                .map(|_| "to keep calotype running: \0calotype service install".to_owned());
             return Ok(report);
         };
         let kind = self.kind_of(Some(&installed));
@@ -343,7 +344,7 @@ impl HomeService {
             if installed.starts == Starts::Never || is_damaged || (is_down && report.program.is_none()) {
                 Some(format!("to mend that: {}", install_line(&self.flags())))
             } else if is_down {
-                Some("to start it again: calotype service restart".to_owned())
+                Some("to start it again: \0calotype service restart".to_owned())
             } else {
                 installed
                     .to_start_at_boot
@@ -434,7 +435,8 @@ async fn wait_until(is_true: impl Fn() -> bool) -> bool {
 }
 
 fn not_installed() -> Failure {
-    let hint = "end the calotype that runs here and start it again, or install one: calotype service install";
+    let hint =
+        "end the calotype that runs here and start it again, or install one: \0calotype service install";
     Failure::new(Code::NotFound, "no service is installed for this home", hint)
 }
 

@@ -145,7 +145,7 @@ impl Show for ServiceReport {
             }
         }
 
-        let mut notes: String = self.next.iter().map(|next| format!("{}\n", clean(next))).collect();
+        let mut notes: String = self.next.iter().map(|next| format!("{}\n", clean_advice(next))).collect();
         // Without the service, each command starts a node of its own.
         if self.state == ServiceState::Stopped && !self.flags.is_empty() {
             notes.push_str("while it does not run, other commands do not get its flags\n");
@@ -161,7 +161,7 @@ fn row(name: &str, value: &str, paint: Paint) -> String {
 
 /// The line that installs the service with these flags.
 fn install_line(flags: &[String]) -> String {
-    format!("calotype service install {}", as_typed(flags)).trim_end().to_owned()
+    format!("\0calotype service install {}", as_typed(flags)).trim_end().to_owned()
 }
 
 fn as_typed(words: &[String]) -> String {

@@ -17,7 +17,7 @@ fn pages(paint: Paint) -> String {
         text.extend(page.next.map(|next| format!("> {next}\n")));
         text.push('\n');
     }
-    text
+    messages::marks::without_marks(&text)
 }
 
 #[test]

@@ -155,7 +155,8 @@ fn print_everything(hostile: &str) -> Vec<Printout> {
             // Without a width, and on small terminals.
             for columns in [None, Some(20), Some(80)] {
                 let page = render_reply(&reply, Paint::Plain, columns);
-                texts.extend([page.out, page.notes, page.next.unwrap_or_default()]);
+                let parts = [page.out, page.notes, page.next.unwrap_or_default()];
+                texts.extend(parts.map(|text| messages::marks::without_marks(&text)));
             }
             printouts.push(Printout { name: name.to_owned(), texts, json: reply.json() });
         }
@@ -229,4 +230,12 @@ fn everything_fits_a_narrow_terminal() {
         help.lines().all(|line| !line.trim_start().contains(' ') || line.chars().count() <= 20),
         "{help}"
     );
+}
+
+#[test]
+fn no_mark_gets_out() {
+    for Printout { name, texts, json } in print_everything("see \0/storage") {
+        assert!(!json.contains(r"\u0000"), "{name}: {json}");
+        assert!(!texts.concat().contains('\0'), "{name}: {texts:?}");
+    }
 }

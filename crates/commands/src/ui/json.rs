@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use messages::{Code, Failure, Notice, Reason};
 use serde::Serialize;
 
-use crate::cli::names::{self, Spelling};
+use super::offers::Scope;
+use crate::cli::names::Spelling;
 use commands_core::command::{PartlyDone as _, Reply};
 use commands_core::printing::json_line::add_keys;
 pub use commands_core::printing::json_line::to_line;
@@ -42,7 +43,7 @@ pub fn with_failure(line: String, failure: &Failure, spelling: Spelling) -> Stri
     let error = Error {
         code: failure.code,
         message: &failure.message,
-        hint: names::respell(&failure.hint, spelling),
+        hint: Scope::default().spell(&failure.hint, spelling),
         retry_after_ms: failure.retry_after_ms,
         reason: failure.reason(),
     };

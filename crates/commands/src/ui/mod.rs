@@ -4,11 +4,10 @@
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+use messages::marks::without_marks;
 
 use crate::api::{Failure, Notice, Reply};
-use crate::cli::names::{self, Spelling};
+use crate::cli::names::Spelling;
 use commands_core::command::PartlyDone as _;
 use commands_core::control::WrittenReply;
 use commands_core::printing::terminal_size::is_for_person;
@@ -25,7 +24,6 @@ pub mod picture;
 mod progress;
 mod screen;
 mod tips;
-mod verbatim;
 
 pub use commands_core::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
 pub use commands_core::printing::terminal_size::imitate_terminal;
@@ -34,7 +32,7 @@ pub use screen::{Screen, lines_per_page, screen_columns};
 pub use terminal::{Paint, bytes, clean, fold, human, quote_if_needed, shorten, write_last_message};
 
 /// How this process prints.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub struct Ui {
     /// Whether to print JSON, for scripts.
     pub json: bool,
@@ -50,6 +48,8 @@ pub struct Ui {
     pub is_verbose: bool,
     /// Whether `--yes` or `--no-input` was given.
     pub wants_no_questions: bool,
+    /// The album and the home that offered commands have to name.
+    pub scope: offers::LineScope,
 }
 
 impl Ui {
@@ -64,20 +64,21 @@ impl Ui {
             has_person: io::stderr().is_terminal(),
             is_verbose: false,
             wants_no_questions: false,
+            scope: offers::LineScope::default(),
         }
     }
 
     /// Prints a reply of the node.
     pub fn print_reply(&self, reply: &Reply) -> io::Result<()> {
-        offers::follow_renaming(reply);
+        self.scope.follow_renaming(reply);
 
         if self.json {
             let warning = reply.as_show().warning().unwrap_or_default();
-            self.print_message(&self.spell_offers(&(warning + &reply.warnings.feeders)));
+            self.print_message(&(warning + &reply.warnings.feeders));
             return write_out(&reply.json());
         }
 
-        let mut page = self.render_with_masked_values(reply);
+        let mut page = self.render(reply);
         if reply.as_show().names_commands() {
             page.out = self.spell_offers(&page.out);
         }
@@ -94,15 +95,15 @@ impl Ui {
 
     /// Shows a failure, and the part of the work that was done.
     pub fn print_failure(&self, failure: &Failure) -> io::Result<()> {
-        let failure = &Failure { hint: self.scope().apply(&failure.hint), ..failure.clone() };
+        let failure = &Failure { hint: self.spell_offers(&failure.hint), ..failure.clone() };
 
         if self.json {
             return write_out(&json::failure(failure, self.spelling));
         }
         if let Some(reply) = failure.any_reply() {
-            let page = self.render_with_masked_values(reply);
+            let page = self.render(reply);
             write_folded(&page.out)?;
-            self.print_message(&self.spell_offers(&page.notes));
+            self.print_message(&page.notes);
         }
         self.print_message(&failure::text(failure, self.spelling, self.err));
         Ok(())
@@ -114,17 +115,19 @@ impl Ui {
             return write_out(&json::notice(notice));
         }
         let time = terminal::time::time_of_day(&notice.at);
-        let scope = offers::Scope { album: notice.album.clone(), ..self.scope() };
+        let scope = offers::Scope { album: notice.album.clone(), ..self.offered_scope() };
         let text = news_summary::line_in(notice, &scope, self.spelling);
         write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
     }
 
     /// Prints a text that is itself the answer, such as the help or the version.
     pub fn print_text(&self, text: &str) -> io::Result<()> {
+        let text = without_marks(text);
+
         // The help has laid out its commands itself.
         match fold::terminal_width(io::stdout()) {
-            Some(columns) => write_out(&fold::fold(text, columns)),
-            None => write_out(text),
+            Some(columns) => write_out(&fold::fold(&text, columns)),
+            None => write_out(&text),
         }
     }
 
@@ -133,11 +136,12 @@ impl Ui {
         graphics::write_drawing(&mut io::stdout().lock(), text)
     }
 
-    /// Prints whole lines to stderr. Errors are ignored.
+    /// Prints whole lines to stderr, and spells the commands that they offer. Errors are ignored.
     pub fn print_message(&self, lines: &str) {
         if !lines.is_empty() {
+            let lines = self.spell_offers(lines);
             let mut err = io::stderr().lock();
-            let lines = fold_for_terminal(lines, &err);
+            let lines = fold_for_terminal(&lines, &err);
             let _ = err.write_all(lines.as_bytes()).and_then(|()| err.flush());
         }
     }
@@ -145,39 +149,13 @@ impl Ui {
     /// Prints a line to stderr, only if a person reads it.
     pub fn print_remark(&self, line: &str) {
         if self.has_person && !self.json {
-            self.print_message(&format!("{}\n", self.err.dim(&self.spell_offers(line))));
+            self.print_message(&format!("{}\n", self.err.dim(line)));
         }
     }
 
-    /// Writes the commands in a message as they have to be typed here.
+    /// Writes the marked commands of a message as they have to be typed here.
     pub fn spell_offers(&self, text: &str) -> String {
-        verbatim::unmask(&names::respell(&self.scope().apply(text), self.spelling))
-    }
-
-    /// As [`Self::spell_offers`], for the text that `write` makes of a reply. The reply's names and other values stay as they are.
-    pub fn spell_offers_about<T: Serialize + DeserializeOwned>(
-        &self,
-        reply: &T,
-        write: impl FnOnce(&T) -> String,
-    ) -> String {
-        let masked = verbatim::mask_values(reply);
-        self.spell_offers(&write(masked.as_ref().unwrap_or(reply)))
-    }
-
-    /// The page of a reply. Values are masked in the parts that may offer commands, so these have to go through `spell_offers`.
-    fn render_with_masked_values(&self, reply: &Reply) -> Page {
-        let page = self.render(reply);
-        let has_offers_in_out = reply.as_show().names_commands();
-
-        // Masking reads the whole reply, which a script that lists 100,000 images should not wait for.
-        let shows_next = self.has_person && page.next.is_some();
-        if !has_offers_in_out && !shows_next && !page.notes.contains('/') {
-            return page;
-        }
-
-        let Some(masked_reply) = verbatim::mask_reply(reply) else { return page };
-        let masked = self.render(&masked_reply);
-        if has_offers_in_out { masked } else { Page { out: page.out, ..masked } }
+        self.offered_scope().spell(text, self.spelling)
     }
 
     fn render(&self, reply: &Reply) -> Page {
@@ -193,8 +171,8 @@ impl Ui {
         render_reply(reply, self.out, columns)
     }
 
-    fn scope(&self) -> offers::Scope {
-        let scope = offers::Scope::of_line();
+    fn offered_scope(&self) -> offers::Scope {
+        let scope = self.scope.get();
 
         // A prompt stays in its home, and a program that calls this one passes the home each time.
         let needs_home = self.spelling == Spelling::Shell && self.has_person && !self.json;
@@ -203,7 +181,7 @@ impl Ui {
 
     fn print_page(&self, page: &Page) -> io::Result<()> {
         write_folded(&page.out)?;
-        self.print_message(&self.spell_offers(&page.notes));
+        self.print_message(&page.notes);
         if let Some(next) = page.next.as_deref().and_then(tips::shorten) {
             self.print_remark(&format!("Next: {next}"));
         }
@@ -220,7 +198,7 @@ pub fn fold_for_terminal<'a>(text: &'a str, stream: &impl platform::tty::Stream)
 }
 
 fn write_folded(text: &str) -> io::Result<()> {
-    write_out(&fold_for_terminal(text, &io::stdout()))
+    write_out(&fold_for_terminal(&without_marks(text), &io::stdout()))
 }
 
 fn write_out(text: &str) -> io::Result<()> {

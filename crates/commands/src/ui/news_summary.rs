@@ -7,7 +7,7 @@ use node::news::EditNews;
 
 use super::notice::{NAME_COLUMNS, text, text_in};
 use super::offers::Scope;
-use super::{human, shorten, verbatim};
+use super::{human, shorten};
 use crate::api::{News, Notice};
 use crate::cli::names::Spelling;
 use commands_core::changes::activity::Activity;
@@ -104,7 +104,7 @@ pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<Str
     for (album, activity) in floods {
         let scope = scope_of(album);
         lines.extend(activity.lines().into_iter().map(|line| in_album(scope.album.as_deref(), line)));
-        lines.push(verbatim::unmask(&scope.apply(activity.way_to_the_rest())));
+        lines.push(scope.spell(activity.way_to_the_rest(), Spelling::Slash));
     }
     lines
 }

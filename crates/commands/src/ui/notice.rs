@@ -7,9 +7,9 @@ use terminal::as_argument;
 
 pub use super::news_summary::{is_in_history, is_merge, summary, summary_at_prompt};
 use super::offers::Scope;
-use super::{clean, human, shorten, verbatim};
+use super::{clean, human, shorten};
 use crate::api::{NamedNote, News, Notes, Notice};
-use crate::cli::names::{Spelling, respell};
+use crate::cli::names::Spelling;
 use commands_core::outsiders::WAITING_TAG;
 use commands_core::printing::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
@@ -17,8 +17,17 @@ use commands_core::printing::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 pub(super) const NAME_COLUMNS: usize = 60;
 
 /// One piece of news, without control characters and without a line end. Long texts are cut, except in the chat.
-/// Commands are spelt as at the prompt; [`respell`] changes them for a shell.
+/// Commands are spelt as at the prompt.
 pub fn text(notice: &Notice) -> String {
+    text_in(notice, &Scope::default(), Spelling::Slash)
+}
+
+/// As [`text`], with its commands as they have to be typed.
+pub(super) fn text_in(notice: &Notice, scope: &Scope, spelling: Spelling) -> String {
+    scope.spell(&marked_text(notice), spelling)
+}
+
+fn marked_text(notice: &Notice) -> String {
     let album = clean(notice.album.as_deref().unwrap_or("the album"));
     let short = |text: &str| shorten(text, NAME_COLUMNS);
     match &notice.news {
@@ -64,7 +73,7 @@ pub fn text(notice: &Notice) -> String {
             if field == "tag" && key == WAITING_TAG =>
         {
             let images = human::count(*count, "image", "images");
-            format!("{album}: links withhold {images} until a member agrees; see /answers")
+            format!("{album}: links withhold {images} until a member agrees; see \0/answers")
         }
         News::Noted { by, field, count, name, hash, key, value, taken_back } => {
             let first =
@@ -105,12 +114,12 @@ pub fn text(notice: &Notice) -> String {
         }
         News::Invited { by, .. } => {
             let enter = as_argument(notice.album.as_deref().unwrap_or_default());
-            format!("{} added you to {album}: /enterAlbum {enter}", short(by))
+            format!("{} added you to {album}: \0/enterAlbum {enter}", short(by))
         }
         News::CodeUsed { user, .. } => format!("{} joined {album} with your code", short(user)),
         News::CodeBurnt { number, left } => {
             let rest = match left {
-                0 => "it is used up; /invite makes a new one".to_owned(),
+                0 => "it is used up; \0/invite makes a new one".to_owned(),
                 left => format!(
                     "{} can still join with it",
                     terminal::human::count((*left).into(), "person", "people")
@@ -147,7 +156,7 @@ pub fn text(notice: &Notice) -> String {
                 n => human::count(*n, "image", "images"),
             };
             let why = shorten(why, 120);
-            format!("{what} by {} on hold in {album}: {why}; /held shows them", short(user))
+            format!("{what} by {} on hold in {album}: {why}; \0/held shows them", short(user))
         }
         News::Fork { user } => {
             format!(
@@ -156,24 +165,24 @@ pub fn text(notice: &Notice) -> String {
             )
         }
         News::StageOpened { user, name: image, .. } => {
-            format!("{} put {} on the stage of {album}: /stage", short(user), short(image))
+            format!("{} put {} on the stage of {album}: \0/stage", short(user), short(image))
         }
         News::StageAsked { user } => format!("{} wants to propose a style", short(user)),
         News::StageTurn { user: Some(user) } => format!("{} may propose styles now", short(user)),
-        News::StageTurn { user: None } => "anybody may propose styles: /stage propose RECIPE…".to_owned(),
+        News::StageTurn { user: None } => "anybody may propose styles: \0/stage propose RECIPE…".to_owned(),
         News::StageProposed { user, recipes, seconds } => {
             let recipes: Vec<String> = recipes.iter().take(8).map(|recipe| short(recipe)).collect();
             let time = human::count(*seconds, "second", "seconds");
-            format!("{} proposes {}: /stage vote RECIPE within {time}", short(user), recipes.join(", "))
+            format!("{} proposes {}: \0/stage vote RECIPE within {time}", short(user), recipes.join(", "))
         }
         News::StageVoted { user, recipe, .. } => format!("{} votes for {}", short(user), short(recipe)),
         News::StageDecided { winner: Some(recipe), votes, .. } => {
             let votes = human::count(*votes, "vote", "votes");
-            format!("{} won with {votes}: /stage keep adds the result to {album}", short(recipe))
+            format!("{} won with {votes}: \0/stage keep adds the result to {album}", short(recipe))
         }
         News::StageDecided { winner: None, .. } => "the vote is over; nobody voted".to_owned(),
         News::StageMade { recipe, percent: 100 } => {
-            format!("{} is made in full: /stage keep adds it to {album}", short(recipe))
+            format!("{} is made in full: \0/stage keep adds it to {album}", short(recipe))
         }
         News::StageMade { recipe, percent } => format!("{} is {percent} % made", short(recipe)),
         News::StageKept { user, name: image } => {
@@ -187,29 +196,14 @@ pub fn text(notice: &Notice) -> String {
         News::StageDropped { count } => {
             let things = human::count(*count, "thing", "things");
             format!(
-                "you were cut off from the stage of {album}, and the others went on without the last {things} that you saw there: /stage"
+                "you were cut off from the stage of {album}, and the others went on without the last {things} that you saw there: \0/stage"
             )
         }
         News::MoreChanges { count, .. } => {
-            format!("{} in {album}: /log shows them", human::count(*count, "more change", "more changes"))
+            format!("{} in {album}: \0/log shows them", human::count(*count, "more change", "more changes"))
         }
-        News::Warning { text } => clean(text).into_owned(),
+        News::Warning { text } => terminal::clean_advice(text),
     }
-}
-
-/// As [`text`], with its commands as they have to be typed. Names, and what members wrote, stay as they are.
-pub(super) fn text_in(notice: &Notice, scope: &Scope, spelling: Spelling) -> String {
-    let masked = match &notice.news {
-        // These offer no command.
-        News::Chat { .. } => return text(notice),
-        News::Noted { key, .. } if key != WAITING_TAG => return text(notice),
-        // A warning is a sentence of the node, with its commands. All other news consists of values.
-        News::Warning { .. } => None,
-        _ => verbatim::mask_all(notice),
-    };
-
-    let line = scope.apply(&text(masked.as_ref().unwrap_or(notice)));
-    verbatim::unmask(&respell(&line, spelling))
 }
 
 /// ` (laptop)` if a person has several devices, else empty.
@@ -231,7 +225,7 @@ mod tests {
 
     #[test]
     fn the_chat_and_names_are_not_respelled() {
-        let chat = News::Chat { user: "bob".into(), text: "try /storage, or\n/undo".into() };
+        let chat = News::Chat { user: "bob".into(), text: "try /storage, or\n\0/undo".into() };
         assert_eq!(in_shell("trip", chat), "bob: try /storage, or /undo");
 
         let renamed = News::AlbumRenamed { was: "/export".into(), by: "bob".into() };
@@ -240,7 +234,7 @@ mod tests {
 
     #[test]
     fn a_warning_offers_its_commands() {
-        let warning = News::Warning { text: "see /storage".into() };
+        let warning = News::Warning { text: "see \0/storage".into() };
         assert_eq!(in_shell("trip", warning), "see calotype storage");
     }
 }

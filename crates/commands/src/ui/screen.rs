@@ -64,7 +64,8 @@ impl Screen {
         };
         let heading = format!("{}  every {interval}, q ends", terminal::clean(command_line));
         let heading = self.paint.dim(&terminal::shorten(&heading, columns));
-        write_now(&screen_text(&heading, &format!("{}{}", page.out, page.notes), columns, rows))
+        let text = messages::marks::without_marks(&(page.out + &page.notes));
+        write_now(&screen_text(&heading, &text, columns, rows))
     }
 }
 

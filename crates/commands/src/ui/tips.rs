@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-use crate::cli::names::commands_in;
+use super::offers::offers_in;
 
 /// The commands whose suggestion is only a tip.
 const TIPS: &[&str] = &[
@@ -19,7 +19,7 @@ const TIPS: &[&str] = &[
 /// The tips that this process has shown.
 static SHOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
-/// What is left of a reply's suggestions, which are in the prompt's spelling. `None` if nothing is.
+/// What is left of a reply's suggestions, whose commands are marked. `None` if nothing is.
 pub(super) fn shorten(next: &str) -> Option<String> {
     choose(next, &mut SHOWN.lock())
 }
@@ -41,7 +41,7 @@ fn split(next: &str) -> Vec<&str> {
     let mut suggestions = Vec::new();
     let mut start = 0;
 
-    for command in commands_in(next) {
+    for command in offers_in(next) {
         let before = &next[start..command.span.start];
         let stands_alone = command.name == "undo" || TIPS.contains(&command.name.as_str());
 
@@ -59,13 +59,13 @@ fn split(next: &str) -> Vec<&str> {
 
 /// What tells a tip from others: its command and its first flag, but not the image that it names. `None` if the text is no tip.
 fn tip_key(suggestion: &str) -> Option<String> {
-    let command = commands_in(suggestion).next().filter(|command| command.span.start == 0)?;
+    let command = offers_in(suggestion).next().filter(|command| command.span.start == 0)?;
     let first_word = suggestion[command.span.end..].split(' ').nth(1).unwrap_or_default();
     let flag = first_word.strip_prefix("--").and_then(|flag| flag.split('=').next()).unwrap_or_default();
 
     // The reply is the only place where the number of a new code is offered for cancelling.
     let is_tip =
-        flag != "cancel" && commands_in(suggestion).all(|command| TIPS.contains(&command.name.as_str()));
+        flag != "cancel" && offers_in(suggestion).all(|command| TIPS.contains(&command.name.as_str()));
     is_tip.then(|| format!("{} {flag}", command.name))
 }
 
@@ -78,25 +78,25 @@ mod tests {
         let mut shown = BTreeSet::new();
 
         for (next, expected) in [
-            ("/getImages, /filter a.jpg sepia", Some("/getImages")),
-            ("/getImages", None),
-            ("/getImages, /filter b.jpg sepia", Some("/filter b.jpg sepia")),
-            ("/getImages, /filter c.jpg sepia", None),
-            ("/getImages --taken 2024", Some("/getImages --taken 2024")),
-            ("/list, /undo", Some("/undo")),
-            ("/undo takes it all back, /trash", Some("/undo takes it all back")),
-            ("/undo takes it all back, /trash", Some("/undo takes it all back")),
-            ("/held accept bob, /held drop bob", Some("/held accept bob, /held drop bob")),
-            ("/invites; /invite --cancel 7 ends it", Some("/invites; /invite --cancel 7 ends it")),
+            ("\0/getImages, \0/filter a.jpg sepia", Some("\0/getImages")),
+            ("\0/getImages", None),
+            ("\0/getImages, \0/filter b.jpg sepia", Some("\0/filter b.jpg sepia")),
+            ("\0/getImages, \0/filter c.jpg sepia", None),
+            ("\0/getImages --taken 2024", Some("\0/getImages --taken 2024")),
+            ("\0/list, \0/undo", Some("\0/undo")),
+            ("\0/undo takes it all back, \0/trash", Some("\0/undo takes it all back")),
+            ("\0/undo takes it all back, \0/trash", Some("\0/undo takes it all back")),
+            ("\0/held accept bob, \0/held drop bob", Some("\0/held accept bob, \0/held drop bob")),
+            ("\0/invites; \0/invite --cancel 7 ends it", Some("\0/invites; \0/invite --cancel 7 ends it")),
             (
-                "/devices lists all; /revokeDevice ends one",
-                Some("/devices lists all; /revokeDevice ends one"),
+                "\0/devices lists all; \0/revokeDevice ends one",
+                Some("\0/devices lists all; \0/revokeDevice ends one"),
             ),
             (
-                "/devices lists all; /revokeDevice ends one",
-                Some("/devices lists all; /revokeDevice ends one"),
+                "\0/devices lists all; \0/revokeDevice ends one",
+                Some("\0/devices lists all; \0/revokeDevice ends one"),
             ),
-            ("bob enters it with /enterAlbum trip", Some("bob enters it with /enterAlbum trip")),
+            ("bob enters it with \0/enterAlbum trip", Some("bob enters it with \0/enterAlbum trip")),
         ] {
             assert_eq!(choose(next, &mut shown).as_deref(), expected, "{next}");
         }

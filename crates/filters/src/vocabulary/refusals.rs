@@ -56,8 +56,8 @@ pub(super) fn check(part: &Part, filter: Option<&'static str>) -> Checked {
         Some(filter @ ("hide" | "crop" | "unskew"))
             if part.numbers.len() >= 4 && part.has(Qualifier::Percent) =>
         {
-            let advice =
-                "count pixels from the upper left corner; /info NAME shows how many the photo has".to_owned();
+            let advice = "count pixels from the upper left corner; \0/info NAME shows how many the photo has"
+                .to_owned();
             Err(refusal(filter, "position", "in pixels", &format!("{}%", part.numbers[0]), advice))
         }
         Some("crop") => check_crop(part),
@@ -112,7 +112,8 @@ pub(super) fn check_wish_for_original(typed_words: &[&str]) -> Checked {
         return Ok(());
     }
 
-    let advice = "any look at 0% takes a look off and keeps the crop, as in /filter --all classic 0% --show";
+    let advice =
+        "any look at 0% takes a look off and keeps the crop, as in \0/filter --all classic 0% --show";
     Err(refusal("recipe", "the wish", "a filter", &text, advice.to_owned()))
 }
 
@@ -198,9 +199,9 @@ fn check_direction(part: &Part, filter: Option<&'static str>) -> Checked {
             let name = name_of(part);
             let wanted = "possible, because this filter can only add its effect";
             let advice = if part.is_look() {
-                format!("for a weaker look, type {} 50%; /undo takes an edit back", part.name)
+                format!("for a weaker look, type {} 50%; \0/undo takes an edit back", part.name)
             } else {
-                "/undo takes an edit back".to_owned()
+                "\0/undo takes an edit back".to_owned()
             };
             let mut misread = refusal(name, "direction", wanted, word, advice);
 
@@ -259,7 +260,7 @@ fn check_scale(part: &Part, filter: &'static str) -> Checked {
         return Ok(());
     }
 
-    let advice = format!("type {} without a number; /filters shows the scale of {filter}", part.name);
+    let advice = format!("type {} without a number; \0/filters shows the scale of {filter}", part.name);
     Err(refusal(filter, "value", "on the scale of this filter", number, advice))
 }
 

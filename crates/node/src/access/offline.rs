@@ -34,7 +34,7 @@ impl Handle {
     /// Errors: `unreachable` if a person has cut all syncing.
     pub fn require_online(&self) -> Result<(), Failure> {
         if self.is_offline() {
-            let failure = Failure::new(Code::Unreachable, "this peer is offline", "/online syncs again");
+            let failure = Failure::new(Code::Unreachable, "this peer is offline", "\0/online syncs again");
             return Err(failure.caused_by(messages::Cause::Offline));
         }
         Ok(())

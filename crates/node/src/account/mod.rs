@@ -144,7 +144,7 @@ impl Account {
         certificate: Certificate,
         sealed_root: &[u8],
     ) -> Result<Self, Failure> {
-        let wrong = |message: &str| Failure::new(Code::Auth, message, "make a new code: /approveDevice");
+        let wrong = |message: &str| Failure::new(Code::Auth, message, "make a new code: \0/approveDevice");
         if certificate.device != device.public() || !certificate.is_valid() {
             return Err(wrong("the other computer's certificate is not for this one"));
         }
@@ -232,7 +232,7 @@ impl Account {
         root.filter(|root| root.public() == self.certificate.root).ok_or_else(|| {
             let message = "wrong password";
             let hint = "if you changed it on another computer, this one still has the earlier one; \
-                        /changePassword --forgot sets a new one by the 24 recovery words";
+                        \0/changePassword --forgot sets a new one by the 24 recovery words";
             Failure::new(Code::Auth, message, hint).because(messages::Reason::WrongPassword)
         })
     }

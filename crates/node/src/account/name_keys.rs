@@ -95,8 +95,8 @@ pub fn key_changed_failure(name: &str) -> Failure {
         "the key behind the name {name} has changed: it is a new account, or somebody who poses as {name}"
     );
     let hint = format!(
-        "ask {name} in person and compare words: /verifyUser {name} shows them; if the new key is right, \
-         /verifyUser {name} --accept-new-key"
+        "ask {name} in person and compare words: \0/verifyUser {name} shows them; if the new key is right, \
+         \0/verifyUser {name} --accept-new-key"
     );
     Failure::new(Code::Denied, message, hint)
 }

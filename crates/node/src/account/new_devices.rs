@@ -102,7 +102,7 @@ impl Node {
 
         let id = terminal::human::short_id(&device.hex());
         let text = format!(
-            "a computer ({id}) has joined your account without a code from this one; /status says more"
+            "a computer ({id}) has joined your account without a code from this one; \0/status says more"
         );
         news::report(self, None, News::Warning { text });
     }

@@ -206,9 +206,9 @@ impl Emptying {
     fn tell_of(&self, aside: &[SetAside]) {
         let names: Vec<String> = aside.iter().map(|file| file.name.clone()).collect();
         let text = format!(
-            "nobody proved a copy of {} in {}, which you have quit: set aside, see /storage",
+            "nobody proved a copy of {} in {}, which you have quit: set aside, see \0/storage",
             human::list_names(&names, 5),
-            terminal::clean::quote_if_like_command(&self.album_name)
+            self.album_name
         );
         self.handle.enqueue(move |node| news::warn(node, text));
     }

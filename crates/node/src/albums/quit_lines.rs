@@ -45,8 +45,8 @@ pub(super) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change]) {
     if is_own && !node.album_states.quits.contains_key(&id) {
         let (name, argument) = (album.name(), terminal::as_argument(album.name()));
         let text = format!(
-            "you have quit {} on another computer; this one keeps its copy until you type /quitAlbum {argument}",
-            terminal::clean::quote_if_like_command(name)
+            "you have quit {} on another computer; this one keeps its copy until you type \0/quitAlbum {argument}",
+            name
         );
         news::report(node, Some(name.to_owned()), messages::News::Warning { text });
     }

@@ -47,7 +47,7 @@ pub fn rehearse(dir: &Path, progress: OnProgress<'_>) -> Result<RehearsedBackup,
     // If the disk was pulled out, its files only seem damaged.
     if !backup.state_folder().is_dir() {
         let message = format!("{} has gone away while it was read", dir.display());
-        return Err(Failure::new(Code::Unreachable, message, "connect its disk, and type /rehearse again"));
+        return Err(Failure::new(Code::Unreachable, message, "connect its disk, and type \0/rehearse again"));
     }
     Ok(reading.found)
 }
@@ -71,7 +71,11 @@ impl Reading {
         let stored: BTreeSet<Hash> = backup.blobs().map_err(explain)?.into_iter().collect();
         for (done, hash) in (0..).zip(&stored) {
             if !progress(done, stored.len() as u64) {
-                return Err(Failure::new(Code::Partial, "the rehearsal was stopped", "type /rehearse again"));
+                return Err(Failure::new(
+                    Code::Partial,
+                    "the rehearsal was stopped",
+                    "type \0/rehearse again",
+                ));
             }
             self.read_blob(backup, hash);
         }

@@ -81,7 +81,7 @@ pub fn normalize_code(typed: &str) -> Result<String, Failure> {
             CodeError::UnknownWord { similar: Some(similar), .. } => {
                 format!("did you mean {similar}? Nothing was sent")
             }
-            _ => "type it as you were told, for example /join 7-carpet-monkey-lamp".to_owned(),
+            _ => "type it as you were told, for example \0/join 7-carpet-monkey-lamp".to_owned(),
         };
         let failure = Failure::new(Code::Usage, error.to_string(), hint);
         if error == CodeError::Malformed { failure.because(messages::Reason::MalformedCode) } else { failure }

@@ -272,7 +272,7 @@ async fn make_claim(
         for person in [&offer.owner, &offer.by] {
             node.claim_name(&person.name, user_id(&person.root))?;
         }
-        let nobody = || Failure::new(Code::Auth, "nobody is logged in", "/login NAME");
+        let nobody = || Failure::new(Code::Auth, "nobody is logged in", "\0/login NAME");
         let own = node.identity().ok_or_else(nobody)?;
         // No central is involved, so there is no key of one to compare: the other side's value is returned.
         let central = opened_offer.central;

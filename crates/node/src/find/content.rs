@@ -102,7 +102,7 @@ pub async fn by_file(
         })?,
         None if !has_model(handle) => return Err(siglip::not_installed()),
         None => {
-            let hint = "/sync fetches what online members have; a video added without ffmpeg has none";
+            let hint = "\0/sync fetches what online members have; a video added without ffmpeg has none";
             return Err(Failure::new(Code::NotFound, "there is no preview of it here to compare", hint));
         }
     };

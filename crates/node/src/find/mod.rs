@@ -84,5 +84,5 @@ async fn pass_over<T: Send + 'static>(
 }
 
 fn album_gone() -> Failure {
-    Failure::new(Code::NotFound, "the album is not here any more", "/list shows the albums you may enter")
+    Failure::new(Code::NotFound, "the album is not here any more", "\0/list shows the albums you may enter")
 }

@@ -260,7 +260,7 @@ impl Atlas {
             .unwrap_or_default();
         if files.is_empty() && !typed.splitn(3, ',').all(|name| self.towns.has_name(name)) {
             let names = self.names();
-            let hint = terminal::did_you_mean(typed, &names, "/places lists where the photos were taken");
+            let hint = terminal::did_you_mean(typed, &names, "\0/places lists where the photos were taken");
             return Err(Failure::new(Code::NotFound, format!("no town or country {typed:?}"), hint));
         }
         Ok(files)

@@ -61,7 +61,7 @@ pub fn parse(text: &str) -> Result<Query, Failure> {
     let today = time_number(&terminal::time::date(&rfc3339(clock_ms()))) as u32;
     Query::parse(text).map(|query| query.asked_on(today)).map_err(|error| {
         let (code, hint) = match error {
-            QueryError::Empty => (Code::Usage, "for example: /search beach july 2024"),
+            QueryError::Empty => (Code::Usage, "for example: \0/search beach july 2024"),
             QueryError::TooLong => {
                 (Code::TooLarge, "a few words find more, since an image must have all of them")
             }

@@ -63,7 +63,7 @@ pub fn tell(node: &Node, text: String) {
     for channel in [Channel::Desktop, Channel::Ntfy] {
         node.put(space_of(channel), blake3::hash(text.as_bytes()).as_bytes(), text.clone().into_bytes());
     }
-    news::warn(node, format!("{text}; see /storage"));
+    news::warn(node, format!("{text}; see \0/storage"));
 }
 
 /// The texts that a channel has yet to deliver.

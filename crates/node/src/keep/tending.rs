@@ -317,7 +317,7 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
                 Some(Shortage::Limit(limit)) => {
                     let limit = human::bytes(limit);
                     let text = format!(
-                        "the limit of {limit} is reached: calotype goes on with previews; see /storage"
+                        "the limit of {limit} is reached: calotype goes on with previews; see \0/storage"
                     );
                     news::warn(node, text);
                 }

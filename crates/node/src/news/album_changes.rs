@@ -170,7 +170,7 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
             })
         }
         Fact::Rating { image, stars, .. } => news_of_rating(node, album, image, by, Some(stars)),
-        Fact::Chat { text, .. } => Some(News::Chat { user: by, text }),
+        Fact::Chat { text, .. } => Some(News::Chat { user: by, text: messages::marks::escape(&text) }),
         Fact::Called(called) => {
             Some(News::MemberNamed { user: by, name: name_to_show::checked(&called.name).ok() })
         }

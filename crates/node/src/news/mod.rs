@@ -64,7 +64,7 @@ pub fn report_link_end(node: &Node, peer: PublicKey, end: LinkEnd, reason: Strin
         }
         LinkEnd::OurHomeIsCopied => {
             let text = "this home runs twice: a copy of it is up somewhere, and the two take each other's place. End one of \
-                        them. A second computer gets a key of its own: /approveDevice here, `calotype link CODE` there, in a \
+                        them. A second computer gets a key of its own: \0/approveDevice here, `calotype link CODE` there, in a \
                         new home";
             warn(node, text.to_owned());
         }

@@ -342,10 +342,10 @@ fn news_of_purges(album: &Album, changes: &[Change], name_of: impl Fn(&UserId) -
     let users: BTreeSet<String> = purges.iter().map(|purge| name_of(&purge.user)).collect();
     (!users.is_empty()).then(|| {
         let text = format!(
-            "{} purged {} from {}; /purges tells when the files are deleted here",
+            "{} purged {} from {}; \0/purges tells when the files are deleted here",
             terminal::human::list_names(&Vec::from_iter(users), 3),
             terminal::human::count(purges.len() as u64, "image", "images"),
-            terminal::clean::quote_if_like_command(album.name())
+            album.name()
         );
         News::Warning { text }
     })

@@ -244,7 +244,7 @@ fn tell_of_absent(node: &mut Node, mut photos: Vec<KeptPhoto>) {
 
     for what in who_purged(node, &photos) {
         let text = format!(
-            "{what}, and this computer lacks their originals; unless a vault has them, ask the member whose computer keeps them (/status), or have the purge cancelled while there is time (/purges)"
+            "{what}, and this computer lacks their originals; unless a vault has them, ask the member whose computer keeps them (\0/status), or have the purge cancelled while there is time (\0/purges)"
         );
         aside::tell(node, text);
     }

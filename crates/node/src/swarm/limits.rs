@@ -46,7 +46,7 @@ pub fn require_room_for_member(album: &Album, newcomer: Option<(UserId, &str)>) 
         _ => return Ok(()),
     };
     let message = format!("{} is full: {limit}", album.name());
-    Err(Failure::new(Code::TooLarge, message, "remove a member with /removeUser, or begin a second album"))
+    Err(Failure::new(Code::TooLarge, message, "remove a member with \0/removeUser, or begin a second album"))
 }
 
 #[cfg(test)]

@@ -18,14 +18,14 @@ pub async fn load_background(node: &Handle, album: AlbumId, recipe: Recipe) -> R
     };
     let name = node.with(find_name).await?.ok_or_else(|| {
         let message = "the image for the background is not in the album";
-        Failure::new(Code::NotFound, message, "/restore brings it back if it was removed")
+        Failure::new(Code::NotFound, message, "\0/restore brings it back if it was removed")
     })?;
     // A recipe that names its background has fetched it already. With a hash, the next try finds it here.
     Box::pin(crate::keep::borrow(node, vec![hash])).await?;
     let blobs = node.blobs.clone();
     let file = blocking(move || blobs.read(&hash.0)).await.map_err(|_| {
         let message = format!("{name} is needed for the recipe and not downloaded yet");
-        Failure::new(Code::NotFound, message, "/sync fetches what online members have")
+        Failure::new(Code::NotFound, message, "\0/sync fetches what online members have")
     })?;
     let background =
         node.decoder.decode(&file).await.map_err(|error| error.failure_of(&name))?.decoded.raster;

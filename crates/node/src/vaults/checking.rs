@@ -21,7 +21,7 @@ use crate::run::clock_ms;
 /// Two reasons why a vault proves no copy. Each follows "the vault NAME".
 const NOT_SEEN_BY_OTHERS: &str = "counts for photos that you added to somebody else's album only once another member has seen them in \
     it, which never happens in a private vault: if you had been removed meanwhile, it would not give them back";
-const DAMAGED: &str = "has missing or damaged files, which /vaults --check repairs";
+const DAMAGED: &str = "has missing or damaged files, which \0/vaults --check repairs";
 
 /// How many log files of a dormant vault the weekly check reads.
 const SAMPLED_FILES: usize = 2;
@@ -265,7 +265,7 @@ impl Vault {
             return Ok(());
         }
         if !is_trusted {
-            reasons.push("counts only after /storage trust with its name");
+            reasons.push("counts only after \0/storage trust with its name");
             return Ok(());
         }
 

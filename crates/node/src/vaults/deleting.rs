@@ -159,11 +159,11 @@ impl Vault {
 
         let count = human::count(unread as u64, "file", "files");
         let (why, hint) = if closed_count > 0 {
-            let hint = "type /addVault with its place again, which asks for your password and reads them with your main key";
+            let hint = "type \0/addVault with its place again, which asks for your password and reads them with your main key";
             ("not written for this computer", hint.to_owned())
         } else {
             let hint = format!(
-                "let a sync program finish, or type /vaults --check on a computer that has used the vault before; if \
+                "let a sync program finish, or type \0/vaults --check on a computer that has used the vault before; if \
                  there is none, move {} and its copy out of the vault",
                 first_path.unwrap_or_default()
             );
@@ -268,11 +268,11 @@ impl Vault {
             (0, 0) => return self.require_whole_here(all_files).await,
             (0, on_hold) => (
                 format!("{} on hold", human::count(on_hold, "photo", "photos")),
-                "/held lists them, and /held accept and /sync bring them here",
+                "\0/held lists them, and \0/held accept and \0/sync bring them here",
             ),
             (originals, _) => (
                 human::count(originals, "original", "originals"),
-                "/storage keep all and /sync fetch them; /restore or /purge those in the trash",
+                "\0/storage keep all and \0/sync fetch them; \0/restore or \0/purge those in the trash",
             ),
         };
 
@@ -297,7 +297,7 @@ impl Vault {
         let count = human::count(unproved.len() as u64, "original", "originals");
         let message =
             format!("the vault is not deleted: this computer's copy of {count} is damaged or cannot be read");
-        Err(Failure::new(Code::Denied, message, "/sync fetches damaged files again"))
+        Err(Failure::new(Code::Denied, message, "\0/sync fetches damaged files again"))
     }
 
     /// The album's originals that it may have, even if it takes only previews by now. A former vault leaves out those

@@ -266,5 +266,5 @@ fn fill(part: &Part, piece: &Piece, bytes: &[u8]) -> Result<(), PartError> {
 
 fn part_failure(error: PartError) -> Failure {
     let code = if matches!(error, PartError::DiskFull { .. }) { Code::DiskFull } else { Code::Damaged };
-    Failure::new(code, error.to_string(), "see /storage; it is tried again")
+    Failure::new(code, error.to_string(), "see \0/storage; it is tried again")
 }

@@ -153,7 +153,7 @@ impl State {
         }
 
         let message = format!("there is no vault at {top} any more, although its disk was plugged in");
-        Some(Failure::new(Code::Unreachable, message, format!("/addVault PLACE{flag} fills it again")))
+        Some(Failure::new(Code::Unreachable, message, format!("\0/addVault PLACE{flag} fills it again")))
     }
 
     /// The failure if originals that are not on this computer are only in packs that are missing or too short.
@@ -197,7 +197,7 @@ fn damaged_log_failure(paths: &[String]) -> Option<Failure> {
         Code::Damaged,
         format!("{count} of the vault's log cannot be read, so photos may be missing"),
         format!(
-            "type /vaults --check on a computer that has used the vault before; if there is none, move {first_path} and \
+            "type \0/vaults --check on a computer that has used the vault before; if there is none, move {first_path} and \
              its copy out of the vault"
         ),
     ))

@@ -162,12 +162,12 @@ impl Vault {
 
         let message =
             format!("the {} of the vault at {} is missing or damaged", Marker::PATH, store.address());
-        Failure::new(Code::Damaged, message, "/vaults --check writes it again")
+        Failure::new(Code::Damaged, message, "\0/vaults --check writes it again")
     }
 
     pub(super) async fn me(&self) -> Result<engine::Me> {
         let me = self.handle.with(|node| node.engine.me().cloned()).await?;
-        me.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "/login NAME"))
+        me.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "\0/login NAME"))
     }
 
     pub(super) fn link_key(&self) -> Option<KeyPair> {
@@ -245,7 +245,7 @@ impl Vault {
             return Err(Failure::new(
                 Code::Denied,
                 message,
-                "its albums stay here to be read; /export saves them",
+                "its albums stay here to be read; \0/export saves them",
             ));
         }
 

@@ -84,7 +84,7 @@ fn facts_in(op: &Op) -> impl Iterator<Item = Fact> {
 
 fn no_vault(address: &remote::Address) -> Failure {
     let hint =
-        "is the disk plugged in, and the address right? If the vault was emptied, /addVault fills it again";
+        "is the disk plugged in, and the address right? If the vault was emptied, \0/addVault fills it again";
     Failure::new(Code::Unreachable, format!("there is no vault at {address}"), hint)
 }
 
@@ -259,7 +259,7 @@ impl Site {
         })
         .await?;
         let vault = handle.vaults.of(album).into_iter().find(|vault| vault.id == id);
-        let vault = vault.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "/login NAME"))?;
+        let vault = vault.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "\0/login NAME"))?;
         patiently(|| vault.look()).await?;
         let is_removed = vault.with_album(move |album, _| {
             album.vaults().iter().any(|it| it.fact.id == id) && !shared_vaults(album).contains_key(&id)

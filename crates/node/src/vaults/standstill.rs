@@ -35,7 +35,7 @@ impl State {
         Some(Failure::new(
             Code::Partial,
             format!("nobody sends it the original of {}{more}", human::list_names(&names, NAMED_MAX)),
-            "/holders shows who has an original; /pin NAME fetches it to this computer, which then sends it",
+            "\0/holders shows who has an original; \0/pin NAME fetches it to this computer, which then sends it",
         ))
     }
 
@@ -45,7 +45,7 @@ impl State {
             Failure::new(
                 Code::Denied,
                 "you were removed from this album, so its members do not see what you add",
-                "ask a curator to let you in again; /export DIR saves your photos, and /quitAlbum ends this message",
+                "ask a curator to let you in again; \0/export DIR saves your photos, and \0/quitAlbum ends this message",
             )
         })
     }

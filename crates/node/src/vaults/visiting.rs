@@ -270,7 +270,7 @@ impl Vault {
             });
             match tried
                 .await?
-                .ok_or_else(|| Failure::new(Code::NotFound, "the album is not here now", "see /status"))?
+                .ok_or_else(|| Failure::new(Code::NotFound, "the album is not here now", "see \0/status"))?
             {
                 Ok(result) => return Ok(result),
                 Err(undone) => work = undone,

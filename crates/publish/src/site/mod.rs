@@ -238,7 +238,8 @@ impl<S: Space> Site<S> {
     async fn list_unless_away(&self) -> Result<BTreeMap<String, Option<u64>>> {
         let listed = self.space.list().await?;
         if listed.is_empty() && self.ledger.root != NO_ROOT {
-            let hint = "is its disk mounted? If its files are lost, /published --resend ID sends them again";
+            let hint =
+                "is its disk mounted? If its files are lost, \0/published --resend ID sends them again";
             return Err(Failure::new(Code::Unreachable, "the link's folder is not there", hint));
         }
         Ok(listed)

@@ -394,7 +394,7 @@ impl Server {
             // Only vaults have confirmed certificates.
             if self.has_confirmed_certificate {
                 cause = "its certificate is not the one that was confirmed".to_owned();
-                hint = "if the server has got a new certificate, add the vault again with /addVault, which asks whether to trust it".to_owned();
+                hint = "if the server has got a new certificate, add the vault again with \0/addVault, which asks whether to trust it".to_owned();
             }
             cause = format!("{cause}; its SHA-256 fingerprint is {fingerprint}");
         }

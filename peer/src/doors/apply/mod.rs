@@ -71,7 +71,7 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
     })?;
     let mut interrupt = Interrupt::listen()?;
     let stop = CancellationToken::new();
-    let work = apply(&options, pool, ui, &stop);
+    let work = apply(&options, pool, ui.clone(), &stop);
     tokio::pin!(work);
     let applied = tokio::select! {
         applied = &mut work => applied?,
@@ -119,7 +119,7 @@ async fn apply(
         let (from, to, recipe) = (from.clone(), to.clone(), recipe.clone());
         let options =
             clip::ClipOptions { from, strip_gps, adds_place, to, kind, recipe, pool: pool.clone(), tile };
-        match clip::apply(options, ui, stop).await? {
+        match clip::apply(options, ui.clone(), stop).await? {
             clip::Outcome::Done(report) => return Ok(Some(Applied { report: *report, found_nobody: false })),
             clip::Outcome::Stopped => return Ok(None),
             clip::Outcome::StillPicture => {}

@@ -360,7 +360,7 @@ impl Session {
             Event::News(notices) => self.take_news(notices),
             Event::NodeEnded => {
                 let why = "the calotype that ran here has ended";
-                return Err(Failure::new(Code::Unreachable, why, "/browse goes on with a new one"));
+                return Err(Failure::new(Code::Unreachable, why, "\0/browse goes on with a new one"));
             }
         }
         Ok(())

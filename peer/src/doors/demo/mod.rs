@@ -146,7 +146,7 @@ async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
     };
     let folder = temporary_folder()?;
     let mut world = World { cast: Cast::new(folder.path())?, mallory: None, photos };
-    let mut report = Report::new(ui, STEPS.len());
+    let mut report = Report::new(ui.clone(), STEPS.len());
     if !flags.gallery {
         report.print_opening(folder.path());
     }

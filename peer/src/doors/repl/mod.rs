@@ -75,7 +75,7 @@ pub fn run(invocation: &Invocation) -> u8 {
         };
         host.keep_export_folder(&invocation.settings);
         platform::tasks::spawn(web::Server::beside_node(&invocation.settings).run());
-        Prompt::open(invocation, host, ui).await?.run().await
+        Prompt::open(invocation, host, ui.clone()).await?.run().await
     });
     saved_modes.restore();
     code.unwrap_or_else(|failure| report_failure(&ui, &failure))
@@ -123,7 +123,7 @@ impl<'a> Prompt<'a> {
         let completion_source = CompletionSource::new(host.control.clone(), invocation);
         let history = invocation.settings.home.value.join("history");
         let (reader, printer) = Reader::start(completion_source, &history, ui.out)?;
-        let news = NewsDisplay::start(&host.control, printer, ui);
+        let news = NewsDisplay::start(&host.control, printer, ui.clone());
         let mut prompt = Prompt {
             invocation,
             host,
@@ -151,14 +151,14 @@ impl<'a> Prompt<'a> {
         let home = self.invocation.settings.home.value.display();
         let node_note = if self.host.is_own() { "" } else { " (shared with another running calotype)" };
         self.ui.print_remark(&format!(
-            "calotype {version}, home {home}{node_note}. /help lists the commands, Ctrl-D ends."
+            "calotype {version}, home {home}{node_note}. \0/help lists the commands, Ctrl-D ends."
         ));
 
         let facts = self.prompt_facts().await.unwrap_or_default();
         match (&facts.user, &facts.album) {
-            (None, _) => self.ui.print_message("Type /register NAME to begin, or /join CODE if a friend gave you a code.\n"),
+            (None, _) => self.ui.print_message("Type \0/register NAME to begin, or \0/join CODE if a friend gave you a code.\n"),
             (_, None) => {
-                self.ui.print_message("Type /createAlbum NAME and then /invite to share an album, /join CODE to enter\na friend's, or /list to see yours.\n")
+                self.ui.print_message("Type \0/createAlbum NAME and then \0/invite to share an album, \0/join CODE to enter\na friend's, or \0/list to see yours.\n")
             }
             _ => {}
         }
@@ -216,7 +216,7 @@ impl<'a> Prompt<'a> {
                 ControlFlow::Continue(ReadResult::Interrupted { line_is_empty }) => {
                     empty_interrupts = if line_is_empty { empty_interrupts + 1 } else { 0 };
                     if empty_interrupts > 1 {
-                        self.ui.print_remark("Ctrl-D or /quit ends the prompt");
+                        self.ui.print_remark("Ctrl-D or \0/quit ends the prompt");
                     }
                 }
             }
@@ -305,7 +305,7 @@ impl<'a> Prompt<'a> {
         }
         if let Some(process_id) = self.suspended_node {
             let failure = suspended_failure(process_id);
-            self.news.show_line(&format!("{}: {}", failure.message, failure.hint));
+            self.news.show_line(&self.ui.spell_offers(&format!("{}: {}", failure.message, failure.hint)));
             return Some(self.last_facts.clone());
         }
 

@@ -79,8 +79,11 @@ impl NewsDisplay {
     /// Starts the task and the thread. `printer` is `None` on a terminal whose cursor cannot be moved.
     pub fn start(control: &Control, printer: Option<Printer>, ui: Ui) -> Self {
         let state = TerminalState { current_use: TerminalUse::Command, postponed_lines: Vec::new() };
-        let terminal =
-            Arc::new(Terminal { state: Mutex::new(state), redraw_requested: AtomicBool::new(false), ui });
+        let terminal = Arc::new(Terminal {
+            state: Mutex::new(state),
+            redraw_requested: AtomicBool::new(false),
+            ui: ui.clone(),
+        });
         let (outputs, output_queue) = std::sync::mpsc::channel();
         let terminal_of_thread = terminal.clone();
         // Printing blocks while readline is busy, so it has its own thread and does not hold up the runtime.

@@ -143,7 +143,7 @@ impl NewsFeed {
             _ => None,
         });
         let Some((album, recipe)) = last_winner else { return };
-        let (control, outputs, ui) = (control.clone(), self.outputs.clone(), self.ui);
+        let (control, outputs, ui) = (control.clone(), self.outputs.clone(), self.ui.clone());
         platform::tasks::spawn(async move {
             // If the picture cannot be drawn, the news line has at least told which recipe has won.
             if let Ok(Some(drawing)) = result::draw_winner(&control, album, &recipe, ui).await {

@@ -21,7 +21,7 @@ use commands::api::{
 };
 use commands::command_line::{self, TypedLine};
 use commands::control::was_ending;
-use commands::ui::{Screen, Ui, notice, offers};
+use commands::ui::{Screen, Ui, notice};
 use tokio_util::sync::CancellationToken;
 
 impl Prompt<'_> {
@@ -32,9 +32,9 @@ impl Prompt<'_> {
         is_last: bool,
         interrupt: &mut Interrupt,
     ) -> AfterLine {
-        offers::set_album(None);
+        self.ui.scope.set_album(None);
         let source = Source::Prompt { album: &self.album, next_page: self.next_page.as_ref() };
-        let reader = LineReader { invocation: self.invocation, ui: self.ui, source };
+        let reader = LineReader { invocation: self.invocation, ui: self.ui.clone(), source };
         let meaning = match reader.read(line, self.place()).await {
             Ok(meaning) => meaning,
             Err(failure) => return report_and_stop(&self.ui, &failure),
@@ -51,7 +51,7 @@ impl Prompt<'_> {
             }
             LineMeaning::Chat(text) => {
                 let say = Say::new(self.album.label(), &text);
-                (DoorTask::Ask(say.into()), self.ui, ParsedLine::default())
+                (DoorTask::Ask(say.into()), self.ui.clone(), ParsedLine::default())
             }
             LineMeaning::Task(task, ui, parsed_line) => (task, ui, parsed_line),
             LineMeaning::Question(..) => unreachable!("the prompt asks for a password at its terminal"),
@@ -116,7 +116,7 @@ impl Prompt<'_> {
         is_chat: bool,
         interrupt: &mut Interrupt,
     ) -> Option<Result<(), CommandError>> {
-        offers::note_album_argument(&task, self.album.label().as_deref());
+        self.ui.scope.note_album_argument(&task, self.album.label().as_deref());
         let task = self.own_undo(&task).unwrap_or(task);
 
         let change_before = tokio::select! {
@@ -177,14 +177,14 @@ impl Prompt<'_> {
             return None;
         }
 
-        let named_album = offers::Scope::of_line().album;
+        let named_album = self.ui.scope.get().album;
         let chat_removal = self.recent_chat.undo(named_album.as_deref());
         if chat_removal.is_some() || named_album.is_some() {
             return chat_removal;
         }
 
         let (undo, album) = self.recent_changes.take_undo_elsewhere(self.album.id())?;
-        offers::set_album(Some(album));
+        self.ui.scope.set_album(Some(album));
         Some(undo)
     }
 
@@ -219,7 +219,7 @@ impl Prompt<'_> {
             name_check.or_else(|failure| if was_ending(&failure) { Ok(()) } else { Err(failure) });
 
         self.news.use_terminal(TerminalUse::Exclusive);
-        let ui = self.ui;
+        let ui = self.ui.clone();
         let complete = move || password::complete_typed_task(task, &home, name_check, &ui);
         let completed_task = tokio::task::spawn_blocking(complete).await;
         self.news.use_terminal(TerminalUse::Command);
@@ -286,9 +286,9 @@ impl Prompt<'_> {
 
         let next_request = list.next_page(&page);
         self.next_page =
-            next_request.map(|request| (request, offers::Scope::of_line().album, self.parsed_line.clone()));
+            next_request.map(|request| (request, self.ui.scope.get().album, self.parsed_line.clone()));
         if self.next_page.is_some() {
-            ui.print_remark("Next: /more");
+            ui.print_remark("Next: \0/more");
         }
         Ok(())
     }

@@ -13,7 +13,7 @@ use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::ParsedLine;
 use commands::api::{AddClassic, AddClassics, AddedImages, Failure, PartlyDone as _};
 use commands::control;
-use commands::ui::{Ui, offers};
+use commands::ui::Ui;
 use commands::{DoorTask, command_line};
 
 /// Largest number of entries that are added with one request.
@@ -111,9 +111,9 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
     }
 
     // The hints that are printed next are still about the group's album.
-    let scope = offers::Scope::of_line();
-    let meaning = LineReader { invocation, ui: *ui, source: Source::Script }.read_as_typed(line);
-    offers::set_album(scope.album);
+    let scope = invocation.scope.get();
+    let meaning = LineReader { invocation, ui: ui.clone(), source: Source::Script }.read_as_typed(line);
+    invocation.scope.set_album(scope.album);
 
     let LineMeaning::Task(task, line_ui, _) = meaning.ok()? else { return None };
     let entry = task.request::<AddClassic>()?.clone();

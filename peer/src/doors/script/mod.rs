@@ -32,7 +32,7 @@ use commands::api::{AddClassic, Doctor, ExportTree, Reply, Request, Result, Say,
 use commands::control::Control;
 use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
-use commands::ui::{Ui, offers};
+use commands::ui::Ui;
 use commands::{DoorTask, command_line};
 
 /// Set in the environment of the script that runs one line of a story, so that the line means what it means at the prompt.
@@ -108,9 +108,9 @@ impl<'a> Script<'a> {
             };
             let Some(line) = line else { break };
             self.line_number += 1 + std::mem::take(&mut self.answer_lines);
-            offers::set_album(None);
+            ui.scope.set_album(None);
             // If a line with `--json` cannot be parsed, the failure is still printed as JSON.
-            let ui = &Ui { json: ui.json || line.as_deref().is_ok_and(has_json_flag), ..*ui };
+            let ui = &Ui { json: ui.json || line.as_deref().is_ok_and(has_json_flag), ..ui.clone() };
             let Some(code) = self.run_line(line, ui).await else { break };
             if code == 0 {
                 continue;
@@ -147,7 +147,7 @@ impl<'a> Script<'a> {
         }
 
         // A line that is no valid command may be a password that begins with a slash, and more answers may follow it.
-        let meaning = self.read_line(&line, *ui).await;
+        let meaning = self.read_line(&line, ui.clone()).await;
         if !matches!(meaning, Ok(LineMeaning::Nothing) | Err(_)) {
             self.after_question = AfterQuestion::Nothing;
         }
@@ -193,7 +193,7 @@ impl<'a> Script<'a> {
 
     /// Carries out the command of a line, and prints its answer. Returns its exit code.
     async fn run_task(&mut self, task: DoorTask, parsed_line: &ParsedLine, ui: &Ui) -> u8 {
-        offers::note_album_argument(&task, self.invocation.flags.album.as_deref());
+        ui.scope.note_album_argument(&task, self.invocation.flags.album.as_deref());
 
         if let Some(sync) = sync_request(&task) {
             self.sync = Some(sync);
@@ -250,7 +250,7 @@ impl<'a> Script<'a> {
             if !self.has_taken_in_changes && !self.invocation.no_sync && task.needs_first_sync() {
                 self.has_taken_in_changes = host.is_own();
 
-                let album = offers::Scope::of_line().album.or_else(|| self.invocation.flags.album.clone());
+                let album = ui.scope.get().album.or_else(|| self.invocation.flags.album.clone());
                 tokio::select! {
                     () = Box::pin(host.take_in_all_changes(parsed_line, album, ui)) => {}
                     () = self.interrupt.pressed() => return CANCELLED,

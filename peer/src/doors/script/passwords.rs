@@ -28,7 +28,7 @@ use commands::{
 /// for the command's reply.
 const ANSWER_WAIT: Duration = Duration::from_millis(500);
 
-const CHAT_HINT: &str = "if it is meant as chat, begin the line with /say";
+const CHAT_HINT: &str = "if it is meant as chat, begin the line with \0/say";
 
 /// A command that asks for a password.
 pub struct Question {
@@ -315,7 +315,7 @@ impl Script<'_> {
         let code = self.run_answered(task, &[], ui).await;
         if code == 0 {
             ui.print_message(
-                "no password was given, so this home keeps a generated one; /changePassword replaces it\n",
+                "no password was given, so this home keeps a generated one; \0/changePassword replaces it\n",
             );
         }
         code

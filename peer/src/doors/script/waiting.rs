@@ -83,7 +83,7 @@ impl Script<'_> {
             return;
         }
 
-        let task = platform::tasks::spawn(print_news(host.control.clone(), *ui));
+        let task = platform::tasks::spawn(print_news(host.control.clone(), ui.clone()));
         self.news = Some(AbortOnDropHandle::new(task));
     }
 }

@@ -30,7 +30,7 @@ const END_WAIT: Duration = Duration::from_secs(8);
 pub async fn run(home: &Path) -> Result<()> {
     let failed = |error: io::Error| {
         let why = format!("the service of {} cannot start: {error}", home.display());
-        Failure::new(Code::NotFound, why, "install it again: calotype service install")
+        Failure::new(Code::NotFound, why, "install it again: \0calotype service install")
     };
     if platform::service::restart_without_window().map_err(failed)? {
         return Ok(());

@@ -34,7 +34,7 @@ fn is_first(mark: &str, settings: &Settings, flags: &GlobalFlags, host: &Host, u
 pub fn mention(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) {
     if is_first("mentioned", settings, flags, host, ui) {
         ui.print_remark(
-            "To keep one running in the background, also after a restart: calotype service install",
+            "To keep one running in the background, also after a restart: \0calotype service install",
         );
     }
 }
@@ -47,9 +47,9 @@ pub async fn ask(settings: &Settings, ui: &Ui) -> Result<()> {
         let answer = super::install(settings, None).await?;
         // This fails only if the terminal is gone.
         let _ = ui.print_reply(&commands::api::Reply::new(answer));
-        ui.print_remark("To undo that, in the shell: calotype service remove");
+        ui.print_remark("To undo that, in the shell: \0calotype service remove");
     } else {
-        ui.print_remark("To do it later, in the shell: calotype service install");
+        ui.print_remark("To do it later, in the shell: \0calotype service install");
     }
     Ok(())
 }

@@ -11,7 +11,8 @@ pub async fn run(invocation: &Invocation) -> Result<()> {
 
     // Whoever clicks a launcher has no terminal in which to read an error.
     if let Err(failure) = &result {
-        let text = format!("{}; {}", failure.message, failure.hint).replace(char::is_control, " ");
+        let text =
+            terminal::clean::clean_uncut(&format!("{}; {}", failure.message, failure.hint)).into_owned();
         let _ = platform::desktop::show_notice(&text).await;
     }
     result

@@ -84,7 +84,7 @@ pub(super) fn with_any_word(
         return Err(Failure::new(
             Code::NotFound,
             message,
-            "write it in bytes, as a whole number: /addImage NAME HASH SIZE",
+            "write it in bytes, as a whole number: \0/addImage NAME HASH SIZE",
         ));
     }
 
@@ -117,7 +117,7 @@ fn wrong_hash(typed: &str) -> Failure {
     Failure::new(
         Code::Usage,
         message,
-        "it has 64 hex digits: /addImage NAME HASH SIZE. To add a photo, name only its file",
+        "it has 64 hex digits: \0/addImage NAME HASH SIZE. To add a photo, name only its file",
     )
 }
 

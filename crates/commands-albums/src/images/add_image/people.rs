@@ -75,7 +75,7 @@ impl<'a> Bringing<'a> {
                     self.left_out.insert((file, name.to_lowercase()));
                     let other = &other.name;
                     reasons.push(format!(
-                        "it calls a face {name} that is {other} here; to change that, give --box to /namePerson"
+                        "it calls a face {name} that is {other} here; to change that, give --box to \0/namePerson"
                     ));
                 }
                 continue;

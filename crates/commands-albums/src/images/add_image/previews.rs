@@ -35,14 +35,14 @@ impl AddedImages {
 
     pub(super) fn shown_poorly_text(&self) -> String {
         let line = |(why, names): (&String, &Vec<String>)| {
-            format!("  of {} {}\n", human::list_names(names, 3), clean(why))
+            format!("  of {} {}\n", human::list_names(names, 3), clean_advice(why))
         };
         self.shown_poorly.iter().map(line).collect()
     }
 
     pub(super) fn no_preview_text(&self) -> String {
         let line = |(why, names): (&String, &Vec<String>)| {
-            format!("  no preview of {}: {}\n", human::list_names(names, 3), clean(why))
+            format!("  no preview of {}: {}\n", human::list_names(names, 3), clean_advice(why))
         };
         let later = "  it is made later, here or by another member, as soon as an ffmpeg can read the file\n";
         self.no_preview

@@ -144,15 +144,15 @@ pub(super) async fn describe(
 pub(super) fn notes(files: &[RemovedFile]) -> String {
     let note = |file: &RemovedFile| {
         let remedy = match file.may_restore {
-            true => format!("/restore {} brings it back", as_argument(&file.name)),
-            false => format!("/addImage {} adds it again", as_argument(&file.path)),
+            true => format!("\0/restore {} brings it back", as_argument(&file.name)),
+            false => format!("\0/addImage {} adds it again", as_argument(&file.path)),
         };
         let remover = shorten(&file.removed_by, USER_NAME_COLUMNS);
         format!("  not added, as {remover} removed it: {}; {remedy}\n", clean(&file.path))
     };
     let mut notes: String = files.iter().take(NAMED_MAX).map(note).collect();
     if files.len() > NAMED_MAX {
-        notes.push_str(&format!("  and {} more; /trash lists them\n", files.len() - NAMED_MAX));
+        notes.push_str(&format!("  and {} more; \0/trash lists them\n", files.len() - NAMED_MAX));
     }
     notes
 }

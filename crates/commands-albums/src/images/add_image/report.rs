@@ -126,7 +126,7 @@ impl AddedImages {
             }
             Some(_) => {
                 let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
-                let undo = if self.added.is_empty() { "" } else { "; /undo takes the new ones back" };
+                let undo = if self.added.is_empty() { "" } else { "; \0/undo takes the new ones back" };
                 Failure::new(
                     Code::Partial,
                     message,
@@ -214,7 +214,7 @@ impl AddedImages {
             }
         }
         let line = |(reason, names): (&&str, &Vec<String>)| {
-            format!("  words left out of {}: {}\n", human::list_names(names, NAMED_MAX), clean(reason))
+            format!("  words left out of {}: {}\n", human::list_names(names, NAMED_MAX), clean_advice(reason))
         };
         names_by_reason.iter().map(line).chain([warnings]).collect()
     }
@@ -360,18 +360,18 @@ impl Show for AddedImages {
         }
 
         if let Some(name) = &self.added_again {
-            return Page { out, notes, next: Some(format!("/why {}", as_argument(name))) };
+            return Page { out, notes, next: Some(format!("\0/why {}", as_argument(name))) };
         }
         let next = self.added.first().map(|image| {
             let name = as_argument(&image.name);
             // An entry without a file has no pixels to filter.
             if image.width.is_none() {
-                return format!("/getImages, /rateImage {name} 5");
+                return format!("\0/getImages, \0/rateImage {name} 5");
             }
 
             // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
             let filtered = if name.starts_with("-- ") { human::short_id(&image.hash) } else { name.clone() };
-            format!("/getImages, /filter {filtered} sepia, /rateImage {name} 5")
+            format!("\0/getImages, \0/filter {filtered} sepia, \0/rateImage {name} 5")
         });
         Page { out, notes, next }
     }

@@ -96,7 +96,7 @@ impl Command for ExportTree {
                 return report.into_reply(false, unlisted_count);
             }
         } else if !has_albums && covering::people_of(node).await?.is_empty() {
-            let hint = "/list shows your albums, and /enterAlbum NAME fetches one";
+            let hint = "\0/list shows your albums, and \0/enterAlbum NAME fetches one";
             return Err(Failure::new(Code::NotFound, "this computer has no album to export", hint));
         }
 

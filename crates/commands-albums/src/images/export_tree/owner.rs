@@ -20,7 +20,7 @@ pub(super) async fn claim(node: &Handle, config_file: &Path, dir: &Path) -> Resu
     let unclear = |other_home: &Path| {
         let message = format!("the setting is meant for the home {}", other_home.display());
         let hint = format!(
-            "to export this home instead, type /config set export_folder {}, and {}",
+            "to export this home instead, type \0/config set export_folder {}, and {}",
             as_argument(&dir.to_string_lossy()),
             node::RESTART_ADVICE
         );
@@ -71,7 +71,7 @@ pub(super) async fn require_household_chosen(node: &Handle, config_file: &Path, 
     let names: Vec<String> = people.into_iter().map(|person| person.name).collect();
     let message = format!("the folder does not get the albums of {}", human::list_names(&names, 10));
     let hint = format!(
-        "to export them too, including their private albums, type /config set export_folder {}",
+        "to export them too, including their private albums, type \0/config set export_folder {}",
         as_argument(&dir.to_string_lossy())
     );
     Err(Failure::new(Code::Denied, message, hint))

@@ -196,7 +196,7 @@ impl Show for TreeReport {
         if !not_entered.is_empty() {
             let albums = human::list_names(&not_entered, NAMED_MAX);
             notes += &format!(
-                "not on this computer, so not written: {albums}; /enterAlbum NAME fetches an album\n"
+                "not on this computer, so not written: {albums}; \0/enterAlbum NAME fetches an album\n"
             );
         }
         Page { out, notes, next: None }

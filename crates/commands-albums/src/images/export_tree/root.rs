@@ -92,6 +92,6 @@ impl Root {
 
 fn gone(dir: &Path) -> Failure {
     let dir = dir.display().to_string();
-    let hint = format!("connect its disk, or start over with /export {} --all-albums", as_argument(&dir));
+    let hint = format!("connect its disk, or start over with \0/export {} --all-albums", as_argument(&dir));
     Failure::new(Code::Unreachable, format!("{dir} is not there, or was emptied"), hint)
 }

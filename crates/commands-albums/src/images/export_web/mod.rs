@@ -198,7 +198,7 @@ impl WebPage {
         }
         let lines = by_reason
             .iter()
-            .map(|(why, names)| format!("{}: {}\n", clean(why), human::list_names(names, 10)));
+            .map(|(why, names)| format!("{}: {}\n", clean_advice(why), human::list_names(names, 10)));
         Page { out: out + "\n", notes: lines.collect(), next: None }
     }
 }

@@ -178,7 +178,7 @@ pub async fn write_images<W: ImageWriter>(
     report: ExportReport,
 ) -> Result<ExportReport> {
     let (report, hint) = write_and_fetch(node, progress_sender, images, open_writer, report).await?;
-    report.into_reply(hint.as_deref().unwrap_or("/sync fetches what online members have"))
+    report.into_reply(hint.as_deref().unwrap_or("\0/sync fetches what online members have"))
 }
 
 /// As [`write_images`], but returns the report whatever it says, and a hint if images are missing.
@@ -230,7 +230,7 @@ pub(super) async fn write_and_fetch<W: ImageWriter>(
     if !to_fetch.is_empty() && !progress_sender.is_closed() {
         missing.append(&mut to_fetch);
         hint = Some(
-            "the limit is reached, and nothing can be freed, as no computer proves that it has the copies; see /storage"
+            "the limit is reached, and nothing can be freed, as no computer proves that it has the copies; see \0/storage"
                 .to_owned(),
         );
     }

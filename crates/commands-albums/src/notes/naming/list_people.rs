@@ -145,7 +145,7 @@ fn largest_face(
 impl Show for PeopleList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let Some(first) = self.people.first() else {
-            let next = Some("/namePerson PERSON IMAGES".to_owned());
+            let next = Some("\0/namePerson PERSON IMAGES".to_owned());
             return Page { notes: "nobody is named here\n".to_owned(), next, ..Page::default() };
         };
         let mut rows = vec![heads(paint, [left("person"), right("photos"), left("")])];
@@ -162,13 +162,13 @@ impl Show for PeopleList {
             self.people.iter().filter(|entry| !entry.namesakes.is_empty())
         {
             notes += &format!(
-                "{} may be several people: members who were apart gave that name to {}; /splitPerson {} parts them\n",
+                "{} may be several people: members who were apart gave that name to {}; \0/splitPerson {} parts them\n",
                 shorten(name, 40),
                 human::list_names(namesakes, 3),
                 quote_if_needed(&clean(name)),
             );
         }
-        let next = format!("/getImages --person={}", quote_if_needed(&first.name));
+        let next = format!("\0/getImages --person={}", quote_if_needed(&first.name));
         Page { out: lay_out_rows("", &rows), notes, next: Some(next) }
     }
 }

@@ -68,8 +68,8 @@ fn plan_presences(
 
 pub(crate) fn too_many(limit: TooMany) -> Failure {
     let hint = match limit {
-        TooMany::InAlbum => "remove a person with /forgetPerson first",
-        TooMany::InFile => "remove a name with /unnamePerson first",
+        TooMany::InAlbum => "remove a person with \0/forgetPerson first",
+        TooMany::InFile => "remove a name with \0/unnamePerson first",
     };
     Failure::new(Code::TooLarge, limit.to_string(), hint)
 }

@@ -64,7 +64,7 @@ impl Command for NamePerson {
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        const EXAMPLE: &str = "/namePerson Grandma sunset.jpg";
+        const EXAMPLE: &str = "\0/namePerson Grandma sunset.jpg";
         let name = checked_name(&self.person)?;
         let which = ImageChoice { names: self.names, select: self.select }.refuse_if_empty(EXAMPLE)?;
         write_notes(node, self.album, Field::Person, move |node, album, plan| {

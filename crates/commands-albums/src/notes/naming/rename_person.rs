@@ -50,7 +50,7 @@ impl Command for RenamePerson {
                 album.people().named(&name).filter(|it| it.name != person.name && !it.files.is_empty())
             {
                 let [from, into] = [person, other].map(|it| quote_if_needed(&it.name));
-                let hint = format!("if they are one person: /mergePeople {from} {into}");
+                let hint = format!("if they are one person: \0/mergePeople {from} {into}");
                 return Err(Failure::new(Code::Exists, format!("somebody else is called {name}"), hint)
                     .because(Reason::PersonExists { name: name.to_string() }));
             }

@@ -45,7 +45,7 @@ impl Typed for SplitPerson {
     asks_in_album!();
 }
 
-const EXAMPLE: &str = "/splitPerson Anna sunset.jpg --to Hanna";
+const EXAMPLE: &str = "\0/splitPerson Anna sunset.jpg --to Hanna";
 
 impl Command for SplitPerson {
     const NAME: &str = "split-person";

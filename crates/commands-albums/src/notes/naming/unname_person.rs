@@ -51,7 +51,7 @@ impl Command for UnnamePerson {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.select }
-            .refuse_if_empty("/unnamePerson Grandma sunset.jpg")?;
+            .refuse_if_empty("\0/unnamePerson Grandma sunset.jpg")?;
         write_notes(node, self.album, Field::Person, move |node, album, plan| {
             let person = person_named(album, &self.person)?;
             let mut said = Vec::new();

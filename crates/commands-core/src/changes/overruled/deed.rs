@@ -46,7 +46,10 @@ impl WorkDeed {
             }
             Some(Fact::Image(image)) => ("image", format!("added {}", image.name), Some(image.name)),
             Some(Fact::Album { name, .. }) => ("album", format!("renamed the album to {name}"), Some(name)),
-            Some(Fact::Chat { text, .. }) => ("chat", format!("said \"{text}\""), Some(text)),
+            Some(Fact::Chat { text, .. }) => {
+                let text = messages::marks::escape(&text);
+                ("chat", format!("said \"{text}\""), Some(text))
+            }
             _ => ("other", "changed something".to_owned(), None),
         };
         WorkDeed { field: field.to_owned(), key: String::new(), value, text }

@@ -32,7 +32,7 @@ impl Settlement {
             let rival = |stars: u8| RivalValue {
                 value: Some(stars.to_string()),
                 image: view.name.clone(),
-                command: line("/rateImage", &[&view.name, &stars.to_string()]),
+                command: line("\0/rateImage", &[&view.name, &stars.to_string()]),
             };
             return Some(Settlement { use_this: rival(stars), keep: rival(node.rating(album, &file).mine?) });
         }
@@ -64,9 +64,9 @@ const PRINTED_BYTES_MAX: usize = 2_400;
 impl RivalValue {
     /// A command is printed whole or not at all, since a part of it would write another value.
     fn printed_command(&self) -> String {
-        let whole = terminal::clean::clean_uncut(&self.command);
+        let whole = terminal::clean::clean_advice_uncut(&self.command);
         if whole.len() <= PRINTED_BYTES_MAX {
-            whole.into_owned()
+            whole
         } else {
             "the command is too long to print; use the gallery, or take it from --json".to_owned()
         }
@@ -80,35 +80,30 @@ impl RivalValue {
         };
 
         let command = match (note.field, value) {
-            (Field::Caption, Some(text)) if can_be_offered(text) => line("/caption", &[&image, text]),
-            (Field::Caption, Some(_)) => line("/caption", &[&image, "TEXT"]),
-            (Field::Caption, None) => line("/caption --clear", &[&image]),
-            (Field::Taken, Some(time)) => line(&format!("/setDate --to {time}"), &[&image]),
-            (Field::Taken, None) => line("/setDate --clear", &[&image]),
-            (Field::Place, Some(degrees)) => line(&format!("/setPlace --to {degrees}"), &[&image]),
-            (Field::Place, None) => line("/setPlace --clear", &[&image]),
-            (Field::Name, name) => line("/renameImage", &[&image, name.unwrap_or(&note.key)]),
-            (Field::Top, _) => line("/setTop", &[&image]),
-            (Field::Tag, Some(_)) => line("/tag", &[&note.key, &image]),
-            (Field::Tag, None) => line("/untag", &[&note.key, &image]),
-            (Field::Person, Some(NO) | None) => line("/unnamePerson", &[&note.key, &image]),
-            (Field::Person, Some(_)) => line("/namePerson", &[&note.key, &image]),
+            (Field::Caption, Some(text)) if clean(text) == text => line("\0/caption", &[&image, text]),
+            // A line end would not be printed as it is.
+            (Field::Caption, Some(_)) => line("\0/caption", &[&image, "TEXT"]),
+            (Field::Caption, None) => line("\0/caption --clear", &[&image]),
+            (Field::Taken, Some(time)) => line(&format!("\0/setDate --to {time}"), &[&image]),
+            (Field::Taken, None) => line("\0/setDate --clear", &[&image]),
+            (Field::Place, Some(degrees)) => line(&format!("\0/setPlace --to {degrees}"), &[&image]),
+            (Field::Place, None) => line("\0/setPlace --clear", &[&image]),
+            (Field::Name, name) => line("\0/renameImage", &[&image, name.unwrap_or(&note.key)]),
+            (Field::Top, _) => line("\0/setTop", &[&image]),
+            (Field::Tag, Some(_)) => line("\0/tag", &[&note.key, &image]),
+            (Field::Tag, None) => line("\0/untag", &[&note.key, &image]),
+            (Field::Person, Some(NO) | None) => line("\0/unnamePerson", &[&note.key, &image]),
+            (Field::Person, Some(_)) => line("\0/namePerson", &[&note.key, &image]),
             (Field::Turn, degrees) => {
                 // A turn counts from where the image stands now.
                 let wanted: u16 = degrees.and_then(|degrees| degrees.parse().ok()).unwrap_or(0);
                 let further = (wanted + 360 - album.turn(&view.image.hash)) % 360;
-                line("/turn", &[&image, &further.to_string()])
+                line("\0/turn", &[&image, &further.to_string()])
             }
             _ => return None,
         };
         Some(RivalValue { value: value.map(str::to_owned), image, command })
     }
-}
-
-/// Whether a text is printed as it is. Line ends are not, and a word that begins with a slash may be respelt as a command.
-fn can_be_offered(text: &str) -> bool {
-    let begins_word = |(position, _): (usize, &str)| !text[..position].ends_with(char::is_alphanumeric);
-    clean(text) == text && !text.match_indices('/').any(begins_word)
 }
 
 fn line(command: &str, arguments: &[&str]) -> String {

@@ -167,7 +167,7 @@ impl SelectFlags {
         let authors = match &self.by {
             Some(name) => {
                 let no_member = format!("no member {name:?} in {}", album.name());
-                Some(users_named(node, album, name, no_member, "/members lists them")?)
+                Some(users_named(node, album, name, no_member, "\0/members lists them")?)
             }
             None => None,
         };

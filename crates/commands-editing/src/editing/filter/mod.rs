@@ -145,16 +145,16 @@ impl Typed for Arguments {
         if names.is_empty() && !all {
             return usage(
                 "which image is to be filtered?",
-                "/filter NAME RECIPE, or /filter --all RECIPE for every image",
+                "\0/filter NAME RECIPE, or \0/filter --all RECIPE for every image",
             );
         }
         if !names.is_empty() && all {
-            return usage("--all takes a recipe and no name", "leave --all out: /filter 'IMG*' RECIPE");
+            return usage("--all takes a recipe and no name", "leave --all out: \0/filter 'IMG*' RECIPE");
         }
         if is_one_image && select != SelectFlags::default() {
             return usage(
                 "these flags choose among several images, but one is named",
-                "/filter --all RECIPE with them, or /filter NAME RECIPE without",
+                "\0/filter --all RECIPE with them, or \0/filter NAME RECIPE without",
             );
         }
         if !is_one_image && new_name.is_some() {
@@ -203,7 +203,7 @@ impl Arguments {
         let name = quote_if_needed(recipe);
 
         let failure = if looks_like_image || is_only_word {
-            let hint = format!("it comes last, as in /filter {name} sepia; /filters lists them");
+            let hint = format!("it comes last, as in \0/filter {name} sepia; \0/filters lists them");
             Failure::new(Code::Usage, format!("no filter is named for {name}"), hint)
         } else {
             wrong_recipe
@@ -289,7 +289,7 @@ impl Filter {
         };
         let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
 
-        let hint = offer_better(&text, size, "/filter", &[source_name.as_str()], &[]);
+        let hint = offer_better(&text, size, "\0/filter", &[source_name.as_str()], &[]);
         let mut reply = add_version(node, id, source_name, version, new_name).await?;
         reply.remarks.hint = hint.filter(|_| wording == Wording::Typed);
         Ok(reply)
@@ -309,7 +309,8 @@ impl Filter {
         let mut hint = None;
         if !names_algorithm(&recipe) && wording != Wording::Final {
             let size = read_size(node, id, &name).await?;
-            hint = offer_better(&recipe, size, "/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
+            hint =
+                offer_better(&recipe, size, "\0/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
             recipe = vocabulary::complete(&recipe, size);
         }
 
@@ -380,7 +381,7 @@ pub(crate) async fn add_version(
     };
     let (filtered, stored) = node.with(read_entry).await?.ok_or_else(|| {
         let message = "the version was removed as it was added";
-        Failure::new(Code::NotFound, message, "/getImages shows what is here")
+        Failure::new(Code::NotFound, message, "\0/getImages shows what is here")
     })?;
 
     // Two photos can give the same file, as when a background covers both. The album's entry then describes the other photo.

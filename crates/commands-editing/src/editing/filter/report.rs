@@ -141,7 +141,7 @@ impl FilterRemarks {
 
         if !self.edited.is_empty() {
             page.out += &format!("the album now shows the edit of {}\n", human::list_names(&self.edited, 5));
-            page.next = Some("/undo takes it back".to_owned());
+            page.next = Some("\0/undo takes it back".to_owned());
         }
         if !self.unedited.is_empty() {
             page.out +=
@@ -200,7 +200,7 @@ impl Show for FilteredImage {
             return remarks.finish(Page::default());
         }
         if !self.new {
-            let open = format!("/open {}", as_argument(&self.image.name));
+            let open = format!("\0/open {}", as_argument(&self.image.name));
             let out = match &remarks.same_file_as {
                 Some(other) => format!("nothing was added: the result is the same file as {}", clean(other)),
                 None => format!("{name} is {recipe} of {source} already"),
@@ -215,12 +215,12 @@ impl Show for FilteredImage {
 
         let next = if hides && is_video {
             format!(
-                "/save {name} PATH gives the covered copy; the album and its links still show the whole video"
+                "\0/save {name} PATH gives the covered copy; the album and its links still show the whole video"
             )
         } else if hides {
-            format!("/setTop {name} shows it in the photo's place; until then nothing is hidden")
+            format!("\0/setTop {name} shows it in the photo's place; until then nothing is hidden")
         } else {
-            format!("/show {name}, /save {name} PATH, /rateImage {name} 5")
+            format!("\0/show {name}, \0/save {name} PATH, \0/rateImage {name} 5")
         };
         remarks.finish(Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) })
     }
@@ -253,7 +253,7 @@ impl FilteredImages {
             return Page {
                 notes: format!("no image in {} matches, so none was filtered\n", clean(&self.album)),
                 next: Some(
-                    "/getImages shows all; versions are left out unless --filter names them".to_owned(),
+                    "\0/getImages shows all; versions are left out unless --filter names them".to_owned(),
                 ),
                 ..Page::default()
             };
@@ -287,9 +287,9 @@ impl FilteredImages {
             self.failed.iter().map(|failed| page::item_line(&failed.source, &failed.message, &failed.hint)),
         );
         let next = if are_separate {
-            "/undo takes them all back"
+            "\0/undo takes them all back"
         } else {
-            "/undo takes them all back, /getImages --filter any lists them"
+            "\0/undo takes them all back, \0/getImages --filter any lists them"
         };
         Page { out, notes, next: (made_count > 0).then(|| next.to_owned()) }
     }

@@ -180,7 +180,7 @@ pub(super) fn mention_pictures(failure: Failure, typed_recipes: &[String]) -> Fa
         return failure;
     }
 
-    let hint = format!("{}; the pictures generated so far are in the album: /getImages", failure.hint);
+    let hint = format!("{}; the pictures generated so far are in the album: \0/getImages", failure.hint);
     Failure { hint, ..failure }
 }
 
@@ -194,7 +194,7 @@ pub(super) fn proposal_with_text(album: &Album, proposed: &[String], text: &str)
     let first = matches.next().cloned();
     if matches.next().is_some() {
         let message = format!("several proposals have the text {text:?}");
-        return Err(Failure::new(Code::Usage, message, "vote by number; /stage lists them"));
+        return Err(Failure::new(Code::Usage, message, "vote by number; \0/stage lists them"));
     }
     Ok(first)
 }

@@ -49,7 +49,7 @@ pub(super) async fn keep_result(
         // Earlier releases propose an algorithm without making its picture.
         if lab.is_none() {
             let message = format!("the picture of {} is not in the album", shorten(&recipe, RECIPE_COLUMNS));
-            let hint = "whoever proposed it may be able to keep it; or name a lab that offers it: /stage keep --lab URL";
+            let hint = "whoever proposed it may be able to keep it; or name a lab that offers it: \0/stage keep --lab URL";
             return Err(Failure::new(Code::Usage, message, hint));
         }
     }

@@ -332,7 +332,7 @@ fn image_on_stage(node: &Node, id: AlbumId) -> Result<crdt::ImageView> {
 
     album_here(node, id)?.images_of_blob(&show.image).into_iter().next().ok_or_else(|| {
         let message = "the image on the stage is not in the album any more";
-        Failure::new(Code::NotFound, message, "/restore NAME brings it back").because(Reason::ImageRemoved)
+        Failure::new(Code::NotFound, message, "\0/restore NAME brings it back").because(Reason::ImageRemoved)
     })
 }
 
@@ -344,21 +344,21 @@ async fn act_on_stage(node: &Handle, id: AlbumId, act: stage::MemberAct) -> Resu
 
 fn explain_refusal(why: Refusal) -> Failure {
     let (code, hint) = match why {
-        Refusal::NoStage => (Code::NotFound, "/stage open NAME puts an image on it"),
-        Refusal::Occupied => (Code::Exists, "/stage shows it; /stage close ends it"),
-        Refusal::Asked => (Code::Exists, "/stage shows whose turn it is"),
-        Refusal::Turn => (Code::Denied, "/stage ask asks for it; /stage shows who has it"),
-        Refusal::Late => (Code::NotFound, "your vote was not counted; /stage shows what won"),
-        Refusal::NotProposed => (Code::NotFound, "/stage lists what was proposed"),
-        Refusal::Proposed => (Code::Exists, "/stage lists what was proposed"),
-        Refusal::NoResult => (Code::NotFound, "/stage propose RECIPE begins a vote"),
+        Refusal::NoStage => (Code::NotFound, "\0/stage open NAME puts an image on it"),
+        Refusal::Occupied => (Code::Exists, "\0/stage shows it; \0/stage close ends it"),
+        Refusal::Asked => (Code::Exists, "\0/stage shows whose turn it is"),
+        Refusal::Turn => (Code::Denied, "\0/stage ask asks for it; \0/stage shows who has it"),
+        Refusal::Late => (Code::NotFound, "your vote was not counted; \0/stage shows what won"),
+        Refusal::NotProposed => (Code::NotFound, "\0/stage lists what was proposed"),
+        Refusal::Proposed => (Code::Exists, "\0/stage lists what was proposed"),
+        Refusal::NoResult => (Code::NotFound, "\0/stage propose RECIPE begins a vote"),
         Refusal::TooMany => (Code::TooLarge, "wait for the next round, or open the stage again"),
         Refusal::Form => (
             Code::Usage,
             "a vote lasts 1 second to 10 minutes and has up to 8 recipes, each of 400 bytes at most",
         ),
-        Refusal::NoCoordinator => (Code::Unreachable, "try again; /peers shows who is there"),
-        Refusal::Repeated | Refusal::Other => (Code::Denied, "/stage shows what is on the stage"),
+        Refusal::NoCoordinator => (Code::Unreachable, "try again; \0/peers shows who is there"),
+        Refusal::Repeated | Refusal::Other => (Code::Denied, "\0/stage shows what is on the stage"),
     };
     Failure::new(code, why.to_string(), hint)
 }
@@ -394,7 +394,7 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Res
         .and_then(|stage| stage.show())
         .ok_or_else(|| explain_refusal(Refusal::NoStage))?;
     let round = show.round.as_ref().ok_or_else(|| {
-        Failure::new(Code::NotFound, "nothing was proposed yet", "/stage propose RECIPE begins a vote")
+        Failure::new(Code::NotFound, "nothing was proposed yet", "\0/stage propose RECIPE begins a vote")
     })?;
     // The list counts from 1.
     let index = typed.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
@@ -421,7 +421,7 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Res
         return Err(Failure::new(
             Code::NotFound,
             message,
-            did_you_mean(own_words, &round.proposed, "/stage lists what was proposed"),
+            did_you_mean(own_words, &round.proposed, "\0/stage lists what was proposed"),
         ));
     }
     Ok(stage::MemberAct::Vote { round: round.number, recipe })

@@ -147,7 +147,7 @@ fn check_proposal(node: &Node, id: AlbumId, picture: Option<BlobHash>, next: Opt
 
     if Some(next.unwrap_or(show.image)) != picture {
         let message = "another image came onto the stage meanwhile, so nothing was proposed";
-        return Err(Failure::new(Code::Exists, message, "/stage shows it"));
+        return Err(Failure::new(Code::Exists, message, "\0/stage shows it"));
     }
 
     // Opening the stage again would take the turn away from the member who has it.

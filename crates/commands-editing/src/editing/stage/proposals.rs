@@ -32,7 +32,7 @@ pub(super) async fn fit_proposals(
         if names_algorithm(&text) {
             recipes.push(text);
         } else {
-            hint = hint.or_else(|| offer_stronger(&text, size, "/stage propose", &[], &[]));
+            hint = hint.or_else(|| offer_stronger(&text, size, "\0/stage propose", &[], &[]));
             recipes.push(vocabulary::complete(&text, size));
         }
     }

@@ -207,7 +207,10 @@ impl Show for StageState {
 impl StageState {
     fn vote_page(&self, paint: Paint) -> Page {
         let Some(image) = &self.image else {
-            return page_with_next(format!("no stage is open in {}", clean(&self.album)), "/stage open NAME");
+            return page_with_next(
+                format!("no stage is open in {}", clean(&self.album)),
+                "\0/stage open NAME",
+            );
         };
         let mut out = self.heading(image, paint);
         if let Some(round) = &self.round {
@@ -216,9 +219,9 @@ impl StageState {
         let mut notes = self.progress_note() + self.algorithm_note() + &self.turn_note() + &self.queue_note();
         notes.extend(self.warning());
         let next = match (self.seconds_to_vote().is_some(), &self.style, &self.result) {
-            (true, ..) => "/stage vote RECIPE",
-            (false, Some(_), None) => "/stage keep, /stage propose RECIPE…",
-            _ => "/stage propose RECIPE…, /stage close",
+            (true, ..) => "\0/stage vote RECIPE",
+            (false, Some(_), None) => "\0/stage keep, \0/stage propose RECIPE…",
+            _ => "\0/stage propose RECIPE…, \0/stage close",
         };
         Page { out, notes, next: Some(next.to_owned()) }
     }

@@ -36,7 +36,7 @@ fn look_of(node: &Snapshot, album: &Album, name: &str) -> Result<String> {
         Failure::new(
             Code::Usage,
             why,
-            "name an edited photo or a version; /getImages --filter any lists the versions",
+            "name an edited photo or a version; \0/getImages --filter any lists the versions",
         )
     };
     if name.is_empty() {

@@ -80,7 +80,7 @@ pub async fn read_image_bytes(node: &Handle, hash: BlobHash) -> Result<Vec<u8>> 
         Err(store::BlobError::TooLarge { bytes, .. }) => Err(Failure::new(
             Code::TooLarge,
             format!("it has {}, and filters take files of up to 256 MiB", human::bytes(bytes)),
-            "/filter NAME RECIPE without further flags filters a video of any size",
+            "\0/filter NAME RECIPE without further flags filters a video of any size",
         )),
         Err(error) => {
             discard_if_damaged(node, hash).await;

@@ -100,17 +100,17 @@ impl Show for IndexedFaces {
         };
         let counts = counts_line(&self.album, self.counts);
         let (text, next) = match (self.state, self.stopped) {
-            (FaceConsent::On, false) => (counts + "new photos follow in spare time", "/faces"),
-            (FaceConsent::On, true) => (counts + "stopped; the rest follows in spare time", "/faces"),
+            (FaceConsent::On, false) => (counts + "new photos follow in spare time", "\0/faces"),
+            (FaceConsent::On, true) => (counts + "stopped; the rest follows in spare time", "\0/faces"),
             (_, true) => {
-                ("stopped before the models were here".to_owned(), "/index --faces goes on from there")
+                ("stopped before the models were here".to_owned(), "\0/index --faces goes on from there")
             }
             (_, false) => (
                 format!(
                     "faces are off for {}, and what was measured is deleted; names stay",
                     shorten(&self.album, 64)
                 ),
-                "/people",
+                "\0/people",
             ),
         };
         page_with_next(downloaded + &text, next)

@@ -258,10 +258,12 @@ impl FaceGroup {
     fn commands(&self) -> [String; 2] {
         match (self.person.as_ref().map(|name| quote_if_needed(name)), self.group.unwrap_or_default()) {
             (Some(name), _) if self.images == 0 => {
-                [format!("/faces --person {name}"), format!("/nameFaces {name} FACE")]
+                [format!("\0/faces --person {name}"), format!("\0/nameFaces {name} FACE")]
             }
-            (Some(name), _) => [format!("/faces --person {name}"), format!("/nameFaces {name} --suggested")],
-            (None, group) => [format!("/faces {group}"), format!("/nameFaces NAME {group}")],
+            (Some(name), _) => {
+                [format!("\0/faces --person {name}"), format!("\0/nameFaces {name} --suggested")]
+            }
+            (None, group) => [format!("\0/faces {group}"), format!("\0/nameFaces NAME {group}")],
         }
     }
 }
@@ -280,7 +282,7 @@ impl Show for FaceList {
             return Page {
                 out: String::new(),
                 notes: notes + "nothing waits for a name\n",
-                next: Some("/faces --all".into()),
+                next: Some("\0/faces --all".into()),
             };
         };
         let (mut rows, total, next);

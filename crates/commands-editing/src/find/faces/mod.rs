@@ -21,5 +21,5 @@ async fn known_name(node: &Handle, album: AlbumId, name: String) -> Result<Strin
 
 fn no_such_faces(word: &str) -> Failure {
     let message = format!("{} is no group or face that still needs a name", shorten(word, 40));
-    Failure::new(Code::NotFound, message, "/faces lists the groups, and /faces GROUP the faces of one")
+    Failure::new(Code::NotFound, message, "\0/faces lists the groups, and \0/faces GROUP the faces of one")
 }

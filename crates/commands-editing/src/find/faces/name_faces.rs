@@ -79,7 +79,7 @@ impl Command for NameFaces {
             return Err(Failure::new(
                 Code::NotFound,
                 message,
-                "/namePerson and /unnamePerson change what was said of an image",
+                "\0/namePerson and \0/unnamePerson change what was said of an image",
             ));
         }
         say_of_files(node, Some(id.hex()), &name, said).await

@@ -68,7 +68,7 @@ impl Typed for Arguments {
         if !self.all && which.names.is_empty() && !which.select.narrows() {
             which.names.clone_from(&self.keep);
             let hint =
-                "name a copy, as in /keepBest sunset.jpg, or take all that /duplicates lists with --all";
+                "name a copy, as in \0/keepBest sunset.jpg, or take all that \0/duplicates lists with --all";
             which = which.refuse_if_empty("").map_err(|failure| Failure { hint: hint.into(), ..failure })?;
         }
         Ok(DoorTask::Ask(KeepBest { album: context.album(), which, keep: self.keep }.into()))
@@ -171,7 +171,7 @@ impl Command for KeepBest {
             // It might lie beneath a copy, and go with that.
             if let Some(view) = keep.iter().find(|view| !is_chosen(view)) {
                 let message = format!("{:?} is not a copy in one of the chosen groups", view.name);
-                let hint = "--keep takes names that /duplicates lists; to keep a RAW, video or version, name its photo";
+                let hint = "--keep takes names that \0/duplicates lists; to keep a RAW, video or version, name its photo";
                 return Err(Failure::new(Code::Usage, message, hint));
             }
             let keep: BTreeSet<FactId> = keep.iter().map(|view| view.id).collect();
@@ -327,7 +327,7 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
     }
     if kept_groups.is_empty() {
         if !skipped.is_empty() {
-            let hint = "/sync fetches what online members have; or keep another copy";
+            let hint = "\0/sync fetches what online members have; or keep another copy";
             return Err(Failure::new(Code::NotFound, skipped_text(&skipped), hint));
         }
         if !edited.is_empty() {
@@ -411,7 +411,7 @@ impl Show for KeptBest {
         let album = clean(&self.album);
         if self.groups.is_empty() {
             let out = format!("{album}: no copy to remove\n");
-            return Page { out, notes, next: Some("/duplicates".to_owned()) };
+            return Page { out, notes, next: Some("\0/duplicates".to_owned()) };
         }
         let mut out: String = self.groups.iter().take(GROUPS_SHOWN_MAX).map(KeptGroup::line).collect();
         if self.groups.len() > GROUPS_SHOWN_MAX {
@@ -420,7 +420,7 @@ impl Show for KeptBest {
         }
         let removed = self.groups.iter().map(|group| group.removed.len() as u64).sum();
         out += &format!("moved {} to the trash of {album}\n", human::count(removed, "image", "images"));
-        Page { out, notes, next: Some("/undo takes it all back, /trash".to_owned()) }
+        Page { out, notes, next: Some("\0/undo takes it all back, \0/trash".to_owned()) }
     }
 }
 

@@ -103,8 +103,13 @@ pub fn keys_for_browser(reply: &Reply, detail: Detail) -> Result<Map<String, Val
         return Err(internal(format!("a browser does not get a reply of the type {}", reply.form().kind)));
     };
 
+    // The marks of commands are taken out later, when the answer is written.
     let mut keys: Map<String, Value> =
-        serde_json::from_str(&reply.json()).map_err(|error| internal(error.to_string()))?;
+        serde_json::from_str(&reply.content_json()).map_err(|error| internal(error.to_string()))?;
+    if let Ok(Value::Object(warnings)) = serde_json::to_value(&reply.warnings) {
+        keys.extend(warnings);
+    }
+
     keys.retain(|key, _| allowed.gives(key, detail));
     Ok(keys)
 }

@@ -360,7 +360,7 @@ impl Held {
             }
             if command_ids.is_empty() {
                 let message = format!("nothing of {word:?} is on hold in {}", album.name());
-                return Err(Failure::new(Code::NotFound, message, "/held --all lists what is on hold"));
+                return Err(Failure::new(Code::NotFound, message, "\0/held --all lists what is on hold"));
             }
             ids.extend(command_ids);
         }
@@ -427,7 +427,7 @@ fn why_not_acceptable(
     only_by_id: &[HeaderHash],
 ) -> Failure {
     if !only_by_id.is_empty() {
-        let hint = "/held shows what each change does; /held accept ID accepts one";
+        let hint = "\0/held shows what each change does; \0/held accept ID accepts one";
         let message = format!("nothing else is left to accept; {}", page::ONLY_BY_ID);
         return Failure::new(Code::NotFound, message, hint);
     }
@@ -439,9 +439,9 @@ fn why_not_acceptable(
     let why = chosen.first().map(|command| reader.reason(&command.user, command.reason));
     let message = format!("this cannot be accepted: {}", why.unwrap_or_default());
     let hint = if chosen.iter().all(|command| command.reason == HeldReason::Revoked) {
-        "purges, vaults and links of a revoked computer are not repeated; do that again if you want it, or /held drop ID"
+        "purges, vaults and links of a revoked computer are not repeated; do that again if you want it, or \0/held drop ID"
     } else {
-        "give them the role with /addUser or /setRole; then they can do it again"
+        "give them the role with \0/addUser or \0/setRole; then they can do it again"
     };
     Failure::new(Code::Denied, message, hint)
 }

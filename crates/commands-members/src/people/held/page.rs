@@ -34,14 +34,14 @@ impl Show for HeldList {
                 if self.dropped > 0 {
                     let dropped = commands(self.dropped);
                     notes.push_str(&format!(
-                        "{dropped} dropped on this computer; /held --all lists them too\n"
+                        "{dropped} dropped on this computer; \0/held --all lists them too\n"
                     ));
                 }
                 let is_accepted_by_name =
                     |entry: &&HeldEntry| entry.accept.is_some() && !self.only_by_id.contains(&entry.id);
                 let next = self.held.iter().find(is_accepted_by_name).map(|entry| {
                     let who = terminal::quote_if_needed(&entry.user);
-                    format!("/held accept {who}, /held drop {who}")
+                    format!("\0/held accept {who}, \0/held drop {who}")
                 });
                 (notes, next)
             }
@@ -55,14 +55,14 @@ impl Show for HeldList {
             }
             HeldAct::Drop => (
                 format!(
-                    "{commands_text} of {album} dropped on this computer; others still have them, and /held accept brings them back\n"
+                    "{commands_text} of {album} dropped on this computer; others still have them, and \0/held accept brings them back\n"
                 ),
-                Some("/held --all".to_owned()),
+                Some("\0/held --all".to_owned()),
             ),
         };
 
         if let Some(id) = self.only_by_id.first().filter(|_| self.act != HeldAct::Drop) {
-            notes += &format!("{ONLY_BY_ID}; if you trust it: /held accept {}\n", human::short_id(id));
+            notes += &format!("{ONLY_BY_ID}; if you trust it: \0/held accept {}\n", human::short_id(id));
         }
         if !self.edited_meanwhile.is_empty() && self.act != HeldAct::Drop {
             let photos = human::list_names(&self.edited_meanwhile, 6);

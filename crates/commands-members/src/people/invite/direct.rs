@@ -84,7 +84,7 @@ fn find_member(node: &Snapshot, name: &str) -> Result<(UserId, Vec<String>)> {
     let Some(member) = members.iter().copied().find(|user| node.name_of(user) == name) else {
         let names: Vec<String> = members.iter().map(|user| node.name_of(user)).collect();
         let hint =
-            did_you_mean(name, &names, "/members shows an album's members; /invite lets somebody new in");
+            did_you_mean(name, &names, "\0/members shows an album's members; \0/invite lets somebody new in");
         return Err(Failure::new(Code::NotFound, format!("no album here has a member {name:?}"), hint));
     };
     let albums = node.engine.albums().filter(|album| album.role_of(&member) > Role::None);

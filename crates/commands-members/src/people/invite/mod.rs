@@ -331,7 +331,7 @@ impl Command for CancelInvite {
                 return reply_done(done);
             }
             let message = format!("you made no code {}", self.number);
-            let hint = "/invites lists your codes with their numbers";
+            let hint = "\0/invites lists your codes with their numbers";
             return Err(Failure::new(Code::NotFound, message, hint));
         };
         // This comes first, because guests nearby can use the code at this machine while the central is away.
@@ -367,7 +367,7 @@ impl InviteCode {
             Some(problem) if has_network && problem.kind == "off" => "",
             Some(problem) if problem.kind == "number" => "; a new code may work everywhere",
             None if has_network => "",
-            _ => " (see /doctor)",
+            _ => " (see \0/doctor)",
         };
         format!(", {place}{advice}")
     }
@@ -426,11 +426,11 @@ impl Show for InviteCode {
         let command_line = format!("calotype join {}", clean(&self.code));
         lines.push_str(&codes::network_text(self.network.as_ref(), &command_line));
         if let Some(why) = &self.central_away {
-            lines.push_str(&format!("{}\n", clean(why)));
+            lines.push_str(&format!("{}\n", clean_advice(why)));
         }
 
         lines.push_str(&format!(
-            "/invites shows who came, and /invite --cancel {} ends the code\n",
+            "\0/invites shows who came, and \0/invite --cancel {} ends the code\n",
             self.number
         ));
         Some(lines)

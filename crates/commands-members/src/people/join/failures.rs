@@ -1,6 +1,6 @@
 //! What `join` tells a guest who did not get into the album, and what they can do then.
 
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::code::invite_words::SpokenCode;
 
 use commands_core::prelude::*;
@@ -16,7 +16,7 @@ pub(super) fn wrong_words(code: &SpokenCode) -> Failure {
 }
 
 pub(super) fn different_centrals() -> Failure {
-    let hint = "ask for a new code; the line \"central\" of /status should be the same on both sides";
+    let hint = "ask for a new code; the line \"central\" of \0/status should be the same on both sides";
     Failure::new(
         Code::Auth,
         "the two of you do not see the same central server: somebody may be in between",
@@ -45,7 +45,7 @@ pub(super) fn no_connection() -> Failure {
     Failure::new(
         Code::Unreachable,
         "the computer of the person who invited you was found, but the two routers let no connection through",
-        "the code stays good: try it from another network, for example a phone's hotspot; /doctor tells more",
+        "the code stays good: try it from another network, for example a phone's hotspot; \0/doctor tells more",
     )
 }
 
@@ -56,8 +56,7 @@ pub(super) fn host_went_away(address: std::net::SocketAddr) -> Failure {
             "the computer of the person who invited you was found at {address}, but did not answer for the code"
         ),
         format!(
-            "ask whether calotype still {} shows the code as open, then join again with it",
-            Elsewhere::RUNS_THERE_AND.offer("/invites")
+            "ask whether calotype still runs there and {ELSEWHERE}\0/invites shows the code as open, then join again with it"
         ),
     )
 }

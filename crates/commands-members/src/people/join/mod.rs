@@ -98,7 +98,7 @@ impl Typed for Arguments {
         }
         let user = self.user.as_deref().map(check::new_user_name).transpose()?;
         let with_central = codes::with_central(&code, host.as_deref());
-        let line = format!("/join {} --user", if Link::is_meant(&code) { "LINK" } else { &with_central });
+        let line = format!("\0/join {} --user", if Link::is_meant(&code) { "LINK" } else { &with_central });
         let from = context.password_source(&line, user.as_deref().unwrap_or("NAME"))?;
         if user.is_none() && !context.can_ask() {
             let message = "you have no account yet, and nobody can be asked for a name here";

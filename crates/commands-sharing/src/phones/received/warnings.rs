@@ -104,7 +104,7 @@ impl Condition {
                 Topic::Connection,
                 Code::Damaged,
                 message.to_owned(),
-                "that happens when a home is moved or restored; /connect phone connects it again",
+                "that happens when a home is moved or restored; \0/connect phone connects it again",
                 None,
             );
         }

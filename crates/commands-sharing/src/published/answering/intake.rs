@@ -85,12 +85,12 @@ impl LinkAnswers {
         let counts: Vec<String> =
             counts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
         if !counts.is_empty() {
-            lines += &format!("answers so far: {}; /answers says from whom\n", counts.join(", "));
+            lines += &format!("answers so far: {}; \0/answers says from whom\n", counts.join(", "));
         }
 
         if let Some(Failure { message, hint, .. }) = &self.intake.error {
             let columns = commands_core::entrances::URL_COLUMNS;
-            lines += &format!("{}\n{}\n", shorten(message, columns), shorten(hint, columns));
+            lines += &format!("{}\n{}\n", shorten(message, columns), shorten_advice(hint, columns));
         }
         lines
     }

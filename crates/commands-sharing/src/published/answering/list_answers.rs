@@ -230,7 +230,7 @@ fn find_sender(senders: &BTreeMap<String, Sent>, typed: &str) -> Result<String> 
         [] => Err(Failure::new(
             Code::NotFound,
             format!("the album has no answers from \"{typed}\""),
-            "/answers lists the senders",
+            "\0/answers lists the senders",
         )),
         ids => {
             let hint = format!("give one of their ids: {}", human::list_names(ids, 5));
@@ -308,9 +308,11 @@ impl Show for AnswerList {
         }
 
         let next = match self.change {
-            Some(_) => self.id.is_some().then(|| "/undo takes it back".to_owned()),
-            None if waiting > 0 => Some(format!("/getImages --tag {WAITING_TAG}, /answers --let-out SENDER")),
-            None => self.senders.is_empty().then(|| "/publish --add --comment".to_owned()),
+            Some(_) => self.id.is_some().then(|| "\0/undo takes it back".to_owned()),
+            None if waiting > 0 => {
+                Some(format!("\0/getImages --tag {WAITING_TAG}, \0/answers --let-out SENDER"))
+            }
+            None => self.senders.is_empty().then(|| "\0/publish --add --comment".to_owned()),
         };
         let notes =
             if out.is_empty() { format!("no visitor has sent anything to {album}\n") } else { String::new() };

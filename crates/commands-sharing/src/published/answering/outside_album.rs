@@ -83,7 +83,7 @@ pub(super) fn limit_problem(link: &str, ledger: &Ledger) -> Option<Failure> {
 
     let waiting = human::count(files, "file waits", "files wait");
     let message = format!("{waiting} on the web space, beyond the link's limit ({})", human::bytes(bytes));
-    let hint = format!("/published --change {link} --add --up-to {}MB takes all in", up_to / MEGABYTE);
+    let hint = format!("\0/published --change {link} --add --up-to {}MB takes all in", up_to / MEGABYTE);
     Some(Failure::new(Code::TooLarge, message, hint))
 }
 

@@ -29,7 +29,7 @@ impl WaitingPhotos {
         let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
         let flag = flag_with_value("album", if self.has_namesake { &self.album_id } else { &self.album });
 
-        format!("{count} in {album} to be approved; see the gallery, or /answers {flag}")
+        format!("{count} in {album} to be approved; see the gallery, or \0/answers {flag}")
     }
 }
 

@@ -278,7 +278,7 @@ fn raw_dot(actor: ActorId, seq: u64) -> RawDot {
 
 /// The kind of a fact, and its whole value.
 fn read_fact(album: &Album, id: &FactId) -> (String, Value) {
-    let text = album.fact(id).map(|element| element.text).unwrap_or_default();
+    let text = album.fact(id).map(|element| messages::marks::escape_json(&element.text)).unwrap_or_default();
     let mut value: Value = serde_json::from_str(&text).unwrap_or_default();
     if let Some(credentials) = value.get_mut("credentials") {
         *credentials = "hidden".into();

@@ -36,7 +36,7 @@ impl Show for OrSet {
             out: out.concat(),
             notes: String::new(),
             next: (end < self.total)
-                .then(|| format!("/getOrSet --limit {shown_count} --skip {end}{argument}")),
+                .then(|| format!("\0/getOrSet --limit {shown_count} --skip {end}{argument}")),
         }
     }
 }

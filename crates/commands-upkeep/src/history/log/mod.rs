@@ -168,7 +168,7 @@ impl Log {
         reader.is_brief = self.brief;
         let author = self.by.map(|name| {
             let not_found = format!("{name:?} was never a member of {}", album.name());
-            users_named(node, album, &name, not_found, "/getMetadata lists the members")
+            users_named(node, album, &name, not_found, "\0/getMetadata lists the members")
         });
         let author = author.transpose()?;
         let files = self.image.map(|name| find_past_image(album, &name)).transpose()?.map(|(_, file)| [file]);

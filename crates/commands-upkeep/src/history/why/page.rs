@@ -36,11 +36,11 @@ impl Show for Story {
 
         let (image, album) = (paint.bold(&short_name(&self.name)), clean(&self.album));
         let is_in = if self.here { "is in" } else { "is not in" };
-        let why_commands = self.same_name.iter().map(|hash| format!("/why {}", human::short_id(hash)));
+        let why_commands = self.same_name.iter().map(|hash| format!("\0/why {}", human::short_id(hash)));
         let why_commands: Vec<String> = why_commands.collect();
         let can_be_restored = !self.here && self.last_removal().is_some();
         let look_up =
-            self.purged_by.as_ref().map(|_| "/purges tells which devices have deleted it".to_owned());
+            self.purged_by.as_ref().map(|_| "\0/purges tells which devices have deleted it".to_owned());
 
         let mut out = format!("{image} {is_in} {album}: {}\n{lines}", self.reason());
         for earlier in &self.earlier {
@@ -53,11 +53,11 @@ impl Show for Story {
             notes: match why_commands.is_empty() {
                 true => String::new(),
                 false => {
-                    format!("other images have or had this name: {}\n", human::list_names(&why_commands, 5))
+                    format!("other images have or had this name: {}\n", human::list_offers(&why_commands, 5))
                 }
             },
             next: look_up
-                .or(can_be_restored.then(|| format!("/restore {}", terminal::as_argument(&self.name)))),
+                .or(can_be_restored.then(|| format!("\0/restore {}", terminal::as_argument(&self.name)))),
         }
     }
 }

@@ -164,7 +164,7 @@ fn add_offline(diagnosis: &mut Diagnosis) {
         about: None,
         what: "this peer is offline".to_owned(),
         why: "the command offline has stopped all syncing".to_owned(),
-        next: "/online".to_owned(),
+        next: "\0/online".to_owned(),
     };
 
     diagnosis.healthy = false;
@@ -253,7 +253,7 @@ impl Show for DoctorReport {
         });
         let mut out = lay_out_rows("", &passed_checks.collect::<Vec<_>>());
         for finding in &diagnosis.findings {
-            let (what, why, next) = (clean(&finding.what), clean(&finding.why), clean(&finding.next));
+            let (what, why, next) = (clean(&finding.what), clean(&finding.why), clean_advice(&finding.next));
             out.push_str(&format!("{} {what}\n     why: {why}\n     do:  {next}\n", paint.bad("!!")));
         }
         let notes = if diagnosis.healthy { "no connection problems found\n" } else { "" };

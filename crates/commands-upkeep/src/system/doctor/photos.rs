@@ -20,7 +20,7 @@ pub(super) fn add_findings(
             about: None,
             what: lost.text(&[], further),
             why: "no member has the original".to_owned(),
-            next: "/status names these photos, and says how to get them back".to_owned(),
+            next: "\0/status names these photos, and says how to get them back".to_owned(),
         });
     }
 

@@ -1,7 +1,7 @@
 //! What `status` and the gallery say about who is shut out, and about who may still get photos that are not meant for them.
 
 use engine::PauseCause;
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use node::shut_out::{PausedMember, Recipients, Subject};
 use node::too_old::{self, TooOldComputer};
 
@@ -72,12 +72,13 @@ impl PausedEntry {
     /// The two commands by which the owner settles a doubt about `member`.
     fn advice(&self, member: &str) -> String {
         let arguments = format!("{}{}", as_argument(member), album_flag(&self.album));
-        let (remove, add) = (format!("/removeUser {arguments}"), format!("/addUser {arguments}"));
+        let (remove, add) = (format!("\0/removeUser {arguments}"), format!("\0/addUser {arguments}"));
 
         match &self.owner {
             None => format!("type {remove}, which keeps them out, or {add}, which keeps them in"),
             Some(owner) => {
-                let (remove, add) = (Elsewhere::TO_TYPE.offer(&remove), Elsewhere::TO_TYPE.offer(&add));
+                let (remove, add) =
+                    (format!("to type {ELSEWHERE}{remove}"), format!("to type {ELSEWHERE}{add}"));
                 format!(
                     "ask {} {remove}, which keeps them out, or {add}, which keeps them in",
                     shorten(owner, USER_NAME_COLUMNS)
@@ -177,7 +178,7 @@ impl AccessReport {
         let mut rows = Vec::new();
         let mut add = |label, text: String, advice: String| {
             rows.push((label, text));
-            rows.push(("", shorten(&advice, 6 * REASON_COLUMNS)));
+            rows.push(("", shorten_advice(&advice, 6 * REASON_COLUMNS)));
         };
 
         for person in &self.not_revoked {
@@ -245,7 +246,7 @@ impl AccessReport {
                 human::list_names(users, ALBUMS_NAMED)
             );
             let advice = format!(
-                "a calotype before 0.1.3, on {by}'s computer, does not pass a removal on; /sync with {by} settles it; to send nothing until then, type /offline"
+                "a calotype before 0.1.3, on {by}'s computer, does not pass a removal on; \0/sync with {by} settles it; to send nothing until then, type \0/offline"
             );
             add("warning", text, advice);
         }
@@ -260,7 +261,7 @@ impl AccessReport {
             let text = format!(
                 "the revocation of {computer} is not recorded in {albums}, so members with an older calotype may accept it"
             );
-            add("warning", text, format!("to record it, type /revokeDevice {}", human::short_id(device)));
+            add("warning", text, format!("to record it, type \0/revokeDevice {}", human::short_id(device)));
         }
 
         if !self.by_backup.is_empty() {
@@ -271,7 +272,7 @@ impl AccessReport {
             add(
                 "warning",
                 text,
-                "if one of them was shut out after the backup, repeat /removeUser or /revokeDevice"
+                "if one of them was shut out after the backup, repeat \0/removeUser or \0/revokeDevice"
                     .to_owned(),
             );
         }

@@ -53,7 +53,7 @@ fn old_album(node: &Snapshot, album: &Album, custody: &Custody<'_>) -> Option<Sa
     let mut files = album.entry_refs().map(|entry| entry.file());
     let archive = files.find_map(|file| archives.with_more_places(&file, &custody.verdict(&file)))?;
     let fix = format!(
-        "/holders --album {} lists them; a member's copies count again once that member has followed",
+        "\0/holders --album {} lists them; a member's copies count again once that member has followed",
         human::short_id(&archive.hex())
     );
     Some(SafetyCaution { kind: Kind::OldAlbum, name: album.name().to_owned(), date: None, fix })
@@ -74,13 +74,13 @@ fn gone_on(node: &Snapshot, album: &Album, custody: &Custody<'_>) -> Option<Safe
 
 /// The command that brings all photos of an album into another one.
 pub(super) fn copy_command(album: &Album) -> String {
-    format!("/copyImage '*' --to ALBUM{}", album_flag(album.name()))
+    format!("\0/copyImage '*' --to ALBUM{}", album_flag(album.name()))
 }
 
 pub fn new_device(node: &Snapshot, device: &PublicKey, since_ms: u64) -> SafetyCaution {
     let id = human::short_id(&device.hex());
     let fix = format!(
-        "if it is not yours, somebody has your recovery words or your password: /revokeDevice {id} revokes its access, \
+        "if it is not yours, somebody has your recovery words or your password: \0/revokeDevice {id} revokes its access, \
          but the recovery words stay valid; only a new account replaces them"
     );
 
@@ -112,7 +112,7 @@ fn silent_computer(node: &Snapshot, home: &HomePlace) -> SafetyCaution {
 
     let mut fix = "it counts again when it connects".to_owned();
     if Some(home.user) == node.user() {
-        fix += &format!("; if it is gone: /revokeDevice {}", human::short_id(&home.device.hex()));
+        fix += &format!("; if it is gone: \0/revokeDevice {}", human::short_id(&home.device.hex()));
     }
     SafetyCaution { kind: Kind::SilentComputer, name, date: Some(rfc3339(home.contact.heard_ms)), fix }
 }
@@ -123,7 +123,7 @@ pub(super) fn rows(cautions: &[SafetyCaution]) -> Vec<(&'static str, String)> {
     for of_kind in cautions.chunk_by(|one, next| one.kind == next.kind) {
         for caution in of_kind.iter().take(SHOWN_OF_KIND) {
             rows.push(("warning", caution.text()));
-            rows.push(("", shorten(&caution.fix, 2 * REASON_COLUMNS)));
+            rows.push(("", shorten_advice(&caution.fix, 2 * REASON_COLUMNS)));
         }
         if of_kind.len() > SHOWN_OF_KIND {
             rows.push((

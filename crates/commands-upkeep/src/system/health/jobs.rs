@@ -100,7 +100,7 @@ pub async fn describe(node: &Handle, reports: Vec<(Job, JobHealth)>) -> Result<V
             // Neither kind of job can try again while this peer is offline.
             let needs_sync = matches!(status.kind, JobKind::Vault | JobKind::Link) && status.lost == 0;
             if needs_sync && node.handle.is_offline() {
-                status.fix = status.fix.map(|fix| format!("type /online first; {fix}"));
+                status.fix = status.fix.map(|fix| format!("type \0/online first; {fix}"));
             }
             status
         };
@@ -149,26 +149,26 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
     let in_album = album.map(album_flag).unwrap_or_default();
     let is_damaged = health.error.as_ref().is_some_and(|error| error.code == Code::Damaged);
     let command = match job.kind {
-        JobKind::Vault if is_damaged => format!("/vaults --check{in_album} repairs what it can"),
-        JobKind::Vault => format!("/sync{in_album} tries again"),
+        JobKind::Vault if is_damaged => format!("\0/vaults --check{in_album} repairs what it can"),
+        JobKind::Vault => format!("\0/sync{in_album} tries again"),
         JobKind::Link => {
             format!(
-                "/published --update tries again; /published --end {} --forget gives it up, with any answers that cannot be fetched",
+                "\0/published --update tries again; \0/published --end {} --forget gives it up, with any answers that cannot be fetched",
                 job.id
             )
         }
         JobKind::Phone => {
             // The job of a warning has the warning's topic behind the id of its connection.
             let id = job.id.split('/').next().unwrap_or_default();
-            format!("/connections shows more; /connections --end {id} ends it")
+            format!("\0/connections shows more; \0/connections --end {id} ends it")
         }
         JobKind::Export if job.id == node::jobs::EXPORT_FOLDER_JOB => {
             "calotype tries again automatically".to_owned()
         }
-        JobKind::Export => "/export --follow continues automatically".to_owned(),
+        JobKind::Export => "\0/export --follow continues automatically".to_owned(),
         JobKind::Watch => "calotype tries again automatically".to_owned(),
-        JobKind::Index if job.album.is_some() => format!("/index --faces{in_album} tries again"),
-        JobKind::Index => "/index tries again".to_owned(),
+        JobKind::Index if job.album.is_some() => format!("\0/index --faces{in_album} tries again"),
+        JobKind::Index => "\0/index tries again".to_owned(),
         JobKind::Home => "it is restarted automatically; `calotype household` shows more".to_owned(),
     };
 
@@ -180,7 +180,7 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
 
 /// The command that syncs an album. While this peer is offline, `sync` alone would only fail.
 pub(super) fn sync_command(is_offline: bool, album: &str) -> String {
-    if is_offline { "/online".to_owned() } else { format!("/sync{}", album_flag(album)) }
+    if is_offline { "\0/online".to_owned() } else { format!("\0/sync{}", album_flag(album)) }
 }
 
 /// ` --album trip`, to follow a command.
@@ -292,6 +292,6 @@ impl JobGroup<'_> {
     }
 
     pub fn fix(&self) -> String {
-        shorten(self.first.fix.as_deref().unwrap_or_default(), 2 * REASON_COLUMNS)
+        shorten_advice(self.first.fix.as_deref().unwrap_or_default(), 2 * REASON_COLUMNS)
     }
 }

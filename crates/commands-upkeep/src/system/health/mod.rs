@@ -129,7 +129,7 @@ impl LibraryHealth {
         rows.extend(cautions::rows(&details.cautions));
         for note in &details.successions {
             rows.push(("heirs", shorten(&note.text, 2 * REASON_COLUMNS)));
-            rows.push(("", shorten(&note.fix, 2 * REASON_COLUMNS)));
+            rows.push(("", shorten_advice(&note.fix, 2 * REASON_COLUMNS)));
         }
         for person in &details.household {
             rows.extend(person.rows());

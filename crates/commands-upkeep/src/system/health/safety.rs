@@ -14,7 +14,7 @@ use commands_core::common::recoverable::Recoverable;
 use commands_core::common::safety::{Risk, RiskKind, Safety};
 use commands_core::prelude::*;
 
-const ADD_VAULT: &str = "/addVault PLACE --all-albums";
+const ADD_VAULT: &str = "\0/addVault PLACE --all-albums";
 
 /// What one album knows of one of its files.
 struct Whereabouts {
@@ -154,13 +154,13 @@ fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album, report: &FurtherRepor
         || album.entry_refs().any(|entry| commands_core::common::transfers::is_pending(node, &entry.file()));
 
     match kind {
-        RiskKind::Lost => "/addImage FILE".to_owned(),
-        RiskKind::Unlocated => format!("/holders --copies 0{in_album}"),
+        RiskKind::Lost => "\0/addImage FILE".to_owned(),
+        RiskKind::Unlocated => format!("\0/holders --copies 0{in_album}"),
         _ if was_removed_from(node, album) => super::cautions::copy_command(album),
         RiskKind::OnlyHere if has_vault_for_originals() => sync,
         RiskKind::OnlyHere => write_again().unwrap_or_else(|| ADD_VAULT.to_owned()),
         RiskKind::OnlyInVault | RiskKind::OnlyElsewhere if is_downloading() => sync,
-        RiskKind::OnlyInVault | RiskKind::OnlyElsewhere => format!("/storage keep all{in_album}"),
+        RiskKind::OnlyInVault | RiskKind::OnlyElsewhere => format!("\0/storage keep all{in_album}"),
     }
 }
 

@@ -77,7 +77,7 @@ impl HouseholdPerson {
 
         let mut text = format!("{}  {facts}\n", paint.bold(&shorten(&self.name, USER_NAME_COLUMNS)));
         for warning in &self.warnings {
-            text += &format!("  {}\n", shorten(warning, REASON_COLUMNS));
+            text += &format!("  {}\n", shorten_advice(warning, REASON_COLUMNS));
         }
         text
     }
@@ -98,7 +98,7 @@ impl Show for HouseholdList {
 }
 
 fn not_running_note() -> String {
-    "phones reach their homes only while calotype runs here: calotype service install\n".to_owned()
+    "phones reach their homes only while calotype runs here: \0calotype service install\n".to_owned()
 }
 
 /// The code that pairs a person's phone with their home.
@@ -168,7 +168,7 @@ impl Show for PersonsCode {
         if let Some(error) = &self.vault_error {
             notes += &format!(
                 "their albums are in no vault yet ({}); give `calotype add-vault PLACE --all-albums` again\n",
-                shorten(error, REASON_COLUMNS)
+                shorten_advice(error, REASON_COLUMNS)
             );
         }
         (!notes.is_empty()).then_some(notes)
@@ -204,11 +204,11 @@ impl Show for RemovedPerson {
         }
         if self.set_aside > 0 {
             notes += &format!(
-                "set aside, as no other member proved a copy: {}; /storage shows where\n",
+                "set aside, as no other member proved a copy: {}; \0/storage shows where\n",
                 human::count(self.set_aside, "file", "files")
             );
         }
-        notes += &format!("{name} is still a member of your albums; /removeUser ends that\n");
+        notes += &format!("{name} is still a member of your albums; \0/removeUser ends that\n");
         Page { out, notes, next: None }
     }
 }

@@ -135,6 +135,9 @@ impl JobNotices {
     }
 
     async fn deliver(&self, channel: Channel, text: &str) -> Result<(), String> {
+        // The text may quote a failure that offers a command.
+        let text = &messages::marks::without_marks(text);
+
         match (channel, &self.topic) {
             (Channel::Desktop, _) => desktop::show_notice(text).await.map_err(|error| error.to_string()),
             (Channel::Ntfy, Some(topic)) => topic.post(text).await.map_err(|why| why.to_string()),

@@ -246,7 +246,7 @@ fn members_in_sync(node: &Snapshot, album: &Album) -> Vec<String> {
 impl Show for OnlineReport {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         if !self.was_offline {
-            return page_with_next("this peer is online already".to_owned(), "/peers shows who else is");
+            return page_with_next("this peer is online already".to_owned(), "\0/peers shows who else is");
         }
         if self.albums.is_empty() {
             return "online again; nothing has come or gone so far\n".to_owned().into();

@@ -45,7 +45,7 @@ pub(super) fn page(mut state: NodeState, paint: Paint) -> Page {
     }
     calm_absent_storage(&mut rows, &state.jobs);
     rows.extend(household_row);
-    rows.push(("more", "/status -v".to_owned()));
+    rows.push(("more", "\0/status -v".to_owned()));
 
     state.page_of(rows, paint)
 }

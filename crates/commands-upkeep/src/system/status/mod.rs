@@ -537,7 +537,7 @@ impl NodeState {
         let set_aside = match self.set_aside {
             0 => String::new(),
             n => format!(
-                "{}{}, kept until you type /deleteSetAside; see /storage",
+                "{}{}, kept until you type \0/deleteSetAside; see \0/storage",
                 human::count(n, "file", "files"),
                 self.set_aside_bytes.map(|bytes| format!(" ({})", human::bytes(bytes))).unwrap_or_default()
             ),
@@ -545,11 +545,11 @@ impl NodeState {
         let unlocated = match self.unlocated_images {
             0 => String::new(),
             n if self.gone_on.iter().any(|gone| gone.has_unlocated_images) => format!(
-                "no copy known of {}; members who switched to another album may have one; see /holders --copies 0",
+                "no copy known of {}; members who switched to another album may have one; see \0/holders --copies 0",
                 images(n)
             ),
             n => format!(
-                "no copy known of {}, but not all computers have answered; see /holders --copies 0",
+                "no copy known of {}, but not all computers have answered; see \0/holders --copies 0",
                 images(n)
             ),
         };
@@ -592,7 +592,7 @@ impl NodeState {
         lines.splice(0..0, self.lost_rows(&self.health.further_copies.missing));
         lines.extend(self.purged_by_others.iter().flat_map(purged_rows));
         lines.extend(OpenPurge::lines(&self.open_purges).into_iter().map(|line| ("purged", line)));
-        lines.extend(self.not_shown.iter().map(|work| ("conflict", work.text("/"))));
+        lines.extend(self.not_shown.iter().map(|work| ("conflict", work.text("\0/"))));
         lines.extend(self.public_rows());
         lines.extend(self.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
         lines.extend(self.watched_folder_rows());
@@ -626,8 +626,8 @@ impl NodeState {
             .map(|(label, value)| vec![left(label).paint(|t| paint.dim(t)), sentence(value)])
             .collect();
         let next = match (&self.user, &self.album) {
-            (None, _) => Some("/register NAME"),
-            (_, None) => Some("/list, /createAlbum NAME, /enterAlbum NAME"),
+            (None, _) => Some("\0/register NAME"),
+            (_, None) => Some("\0/list, \0/createAlbum NAME, \0/enterAlbum NAME"),
             _ => None,
         };
         let page = Page { out: lay_out_rows("", &rows), notes: String::new(), next: next.map(str::to_owned) };
@@ -685,7 +685,7 @@ impl NodeState {
         let errors: Vec<String> =
             phones.filter_map(|job| Some(format!("{}: {}", job.name, job.error.as_ref()?.message))).collect();
         let remarks = self.phones.iter().filter(|warning| !errors.contains(warning));
-        rows.extend(remarks.map(|warning| ("phone", format!("{warning}; see /connections"))));
+        rows.extend(remarks.map(|warning| ("phone", format!("{warning}; see \0/connections"))));
         rows
     }
 }
@@ -736,7 +736,7 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
 fn vault_text(vault: &VaultStatus, is_offline: bool) -> String {
     let has_work = matches!(vault.state, VaultState::Unread | VaultState::Sending | VaultState::Fetching);
     if is_offline && has_work {
-        return format!("{}: waits until you type /online", shorten(&vault.name, USER_NAME_COLUMNS));
+        return format!("{}: waits until you type \0/online", shorten(&vault.name, USER_NAME_COLUMNS));
     }
     commands_members::vaults::state_line(vault)
 }
@@ -744,9 +744,9 @@ fn vault_text(vault: &VaultStatus, is_offline: bool) -> String {
 /// The rows about one problem with the central. Its reason may quote the central, so it is cleaned and shortened.
 fn problem_rows(problem: &Finding) -> [(&'static str, String); 3] {
     [
-        ("PROBLEM", shorten(&problem.what, REASON_COLUMNS)),
-        ("", shorten(&problem.why, REASON_COLUMNS)),
-        ("to fix", shorten(&problem.next, REASON_COLUMNS)),
+        ("PROBLEM", shorten_advice(&problem.what, REASON_COLUMNS)),
+        ("", shorten_advice(&problem.why, REASON_COLUMNS)),
+        ("to fix", shorten_advice(&problem.next, REASON_COLUMNS)),
     ]
 }
 
@@ -764,5 +764,5 @@ fn purged_rows(photos: &PurgedByOthers) -> [(&'static str, String); 2] {
         format!("{} may still have one to pass on", human::list_names(&photos.kept_by, 5))
     };
 
-    [("purged", what), ("", format!("{keepers}; see /purges {}", flag_with_value("album", &photos.album)))]
+    [("purged", what), ("", format!("{keepers}; see \0/purges {}", flag_with_value("album", &photos.album)))]
 }

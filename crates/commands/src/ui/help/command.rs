@@ -6,7 +6,7 @@ use super::layout::{GAP, Row};
 use super::{FLAGS_TOPIC, HelpPages, SELECTING_TOPIC, summary_of};
 use crate::api::SelectFlags;
 use crate::cli::aliases;
-use crate::cli::names::{self, Spelling};
+use crate::cli::names::Spelling;
 
 impl HelpPages {
     /// The page of a command such as `stage`, or of one within it such as `stage open`.
@@ -125,10 +125,8 @@ impl HelpPages {
 
         let flag_names: Vec<String> =
             flags.iter().filter_map(|flag| flag.get_long()).map(|long| format!("--{long}")).collect();
-        let heading = names::respell(
-            &format!("Which images (/help {SELECTING_TOPIC} explains these):"),
-            self.layout.spelling,
-        );
+        let heading =
+            self.layout.spell_commands(&format!("Which images (/help {SELECTING_TOPIC} explains these):"));
         self.layout.heading(&heading) + &self.layout.indented(GAP, &flag_names.join(" "))
     }
 

@@ -4,6 +4,7 @@ use unicode_width::UnicodeWidthStr as _;
 
 use crate::cli::names::{self, Spelling};
 use crate::ui::Paint;
+use crate::ui::offers::Scope;
 
 /// What stands before each name of a list, and between it and its explanation.
 pub(super) const GAP: &str = "  ";
@@ -77,11 +78,25 @@ impl Layout {
         out
     }
 
+    /// The help comes from doc comments, which cannot have marks. It has nobody's own text, so each word that reads as a command is one.
+    pub(super) fn spell_commands(self, text: &str) -> String {
+        let mut marked = String::new();
+        for (position, character) in text.char_indices() {
+            // A slash within a path, as in `a/list`, does not begin a command.
+            let begins_word = || marked.is_empty() || marked.ends_with([' ', '\n', '`', '(']);
+            if character == '/' && begins_word() && names::command_at_start(&text[position + 1..]).is_some() {
+                marked.push(messages::marks::MARK);
+            }
+            marked.push(character);
+        }
+        Scope::default().spell(&marked, self.spelling)
+    }
+
     /// Breaks a text between words. Its own line ends stay.
     fn wrap(self, text: &str, columns: usize) -> Vec<String> {
         let mut lines = Vec::new();
 
-        for paragraph in names::respell(text, self.spelling).lines() {
+        for paragraph in self.spell_commands(text).lines() {
             let mut line = String::new();
             for word in paragraph.split_whitespace() {
                 if !line.is_empty() && line.width() + 1 + word.width() > columns {

@@ -30,7 +30,7 @@ pub async fn decode_file(
 }
 
 fn drawing_failure(picture: &PictureFile, code: Code, why: &dyn Display) -> Failure {
-    let hint = "/open NAME hands it to the system's viewer";
+    let hint = "\0/open NAME hands it to the system's viewer";
     Failure::new(code, format!("{} cannot be drawn: {why}", terminal::clean(&picture.name)), hint)
 }
 

@@ -40,7 +40,7 @@ pub(super) fn at_risk() -> Safety {
         albums: vec!["camera".into()],
         in_several_homes: 0,
         in_vault_on_own_disk: 0,
-        fix: "/addVault PLACE --all-albums".into(),
+        fix: "\0/addVault PLACE --all-albums".into(),
     };
     Safety { photos: 41_200, safe: 40_888, computers: 1, in_vault: 0, risks: vec![only_here] }
 }

@@ -315,7 +315,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             source: HOSTILE_TEXT.into(),
             code: Code::NotFound,
             message: "not downloaded yet".into(),
-            hint: "/sync fetches what online members have".into(),
+            hint: "\0/sync fetches what online members have".into(),
         };
         Reply::new(FilteredImages {
             album: album(),
@@ -742,16 +742,16 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
 pub(super) fn failures() -> Vec<Failure> {
     let f = Failure::new;
     vec![
-        f(Code::Usage, "unknown command /ad", "did you mean /addUser? /help lists the commands"),
-        f(Code::Auth, "the password of alice is wrong", "/login alice asks for it again"),
-        f(Code::NotFound, "trip has no image moon.jpg", "/getImages lists them"),
-        f(Code::Denied, "you are viewer of trip; adding needs contributor", "ask alice for /addUser"),
-        f(Code::Unreachable, "e\x1b[2J\u{202e}vil does not answer", "/peers tells who is here"),
+        f(Code::Usage, "unknown command /ad", "did you mean \0/addUser? \0/help lists the commands"),
+        f(Code::Auth, "the password of alice is wrong", "\0/login alice asks for it again"),
+        f(Code::NotFound, "trip has no image moon.jpg", "\0/getImages lists them"),
+        f(Code::Denied, "you are viewer of trip; adding needs contributor", "ask alice for \0/addUser"),
+        f(Code::Unreachable, "e\x1b[2J\u{202e}vil does not answer", "\0/peers tells who is here"),
         f(Code::Partial, "1 could not be added", "the others were"),
         f(
             Code::Ambiguous,
             "two albums are called trip",
-            "name it by the first digits of its id: /list shows them",
+            "name it by the first digits of its id: \0/list shows them",
         ),
         f(
             Code::NotAnImage,
@@ -769,7 +769,7 @@ pub(super) fn failures() -> Vec<Failure> {
         f(
             Code::Exists,
             "/home/alice/sunset.jpg is there already",
-            "/save sunset.jpg PATH --force replaces it",
+            "\0/save sunset.jpg PATH --force replaces it",
         ),
         f(Code::Internal, "the index is damaged", ""),
     ]

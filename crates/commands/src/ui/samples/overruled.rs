@@ -9,7 +9,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let plain: Vec<_> = super::history::replies().into_iter().chain(super::notes::replies()).collect();
 
     let rival =
-        |text: &str| json!({"value": text, "image": "a.jpg", "command": format!("/caption a.jpg {text}")});
+        |text: &str| json!({"value": text, "image": "a.jpg", "command": format!("\0/caption a.jpg {text}")});
     let at_photo = json!({"overruled": [{
         "command": "3f2a9c1b", "user": "bob", "cause": "lost", "by": "alice", "hash": "ab12", "name": "a.jpg", "count": 1,
         "field": "caption", "key": "", "value": "Dusk", "text": "wrote \"Dusk\"",

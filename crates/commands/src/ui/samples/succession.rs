@@ -45,7 +45,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         followers: 4,
         members: 5,
         text: format!("bob continued {HOSTILE_TEXT}; 4 of 5 members went along"),
-        fix: "/enterAlbum trip@bob follows".into(),
+        fix: "\0/enterAlbum trip@bob follows".into(),
     };
 
     vec![

@@ -176,7 +176,7 @@ impl Node {
     fn warn_of_revocation(&mut self, device: &PublicKey) {
         let text = if Some(*device) == self.device() {
             "this device was revoked on another of yours: nobody accepts what it adds, and no member connects with it. Its albums \
-             stay here to be read; /export saves them"
+             stay here to be read; \0/export saves them"
                 .to_owned()
         } else {
             let label = self.known_devices.get(device).and_then(|known| known.label.as_deref());

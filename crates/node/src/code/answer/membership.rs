@@ -140,8 +140,8 @@ pub fn warn_of_doubled_seats(node: &mut Node, id: AlbumId) {
             news::warn(
                 node,
                 format!(
-                    "one code let both {users} into {}: remove whoever was not meant with /removeUser",
-                    terminal::clean::quote_if_like_command(&name)
+                    "one code let both {users} into {}: remove whoever was not meant with \0/removeUser",
+                    name
                 ),
             );
         }

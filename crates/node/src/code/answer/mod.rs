@@ -172,7 +172,7 @@ fn warn_of_clock(node: &Node, number: u32) {
     let now = terminal::time::date_and_time(&rfc3339(clock_ms()));
     let text = format!(
         "somebody tried to join with code {number}, which has expired by this computer's clock ({now}). \
-         If that time is wrong, set the clock; otherwise /invite makes a new code"
+         If that time is wrong, set the clock; otherwise \0/invite makes a new code"
     );
     crate::news::warn(node, text);
 }

@@ -203,11 +203,11 @@ fn choose_central(mut with_code: Vec<CentralWithCode>, number: u32) -> Result<Ce
 fn check_kind(kind: MailboxKind, wanted: MailboxKind) -> Result<(), Failure> {
     let (message, hint) = match (kind, wanted) {
         (MailboxKind::Album, MailboxKind::Device) => {
-            ("this code is for an album, not for a computer", "it is still good: /join CODE")
+            ("this code is for an album, not for a computer", "it is still good: \0/join CODE")
         }
         (MailboxKind::Device, MailboxKind::Album) => (
             "this code is for a computer, not for an album",
-            "it is still good: /link CODE, in a home without an account",
+            "it is still good: \0/link CODE, in a home without an account",
         ),
         _ => return Ok(()),
     };

@@ -143,7 +143,7 @@ pub(super) async fn note_central_fault(handle: &Handle, error: &ClientError) {
         if has_other_key && is_new {
             let text = format!(
                 "{detail}, so it is not used; your albums work without it. If it was set up again, ask whoever runs it \
-                 for the six words of its key and type /central trust WORDS"
+                 for the six words of its key and type \0/central trust WORDS"
             );
             news::warn(node, text);
         }

@@ -50,7 +50,8 @@ fn hint_without_connection(node: &Node) -> String {
             terminal::quote_if_needed(&dir.to_string_lossy())
         ),
         CentralChoice::Address(_) => way_home_hint(node).unwrap_or_else(|| {
-            "is the central server running? /status shows its address; your albums work without it".to_owned()
+            "is the central server running? \0/status shows its address; your albums work without it"
+                .to_owned()
         }),
     }
 }

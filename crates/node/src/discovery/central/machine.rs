@@ -42,7 +42,7 @@ pub fn way_home_hint(node: &Node) -> Option<String> {
 
     let name = terminal::as_argument(&account.name);
     Some(format!(
-        "your albums work without it. To bring your account to this computer, end calotype (calotype service stop) and type: \
-         calotype --central embedded login {name}"
+        "your albums work without it. To bring your account to this computer, end calotype (\0calotype service stop) and type: \
+         \0calotype --central embedded login {name}"
     ))
 }

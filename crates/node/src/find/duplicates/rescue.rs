@@ -34,12 +34,11 @@ fn rescue_soon(handle: &Handle, id: AlbumId) {
         let (ids, names): (Vec<_>, Vec<_>) = views.map(|view| (view.id, view.image.name)).unzip();
         let Some(revision) = album.restore(&ids) else { return };
         let (names, album) = (terminal::human::list_names(&names, 5), album.name().to_owned());
-        let shown = terminal::clean::quote_if_like_command(&album);
         let text = match node.write_revision(Origin::Background, id, &revision) {
-            Ok(_) => format!("restored {names} in {shown}: the copy that you had kept was removed meanwhile"),
+            Ok(_) => format!("restored {names} in {album}: the copy that you had kept was removed meanwhile"),
             Err(_) => {
                 let label = terminal::quote_if_needed(&album);
-format!("{shown} has no copy of {names} left but in its trash; a curator can restore it from /trash --album={label}")
+format!("{album} has no copy of {names} left but in its trash; a curator can restore it from \0/trash --album={label}")
             }
         };
         news::warn(node, text);

@@ -117,13 +117,13 @@ impl FaceConsent {
     pub fn refusal(self) -> Failure {
         match self {
             FaceConsent::Forbidden => {
-                let hint = "/namePerson says who is in a photo without it";
+                let hint = "\0/namePerson says who is in a photo without it";
                 Failure::new(Code::Denied, "the album's owner does not allow looking for faces", hint)
             }
             _ => Failure::new(
                 Code::NotFound,
                 "faces are off for this album on this computer",
-                "/index --faces turns them on",
+                "\0/index --faces turns them on",
             ),
         }
     }

@@ -46,7 +46,7 @@ fn judge_connection(check: &CentralCheck, report: &mut Diagnosis) {
         CentralCheck::KeyChanged { address } => report.find("key", "central", Some(address)).explain(
             format!("the central server at {address} has another key than before"),
             "it was set up again, or somebody else answers at its address",
-            "ask whoever runs it for the six words of its key, then type /central trust WORDS",
+            "ask whoever runs it for the six words of its key, then type \0/central trust WORDS",
         ),
         CentralCheck::TooOld { address, server } => report.find("version", "central", Some(address)).explain(
             format!("the central server at {address} runs {server}, which is too old"),
@@ -81,7 +81,7 @@ pub(super) fn check_central(facts: &Facts, report: &mut Diagnosis) {
         report.find("copy", "two-homes", Some(&addresses)).explain(
             format!("a copy of this home is running at {addresses}"),
             "other members connect with only one of the two",
-            "end one of them; /approveDevice adds a second computer the right way",
+            "end one of them; \0/approveDevice adds a second computer the right way",
         );
     }
 }
@@ -108,7 +108,7 @@ fn check_account_at_central(
             report.find("central", "no-session", Some(address)).explain(
                 "the central server does not let this device in",
                 why,
-                "/login NAME asks for the password and tells more",
+                "\0/login NAME asks for the password and tells more",
             );
         }
         (NameOwner::ThisUser, None) => {}

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-use messages::Elsewhere;
+use messages::ELSEWHERE;
 use net::DialError;
 
 use super::facts::{Facts, Member};
@@ -107,20 +107,20 @@ pub(super) fn explain_failed_dial(
             "unwelcome",
             format!("{name} closes every connection from this device"),
             "that happens if they blocked you, or if this device sent too much invalid data".into(),
-            format!("ask {name} {} with your name, or wait an hour", Elsewhere::TO_TYPE.offer("/unblock")),
+            format!("ask {name} to type {ELSEWHERE}\0/unblock with your name, or wait an hour"),
         ),
         DialError::Unwelcome(reason) => explain(
             "unwelcome",
             format!("{name} refuses this device: {}", terminal::clean(reason)),
             "they may not know yet that you are a member, or you are no longer one".into(),
-            "/members tells who let you in: that member has to be online once at the same time as each of you".into(),
+            "\0/members tells who let you in: that member has to be online once at the same time as each of you".into(),
         ),
         // `Unwanted`: this node refuses the other side.
         DialError::Unwanted("banned_link") => explain(
             "banned",
             format!("{name} was disconnected three times and has to wait an hour"),
             format!("their device sent data that calotype never sends: {}", list_refusals(&member.refusals)),
-            format!("wait; if it goes on, /block {name}, or tell {name}"),
+            format!("wait; if it goes on, \0/block {name}, or tell {name}"),
         ),
         DialError::Unwanted("links_full") => explain(
             "full",
@@ -138,7 +138,7 @@ pub(super) fn explain_failed_dial(
             "unwanted",
             format!("this computer does not connect with {name}: {kind}"),
             "this computer does not know that device as a member's device".into(),
-            "/members lists who is a member; an album that is not downloaded yet may change that".into(),
+            "\0/members lists who is a member; an album that is not downloaded yet may change that".into(),
         ),
     }
 }
@@ -156,7 +156,7 @@ fn relay_advice(facts: &Facts) -> &'static str {
 
 fn list_refusals(refusals: &BTreeMap<String, u64>) -> String {
     if refusals.is_empty() {
-        return "see /status".into();
+        return "see \0/status".into();
     }
     let counts = refusals.iter().map(|(kind, count)| format!("{count} {kind}"));
     counts.collect::<Vec<_>>().join(", ")

@@ -41,7 +41,7 @@ pub(super) fn check_member(member: &Member, facts: &Facts, report: &mut Diagnosi
         Contact::Blocked => report.find("member", "blocked", Some(name)).explain(
             format!("you have blocked {name}"),
             "this computer does not connect with blocked members",
-            format!("/unblock {name}"),
+            format!("\0/unblock {name}"),
         ),
         Contact::NoDevice => report.find("member", "unknown", Some(name)).explain(
             format!("{name} has not been seen yet"),

@@ -109,7 +109,7 @@ fn explain_changing_ports(routes: &Routes, ip: Ipv4Addr, report: &mut Diagnosis)
             crate::common::RESTART_ADVICE
         ),
         (Some(_), MappingState::NotAsked) if routes.settings.may_map => {
-            "make a code with /invite: calotype then asks the router for a port, and /doctor shows the answer"
+            "make a code with \0/invite: calotype then asks the router for a port, and \0/doctor shows the answer"
                 .to_owned()
         }
         (Some(port), _) => format!(

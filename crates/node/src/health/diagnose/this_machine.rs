@@ -22,15 +22,15 @@ pub(super) fn check_account(facts: &Facts, report: &mut Diagnosis) {
         AccountState::LoggedOut(name) => report.find("account", "logged-out", Some(name)).explain(
             format!("{name} is logged out"),
             "other members are connected only while you are logged in",
-            format!("/login {name}"),
+            format!("\0/login {name}"),
         ),
         AccountState::NoAccount => {
             let (why, next) = match &facts.local_centrals {
                 Some(centrals) if centrals.answering.is_empty() && centrals.silent.is_empty() => (
                     "an account is what the other members know you by; no central server is heard in the local network",
-                    "/register NAME, or with a code and the address of its server: /join CODE@HOST:PORT",
+                    "\0/register NAME, or with a code and the address of its server: \0/join CODE@HOST:PORT",
                 ),
-                _ => ("an account is what the other members know you by", "/register NAME"),
+                _ => ("an account is what the other members know you by", "\0/register NAME"),
             };
             report.find("account", "nobody", None).explain("you have no account here yet", why, next);
         }
@@ -39,7 +39,7 @@ pub(super) fn check_account(facts: &Facts, report: &mut Diagnosis) {
     for address in &local_centrals.answering {
         report.pass(
             "central",
-            format!("a central server in the local network answers at {address}; /join CODE finds it"),
+            format!("a central server in the local network answers at {address}; \0/join CODE finds it"),
         );
     }
     for address in &local_centrals.silent {
@@ -70,7 +70,7 @@ pub(super) fn check_machine(facts: &Facts, report: &mut Diagnosis) {
         report.find("disk", "network", Some(file_system)).explain(
             format!("the home is on a disk that other computers may use too ({file_system})"),
             "only one computer at a time can have it open, and a broken connection may damage its database",
-            "move the home to a disk of this computer; a network disk is a good place for /addVault or `calotype backup`",
+            "move the home to a disk of this computer; a network disk is a good place for \0/addVault or `calotype backup`",
         );
     }
     if facts.is_home_open {
@@ -104,7 +104,7 @@ pub(super) fn check_own_addresses(facts: &Facts, report: &mut Diagnosis) {
         true => report.find("listen", "loopback", Some(&listen_address.to_string())).explain(
             "other computers cannot connect to this one",
             format!("calotype listens on {listen_address} here, which only this computer can reach"),
-            "/invite changes that, unless lan = false; or start calotype with --listen 0.0.0.0:0",
+            "\0/invite changes that, unless lan = false; or start calotype with --listen 0.0.0.0:0",
         ),
         false => report.pass("listen", format!("listening on {listen_address}")),
     }
@@ -167,7 +167,7 @@ pub(super) fn check_guests(facts: &Facts, report: &mut Diagnosis) {
         return report.find("central", "loopback", Some(&code.to_string())).explain(
             format!("the code {code} works on this computer only"),
             why.clone(),
-            format!("allow connections from the network (lan = true, without --no-lan and --listen), {RESTART_ADVICE} and make a new code with /invite"),
+            format!("allow connections from the network (lan = true, without --no-lan and --listen), {RESTART_ADVICE} and make a new code with \0/invite"),
         );
     }
     if !access.has_network {

@@ -202,5 +202,5 @@ fn name_of(path: &Path) -> Result<String, FailedFile> {
         Some(Err(error)) => format!("cannot be an image's name: {error}"),
         None => "it has no name".to_owned(),
     };
-    Err(failed_file(path, Code::Usage, message, "give it another name: /addImage FILE --as NAME"))
+    Err(failed_file(path, Code::Usage, message, "give it another name: \0/addImage FILE --as NAME"))
 }

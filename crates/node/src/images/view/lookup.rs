@@ -23,7 +23,7 @@ impl Snapshot {
     pub fn album(&self, label: Option<&str>) -> Result<&Album, Failure> {
         let album = self.engine.album(&self.album_id(label)?).filter(|album| album.has_genesis());
         album.ok_or_else(|| {
-            let hint = "it comes as soon as another member is online; see /peers";
+            let hint = "it comes as soon as another member is online; see \0/peers";
             Failure::new(Code::Unreachable, "the album is not downloaded yet", hint)
         })
     }
@@ -33,7 +33,7 @@ impl Snapshot {
     /// Fails: `usage` if there is neither a label nor a current album; `not_found`; `ambiguous`, with the candidates.
     pub fn album_id(&self, label: Option<&str>) -> Result<AlbumId, Failure> {
         let none_entered = || {
-            let hint = "enter one with /enterAlbum NAME, or name it with --album";
+            let hint = "enter one with \0/enterAlbum NAME, or name it with --album";
             Failure::new(Code::Usage, "no album is entered", hint)
         };
         let label = match label {
@@ -121,7 +121,7 @@ pub fn pick_album(label: &str, albums: Vec<NamedAlbum>) -> Result<AlbumId, Failu
         [album] => Ok(album.id),
         [] => {
             let names: Vec<String> = albums.into_iter().map(|album| album.name).collect();
-            let hint = terminal::did_you_mean(name, &names, "/list shows the albums you may enter");
+            let hint = terminal::did_you_mean(name, &names, "\0/list shows the albums you may enter");
             Err(Failure::new(Code::NotFound, format!("no album {label:?}"), hint))
         }
         _ => {
@@ -175,7 +175,7 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
             let hint = match album.files_named(name).iter().flat_map(|file| album.images_of_blob(file)).next()
             {
                 Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)).into(),
-                None => similar_image_hint(name, names, "/getImages lists what is here"),
+                None => similar_image_hint(name, names, "\0/getImages lists what is here"),
             };
             Err(Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint))
         }

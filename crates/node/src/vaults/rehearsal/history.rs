@@ -110,7 +110,11 @@ impl Restored {
         if has_lost && self.unreadable.contains(&Unreadable::Closed) {
             let message =
                 "a part of the vault was not written for this computer, so it cannot be judged here";
-            return Err(Failure::new(Code::Denied, message, "type /rehearse on the computer that wrote it"));
+            return Err(Failure::new(
+                Code::Denied,
+                message,
+                "type \0/rehearse on the computer that wrote it",
+            ));
         }
         Ok(has_lost)
     }

@@ -192,6 +192,6 @@ impl Vault {
         let Rehearsal { at, fault, .. } = self.unanswered_fault()?.result;
         let message = format!("a restore would lack {}", fault?);
 
-        Some((at, Failure::new(Code::Damaged, message, "keep your other copies until /rehearse succeeds")))
+        Some((at, Failure::new(Code::Damaged, message, "keep your other copies until \0/rehearse succeeds")))
     }
 }

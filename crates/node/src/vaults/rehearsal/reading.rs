@@ -109,7 +109,7 @@ impl<'a> Reader<'a> {
         Err(Failure::new(
             Code::Busy,
             "the vault kept changing while it was read",
-            "type /rehearse again later",
+            "type \0/rehearse again later",
         ))
     }
 
@@ -160,7 +160,7 @@ impl<'a> Reader<'a> {
 
     async fn attempt(&mut self, expected: Expected, log_listing: &Listing, share: Share) -> Result<Findings> {
         let me = self.handle.with(|node| node.engine.me().cloned()).await?;
-        let me = me.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "/login NAME"))?;
+        let me = me.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "\0/login NAME"))?;
         let (main_key, own_device) = (me.author.certificate.root, me.author.certificate.device);
 
         let log = self.read_log(log_listing, &me.author.device).await?;
@@ -286,7 +286,11 @@ impl<'a> Reader<'a> {
         match self.person {
             None => self.handle.running_commands.wait_for_pause().await,
             Some(person) if person.is_closed() => {
-                return Err(Failure::new(Code::Partial, "the rehearsal was stopped", "type /rehearse again"));
+                return Err(Failure::new(
+                    Code::Partial,
+                    "the rehearsal was stopped",
+                    "type \0/rehearse again",
+                ));
             }
             Some(_) => {}
         }

@@ -68,7 +68,11 @@ impl Vault {
         let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);
         if continued.check(Some(&progress_sender)).await? > 0 {
             let message = "the vault is not deleted: the one that continues it had missing or damaged files";
-            return Err(Failure::new(Code::Denied, message, "/vaults --check repairs them; then try again"));
+            return Err(Failure::new(
+                Code::Denied,
+                message,
+                "\0/vaults --check repairs them; then try again",
+            ));
         }
 
         let after = continued.survey();

@@ -91,7 +91,7 @@ pub async fn run(player: Player<'_>, story: &Story, invocation: &Invocation) -> 
                 Ok(AfterLine::End) => return Ok(()),
                 // The rest of a paste may count on this line.
                 Err(failure) => {
-                    report_failure(&ui, &failure);
+                    report_failure(&session.ui, &failure);
                     break;
                 }
             }

@@ -32,13 +32,17 @@ struct Word {
 /// The secret in a line without a slash.
 pub fn in_chat(line: &str) -> Option<Slip> {
     if commands::has_link(line) {
-        return Some(Slip::secret("this is an invitation link", "/join LINK enters its album"));
+        return Some(Slip::secret("this is an invitation link", "\0/join LINK enters its album"));
     }
     if has_login(line) {
-        return Some(Slip::secret("this address has a password in it", "/addVault ADDRESS makes it a vault"));
+        return Some(Slip::secret(
+            "this address has a password in it",
+            "\0/addVault ADDRESS makes it a vault",
+        ));
     }
     if let Some(code) = code_in(line) {
-        let hint = format!("/join {code} uses it (/link, if it is for a computer); /say TEXT sends any text");
+        let hint =
+            format!("\0/join {code} uses it (\0/link, if it is for a computer); \0/say TEXT sends any text");
         return Some(Slip::secret("this looks like a code", hint));
     }
     recovery_words_in(line)
@@ -84,7 +88,7 @@ pub fn recovery_words_in(text: &str) -> Option<Slip> {
     (has_whole_words || has_shortened_words || has_numbered_words).then(|| {
         Slip::secret(
             "this looks like recovery words",
-            "/recover NAME asks for them; /say TEXT sends other words",
+            "\0/recover NAME asks for them; \0/say TEXT sends other words",
         )
     })
 }

@@ -88,7 +88,7 @@ impl<'a> Planner<'a> {
                     Failure::new(
                         Code::Usage,
                         why,
-                        "without --show, /filter adds a filtered copy beneath the video",
+                        "without --show, \0/filter adds a filtered copy beneath the video",
                     ),
                 ));
             } else if is_of_many && self.kind == EditKind::Show && self.has_steps(&base) {
@@ -119,14 +119,14 @@ impl<'a> Planner<'a> {
             ([base], EditKind::Show) => offer_better(
                 &text,
                 size_of_base(base),
-                "/undo and then /filter",
+                "\0/undo and then \0/filter",
                 &[first_job.name.as_str()],
                 &["--show".to_owned()],
             ),
             ([base], EditKind::Separate) => offer_better(
                 &text,
                 size_of_base(base),
-                "/filter",
+                "\0/filter",
                 &[base.name.as_str()],
                 &["--separate".to_owned()],
             ),
@@ -224,7 +224,7 @@ impl<'a> Planner<'a> {
         let outside = Outside::with_stacks(self.album, self.stacks.clone(), Grant::default());
         if outside.withholds(&photo.image.hash) == Some(Withheld::Waiting) {
             let why = format!("a visitor has sent {}, and no member has approved it yet", photo.name);
-            return Err(Failure::new(Code::Usage, why, "see /answers"));
+            return Err(Failure::new(Code::Usage, why, "see \0/answers"));
         }
 
         let Some(edit) = undone else { return Ok(()) };
@@ -240,7 +240,7 @@ impl<'a> Planner<'a> {
 
         let mut refusal = self.edits.refusal(&photo.name, edit);
         if let Some(edit) = self.entry(&edit).filter(|_| self.edits.lost_cut(&photo.image.hash).is_none()) {
-            let offer = offered_line("/filter", &[&edit.name, "RECIPE"], &["--separate".to_owned()]);
+            let offer = offered_line("\0/filter", &[&edit.name, "RECIPE"], &["--separate".to_owned()]);
             refusal.hint = format!("start from the edit: {offer}");
         }
         Err(refusal)
