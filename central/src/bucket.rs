@@ -17,7 +17,7 @@ pub struct Rate {
 
 /// One bucket for each key. Full buckets are not stored.
 #[derive(Debug)]
-pub struct Buckets<K> {
+pub(crate) struct Buckets<K> {
     rate: Rate,
     keys_max: usize,
     /// For each key, the time in milliseconds at which its bucket will be full again.
@@ -26,12 +26,12 @@ pub struct Buckets<K> {
 
 impl<K: Ord> Buckets<K> {
     /// Starts with all buckets full. `keys_max` limits the number of buckets that are not full.
-    pub fn new(rate: Rate, keys_max: usize) -> Self {
+    pub(crate) fn new(rate: Rate, keys_max: usize) -> Self {
         Self { rate, keys_max, full_at_ms: BTreeMap::new() }
     }
 
     /// Takes a token. If there is none, returns after how many milliseconds there will be one.
-    pub fn take(&mut self, key: K, now_ms: u64) -> Result<(), u64> {
+    pub(crate) fn take(&mut self, key: K, now_ms: u64) -> Result<(), u64> {
         let full_at_ms = self.full_at_ms.get(&key).map_or(now_ms, |&at_ms| at_ms.max(now_ms));
         // How long the bucket needs to become full again if a token is taken now, and how long an empty one needs.
         let refill_ms = full_at_ms.saturating_add(self.rate.interval_ms) - now_ms;
@@ -52,7 +52,7 @@ impl<K: Ord> Buckets<K> {
     }
 
     /// Puts a token back.
-    pub fn give_back(&mut self, key: &K, now_ms: u64) {
+    pub(crate) fn give_back(&mut self, key: &K, now_ms: u64) {
         if let Some(at_ms) = self.full_at_ms.get_mut(key) {
             *at_ms = at_ms.saturating_sub(self.rate.interval_ms);
             if *at_ms <= now_ms {
@@ -62,12 +62,14 @@ impl<K: Ord> Buckets<K> {
     }
 
     /// The number of stored buckets. All others are full.
-    pub fn len(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn len(&self) -> usize {
         self.full_at_ms.len()
     }
 
     /// Whether no bucket is stored, because all are full.
-    pub fn is_empty(&self) -> bool {
+    #[cfg(test)]
+    pub(crate) fn is_empty(&self) -> bool {
         self.full_at_ms.is_empty()
     }
 }

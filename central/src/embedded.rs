@@ -88,7 +88,7 @@ pub async fn join(dir: &Path) -> Result<Embedded, JoinError> {
 }
 
 /// Like [`join`]. If this process serves the central, the local network can reach it too, once somebody was invited
-/// ([`request_lan`]) and if `reach` allows it.
+/// (`request_lan`) and if `reach` allows it.
 pub async fn join_with_reach(dir: &Path, reach: Reach) -> Result<Embedded, JoinError> {
     let deadline = Instant::now() + ANSWER_TIMEOUT;
     loop {

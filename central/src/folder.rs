@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 /// Name of the lock file. It holds the owner's process id as text.
 pub const LOCK: &str = "lock";
 /// Name of the file that says where the central listens; see [`Address`].
-pub const ADDRESS: &str = "address";
+pub(crate) const ADDRESS: &str = "address";
 /// Most bytes that are read of a file in the folder.
 const SMALL_FILE_BYTES_MAX: u64 = 64 * 1024;
 
@@ -106,7 +106,7 @@ impl Folder {
     }
 
     /// Removes the address file: the central no longer listens.
-    pub fn remove_address(&self) -> Result<(), FolderError> {
+    pub(crate) fn remove_address(&self) -> Result<(), FolderError> {
         remove_file(&self.file(ADDRESS))
     }
 }

@@ -16,7 +16,7 @@ use crate::tls::{Fingerprint, fingerprint};
 /// Name of the key's file (PEM, PKCS #8).
 pub const KEY: &str = "identity.key";
 /// Name of the certificate's file (PEM).
-pub const CERTIFICATE: &str = "identity.cert";
+pub(crate) const CERTIFICATE: &str = "identity.cert";
 
 /// Why the identity cannot be loaded or made.
 #[derive(Debug, thiserror::Error)]

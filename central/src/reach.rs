@@ -58,7 +58,7 @@ struct LanRequest {
 /// Requests that the folder's central is opened to the local network. For `code_lifetime` it also shows its key there,
 /// so that people with a code can find it. The serving process does so at its next start, or at the next connection
 /// from this machine.
-pub fn request_lan(folder: &Path, code_lifetime: Duration) -> Result<(), FolderError> {
+pub(crate) fn request_lan(folder: &Path, code_lifetime: Duration) -> Result<(), FolderError> {
     let mut request = read_lan_request(folder).unwrap_or_default();
     let now_ms = wall_clock_ms().unwrap_or_default();
     let code_until = now_ms.saturating_add(code_lifetime.as_millis() as u64);

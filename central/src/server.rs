@@ -109,7 +109,7 @@ pub async fn serve(config: Config) -> Result<Server, ServeError> {
 
 /// Like [`serve`], for the embedded central that all processes of a user share. It listens for this machine, and for
 /// the local network once that was requested ([`reach::request_lan`]).
-pub async fn serve_embedded(data_dir: PathBuf, reach: Reach) -> Result<Server, ServeError> {
+pub(crate) async fn serve_embedded(data_dir: PathBuf, reach: Reach) -> Result<Server, ServeError> {
     let relay_rate = None;
     start(data_dir, Listen::Embedded(reach), relay_rate).await
 }

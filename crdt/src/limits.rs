@@ -13,7 +13,7 @@ pub const INTEGER_MAX: u64 = (1 << 53) - 1;
 /// refused by another.
 pub const DEPTH_MAX: usize = 8;
 /// Levels of nesting that an op's envelope adds around a fact: its object and the list of facts.
-pub const ENVELOPE_DEPTH: usize = 2;
+pub(crate) const ENVELOPE_DEPTH: usize = 2;
 /// Deepest nesting of a message that carries ops: `{"ops":[op]}` adds two levels around the envelope.
 pub const MESSAGE_DEPTH_MAX: usize = DEPTH_MAX + ENVELOPE_DEPTH + 2;
 
@@ -26,7 +26,7 @@ pub const FACTS_PER_OP_MAX: usize = 256;
 /// Largest text of all facts of one op together, in bytes.
 pub const OP_FACTS_BYTES_MAX: usize = 200 * 1024;
 /// Bytes of an envelope besides header and facts: keys, signature, commas, white space.
-pub const ENVELOPE_BYTES_MAX: usize = 4 * 1024;
+pub(crate) const ENVELOPE_BYTES_MAX: usize = 4 * 1024;
 /// Largest op as it travels, in bytes. It fits into one request frame of 256 KiB.
 pub const OP_BYTES_MAX: usize = HEADER_BYTES_MAX + OP_FACTS_BYTES_MAX + ENVELOPE_BYTES_MAX;
 
@@ -77,7 +77,7 @@ pub const STARS_MAX: u64 = 5;
 
 /// Hex digits of a blob hash that are added to a name which several entries have. All members see the same names
 /// (docs/internals/protocol.md §4). Also the fewest digits by which a command may name an entry.
-pub const HASH_DIGITS_MIN: usize = 6;
+pub(crate) const HASH_DIGITS_MIN: usize = 6;
 /// Most images of one command that the history lists by name. Its counts include all of them.
 pub const HISTORY_NAMES_MAX: usize = 100;
 /// Most bytes of header, signature and envelope in an op that adds one image, whatever the number of past actors. An

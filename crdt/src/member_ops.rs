@@ -23,7 +23,7 @@ pub const USER_BYTES_MAX: usize = 4 * DEVICE_BYTES_MAX;
 /// The same for all users but the album's owner.
 pub const CURATORS_BYTES_MAX: usize = 4 * USER_BYTES_MAX;
 /// Most ops that one fact overrules. Their hashes have to fit into the fact.
-pub const OVERRULED_MAX: usize = 64;
+pub(crate) const OVERRULED_MAX: usize = 64;
 
 /// An op's text and its signer's certificate, as they were received. Nothing of it is checked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,7 +21,7 @@ use crate::storage::Storage;
 
 /// Where the service keeps its records, pictures and songs.
 #[derive(Args, Clone)]
-pub struct DataLocation {
+pub(crate) struct DataLocation {
     /// Folder for the service's data (default: calotype-lab in $XDG_DATA_HOME or ~/.local/share)
     #[arg(long, value_name = "FOLDER", env = "CALOTYPE_LAB_DATA")]
     data: Option<PathBuf>,
@@ -36,7 +36,7 @@ pub struct DataLocation {
 
 /// Who opens the data.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum OpenedBy {
+pub(crate) enum OpenedBy {
     /// The service locks the folder, so that no second service can use it.
     Service,
     /// A command that may run beside the service. It needs only the database, no pictures or songs.
@@ -45,7 +45,7 @@ pub enum OpenedBy {
 
 impl DataLocation {
     /// Opens the database and the storage. Also returns a text that tells people where they are.
-    pub async fn open(&self, opened_by: OpenedBy) -> Result<(Lab, String)> {
+    pub(crate) async fn open(&self, opened_by: OpenedBy) -> Result<(Lab, String)> {
         match &self.database {
             Some(url) => self.open_postgres(url.clone(), opened_by).await,
             None => self.open_folder(opened_by).await,

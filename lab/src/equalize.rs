@@ -25,7 +25,7 @@ const INTERRUPTED: i32 = 130;
 #[command(after_help = "Example:
   calotype-lab equalize scan.jpg
   calotype-lab equalize scan.jpg -o even.jpg --service http://192.168.1.5:8480 --login-file me")]
-pub struct Equalize {
+pub(crate) struct Equalize {
     /// Picture to read
     #[arg(value_name = "FILE")]
     from: PathBuf,
@@ -44,7 +44,7 @@ pub struct Equalize {
 }
 
 impl Equalize {
-    pub async fn run(self) -> Result<()> {
+    pub(crate) async fn run(self) -> Result<()> {
         let bytes = std::fs::read(&self.from).map_err(|error| {
             error::new(
                 Code::NotFound,

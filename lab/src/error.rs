@@ -5,24 +5,24 @@ use jobs::DbError;
 use jobs::queue::LeaseError;
 use messages::{Code, Failure};
 
-pub type Result<T> = std::result::Result<T, Error>;
+pub(crate) type Result<T> = std::result::Result<T, Error>;
 
 #[derive(Debug, Clone)]
-pub struct Error(pub Failure);
+pub(crate) struct Error(pub Failure);
 
 /// Makes an error. Call it as `error::new`.
-pub fn new(code: Code, message: impl Into<String>, hint: impl Into<String>) -> Error {
+pub(crate) fn new(code: Code, message: impl Into<String>, hint: impl Into<String>) -> Error {
     Failure::new(code, message, hint).into()
 }
 
 /// Makes an error for a bug in this program.
-pub fn internal(message: impl Into<String>) -> Error {
+pub(crate) fn internal(message: impl Into<String>) -> Error {
     new(Code::Internal, message, "please report this")
 }
 
 /// Makes an error from one of the libraries for pictures and files. Their hints are for people who have an album, so most are
 /// replaced.
-pub fn explained(error: &impl ExplainedError) -> Error {
+pub(crate) fn explained(error: &impl ExplainedError) -> Error {
     let failure = error.failure();
     let hint = match failure.code {
         Code::NotAnImage => "use JPEG, PNG, HEIC, WebP, GIF or TIFF; for a video MP4, MOV, MKV, WebM or AVI",

@@ -18,31 +18,31 @@ use crate::worker_list::WorkerInfo;
 
 /// What every worker can do: the jobs for pieces of clips and films, and for several blocks of a song at once. A worker that does not
 /// name both is refused. The jobs of a service of version 0.1.3 ask for them, also those that it has left in the queue.
-pub const REQUIRED: [&str; 2] = ["can:frames", "can:sections"];
+pub(crate) const REQUIRED: [&str; 2] = ["can:frames", "can:sections"];
 /// The worker can read and write films.
-pub const FFMPEG: &str = "can:ffmpeg";
+pub(crate) const FFMPEG: &str = "can:ffmpeg";
 const GPU: &str = "gpu";
-pub const ALGORITHM: &str = "algorithm:";
-pub const SEPARATOR: &str = "separator:";
+pub(crate) const ALGORITHM: &str = "algorithm:";
+pub(crate) const SEPARATOR: &str = "separator:";
 /// Most tags of a worker or a workload, and most algorithms of a worker.
-pub const TAGS_MAX: usize = 32;
+pub(crate) const TAGS_MAX: usize = 32;
 const TAG_BYTES_MAX: usize = 64;
 
-pub fn algorithm_tag(name: &str) -> String {
+pub(crate) fn algorithm_tag(name: &str) -> String {
     format!("{ALGORITHM}{name}")
 }
 
-pub fn separator_tag(name: &str) -> String {
+pub(crate) fn separator_tag(name: &str) -> String {
     format!("{SEPARATOR}{name}")
 }
 
 /// Whether jobs with this tag are done by an outside program.
-pub fn is_for_program(tag: &str) -> bool {
+pub(crate) fn is_for_program(tag: &str) -> bool {
     tag.starts_with(ALGORITHM) || tag.starts_with(SEPARATOR)
 }
 
 /// The tag of the workers that know a recipe, if not all do. The recipe is in its usual spelling.
-pub fn tag_for_recipe(recipe: &str) -> Option<String> {
+pub(crate) fn tag_for_recipe(recipe: &str) -> Option<String> {
     if !AlgorithmCall::is_in(recipe) {
         return None;
     }
@@ -50,12 +50,12 @@ pub fn tag_for_recipe(recipe: &str) -> Option<String> {
 }
 
 /// Whether a text can be a tag, or the name of a worker.
-pub fn is_label(text: &str) -> bool {
+pub(crate) fn is_label(text: &str) -> bool {
     !text.is_empty() && text.len() <= TAG_BYTES_MAX && !text.contains(char::is_control)
 }
 
 /// Reads the tags that a workload asks for: `gpu,big`, or a JSON list.
-pub fn parse_tags(text: &str) -> Result<Vec<String>> {
+pub(crate) fn parse_tags(text: &str) -> Result<Vec<String>> {
     let text =
         serde_json::from_str::<Vec<String>>(text).map_or_else(|_| text.to_owned(), |list| list.join(","));
     let mut tags: Vec<String> = text.split(',').map(in_one_spelling).filter(|tag| !tag.is_empty()).collect();
@@ -73,7 +73,7 @@ fn in_one_spelling(tag: &str) -> String {
 }
 
 /// The tags that a worker was given, and `gpu` if it reports a graphics processor.
-pub fn with_gpu_tag(given: &[String], load: &MachineLoad) -> Vec<String> {
+pub(crate) fn with_gpu_tag(given: &[String], load: &MachineLoad) -> Vec<String> {
     let mut tags = given.to_vec();
     if !load.gpus.is_empty() && !given.iter().any(|tag| in_one_spelling(tag) == GPU) {
         tags.push(GPU.to_owned());
@@ -82,13 +82,13 @@ pub fn with_gpu_tag(given: &[String], load: &MachineLoad) -> Vec<String> {
 }
 
 /// All tags that a worker has for the queue.
-pub fn tags_of(worker: &WorkerInfo) -> Vec<String> {
+pub(crate) fn tags_of(worker: &WorkerInfo) -> Vec<String> {
     let given = worker.tags.iter().chain(&worker.abilities).map(|tag| in_one_spelling(tag));
     given.chain(worker.algorithms.iter().map(|name| algorithm_tag(name))).collect()
 }
 
 /// Describes the worker that is missing, if none of `workers` has all that a job needs.
-pub fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) -> Option<String> {
+pub(crate) fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) -> Option<String> {
     let offers: Vec<Vec<String>> = workers.iter().map(tags_of).collect();
     let with_tags =
         offers.iter().zip(workers).filter(|(offer, _)| tags.iter().all(|tag| offer.contains(tag)));

@@ -13,12 +13,12 @@ const CA_BUNDLE: &str = "AWS_CA_BUNDLE";
 
 /// One folder of a bucket, in which all objects lie.
 #[derive(Clone)]
-pub struct Objects(Store);
+pub(crate) struct Objects(Store);
 
 impl Objects {
     /// Opens the store, and writes and removes a small object, so that wrong settings show at the start. `variable` reads an
     /// environment variable.
-    pub async fn open(bucket_url: &str, variable: impl Fn(&str) -> Option<String>) -> Result<Objects> {
+    pub(crate) async fn open(bucket_url: &str, variable: impl Fn(&str) -> Option<String>) -> Result<Objects> {
         if !bucket_url.starts_with("s3://") {
             let hint = "write --bytes s3://BUCKET or s3://BUCKET/FOLDER";
             return Err(error::new(Code::Usage, format!("{bucket_url:?} is no bucket"), hint));
@@ -35,15 +35,15 @@ impl Objects {
     }
 
     /// The address of the folder, for people.
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         self.0.location()
     }
 
-    pub async fn put(&self, name: &str, bytes: Vec<u8>) -> Result<()> {
+    pub(crate) async fn put(&self, name: &str, bytes: Vec<u8>) -> Result<()> {
         self.0.put(name, bytes.into()).await.map_err(for_client)
     }
 
-    pub async fn get(&self, name: &str) -> Result<Bytes> {
+    pub(crate) async fn get(&self, name: &str) -> Result<Bytes> {
         // Each object came in a request to this service, so none is longer than such a request can be.
         self.0.get(name, BODY_BYTES_MAX).await.map_err(for_client)?.ok_or_else(|| {
             let why = format!("the object store at {} does not have {name}", self.address());
@@ -52,7 +52,7 @@ impl Objects {
     }
 
     /// Removes an object. One that is not there is no failure.
-    pub async fn remove(&self, name: &str) -> Result<()> {
+    pub(crate) async fn remove(&self, name: &str) -> Result<()> {
         // Clients keep what they hand in, and results are made of that.
         self.0.delete_with(Permit::because(Reason::NoOriginal), name).await.map_err(for_client)
     }

@@ -21,7 +21,7 @@ fn ending_of(file: &Path) -> String {
 }
 
 /// Refuses a name that cannot fit the result of `source`, before any work is done.
-pub fn check_name(out: &Path, source: &[u8]) -> Result<()> {
+pub(crate) fn check_name(out: &Path, source: &[u8]) -> Result<()> {
     let ending = ending_of(out);
     let is_film = video::video_format(source).is_some();
 
@@ -33,7 +33,7 @@ pub fn check_name(out: &Path, source: &[u8]) -> Result<()> {
 }
 
 /// Converts a still picture if the name asks for another format. A clip cannot be converted.
-pub async fn convert_for(out: &Path, result: Vec<u8>) -> Result<Vec<u8>> {
+pub(crate) async fn convert_for(out: &Path, result: Vec<u8>) -> Result<Vec<u8>> {
     let ending = ending_of(out);
     let Some(own_endings) = codec::file_name_endings(&result) else { return Ok(result) };
     if own_endings.contains(&ending.as_str()) || !WRITTEN_ENDINGS.contains(&ending.as_str()) {

@@ -12,15 +12,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// Longest message, in bytes. The histograms of pictures with 16 bits need the most.
-pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
+pub(crate) const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// How often a worker sends `beat`, to show that it is alive. Its parameters are the present [`MachineLoad`].
-pub const BEAT_INTERVAL: std::time::Duration = std::time::Duration::from_secs(1);
+pub(crate) const BEAT_INTERVAL: std::time::Duration = std::time::Duration::from_secs(1);
 /// Most beats in a row that may be missing. When one more is, the worker's jobs are given to others.
-pub const BEATS_MISSED_MAX: u32 = 3;
+pub(crate) const BEATS_MISSED_MAX: u32 = 3;
 
 /// A request, an answer or a notification. Which one it is depends on the fields that are set.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Message {
+pub(crate) struct Message {
     jsonrpc: JsonRpcVersion,
     /// A notification has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -44,7 +44,7 @@ enum JsonRpcVersion {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct RpcError {
+pub(crate) struct RpcError {
     pub code: i64,
     pub message: String,
     #[serde(default)]
@@ -53,7 +53,7 @@ pub struct RpcError {
 
 /// More about a failed job.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ErrorData {
+pub(crate) struct ErrorData {
     /// Whether another attempt could succeed.
     #[serde(default, rename = "again")]
     pub may_succeed_later: bool,
@@ -64,7 +64,7 @@ pub struct ErrorData {
 
 impl ErrorData {
     /// For a failure that another attempt may not have.
-    pub const TEMPORARY: ErrorData = ErrorData { may_succeed_later: true, is_refusal: false };
+    pub(crate) const TEMPORARY: ErrorData = ErrorData { may_succeed_later: true, is_refusal: false };
 }
 
 /// The code of all errors here. JSON-RPC reserves -32000 to -32099 for a server's own errors.
@@ -72,7 +72,7 @@ const JOB_FAILED: i64 = -32_000;
 
 /// The parameters of `hello`, the worker's first request. The answer is [`Welcome`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Hello {
+pub(crate) struct Hello {
     pub name: String,
     /// Labels, which the service's status shows. A job that needs certain tags goes only to workers that have them all.
     pub tags: Vec<String>,
@@ -98,7 +98,7 @@ pub struct Hello {
 
 /// The answer to [`Hello`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Welcome {
+pub(crate) struct Welcome {
     /// The path of the stored bytes: a worker sends `GET` and `PUT` to `PATH/HASH`.
     #[serde(rename = "images")]
     pub bytes_path: String,
@@ -108,7 +108,7 @@ pub struct Welcome {
 
 /// How busy a worker's machine is.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct MachineLoad {
+pub(crate) struct MachineLoad {
     pub cores: usize,
     /// How much of all cores is in use, by all programs, in percent.
     pub cpu: u8,
@@ -120,13 +120,13 @@ pub struct MachineLoad {
 
 impl MachineLoad {
     /// Bytes of memory that no program uses, if that is known.
-    pub fn free_memory(&self) -> Option<u64> {
+    pub(crate) fn free_memory(&self) -> Option<u64> {
         (self.memory_bytes > 0).then(|| self.memory_bytes.saturating_sub(self.memory_used_bytes))
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Gpu {
+pub(crate) struct Gpu {
     pub name: String,
     /// In percent.
     pub busy: u8,
@@ -134,23 +134,23 @@ pub struct Gpu {
 
 /// The parameters of `run`, with which the service gives a worker a job. The answer is the job's output.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct RunParams {
+pub(crate) struct RunParams {
     pub kind: String,
     pub input: Value,
 }
 
 impl Message {
-    pub fn request(id: impl Into<Value>, method: &str, params: impl Serialize) -> Message {
+    pub(crate) fn request(id: impl Into<Value>, method: &str, params: impl Serialize) -> Message {
         Message { id: Some(id.into()), ..Message::notification(method, params) }
     }
 
-    pub fn notification(method: &str, params: impl Serialize) -> Message {
+    pub(crate) fn notification(method: &str, params: impl Serialize) -> Message {
         // Our own types can always be written as JSON.
         let params = serde_json::to_value(params).unwrap_or_default();
         Message { method: Some(method.to_owned()), params, ..Message::default() }
     }
 
-    pub fn result(id: Value, result: impl Serialize) -> Message {
+    pub(crate) fn result(id: Value, result: impl Serialize) -> Message {
         Message {
             id: Some(id),
             result: Some(serde_json::to_value(result).unwrap_or_default()),
@@ -158,12 +158,12 @@ impl Message {
         }
     }
 
-    pub fn failure(id: Value, message: String, data: ErrorData) -> Message {
+    pub(crate) fn failure(id: Value, message: String, data: ErrorData) -> Message {
         let error = RpcError { code: JOB_FAILED, message, data };
         Message { id: Some(id), error: Some(error), ..Message::default() }
     }
 
-    pub fn to_json(&self) -> String {
+    pub(crate) fn to_json(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }
 }

@@ -31,7 +31,7 @@ const THREADS_MAX: usize = 8;
   calotype-lab separate song.mp3 --mix drums,bass,other
   calotype-lab separate album/*.flac -o stems
   calotype-lab separate song.mp3 -o stems --models my-networks --force")]
-pub struct Separate {
+pub(crate) struct Separate {
     /// Songs to read: MP3, FLAC, WAV, AIFF, OGG or M4A; with ffmpeg also Opus, WebM and others
     #[arg(value_name = "SONG", required = true)]
     songs: Vec<PathBuf>,
@@ -50,7 +50,7 @@ pub struct Separate {
 }
 
 impl Separate {
-    pub async fn run(self) -> Result<()> {
+    pub(crate) async fn run(self) -> Result<()> {
         let ctrl_c = watch_for_ctrl_c();
         blocking(move || self.separate_all(&ctrl_c)).await?
     }

@@ -13,10 +13,10 @@ use crate::worker_list::WorkerInfo;
 
 const BUILT_IN: &str = "built-in";
 /// The beginning of the tag of a worker that was started with `--models`. A hash of the models follows.
-pub const MODELS_PREFIX: &str = "models-";
+pub(crate) const MODELS_PREFIX: &str = "models-";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SeparatorChoice {
+pub(crate) enum SeparatorChoice {
     /// The networks that every worker has.
     BuiltIn,
     /// The networks of `--models`.
@@ -27,7 +27,7 @@ pub enum SeparatorChoice {
 
 impl SeparatorChoice {
     /// Reads what [`SeparatorChoice::name`] returns.
-    pub fn from_name(name: &str) -> SeparatorChoice {
+    pub(crate) fn from_name(name: &str) -> SeparatorChoice {
         if name == BUILT_IN {
             SeparatorChoice::BuiltIn
         } else if name.starts_with(MODELS_PREFIX) {
@@ -38,7 +38,7 @@ impl SeparatorChoice {
     }
 
     /// The name that users see, and that the database keeps.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         match self {
             SeparatorChoice::BuiltIn => BUILT_IN,
             SeparatorChoice::OwnModels { tag } => tag,
@@ -47,7 +47,7 @@ impl SeparatorChoice {
     }
 
     /// The tag of the workers that have this separator, if not all do.
-    pub fn tag(&self) -> Option<String> {
+    pub(crate) fn tag(&self) -> Option<String> {
         match self {
             SeparatorChoice::BuiltIn => None,
             SeparatorChoice::OwnModels { tag } => Some(tag.clone()),
@@ -59,7 +59,7 @@ impl SeparatorChoice {
     ///
     /// A program comes first, whichever worker has cut the song: whoever starts a worker with one wants it to be used, and neither
     /// the web page nor the clients of the older service can ask for it.
-    pub fn by_default(workers: &[WorkerInfo], models_tag: Option<String>) -> SeparatorChoice {
+    pub(crate) fn by_default(workers: &[WorkerInfo], models_tag: Option<String>) -> SeparatorChoice {
         match (offered_programs(workers).first(), models_tag) {
             (Some(name), _) => SeparatorChoice::Program { name: (*name).to_owned() },
             (None, Some(tag)) => SeparatorChoice::OwnModels { tag },
@@ -68,7 +68,7 @@ impl SeparatorChoice {
     }
 
     /// Refuses a separator that a user has named and no worker offers, so that no song waits for a mistyped name.
-    pub fn require_offered(&self, workers: &[WorkerInfo]) -> Result<()> {
+    pub(crate) fn require_offered(&self, workers: &[WorkerInfo]) -> Result<()> {
         let mut names = vec![BUILT_IN];
         names.extend(offered_programs(workers));
         if names.contains(&self.name()) {

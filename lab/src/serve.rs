@@ -32,7 +32,7 @@ use crate::studio::Studio;
 use crate::worker::local::keep_workers;
 
 /// The port that `serve` listens on by default.
-pub const PORT: u16 = 8480;
+pub(crate) const PORT: u16 = 8480;
 /// Most connections at once. More have to wait.
 const CONNECTIONS_MAX: usize = 2_048;
 /// How long a client may take to send the head of a request.
@@ -54,7 +54,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(600);
   calotype-lab serve --images ~/results
   calotype-lab serve --database postgres://lab@db.local/lab
   calotype-lab serve --database postgres://lab@db.local/lab --bytes s3://pictures")]
-pub struct Serve {
+pub(crate) struct Serve {
     /// Address to listen on (port 0: any free port)
     #[arg(long, value_name = "ADDRESS", default_value_t = SocketAddr::from(([127, 0, 0, 1], PORT)))]
     http: SocketAddr,
@@ -82,7 +82,7 @@ pub struct Serve {
 }
 
 impl Serve {
-    pub async fn run(self) -> Result<()> {
+    pub(crate) async fn run(self) -> Result<()> {
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut terminate = signal(SignalKind::terminate())?;
         // This loads the user's models for songs only to check them, as nobody sees the errors of the workers started below.

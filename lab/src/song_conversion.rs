@@ -14,7 +14,7 @@ use tokio::process::ChildStderr;
 use crate::error::{self, Error, Result};
 
 /// The first bytes of a WebM or Matroska file.
-pub const MATROSKA_MAGIC: [u8; 4] = [0x1a, 0x45, 0xdf, 0xa3];
+pub(crate) const MATROSKA_MAGIC: [u8; 4] = [0x1a, 0x45, 0xdf, 0xa3];
 /// The formats that ffmpeg may take a file for. None of them is a playlist, which could name other files on this machine.
 const FORMATS: &str = "aac,ac3,aiff,amr,ape,asf,caf,matroska,mov,ogg,wav,wv";
 /// A second more than the longest song, so that a longer one is refused and not shortened.
@@ -26,7 +26,7 @@ const TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// Fails for a file that the built-in readers must not even try. They search an unknown file for the start of an MP3 frame, and
 /// might find something like one.
-pub fn check_container(song: &File) -> Result<()> {
+pub(crate) fn check_container(song: &File) -> Result<()> {
     let mut start = [0; 4];
     if song.read_exact_at(&mut start, 0).is_ok() && start == MATROSKA_MAGIC {
         return Err(
@@ -38,7 +38,7 @@ pub fn check_container(song: &File) -> Result<()> {
 
 /// Writes the song into the empty file `flac`, and rewinds that. `refusal` says why the built-in readers cannot read the song. It
 /// is returned if ffmpeg cannot either. Dropping this ends ffmpeg.
-pub async fn convert(mut song: File, mut flac: &File, mut refusal: Error) -> Result<()> {
+pub(crate) async fn convert(mut song: File, mut flac: &File, mut refusal: Error) -> Result<()> {
     if refusal.0.code != Code::Damaged {
         return Err(refusal);
     }

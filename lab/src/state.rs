@@ -24,9 +24,9 @@ const PENDING_BELLS_MAX: usize = 256;
 
 /// The topic of a bell: there may be new jobs. Besides this and [`JOBS_CANCELLED`], a topic is the id of a task that has ended, or
 /// empty. An empty one says that some bells may have been missed.
-pub const NEW_JOBS: &str = "work";
+pub(crate) const NEW_JOBS: &str = "work";
 /// The topic of a bell: jobs were cancelled.
-pub const JOBS_CANCELLED: &str = "cancel";
+pub(crate) const JOBS_CANCELLED: &str = "cancel";
 /// Memory that all running uploads may take together, in MiB.
 const UPLOAD_MEMORY_MIB: usize = 1_024;
 /// How many passwords are checked at once. Their hash is slow on purpose, and must not keep all processors busy.
@@ -34,7 +34,7 @@ const PASSWORD_CHECKS_MAX: usize = 2;
 
 /// The running service. Clones share it. Other modules add their methods to it: `accounts` and `storage`, for example.
 #[derive(Clone)]
-pub struct Lab {
+pub(crate) struct Lab {
     pub db: Arc<dyn Db>,
     pub storage: Storage,
     bells: broadcast::Sender<Arc<str>>,
@@ -53,7 +53,7 @@ pub struct Lab {
 }
 
 /// Makes the channel for bells. The second value is for the database, which calls it with the topic of each bell.
-pub fn new_bells() -> (broadcast::Sender<Arc<str>>, jobs::db::Bell) {
+pub(crate) fn new_bells() -> (broadcast::Sender<Arc<str>>, jobs::db::Bell) {
     let (bells, _) = broadcast::channel(PENDING_BELLS_MAX);
     let sender = bells.clone();
     // An error only says that nobody listens.
@@ -62,7 +62,11 @@ pub fn new_bells() -> (broadcast::Sender<Arc<str>>, jobs::db::Bell) {
 
 impl Lab {
     /// Brings the tables up to date.
-    pub async fn new(db: Arc<dyn Db>, storage: Storage, bells: broadcast::Sender<Arc<str>>) -> Result<Lab> {
+    pub(crate) async fn new(
+        db: Arc<dyn Db>,
+        storage: Storage,
+        bells: broadcast::Sender<Arc<str>>,
+    ) -> Result<Lab> {
         let password_checks = Arc::new(Semaphore::new(PASSWORD_CHECKS_MAX));
         let upload_memory = Arc::new(Semaphore::new(UPLOAD_MEMORY_MIB));
         let own_workers_token = accounts::random_token();
@@ -93,7 +97,7 @@ impl Lab {
     }
 
     /// Runs a transaction. `work` may be called twice: see [`Db::transact`].
-    pub async fn run<T, E>(
+    pub(crate) async fn run<T, E>(
         &self,
         work: impl FnMut(&mut dyn Sql) -> std::result::Result<T, E> + Send + 'static,
     ) -> Result<T>
@@ -106,28 +110,28 @@ impl Lab {
     }
 
     /// Rings a bell at every service on this database.
-    pub fn ring_bell(&self, topic: impl Into<String>) {
+    pub(crate) fn ring_bell(&self, topic: impl Into<String>) {
         let (db, topic) = (Arc::clone(&self.db), topic.into());
         tokio::task::spawn_blocking(move || db.wake(&topic));
     }
 
-    pub fn listen_to_bells(&self) -> broadcast::Receiver<Arc<str>> {
+    pub(crate) fn listen_to_bells(&self) -> broadcast::Receiver<Arc<str>> {
         self.bells.subscribe()
     }
 }
 
 /// Runs something slow on a thread that may block.
-pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
+pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
     tokio::task::spawn_blocking(work).await.map_err(|error| internal(format!("a task failed: {error}")))
 }
 
 /// Milliseconds since 1970, by this machine's clock.
-pub fn now_ms() -> i64 {
+pub(crate) fn now_ms() -> i64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64)
 }
 
 /// Makes an id of 27 hexadecimal digits. Ids sort by time, and cannot be guessed.
-pub fn new_id() -> String {
+pub(crate) fn new_id() -> String {
     let mut random = [0; 8];
     rand::rngs::OsRng.fill_bytes(&mut random);
     let random = u64::from_be_bytes(random);
@@ -136,7 +140,7 @@ pub fn new_id() -> String {
 
 /// The id for a request that has an Idempotency-Key header. It is always the same for the same key and account, so a
 /// request that is sent twice creates only one thing. Unlike other ids it does not sort by time.
-pub fn id_of_key(account: &str, key: &str) -> String {
+pub(crate) fn id_of_key(account: &str, key: &str) -> String {
     let hash = blake3::derive_key("calotype-lab idempotency", format!("{account}\n{key}").as_bytes());
     HEXLOWER.encode(&hash[..13])
 }

@@ -6,14 +6,14 @@
 const CHARS_MAX: usize = 200;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tags {
+pub(crate) struct Tags {
     pub title: String,
     pub artist: String,
 }
 
 /// Takes title and artist from a file's tags. If one is missing, it is taken from the file's name, which may be `ARTIST -
 /// TITLE.mp3`.
-pub fn read(tags: &sound::Tags, file_name: &str) -> Tags {
+pub(crate) fn read(tags: &sound::Tags, file_name: &str) -> Tags {
     let stem = file_name.rsplit_once('.').map_or(file_name, |(stem, _)| stem);
     let (artist, title) = stem.split_once(" - ").unwrap_or(("", stem));
     let choose =
@@ -23,7 +23,7 @@ pub fn read(tags: &sound::Tags, file_name: &str) -> Tags {
 
 /// Whether a file may be a song, by its first bytes. This mainly refuses texts: an MPEG frame can begin anywhere, and
 /// among megabytes of other data something looks like one. Only a worker finds out whether it really is a song.
-pub fn may_be_sound(start: &[u8]) -> bool {
+pub(crate) fn may_be_sound(start: &[u8]) -> bool {
     // The magic bytes of each format, after their position in the file.
     let formats: [(usize, &[u8]); 7] =
         [(0, b"ID3"), (0, b"fLaC"), (0, b"OggS"), (4, b"ftyp"), (8, b"WAVE"), (8, b"AIFF"), (8, b"AIFC")];

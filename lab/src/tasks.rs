@@ -10,7 +10,7 @@ use crate::error::Result;
 use crate::{records, songs};
 
 /// Finishes a job in the queue, and takes its output. Returns whether its task has ended.
-pub fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &Value) -> Result<bool> {
+pub(crate) fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &Value) -> Result<bool> {
     match songs::song_of_task(&lease.task) {
         Some(song) => songs::accept_output(sql, song, lease, output),
         None => records::accept_output(sql, lease, output),
@@ -18,7 +18,7 @@ pub fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &Value) -> Result
 }
 
 /// Records that a task has failed.
-pub fn record_failure(sql: &mut dyn Sql, task: &str, why: &str) -> Result<()> {
+pub(crate) fn record_failure(sql: &mut dyn Sql, task: &str, why: &str) -> Result<()> {
     match songs::song_of_task(task) {
         Some(song) => songs::record_failure(sql, song, task, why),
         None => records::record_failure(sql, task, why),
@@ -26,7 +26,7 @@ pub fn record_failure(sql: &mut dyn Sql, task: &str, why: &str) -> Result<()> {
 }
 
 /// Records that the work on a task has begun.
-pub fn record_start(sql: &mut dyn Sql, task: &str) -> Result<()> {
+pub(crate) fn record_start(sql: &mut dyn Sql, task: &str) -> Result<()> {
     match songs::song_of_task(task) {
         // A song counts as running from when its work is queued.
         Some(_) => Ok(()),

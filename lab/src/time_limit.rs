@@ -4,21 +4,21 @@ use std::time::Duration;
 
 /// A time such as `90s` or `10m`. A time of 0 means that there is no limit, as it does for `timeout` and `curl`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TimeLimit(Option<Duration>);
+pub(crate) struct TimeLimit(Option<Duration>);
 
 impl TimeLimit {
-    pub fn parse(text: &str) -> Result<TimeLimit, humantime::DurationError> {
+    pub(crate) fn parse(text: &str) -> Result<TimeLimit, humantime::DurationError> {
         let time = humantime::parse_duration(text)?;
         Ok(TimeLimit((!time.is_zero()).then_some(time)))
     }
 
     /// The limit for doing the work this many times.
-    pub fn times(self, count: u32) -> TimeLimit {
+    pub(crate) fn times(self, count: u32) -> TimeLimit {
         TimeLimit(self.0.map(|time| time.saturating_mul(count)))
     }
 
     /// Waits until the time is over, and returns how long that was. Without a limit it waits for ever.
-    pub async fn expired(self) -> Duration {
+    pub(crate) async fn expired(self) -> Duration {
         let Some(time) = self.0 else { return std::future::pending().await };
 
         tokio::time::sleep(time).await;

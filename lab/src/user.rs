@@ -19,7 +19,7 @@ use crate::error::Result;
 #[command(after_help = "Example:
   calotype-lab user add ann
   calotype-lab user worker-token")]
-pub struct User {
+pub(crate) struct User {
     #[command(flatten)]
     location: DataLocation,
     #[command(subcommand)]
@@ -42,7 +42,7 @@ enum Action {
 }
 
 impl User {
-    pub async fn run(self) -> Result<()> {
+    pub(crate) async fn run(self) -> Result<()> {
         let (lab, _) = self.location.open(OpenedBy::OtherCommand).await?;
         match self.action {
             Action::Add { name, password_file } => {

@@ -20,7 +20,7 @@ const FRESH_MS_MAX: i64 = 2_500;
 /// A row that nobody has refreshed for this many milliseconds is deleted.
 const ABANDONED_AFTER_MS: i64 = 3_600_000;
 /// After this many failures in a row a worker counts as sick, and no other worker leaves a job to it.
-pub const FAILURES_OF_SICK_WORKER: u32 = 3;
+pub(crate) const FAILURES_OF_SICK_WORKER: u32 = 3;
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
 const MIGRATIONS: &[&str] = &[
@@ -34,13 +34,13 @@ const MIGRATIONS: &[&str] = &[
 ",
 ];
 
-pub fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
+pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
     db.migrate("workers", MIGRATIONS)
 }
 
 /// What `/status` says about a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct WorkerInfo {
+pub(crate) struct WorkerInfo {
     pub name: String,
     pub tags: Vec<String>,
     pub jobs_max: usize,
@@ -61,7 +61,7 @@ pub struct WorkerInfo {
 /// How a worker's jobs have ended since it connected.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct JobTally {
+pub(crate) struct JobTally {
     pub jobs_done: u64,
     pub jobs_failed: u64,
     /// The failures since its last result for which it may be to blame.
@@ -69,14 +69,14 @@ pub struct JobTally {
 }
 
 impl JobTally {
-    pub fn is_sick(&self) -> bool {
+    pub(crate) fn is_sick(&self) -> bool {
         self.failures_in_a_row >= FAILURES_OF_SICK_WORKER
     }
 }
 
 /// Records that the worker with this id is connected now, how busy its machine is in percent, and how many bytes of memory it has
 /// for further jobs.
-pub fn refresh(
+pub(crate) fn refresh(
     sql: &mut dyn Sql,
     id: &str,
     info: &WorkerInfo,
@@ -92,7 +92,7 @@ pub fn refresh(
 }
 
 /// Another worker that could take a job.
-pub struct OtherWorker {
+pub(crate) struct OtherWorker {
     pub worker: queue::Worker,
     /// How busy its machine is, in percent.
     pub busy: i64,
@@ -103,7 +103,7 @@ pub struct OtherWorker {
 }
 
 /// The healthy workers other than `id` whose machines are at most `busy_max` percent busy.
-pub fn less_busy(
+pub(crate) fn less_busy(
     sql: &mut dyn Sql,
     id: &str,
     busy_max: i64,
@@ -129,20 +129,20 @@ pub fn less_busy(
 }
 
 /// Removes the row of this worker, and those that crashed services have left.
-pub fn remove(sql: &mut dyn Sql, id: &str) -> std::result::Result<(), DbError> {
+pub(crate) fn remove(sql: &mut dyn Sql, id: &str) -> std::result::Result<(), DbError> {
     let delete = "DELETE FROM worker WHERE id = $1 OR seen < now_ms() - $2";
     sql.execute(delete, &[id.into(), ABANDONED_AFTER_MS.into()]).map(drop)
 }
 
 /// The workers that are connected to any of the services on this database.
-pub fn list(sql: &mut dyn Sql) -> std::result::Result<Vec<WorkerInfo>, DbError> {
+pub(crate) fn list(sql: &mut dyn Sql) -> std::result::Result<Vec<WorkerInfo>, DbError> {
     let rows =
         sql.query("SELECT info FROM worker WHERE seen > now_ms() - $1 ORDER BY id", &[SILENT_MS_MAX.into()])?;
     Ok(rows.iter().filter_map(|row| serde_json::from_str(&row.text(0).ok()?).ok()).collect())
 }
 
 /// The connected workers as the queue would see them if they were idle.
-pub fn list_for_queue(sql: &mut dyn Sql) -> std::result::Result<Vec<queue::Worker>, DbError> {
+pub(crate) fn list_for_queue(sql: &mut dyn Sql) -> std::result::Result<Vec<queue::Worker>, DbError> {
     let rows =
         sql.query("SELECT id, info FROM worker WHERE seen > now_ms() - $1", &[SILENT_MS_MAX.into()])?;
 
@@ -160,12 +160,12 @@ pub fn list_for_queue(sql: &mut dyn Sql) -> std::result::Result<Vec<queue::Worke
 }
 
 impl Lab {
-    pub async fn workers(&self) -> Result<Vec<WorkerInfo>> {
+    pub(crate) async fn workers(&self) -> Result<Vec<WorkerInfo>> {
         self.run(list).await
     }
 
     /// The names of the algorithms that connected workers offer.
-    pub async fn algorithms(&self) -> Result<BTreeSet<String>> {
+    pub(crate) async fn algorithms(&self) -> Result<BTreeSet<String>> {
         Ok(self.workers().await?.into_iter().flat_map(|worker| worker.algorithms).collect())
     }
 }

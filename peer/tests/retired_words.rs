@@ -25,7 +25,7 @@ fn spaced_words(text: &str) -> String {
 }
 
 /// What to write instead, for each retired word in a text.
-pub fn corrections(text: &str) -> Vec<String> {
+pub(crate) fn corrections(text: &str) -> Vec<String> {
     let words = spaced_words(text);
 
     let found = RETIRED_WORDS.iter().filter(|(retired, _)| words.contains(&format!(" {retired} ")));

@@ -10,21 +10,21 @@ use std::path::Path;
 use std::process::Command;
 
 /// Random numbers from a seed (SplitMix64).
-pub struct Random(pub u64);
+pub(crate) struct Random(pub u64);
 
 impl Random {
-    pub fn bits(&mut self) -> u64 {
+    pub(crate) fn bits(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         mixed ^ (mixed >> 31)
     }
 
-    pub fn within(&mut self, range: RangeInclusive<u32>) -> u32 {
+    pub(crate) fn within(&mut self, range: RangeInclusive<u32>) -> u32 {
         range.start() + (self.bits() % (u64::from(range.end() - range.start()) + 1)) as u32
     }
 
-    pub fn choose<T: Copy>(&mut self, choices: &[T]) -> T {
+    pub(crate) fn choose<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.bits() as usize % choices.len()]
     }
 
@@ -36,7 +36,7 @@ impl Random {
 }
 
 /// The generators for `count` cases. Each prints its seed when its turn comes, so the last line before a failure names it.
-pub fn cases(count: u64) -> impl Iterator<Item = Random> {
+pub(crate) fn cases(count: u64) -> impl Iterator<Item = Random> {
     let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("a number"));
     let all = 0..count * number("READ_BACK_TIMES").unwrap_or(1);
     number("READ_BACK_SEED").map_or(all, |seed| seed..seed + 1).map(|seed| {
@@ -46,11 +46,16 @@ pub fn cases(count: u64) -> impl Iterator<Item = Random> {
 }
 
 /// Strengths of grain, in steps of a sample of 8 bits: from a drawing, over photos, to noise that cannot be compressed.
-pub const GRAINS: [f32; 8] = [0.0, 1.0, 2.0, 4.0, 8.0, 16.0, 40.0, 255.0];
+pub(crate) const GRAINS: [f32; 8] = [0.0, 1.0, 2.0, 4.0, 8.0, 16.0, 40.0, 255.0];
 
 /// Samples of 16 bits of a picture like a photo: soft light, things with sharp edges, blown highlights, and grain, which grows
 /// from top to bottom up to `grain`.
-pub fn photo(random: &mut Random, (width, height): (u32, u32), channels: usize, grain: f32) -> Vec<u16> {
+pub(crate) fn photo(
+    random: &mut Random,
+    (width, height): (u32, u32),
+    channels: usize,
+    grain: f32,
+) -> Vec<u16> {
     let mut light = |len: u32| -> Vec<f32> {
         let mut samples = Vec::new();
         let periods: Vec<u32> = (0..channels).map(|_| random.within(15..=200)).collect();
@@ -76,12 +81,12 @@ pub fn photo(random: &mut Random, (width, height): (u32, u32), channels: usize, 
     samples
 }
 
-pub fn high_bytes(samples: &[u16]) -> Vec<u8> {
+pub(crate) fn high_bytes(samples: &[u16]) -> Vec<u8> {
     samples.iter().map(|sample| (sample >> 8) as u8).collect()
 }
 
 /// Stereo like music, at 44,100 frames a second: notes that fade, pauses, hiss, and passages so loud that they clip.
-pub fn music(random: &mut Random, len: usize) -> Vec<[i16; 2]> {
+pub(crate) fn music(random: &mut Random, len: usize) -> Vec<[i16; 2]> {
     let mut frames = Vec::new();
     while frames.len() < len {
         let loudness = random.choose(&[0.0, 30.0, 3_000.0, 20_000.0, 90_000.0]);
@@ -99,14 +104,14 @@ pub fn music(random: &mut Random, len: usize) -> Vec<[i16; 2]> {
 }
 
 /// The root of the mean squared difference between the samples.
-pub fn mean_error(a: &[u8], b: &[u8]) -> f64 {
+pub(crate) fn mean_error(a: &[u8], b: &[u8]) -> f64 {
     assert_eq!(a.len(), b.len());
     let sum: u64 = a.iter().zip(b).map(|(a, b)| u64::from(a.abs_diff(*b)).pow(2)).sum();
     (sum as f64 / a.len() as f64).sqrt()
 }
 
 /// Whether all these programs are in PATH. If not, the test is skipped and says so; in CI it fails.
-pub fn are_installed(programs: &[&str]) -> bool {
+pub(crate) fn are_installed(programs: &[&str]) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let is_missing = |name: &&&str| !std::env::split_paths(&path).any(|folder| folder.join(name).is_file());
     programs.iter().find(is_missing).inspect(|name| skip(name)).is_none()
@@ -117,13 +122,13 @@ fn skip(missing: &str) {
 }
 
 /// A program that comes with the system, such as `cp`, also where PATH leaves it out. In a script, `command -p` does the same.
-pub fn system_program(name: &str) -> Command {
+pub(crate) fn system_program(name: &str) -> Command {
     let places = ["/usr/bin", "/bin"].map(|folder| Path::new(folder).join(name));
     Command::new(places.into_iter().find(|place| place.is_file()).unwrap_or_else(|| name.into()))
 }
 
 /// The output of a program that must succeed without a warning.
-pub fn output_of(command: &mut Command) -> Vec<u8> {
+pub(crate) fn output_of(command: &mut Command) -> Vec<u8> {
     let output = command.output().expect("it is installed");
     let warnings = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && warnings.is_empty(), "{command:?}: {}\n{warnings}", output.status);
@@ -131,10 +136,10 @@ pub fn output_of(command: &mut Command) -> Vec<u8> {
 }
 
 /// Python with Pillow, which reads GIF by itself and animated WebP with libwebp.
-pub struct Pillow(&'static str);
+pub(crate) struct Pillow(&'static str);
 
 /// A clip as a player shows it.
-pub struct PlayedClip {
+pub(crate) struct PlayedClip {
     pub size: (u32, u32),
     /// 0 is for ever.
     pub plays: u32,
@@ -146,7 +151,7 @@ pub struct PlayedClip {
 
 impl Pillow {
     /// The first Python in PATH may be one that does not see the system's packages. Skips as [`are_installed`] does.
-    pub fn find() -> Option<Pillow> {
+    pub(crate) fn find() -> Option<Pillow> {
         let has_pillow = |python: &&str| {
             Command::new(python).args(["-c", "import PIL"]).output().is_ok_and(|run| run.status.success())
         };
@@ -157,7 +162,7 @@ impl Pillow {
         python.map(Pillow)
     }
 
-    pub fn play(&self, file: &Path) -> PlayedClip {
+    pub(crate) fn play(&self, file: &Path) -> PlayedClip {
         let output = output_of(Command::new(self.0).args(["-c", include_str!("play.py")]).arg(file));
         let (line, pixels) =
             output.split_at(output.iter().position(|byte| *byte == b'\n').expect("a line") + 1);
@@ -171,13 +176,13 @@ impl Pillow {
 }
 
 /// The samples of a FLAC file, as the reference decoder reads them. It checks all checksums.
-pub fn flac_samples(file: &Path) -> Vec<u8> {
+pub(crate) fn flac_samples(file: &Path) -> Vec<u8> {
     let raw = ["--force-raw-format", "--endian=little", "--sign=signed"];
     output_of(Command::new("flac").args(["--decode", "--stdout", "--totally-silent"]).args(raw).arg(file))
 }
 
 /// Checks with Info-ZIP's `unzip` that an archive has exactly these files, by name and content. It unpacks beside the archive.
-pub fn assert_unzips_to(archive: &Path, files: &[(String, Vec<u8>)]) {
+pub(crate) fn assert_unzips_to(archive: &Path, files: &[(String, Vec<u8>)]) {
     let folder = archive.with_extension("unzipped");
     output_of(Command::new("unzip").env("LC_ALL", "C.UTF-8").arg("-q").arg(archive).arg("-d").arg(&folder));
     assert_eq!(std::fs::read_dir(&folder).expect("unzip made it").count(), files.len());
@@ -190,7 +195,7 @@ pub fn assert_unzips_to(archive: &Path, files: &[(String, Vec<u8>)]) {
 
 /// Some pictures for an archive, as BMP files, whose names begin with words of several scripts. They have up to a megabyte, which
 /// is more than the buffers of those who write archives.
-pub fn photo_files(random: &mut Random) -> Vec<(String, Vec<u8>)> {
+pub(crate) fn photo_files(random: &mut Random) -> Vec<(String, Vec<u8>)> {
     let file = |number: u32| {
         let side = random.choose(&[4, 60, 600]);
         // Rows of a BMP are padded to four bytes.

@@ -223,12 +223,12 @@ const RELATIONS: WordTable<Relation> =
     WordTable(&[("=", Relation::Equal), ("<", Relation::Below), (">", Relation::Above)]);
 
 /// All [`Evil`] acts, for the generator.
-pub fn evils() -> impl Iterator<Item = Evil> {
+pub(crate) fn evils() -> impl Iterator<Item = Evil> {
     EVILS.0.iter().map(|(_, evil)| *evil)
 }
 
 /// All [`Mood`]s, for the generator.
-pub fn moods() -> impl Iterator<Item = Mood> {
+pub(crate) fn moods() -> impl Iterator<Item = Mood> {
     MOODS.0.iter().map(|(_, mood)| *mood)
 }
 

@@ -14,7 +14,7 @@ use stage::{Action, Event, EventKind, MemberAct, Refusal, Stage, StageEvent};
 const ALBUM: AlbumId = AlbumId([7; 32]);
 /// The wall clock at the beginning, in milliseconds since 1970.
 const WALL_MS: u64 = 1_800_000_000_000;
-pub const RECIPES: [&str; 4] = ["sepia", "oil:4", "blur:2", "invert"];
+pub(crate) const RECIPES: [&str; 4] = ["sepia", "oil:4", "blur:2", "invert"];
 
 /// How the net behaves. `loss` and `duplicates` are the messages in percent that get lost or arrive twice; `latency_ms` is the
 /// longest latency.
@@ -337,7 +337,7 @@ impl World {
     }
 
     /// Runs random acts and faults for a while. Then ends all faults, waits, and returns what is wrong.
-    pub fn run_with_faults(&mut self, steps: usize) -> Result<(), String> {
+    pub(crate) fn run_with_faults(&mut self, steps: usize) -> Result<(), String> {
         let count = self.actors.len();
         for _ in 0..steps {
             let ms = self.rng.gen_range(0..400);

@@ -7,18 +7,18 @@
 use std::io::Write as _;
 
 /// The test lacks a program or a right. With `CI=true` that is a failure: `.ci/run` has to provide it.
-pub fn skip(reason: &str) {
+pub(crate) fn skip(reason: &str) {
     assert!(std::env::var_os("CI").is_none_or(|value| value != "true"), "skipped in CI: {reason}");
     skip_optional(reason);
 }
 
 /// The test lacks something that only Linux has. There this is [`skip`]; on another system not even CI could provide it.
-pub fn skip_linux_feature(reason: &str) {
+pub(crate) fn skip_linux_feature(reason: &str) {
     if cfg!(target_os = "linux") { skip(reason) } else { skip_optional(reason) }
 }
 
 /// The test lacks something that is no part of the project and cannot be installed.
-pub fn skip_optional(reason: &str) {
+pub(crate) fn skip_optional(reason: &str) {
     let thread = std::thread::current();
     let line = format!("{}: {}\n", thread.name().unwrap_or("a test"), reason.trim().replace('\n', " "));
     // Not by `eprint!`, whose output `cargo test` hides if the test passes.

@@ -112,7 +112,7 @@ process.chdir(fileURLToPath(new URL("../..", import.meta.url)));
 const filesIn = (folder) => readdirSync(folder, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? filesIn(`${folder}/${entry.name}`) : `${folder}/${entry.name}`));
 const scripts = SOURCES.flatMap(filesIn).filter((path) => path.endsWith(".js") && !path.endsWith("core/language.js"));
 const words = process.argv.slice(2);
-for (const [, text] of readFileSync(SERVER_TEXTS, "utf8").matchAll(/^pub const \w+: &str =\s+"(.+)";$/gm)) texts.set(text, [text]);
+for (const [, text] of readFileSync(SERVER_TEXTS, "utf8").matchAll(/^pub(?:\(crate\))? const \w+: &str =\s+"(.+)";$/gm)) texts.set(text, [text]);
 for (const [, text] of readFileSync(RECIPE_LABELS, "utf8").matchAll(/(?:\("\w+",|label:) "([^"]+)"/g)) texts.set(text, [text]);
 
 if (words[0] === "--missing") {

@@ -55,7 +55,7 @@ impl Announcement {
 
     /// A central that only those who know its key can recognise. So nobody else can follow it from network to network.
     /// Its mark is made like that of a peer, with the pinned key in place of the device key.
-    pub fn known_central(listen_address: SocketAddr, key: &Fingerprint) -> Self {
+    pub(crate) fn known_central(listen_address: SocketAddr, key: &Fingerprint) -> Self {
         Self::with_mark(CENTRALS, listen_address, &PublicKey(*key))
     }
 

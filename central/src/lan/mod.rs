@@ -32,7 +32,7 @@ pub use announcement::{
 pub const CENTRALS_MAX: usize = 16;
 /// Most records that the daemon may hold, since `mdns-sd` itself has no limit. If there are more, somebody is flooding
 /// the network.
-pub const RECORDS_MAX: i64 = 4_096;
+pub(crate) const RECORDS_MAX: i64 = 4_096;
 
 /// Multicast DNS cannot be used here.
 #[derive(Debug, thiserror::Error)]

@@ -4,7 +4,7 @@ use crdt::keys::Revocation;
 use serde::{Deserialize, Serialize};
 
 /// The hint of a [`Failure`] if nobody can do anything about it.
-pub const NO_HINT: &str = "";
+pub(crate) const NO_HINT: &str = "";
 
 /// Begins the hint that names an account with a similar name. Clients recognise that hint by it, so it must not change.
 pub const SIMILAR_NAME_HINT: &str = "did you mean";

@@ -29,7 +29,8 @@ pub use albums::{
     AlbumEntry, AlbumList, AlbumPeersOk, AlbumPutOk, AlbumsOk, Genesis, Member, PeerEntry, Role,
 };
 pub use ask::Ask;
-pub use failure::{Code, Failure, NO_HINT, SIMILAR_NAME_HINT};
+pub(crate) use failure::NO_HINT;
+pub use failure::{Code, Failure, SIMILAR_NAME_HINT};
 pub use mailboxes::{
     End, KnockOk, MailboxEntry, MailboxKind, MailboxLookOk, MailboxOpenOk, MailboxState, MailboxesOk, Places,
     SealedBox,

@@ -38,7 +38,7 @@ pub(super) struct Device {
 
 impl Registry {
     /// Counts a new account from `address` against the rate limit. This machine itself has no limit.
-    pub fn count_registration(&mut self, address: IpAddr, now_ms: u64) -> Result<()> {
+    pub(crate) fn count_registration(&mut self, address: IpAddr, now_ms: u64) -> Result<()> {
         if address.is_loopback() {
             return Ok(());
         }
@@ -49,7 +49,7 @@ impl Registry {
 
     /// Plans a new account, or the missing password of an existing one. `by` is the session that asks for this, if the
     /// connection has one.
-    pub fn plan_register(
+    pub(crate) fn plan_register(
         &self,
         name: &str,
         cert: &Certificate,
@@ -76,7 +76,7 @@ impl Registry {
     /// client can come back without asking them anything. As with a new account, the name must be free. But it may be
     /// an old name, with characters that new names must not have. The members of their albums recognise them by their
     /// root key.
-    pub fn plan_reclaim(&self, name: &str, cert: &Certificate) -> Result<Change> {
+    pub(crate) fn plan_reclaim(&self, name: &str, cert: &Certificate) -> Result<Change> {
         self.check_free(name)?;
         let password = None;
         self.plan_account(name, cert, password)
@@ -102,7 +102,7 @@ impl Registry {
 
     /// Checks whether the device of `cert` may act for the account `name`. The caller must have checked the
     /// certificate. Returns a change if the device is new and must be stored.
-    pub fn plan_device(&self, name: &str, cert: &Certificate) -> Result<Option<Change>> {
+    pub(crate) fn plan_device(&self, name: &str, cert: &Certificate) -> Result<Option<Change>> {
         let account = self.accounts.get(name).filter(|account| account.root == cert.root);
         let Some(account) = account else { return Err(unknown_device(name)) };
         account.check_device(&cert.device)?;
@@ -133,7 +133,7 @@ impl Registry {
         }
     }
 
-    /// Counts an attempt at a password as failed, until [`Registry::attempt_succeeded`] is called. It must be counted
+    /// Counts an attempt at a password as failed, until `Registry::attempt_succeeded` is called. It must be counted
     /// before its outcome is known, because a guesser learns the outcome first. Attempts from a session of the same
     /// account are free, since its device is known. Returns whether the attempt was counted.
     pub fn attempt(&mut self, name: &str, address: IpAddr, by: SessionId, now_ms: u64) -> Result<bool> {
@@ -148,7 +148,7 @@ impl Registry {
     }
 
     /// Takes back a counted attempt, because the password was right.
-    pub fn attempt_succeeded(&mut self, name: &str, address: IpAddr, now_ms: u64) {
+    pub(crate) fn attempt_succeeded(&mut self, name: &str, address: IpAddr, now_ms: u64) {
         self.attempts.give_back(&attempt_key(name, address), now_ms);
     }
 

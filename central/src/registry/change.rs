@@ -22,7 +22,7 @@ pub enum Change {
         /// Its name.
         name: String,
         /// The record by which the central checks the password, without knowing it ([`crate::password`]). `None` if the account
-        /// was made anew after the central lost its database, see [`super::Registry::plan_reclaim`].
+        /// was made anew after the central lost its database, see `super::Registry::plan_reclaim`.
         password: Option<Vec<u8>>,
         /// Certificate of the first device, signed by the root.
         cert: Certificate,

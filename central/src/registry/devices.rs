@@ -62,7 +62,7 @@ impl Registry {
     }
 
     /// Plans a new name for the session's device. `None` if it has that name already.
-    pub fn plan_label(&self, session: SessionId, label: &str) -> Result<Option<Change>> {
+    pub(crate) fn plan_label(&self, session: SessionId, label: &str) -> Result<Option<Change>> {
         // The names of devices follow the same rule as those of albums.
         let normal = crdt::name::album_name(label).ok();
         if normal.as_deref() != Some(label) {
@@ -81,7 +81,7 @@ impl Registry {
 
     /// Plans to revoke a device of the session's user. `None` if it is revoked already. The device need not be known
     /// here; then it will never be accepted.
-    pub fn plan_revoke(&self, session: SessionId, revocation: &Revocation) -> Result<Option<Change>> {
+    pub(crate) fn plan_revoke(&self, session: SessionId, revocation: &Revocation) -> Result<Option<Change>> {
         let user = self.session_user(session)?;
         if !revocation.is_valid() || revocation.user() != user {
             return Err(Failure::new(
@@ -105,7 +105,7 @@ impl Registry {
     }
 
     /// Ends all sessions of a revoked device, and returns them.
-    pub fn end_device(&mut self, revocation: &Revocation) -> Vec<SessionId> {
+    pub(crate) fn end_device(&mut self, revocation: &Revocation) -> Vec<SessionId> {
         let user_sessions = self.sessions_of_user.get(&revocation.user()).into_iter().flatten().copied();
         let ended_sessions: Vec<SessionId> =
             user_sessions.filter(|id| self.device_of(*id) == Some(revocation.device)).collect();
@@ -117,7 +117,7 @@ impl Registry {
 
     /// Checks that `cert` is the certificate of the account's root for itself. The caller must have checked the
     /// certificate, and that the other end has its key.
-    pub fn check_root(&self, name: &str, cert: &Certificate) -> Result<()> {
+    pub(crate) fn check_root(&self, name: &str, cert: &Certificate) -> Result<()> {
         let account = self.accounts.get(name);
         let is_root_of_account = account.is_some_and(|account| account.root == cert.root);
         match is_root_of_account && cert.device == cert.root {
@@ -131,13 +131,13 @@ impl Registry {
     }
 
     /// Plans a new password, which the root sets. The root is checked once more by [`Registry::check_root`].
-    pub fn plan_password(&self, name: &str, cert: &Certificate, password: Vec<u8>) -> Result<Change> {
+    pub(crate) fn plan_password(&self, name: &str, cert: &Certificate, password: Vec<u8>) -> Result<Change> {
         self.check_root(name, cert)?;
         Ok(Change::Password { name: name.to_owned(), password })
     }
 
     /// Plans to store or delete the sealed root key of the session's user. `None` if nothing changes.
-    pub fn plan_escrow(&self, session: SessionId, sealed: Option<Vec<u8>>) -> Result<Option<Change>> {
+    pub(crate) fn plan_escrow(&self, session: SessionId, sealed: Option<Vec<u8>>) -> Result<Option<Change>> {
         let user = self.session_user(session)?;
         let Some(name) = self.name_of(&user) else { return Ok(None) };
         let stored = self.account_of(&user).and_then(|account| account.escrow.as_ref());

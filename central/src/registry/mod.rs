@@ -39,11 +39,11 @@ use crate::limits::{
 use crate::names;
 use crate::proto::{Code, Failure, Push};
 
-pub use self::albums::{ListPlan, VerifiedList};
+pub(crate) use self::albums::{ListPlan, VerifiedList};
 pub use self::change::{AccountRow, Change, DeviceRow, Rows};
 pub use self::mailbox::{Guess, GuessId, MailboxRow, Taken};
 pub use self::mailboxes::Letter;
-pub use self::presence::check_addresses;
+pub(crate) use self::presence::check_addresses;
 pub(crate) use self::sessions::ShutOut;
 
 type Result<T, E = Failure> = std::result::Result<T, E>;

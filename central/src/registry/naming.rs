@@ -10,7 +10,7 @@ impl Registry {
     ///
     /// - No account has it or a name like it, and it is a valid new name.
     /// - Its account has no password, because it was made anew after the central lost its database
-    ///   ([`Registry::plan_reclaim`]), and a device of that account is logged in on the connection `by`. Registering then sets
+    ///   (`Registry::plan_reclaim`), and a device of that account is logged in on the connection `by`. Registering then sets
     ///   the password.
     pub fn check_name(&self, name: &str, by: Option<SessionId>) -> Result<()> {
         match (self.accounts.get(name), by.and_then(|by| self.sessions.get(&by))) {

@@ -32,7 +32,7 @@ impl Presence {
 
 /// Checks the addresses that a device announces: there must be few, each must be short, and it must be possible to
 /// connect to it.
-pub fn check_addresses(addresses: &[String]) -> Result<()> {
+pub(crate) fn check_addresses(addresses: &[String]) -> Result<()> {
     let usage = |message: String| Failure::new(Code::Usage, message, "announce IP:PORT of an open listener");
     if addresses.len() > ADDRESSES_MAX {
         return Err(usage(format!("{} addresses, more than {ADDRESSES_MAX}", addresses.len())));

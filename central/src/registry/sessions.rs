@@ -89,7 +89,7 @@ impl Registry {
     }
 
     /// Fails if there is no room for one more session.
-    pub fn check_room(&self) -> Result<()> {
+    pub(crate) fn check_room(&self) -> Result<()> {
         match self.sessions.len() < SESSIONS_MAX {
             true => Ok(()),
             false => Err(busy("this central has all the sessions it can have", SESSION_RETRY_MS)),
@@ -104,7 +104,7 @@ impl Registry {
     }
 
     /// The user of a session. Fails if no device is logged in on this connection.
-    pub fn session_user(&self, session: SessionId) -> Result<UserId> {
+    pub(crate) fn session_user(&self, session: SessionId) -> Result<UserId> {
         self.sessions.get(&session).map(|session| session.user).ok_or_else(|| {
             Failure::new(Code::Auth, "this connection has no session", "register, log in or resume first")
         })
@@ -117,7 +117,7 @@ impl Registry {
     }
 
     /// The newest session of a device. Older ones may be dead connections.
-    pub fn newest_session(&self, device: &PublicKey) -> Option<SessionId> {
+    pub(crate) fn newest_session(&self, device: &PublicKey) -> Option<SessionId> {
         self.sessions_of_device.get(device)?.last().copied()
     }
 
@@ -126,7 +126,8 @@ impl Registry {
     }
 
     /// The number of sessions.
-    pub fn sessions_len(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn sessions_len(&self) -> usize {
         self.sessions.len()
     }
 }

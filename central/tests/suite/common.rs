@@ -18,10 +18,10 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
 /// How long a test waits for something. It is long enough even on a loaded machine.
-pub const DEADLINE: Duration = Duration::from_secs(20);
+pub(crate) const DEADLINE: Duration = Duration::from_secs(20);
 
 /// A user's device.
-pub struct Home {
+pub(crate) struct Home {
     pub name: String,
     pub root: KeyPair,
     pub device: KeyPair,
@@ -29,7 +29,7 @@ pub struct Home {
 }
 
 impl Home {
-    pub fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         let root = KeyPair::from_seed(&rand::random());
         Self::of(name, &root)
     }
@@ -41,16 +41,16 @@ impl Home {
     }
 
     /// Another device of the same user.
-    pub fn second(&self) -> Self {
+    pub(crate) fn second(&self) -> Self {
         Self::of(&self.name, &self.root)
     }
 
-    pub fn user(&self) -> UserId {
+    pub(crate) fn user(&self) -> UserId {
         self.cert.user()
     }
 
     /// The header of a genesis op, and the id of the album that it creates.
-    pub fn genesis(&self) -> (AlbumId, Genesis) {
+    pub(crate) fn genesis(&self) -> (AlbumId, Genesis) {
         let incarnation = Incarnation(rand::random());
         let actor = actor_id(&self.user(), &self.device.public(), &incarnation);
         let header = serde_json::json!({
@@ -66,7 +66,12 @@ impl Home {
     }
 
     /// An album list as text, and this device's signature of it.
-    pub fn list(&self, album: AlbumId, lamport: u64, members: &[(&Home, Role)]) -> (String, Signature) {
+    pub(crate) fn list(
+        &self,
+        album: AlbumId,
+        lamport: u64,
+        members: &[(&Home, Role)],
+    ) -> (String, Signature) {
         let members = members
             .iter()
             .map(|(home, role)| Member { user: home.user(), name: home.name.clone(), role: *role })
@@ -75,47 +80,47 @@ impl Home {
         self.sign_list(&list)
     }
 
-    pub fn sign_list(&self, list: &AlbumList) -> (String, Signature) {
+    pub(crate) fn sign_list(&self, list: &AlbumList) -> (String, Signature) {
         let text = serde_json::to_string(list).unwrap();
         let sig = self.device.sign(Domain::AlbumList, text.as_bytes());
         (text, sig)
     }
 
-    pub fn sign_session(&self, nonce: &Nonce) -> Signature {
+    pub(crate) fn sign_session(&self, nonce: &Nonce) -> Signature {
         self.device.sign(Domain::Session, &[nonce.0, self.device.public().0].concat())
     }
 }
 
-pub async fn start_central(folder: &Path) -> Server {
+pub(crate) async fn start_central(folder: &Path) -> Server {
     let config = Config { listen: SocketAddr::from(([127, 0, 0, 1], 0)), data_dir: folder.to_owned() };
     serve(config).await.unwrap()
 }
 
-pub async fn connect(server: &Server) -> Client {
+pub(crate) async fn connect(server: &Server) -> Client {
     let pin = Pin::Key(server.fingerprint());
     let (client, key) = Client::connect(&server.local_addr().to_string(), pin).await.unwrap();
     assert_eq!(key, server.fingerprint());
     client
 }
 
-pub async fn registered_client(server: &Server, home: &Home) -> Client {
+pub(crate) async fn registered_client(server: &Server, home: &Home) -> Client {
     let client = connect(server).await;
     client.register(&home.name, "correct horse", &home.cert, &home.device).await.unwrap();
     client
 }
 
-pub async fn resumed_client(server: &Server, home: &Home) -> Client {
+pub(crate) async fn resumed_client(server: &Server, home: &Home) -> Client {
     let client = connect(server).await;
     assert_eq!(client.resume(&home.cert, &home.device).await.unwrap(), home.name);
     client
 }
 
-pub fn error_code<T: std::fmt::Debug>(result: Result<T, ClientError>) -> Code {
+pub(crate) fn error_code<T: std::fmt::Debug>(result: Result<T, ClientError>) -> Code {
     result.unwrap_err().code().unwrap()
 }
 
 /// Waits until `condition` holds, at most [`DEADLINE`].
-pub async fn eventually<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
+pub(crate) async fn eventually<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
     let end = Instant::now() + DEADLINE;
     while !condition().await {
         assert!(Instant::now() < end, "not in time: {what}");
@@ -123,7 +128,7 @@ pub async fn eventually<F: Future<Output = bool>>(what: &str, mut condition: imp
     }
 }
 
-pub async fn within_deadline<T>(what: &str, future: impl Future<Output = T>) -> T {
+pub(crate) async fn within_deadline<T>(what: &str, future: impl Future<Output = T>) -> T {
     match tokio::time::timeout(DEADLINE, future).await {
         Ok(value) => value,
         Err(_) => panic!("not in time: {what}"),
@@ -131,14 +136,14 @@ pub async fn within_deadline<T>(what: &str, future: impl Future<Output = T>) -> 
 }
 
 /// A TLS connection on which a test can send anything, without the checks of [`Client`].
-pub struct RawConnection {
+pub(crate) struct RawConnection {
     pub stream: TlsStream<TcpStream>,
     pub nonce: Nonce,
     next_id: u64,
 }
 
 impl RawConnection {
-    pub async fn tls(address: SocketAddr, key: Fingerprint) -> TlsStream<TcpStream> {
+    pub(crate) async fn tls(address: SocketAddr, key: Fingerprint) -> TlsStream<TcpStream> {
         let socket = TcpSocket::new_v4().unwrap();
         // With a small buffer, the central soon notices that this connection does not read.
         socket.set_recv_buffer_size(4_096).unwrap();
@@ -148,7 +153,7 @@ impl RawConnection {
         TlsConnector::from(Arc::new(config)).connect(name, tcp).await.unwrap()
     }
 
-    pub async fn connect(server: &Server) -> Self {
+    pub(crate) async fn connect(server: &Server) -> Self {
         let stream = Self::tls(server.local_addr(), server.fingerprint()).await;
         let mut raw = Self { stream, nonce: Nonce([0; 32]), next_id: 1 };
         let hello: HelloOk =
@@ -157,7 +162,7 @@ impl RawConnection {
         raw
     }
 
-    pub async fn ask(&mut self, ask: Ask) -> Answer {
+    pub(crate) async fn ask(&mut self, ask: Ask) -> Answer {
         let id = self.next_id;
         self.next_id += 1;
         self.send(&Request { id, ask }.encode()).await;
@@ -166,12 +171,12 @@ impl RawConnection {
         answer
     }
 
-    pub async fn send(&mut self, bytes: &[u8]) {
+    pub(crate) async fn send(&mut self, bytes: &[u8]) {
         frame::write(&mut self.stream, bytes).await.unwrap();
     }
 
     /// Waits for the next answer. `None` if the connection has ended.
-    pub async fn answer(&mut self) -> Option<Answer> {
+    pub(crate) async fn answer(&mut self) -> Option<Answer> {
         loop {
             let bytes = within_deadline("a frame", frame::read(&mut self.stream)).await.ok()?;
             if let FromCentral::Answer(answer) = FromCentral::decode(&bytes).unwrap() {

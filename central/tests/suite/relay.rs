@@ -15,7 +15,7 @@ async fn start_relay(folder: &std::path::Path) -> Server {
 }
 
 /// Connects to the relay and shows a ticket.
-pub async fn connect_with_ticket(client: &Client, ticket: Ticket) -> TcpStream {
+pub(crate) async fn connect_with_ticket(client: &Client, ticket: Ticket) -> TcpStream {
     let mut tcp = TcpStream::connect(client.address()).await.unwrap();
     tcp.write_all(&[&GREETING[..], &ticket.0].concat()).await.unwrap();
     tcp

@@ -27,7 +27,7 @@ pub(crate) struct Response {
 
 impl Response {
     /// The server's clock, in seconds since 1970.
-    pub fn date(&self) -> Option<u64> {
+    pub(crate) fn date(&self) -> Option<u64> {
         let date = httpdate::parse_http_date(header(&self.headers, "date")?).ok()?;
         Some(date.duration_since(UNIX_EPOCH).ok()?.as_secs())
     }
@@ -35,12 +35,12 @@ impl Response {
 
 impl Visitor {
     /// A visitor of any address. The system's certificates are read only when a connection needs them.
-    pub fn of(_addresses: &[&str]) -> Self {
+    pub(crate) fn of(_addresses: &[&str]) -> Self {
         Visitor { client: http::system_client() }
     }
 
     /// An answer of any status is a success here.
-    pub async fn send(
+    pub(crate) async fn send(
         &self,
         method: &str,
         url: &str,

@@ -18,16 +18,16 @@ pub(crate) struct Retries {
 }
 
 impl Retries {
-    pub fn is_due(self, now: u64) -> bool {
+    pub(crate) fn is_due(self, now: u64) -> bool {
         let pause = self.last_at.abs_diff(self.first_at).min(DAY_MS);
         now.abs_diff(self.last_at) >= pause
     }
 
-    pub fn is_given_up(self) -> bool {
+    pub(crate) fn is_given_up(self) -> bool {
         self.days >= DAYS_MAX
     }
 
-    pub fn note_failure(&mut self, now: u64) {
+    pub(crate) fn note_failure(&mut self, now: u64) {
         let is_first = self.days == 0;
         if is_first {
             self.first_at = now;

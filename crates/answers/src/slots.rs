@@ -36,7 +36,7 @@ pub(crate) struct Signer {
 
 impl Signer {
     /// `folder` ends with a slash. `from` is in seconds since 1970, and may lie in the future.
-    pub fn new(folder: &Url, region: &str, credentials: &Credentials, from: u64) -> Self {
+    pub(crate) fn new(folder: &Url, region: &str, credentials: &Credentials, from: u64) -> Self {
         let time = i64::try_from(from).ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
         let time = time.unwrap_or_default().strftime("%Y%m%dT%H%M%SZ").to_string();
         let day = &time[..8];
@@ -64,7 +64,7 @@ impl Signer {
     }
 
     /// The signatures of all slots in their order, 32 bytes each. It takes a moment.
-    pub fn sign_all(&self) -> Vec<u8> {
+    pub(crate) fn sign_all(&self) -> Vec<u8> {
         let mut signatures = Vec::with_capacity(32 * (FILE_SLOTS + WORD_SLOTS));
         for slot in 0..FILE_SLOTS + WORD_SLOTS {
             let bytes = if slot < FILE_SLOTS { FILE_PIECE_BYTES } else { HEAD_BYTES };
@@ -74,7 +74,7 @@ impl Signer {
     }
 
     /// Where so many bytes can be written under a name that needs no escapes.
-    pub fn url(&self, name: &str, bytes: usize) -> String {
+    pub(crate) fn url(&self, name: &str, bytes: usize) -> String {
         format!(
             "{}{name}?{}&X-Amz-Signature={}",
             self.folder,

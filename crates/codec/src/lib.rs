@@ -57,7 +57,7 @@ use png_file::{png_late_metadata, png_rows, quick_png};
 
 pub use clip::{Clip, ClipError, ClipFrame, ClipLimits, ClipWriter};
 pub use colour_space::{has_colour_space_mark, profile_of_undecoded};
-pub use compare::{CompareError, Comparison, SSIM_WINDOW, compare, shown};
+pub use compare::{CompareError, Comparison, compare, shown};
 pub use decode::{
     DECODERS, Decoded, Description, Hdr, Limits, Metadata, PREVIEW_PIXELS_FACTOR, PictureRows, Probe,
     check_for_preview, decode, decode_for_preview, decode_small, describe, is_dated_by_last_change,

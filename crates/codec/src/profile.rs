@@ -123,7 +123,7 @@ pub(crate) mod tests {
     use super::*;
 
     /// A profile as a camera writes it, with a text of its own. The numbers are those of Display P3.
-    pub fn display_p3() -> Vec<u8> {
+    pub(crate) fn display_p3() -> Vec<u8> {
         let primary =
             |numbers: [u32; 3]| [&b"XYZ \0\0\0\0"[..], &numbers.map(u32::to_be_bytes).concat()].concat();
         let curve = b"curv\0\0\0\0\0\0\0\x01\x02\x33".to_vec();

@@ -62,19 +62,19 @@ pub(crate) fn has_long_profile(bytes: &[u8]) -> bool {
 pub(crate) struct Directory<'a>(Tiff<'a>);
 
 impl<'a> Directory<'a> {
-    pub fn new(bytes: &'a [u8]) -> Option<Directory<'a>> {
+    pub(crate) fn new(bytes: &'a [u8]) -> Option<Directory<'a>> {
         Tiff::with_any_header(bytes)
             .filter(|tiff| tiff.entry_count(tiff.first_ifd()).is_some())
             .map(Directory)
     }
 
     /// Whether another directory follows: that of the next page.
-    pub fn has_next(&self) -> bool {
+    pub(crate) fn has_next(&self) -> bool {
         self.0.next_ifd(self.0.first_ifd()).is_some_and(|next| next != 0)
     }
 
     /// The values of an entry, at most [`VALUES_MAX`]. Empty if there is no such entry.
-    pub fn values(&self, tag: u16) -> Vec<u64> {
+    pub(crate) fn values(&self, tag: u16) -> Vec<u64> {
         self.0
             .find_first(tag)
             .iter()
@@ -84,13 +84,13 @@ impl<'a> Directory<'a> {
     }
 
     /// The first value of an entry.
-    pub fn value(&self, tag: u16) -> Option<u64> {
+    pub(crate) fn value(&self, tag: u16) -> Option<u64> {
         self.values(tag).first().copied()
     }
 
     /// Changes an entry in `copy`, a copy of the file, so that it has the single value `value`. Does nothing if there is no
     /// such entry.
-    pub fn set_value(&self, copy: &mut [u8], tag: u16, value: u32) {
+    pub(crate) fn set_value(&self, copy: &mut [u8], tag: u16, value: u32) {
         let Directory(tiff) = self;
         let Some(Entry { value_field, .. }) = tiff.find_first(tag) else { return };
         // Before the value stand the type, in two bytes, and the count.

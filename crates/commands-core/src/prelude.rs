@@ -11,10 +11,10 @@ pub use crdt::fact::{Fact, Role};
 pub use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 pub use engine::EditError;
 pub use messages::{Cause, Code, Failure, Reason, Secret};
-pub use node::blobs::blocking;
+pub use node::images::view::{ImageEntry, Rating, image_named};
 pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc3339};
-pub use node::view::{ImageEntry, Rating, image_named};
-pub use node::{ProgressSender, central};
+pub use node::storage::blobs::blocking;
+pub use node::{ProgressSender, discovery::central};
 pub use serde::Serialize;
 pub use terminal::did_you_mean;
 // The trait is serde's, and the derive of the same name is ours.

@@ -191,7 +191,7 @@ mod tests {
             #[allow(dead_code, reason = "the fields are compared by `Debug`")]
             mod $module {
                 #[derive(Debug, $derive)]
-                pub struct Plain {
+                pub(crate) struct Plain {
                     a: u8,
                     b: Option<u8>,
                     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -202,7 +202,7 @@ mod tests {
 
                 #[derive(Debug, $derive)]
                 #[serde(default)]
-                pub struct WithDefaults {
+                pub(crate) struct WithDefaults {
                     a: u8,
                     b: Option<u8>,
                     #[serde(default)]
@@ -218,10 +218,10 @@ mod tests {
                 }
 
                 #[derive(Debug, $derive)]
-                pub struct Empty {}
+                pub(crate) struct Empty {}
 
                 #[derive(Debug, $derive)]
-                pub struct Flattened {
+                pub(crate) struct Flattened {
                     #[serde(flatten)]
                     plain: Plain,
                     #[serde(flatten)]
@@ -229,7 +229,7 @@ mod tests {
                 }
 
                 #[derive(Debug, $derive)]
-                pub struct DefaultByFunction {
+                pub(crate) struct DefaultByFunction {
                     #[serde(default = "seven")]
                     a: u8,
                 }
@@ -240,7 +240,7 @@ mod tests {
 
                 #[derive(Debug, $derive)]
                 #[serde(untagged)]
-                pub enum Either {
+                pub(crate) enum Either {
                     Plain(Plain),
                     Other { c: u8 },
                 }

@@ -6,16 +6,16 @@
 pub use messages::*;
 
 // Parts of replies that the node fills in.
-pub use node::diagnose::{Diagnosis, Finding, PassedCheck};
+pub use node::access::reach::Network;
+pub use node::access::refused::RefusedFrom;
 pub use node::find::faces::{FaceConsent, FaceCounts};
-pub use node::fsck::{HomeReport, UnreadableFile};
-pub use node::import::FailedFile;
-pub use node::reach::Network;
-pub use node::refused::RefusedFrom;
-pub use node::traffic_counters::Published;
+pub use node::health::diagnose::{Diagnosis, Finding, PassedCheck};
+pub use node::health::traffic_counters::Published;
+pub use node::images::import::FailedFile;
+pub use node::images::view::{CommentEntry, ImageEntry, Rating};
+pub use node::integrity::fsck::{HomeReport, UnreadableFile};
 pub use node::vaults::{VaultReader, VaultState, VaultStatus};
-pub use node::version_audit::VersionCounts;
-pub use node::view::{CommentEntry, ImageEntry, Rating};
+pub use node::verify::version_audit::VersionCounts;
 
 // The requests and replies of all commands that doors name, and the parts
 // that several of them share.
@@ -27,13 +27,11 @@ pub use commands_albums::copying::CopiedImages;
 pub use commands_albums::images::turning::turned;
 pub use commands_albums::notes::source::CameFrom;
 pub use commands_albums::notes::writing::NotedImages;
-pub use commands_core::changes::effects::{
-    Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry,
-};
+pub use commands_core::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, RemovedEntry};
 pub use commands_core::changes::notes::{NamedNote, Notes};
 pub use commands_core::command::{
-    Access, AskBefore, Command, Otherwise, PartlyDone, Question, Reply, ReplyType, Request, Result,
-    SentRequest, Show, WatchedFolder,
+    Access, Command, Otherwise, PartlyDone, Question, Reply, ReplyType, Request, Result, SentRequest, Show,
+    WatchedFolder,
 };
 pub use commands_core::common::holders::Holder;
 pub use commands_core::entrances::announcements::Publication;
@@ -45,13 +43,11 @@ pub use commands_core::selection::all_albums::ALL_ALBUMS;
 pub use commands_core::selection::camera_facts::{Place, PlaceAndCamera};
 pub use commands_core::selection::image_choice::ImageChoice;
 pub use commands_core::selection::page_image::PageImage;
-pub use commands_core::selection::select::{FilterChoice, PlaceChoice, SelectFlags, Sort};
-pub use commands_core::selection::typed_dates::TakenChoice;
+pub use commands_core::selection::select::{FilterChoice, SelectFlags, Sort};
 pub use commands_editing::editing::versions::upright::Wording;
 pub use commands_editing::find::found::{FoundImage, FoundImages};
 pub use commands_editing::find::ranking::Indexed;
 pub use commands_members::account::Session;
 pub use commands_members::account::new_device::RecoveredAccount;
-pub use commands_members::account::recovering::{MissingPhotos, VaultRecovery};
 pub use commands_members::account::returning::AlbumSearch;
-pub use commands_members::people::membership::{GivenRole, Membership};
+pub use commands_members::people::membership::Membership;

@@ -20,7 +20,7 @@ pub(crate) struct Checksum {
 
 impl Checksum {
     /// `None` if the header names no kind that is known here.
-    pub fn expecting(header: &str) -> Option<Self> {
+    pub(crate) fn expecting(header: &str) -> Option<Self> {
         header.split(' ').find_map(|checksum| {
             let (kind, stated) = checksum.split_once(':').filter(|(_, stated)| !stated.is_empty())?;
             let kind = kind.to_ascii_uppercase();
@@ -35,7 +35,7 @@ impl Checksum {
         })
     }
 
-    pub fn update(&mut self, bytes: &[u8]) {
+    pub(crate) fn update(&mut self, bytes: &[u8]) {
         match &mut self.hasher {
             Hasher::Sha1(hasher) => hasher.update(bytes),
             Hasher::Sha256(hasher) => hasher.update(bytes),
@@ -45,7 +45,7 @@ impl Checksum {
     }
 
     /// Returns the checksum as listings give it.
-    pub fn verify(self) -> Result<String> {
+    pub(crate) fn verify(self) -> Result<String> {
         let bytes = match self.hasher {
             Hasher::Sha1(hasher) => hasher.finalize().to_vec(),
             Hasher::Sha256(hasher) => hasher.finish().as_ref().to_vec(),

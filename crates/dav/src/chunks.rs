@@ -33,7 +33,7 @@ fn number_of(name: &str) -> Option<u64> {
 }
 
 impl Transfer {
-    pub fn make(all: &Path, id: &str) -> Result<()> {
+    pub(crate) fn make(all: &Path, id: &str) -> Result<()> {
         if Transfer::find(all, id).is_ok() {
             return Err(Refusal::not_allowed("this folder exists"));
         }
@@ -42,14 +42,14 @@ impl Transfer {
         Ok(disk::sync_folder(all)?)
     }
 
-    pub fn find(all: &Path, id: &str) -> Result<Self> {
+    pub(crate) fn find(all: &Path, id: &str) -> Result<Self> {
         Some(all.join(hash_text(id)))
             .filter(|path| path.is_dir())
             .map(Transfer)
             .ok_or_else(Refusal::not_found)
     }
 
-    pub fn put(&self, name: &str, chunk: Received) -> Result<()> {
+    pub(crate) fn put(&self, name: &str, chunk: Received) -> Result<()> {
         number_of(name).ok_or_else(|| Refusal::bad("a chunk is named by a number"))?;
         if fs::read_dir(&self.0)?.count() >= CHUNKS_MAX && !self.0.join(name).exists() {
             let why = format!("a file has at most {CHUNKS_MAX} chunks");
@@ -70,7 +70,7 @@ impl Transfer {
         Ok(chunks)
     }
 
-    pub fn list(&self) -> Result<Vec<Resource>> {
+    pub(crate) fn list(&self) -> Result<Vec<Resource>> {
         let resource = |Chunk { number, name, size }| Resource {
             number,
             size,
@@ -84,7 +84,7 @@ impl Transfer {
     }
 
     /// Joins the chunks into a file in `folder`. They stay, so that a failure does not cost the upload.
-    pub fn join(&self, folder: &Path, claims: &Claims) -> Result<Received> {
+    pub(crate) fn join(&self, folder: &Path, claims: &Claims) -> Result<Received> {
         let chunks = self.chunks()?;
         let (mut size, mut are_offsets) = (0, true);
         for chunk in &chunks {
@@ -107,13 +107,13 @@ impl Transfer {
         joined.finish()
     }
 
-    pub fn delete_chunk(&self, name: &str) -> Result<()> {
+    pub(crate) fn delete_chunk(&self, name: &str) -> Result<()> {
         number_of(name)
             .and_then(|_| UNFINISHED.remove_file(self.0.join(name)).ok())
             .ok_or_else(Refusal::not_found)
     }
 
-    pub fn delete(self) {
+    pub(crate) fn delete(self) {
         delete_folder(&self.0);
     }
 }

@@ -38,7 +38,7 @@ pub(crate) struct Received {
 }
 
 impl Incoming {
-    pub fn begin(folder: &Path, claims: &Claims) -> Result<Box<Self>> {
+    pub(crate) fn begin(folder: &Path, claims: &Claims) -> Result<Box<Self>> {
         require_room(folder, claims.size.unwrap_or(0), 0)?;
         Ok(Box::new(Incoming {
             file: disk::temp_file(folder)?,
@@ -48,7 +48,7 @@ impl Incoming {
         }))
     }
 
-    pub fn write(&mut self, bytes: &[u8]) -> Result<()> {
+    pub(crate) fn write(&mut self, bytes: &[u8]) -> Result<()> {
         let (written, folder) = (self.hasher.count(), self.file.path().parent().unwrap_or(Path::new(".")));
         require_room(folder, written + bytes.len() as u64, written)?;
         self.hasher.update(bytes);
@@ -58,7 +58,7 @@ impl Incoming {
         Ok(self.file.write_all(bytes)?)
     }
 
-    pub fn finish(self) -> Result<Received> {
+    pub(crate) fn finish(self) -> Result<Received> {
         let size = self.hasher.count();
         require_size(size, self.stated_size)?;
         let checksum = self.checksum.map(Checksum::verify).transpose()?;
@@ -66,7 +66,7 @@ impl Incoming {
         Ok(Received { file: self.file, size, hash: self.hasher.finalize().to_string(), checksum })
     }
 
-    pub async fn receive(mut self: Box<Self>, body: &mut BodyDataStream) -> Result<Received> {
+    pub(crate) async fn receive(mut self: Box<Self>, body: &mut BodyDataStream) -> Result<Received> {
         let mut buffer = Vec::new();
         while let Some(bytes) = next_bytes(body).await? {
             buffer.extend_from_slice(&bytes);

@@ -21,13 +21,13 @@ pub const XML_DEPTH_MAX: usize = 16;
 /// Most properties that one request names. The apps ask for about 50.
 pub const PROPERTIES_MAX: usize = 128;
 /// Most XML elements in a search.
-pub const SEARCH_ELEMENTS_MAX: usize = 512;
+pub(crate) const SEARCH_ELEMENTS_MAX: usize = 512;
 /// Most conditions in a search, with those that join others. The apps have up to 12.
 pub const SEARCH_CONDITIONS_MAX: usize = 32;
 /// Most properties by which a search sorts.
 pub const SEARCH_ORDERS_MAX: usize = 4;
 /// Most results of a search.
-pub const SEARCH_RESULTS_MAX: usize = 100_000;
+pub(crate) const SEARCH_RESULTS_MAX: usize = 100_000;
 /// Most chunks of one file, as in Nextcloud.
 pub const CHUNKS_MAX: usize = 10_000;
 /// Most files whose chunks wait for the rest. For one more, the oldest is dropped.

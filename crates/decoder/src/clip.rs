@@ -34,7 +34,7 @@ pub struct Clip {
     /// How long to wait for a frame.
     patience: std::time::Duration,
     child: platform::process::Tied<Child>,
-    /// Only kept open: the decoder reads nothing after [`GO`]. Dropping `child` ends it.
+    /// Only kept open: the decoder reads nothing after `GO`. Dropping `child` ends it.
     _stdin: ChildStdin,
     stdout: ChildStdout,
     /// The permit for an open clip, and the memory for its frames.

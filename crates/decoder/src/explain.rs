@@ -15,7 +15,7 @@ use messages::{Code, Failure};
 
 /// The way out if a folder of the home, such as `blobs`, is a link to another disk. Files are stored by renaming them, which works
 /// only within one disk.
-pub const SPLIT_HOME_HINT: &str = "a folder of the home is linked to another disk, but all of it has to be on one: end calotype, \
+pub(crate) const SPLIT_HOME_HINT: &str = "a folder of the home is linked to another disk, but all of it has to be on one: end calotype, \
                                    put the folder back in place of its link, move the whole home to that disk, and name it with --home";
 
 /// An error with a code and a remedy.

@@ -40,17 +40,18 @@ mod wire;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use codec::{Decoded, Moment, Probe, UndecodedHeader};
+use codec::{Decoded, Probe, UndecodedHeader};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use ask::MemoryReservation;
 pub use clip::Clip;
 pub use described::DescribedFile;
 pub use error::DecodeError;
-pub use limits::{ADMITTED_BYTES, ADMITTED_TIMES, AT_ONCE_MAX, Limits};
+pub(crate) use limits::ADMITTED_BYTES;
+pub use limits::{AT_ONCE_MAX, Limits};
 pub use rows::{Decoding, PictureRows, RowsPiece};
 pub use series::Series;
-use wire::{Question, SentMoment, SentUndecodedFile};
+use wire::{Question, SentUndecodedFile};
 
 /// The unit in which memory is reserved, in bytes.
 const MEMORY_UNIT: u64 = 1 << 20;
@@ -170,13 +171,6 @@ impl Decoder {
         answer.check().map_err(DecodeError::Disbelieved)
     }
 
-    /// Reads when a photo was taken from its sidecar, a file beside it (XMP, or the JSON of Google's export). Dropping the
-    /// future ends the decoder.
-    pub async fn capture_time(&self, sidecar: &[u8]) -> Result<Option<Moment>, DecodeError> {
-        let answer: Option<SentMoment> = self.ask_for_frame(sidecar, Question::CaptureTime).await?;
-        Ok(answer.and_then(SentMoment::check))
-    }
-
     /// Waits until this much memory for decoded pictures is free, and reserves it.
     async fn reserve_memory(&self, bytes: u64) -> OwnedSemaphorePermit {
         let units = bytes.min(ADMITTED_BYTES).div_ceil(MEMORY_UNIT) as u32;
@@ -199,7 +193,7 @@ mod tests {
         let two = decoder.reserve_memory(MEMORY_UNIT + 1).await;
         assert_eq!(free_units(), all - 3);
         drop((one, two));
-        let largest = Limits::default().codec.decoded_bytes_max * ADMITTED_TIMES;
+        let largest = Limits::default().codec.decoded_bytes_max * limits::ADMITTED_TIMES;
         let largest = decoder.reserve_memory(largest).await;
         assert_eq!(free_units(), 0);
         drop(largest);

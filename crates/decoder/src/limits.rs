@@ -30,40 +30,40 @@ const DECODER_TIMES_CLIP: u64 = 10;
 
 /// Memory for decoded pictures at one time, in bytes. It is twice the largest picture, so that any picture fits if it is alone.
 /// One that would need more, such as a large HEIC, gets all of it.
-pub const ADMITTED_BYTES: u64 = 1 << 30;
+pub(crate) const ADMITTED_BYTES: u64 = 1 << 30;
 /// Memory that is reserved for a picture, as a multiple of its decoded samples: the picture and its filtered result.
-pub const ADMITTED_TIMES: u64 = 2;
+pub(crate) const ADMITTED_TIMES: u64 = 2;
 /// The same for a HEIC, with the memory that its decoder takes meanwhile.
-pub const ADMITTED_TIMES_HEIC: u64 = 6;
+pub(crate) const ADMITTED_TIMES_HEIC: u64 = 6;
 /// Memory that is reserved for a clip, as a multiple of one frame: the frame, its filtered result, the first result for the
 /// preview, and what the filter (one) and the writer (two) keep of earlier frames.
-pub const ADMITTED_TIMES_CLIP: u64 = 6;
+pub(crate) const ADMITTED_TIMES_CLIP: u64 = 6;
 
 // Processors and their time.
 
 /// Most decoders that work at once, however many processors there are. Those for which memory was reserved before do not count.
 pub const AT_ONCE_MAX: usize = 4;
 /// Clips that are read at once. They do not count for [`AT_ONCE_MAX`], because a clip stays open until all its frames are filtered.
-pub const CLIPS_AT_ONCE: usize = 4;
+pub(crate) const CLIPS_AT_ONCE: usize = 4;
 /// Processor time that a clip (an animation) may take, as a multiple of that of a picture.
-pub const CLIP_TIMES: u64 = 10;
+pub(crate) const CLIP_TIMES: u64 = 10;
 /// The same for a HEIC that is imported. All of its data must be decoded, and 200 megapixels take longer than a picture may.
-pub const IMPORT_TIMES_HEIC: u32 = 8;
+pub(crate) const IMPORT_TIMES_HEIC: u32 = 8;
 
 // The parts of a decoder's answer.
 
 /// Most bytes of one piece of JSON in which a decoder answers. Metadata, previews and pixels come after it.
-pub const ANSWER_BYTES_MAX: usize = 64 << 10;
+pub(crate) const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// Most bytes of one block of metadata, such as EXIF or a colour profile; the decoder leaves out larger ones.
-pub const METADATA_BYTES_MAX: u64 = 64 << 20;
+pub(crate) const METADATA_BYTES_MAX: u64 = 64 << 20;
 /// Longest preview that is taken from a decoder, in bytes.
-pub const PREVIEW_BYTES_MAX: u64 = 4 << 20;
+pub(crate) const PREVIEW_BYTES_MAX: u64 = 4 << 20;
 /// Longest text that is taken from a decoder, in characters.
-pub const TEXT_MAX: usize = 300;
+pub(crate) const TEXT_MAX: usize = 300;
 /// Most notes about a file that are taken from a decoder.
-pub const NOTES_MAX: usize = 8;
+pub(crate) const NOTES_MAX: usize = 8;
 /// Pixels are sent in chunks of this many bytes, from the last to the first, and the memory of each chunk is freed once it is sent.
-pub const CHUNK_BYTES: usize = 1 << 20;
+pub(crate) const CHUNK_BYTES: usize = 1 << 20;
 
 // Small pictures.
 

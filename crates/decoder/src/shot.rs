@@ -22,7 +22,7 @@ pub(crate) struct ShotFile {
 }
 
 impl ShotFile {
-    pub async fn open(path: &Path) -> io::Result<ShotFile> {
+    pub(crate) async fn open(path: &Path) -> io::Result<ShotFile> {
         let path = path.to_owned();
         let open = move || {
             let file = File::open(path)?;
@@ -32,7 +32,7 @@ impl ShotFile {
     }
 
     /// The inner error is the disk's. The decoder then gets zeros, so that it stays in step for the next file.
-    pub async fn ask(
+    pub(crate) async fn ask(
         &self,
         DecoderProcess { stdin, stdout, .. }: &mut DecoderProcess,
         limits: Limits,

@@ -29,7 +29,7 @@ async fn main() -> std::io::Result<()> {
 }
 
 /// Serves a node at each socket until the future is dropped.
-pub async fn serve(sockets: Vec<UdpSocket>, silent_percent: usize) {
+pub(crate) async fn serve(sockets: Vec<UdpSocket>, silent_percent: usize) {
     let all = sockets
         .iter()
         .filter_map(|socket| socket.local_addr().ok())

@@ -65,7 +65,7 @@ pub struct Answer {
 }
 
 /// The target under which the values of a key are stored.
-pub fn target_of(key: &VerifyingKey) -> Id {
+pub(crate) fn target_of(key: &VerifyingKey) -> Id {
     let digest = ring::digest::digest(&ring::digest::SHA1_FOR_LEGACY_USE_ONLY, key.as_bytes());
     let mut id = [0; 20];
     id.copy_from_slice(digest.as_ref());
@@ -92,12 +92,12 @@ fn encode_query(transaction: [u8; 4], name: &str, own_id: &Id, mut arguments: Di
 }
 
 /// Asks for the nodes nearest to a target.
-pub fn find_node_query(transaction: [u8; 4], own_id: &Id, target: &Id) -> Vec<u8> {
+pub(crate) fn find_node_query(transaction: [u8; 4], own_id: &Id, target: &Id) -> Vec<u8> {
     encode_query(transaction, "find_node", own_id, dict([("target", target[..].into())]))
 }
 
 /// Asks for the item that is stored at a target, and for the nodes nearest to it.
-pub fn get_query(transaction: [u8; 4], own_id: &Id, target: &Id) -> Vec<u8> {
+pub(crate) fn get_query(transaction: [u8; 4], own_id: &Id, target: &Id) -> Vec<u8> {
     encode_query(transaction, "get", own_id, dict([("target", target[..].into())]))
 }
 

@@ -32,14 +32,14 @@ const SEARCH_TIMEOUT: Duration = Duration::from_secs(15);
 const NEWER_ITEM_WAIT: Duration = Duration::from_millis(300);
 
 /// What a search found.
-pub struct SearchResult {
+pub(crate) struct SearchResult {
     pub item: Option<Item>,
     /// The nodes nearest to the target.
     pub nearest_nodes: Vec<StorageNode>,
 }
 
 /// Finds the nodes nearest to a target and, given a `key`, the newest item that it signed.
-pub async fn find_nearest(inner: &Arc<Inner>, target: Id, key: Option<VerifyingKey>) -> SearchResult {
+pub(crate) async fn find_nearest(inner: &Arc<Inner>, target: Id, key: Option<VerifyingKey>) -> SearchResult {
     let mut search = Search::new(inner, target, key);
     let mut deadline = Instant::now() + SEARCH_TIMEOUT;
     while !search.is_complete() {

@@ -284,7 +284,7 @@ pub enum Action {
         blob: BlobHash,
         /// Its size in bytes, as a fact states it. If the peer states another, the outcome is `NotThere`.
         size: u64,
-        /// At most [`crate::limits::CHUNKS_PER_FETCH_MAX`].
+        /// At most `crate::limits::CHUNKS_PER_FETCH_MAX`.
         chunks: Bits,
     },
     /// Tell people (and indices) what changed. The ops behind it are durable by then.

@@ -63,13 +63,13 @@ pub const SLOW_FRAME_MS: u64 = 20_000;
 /// Most larger blobs that are fetched at once from all peers.
 pub const FETCHES_MAX: usize = 16;
 /// Most small blobs that are fetched from one peer at once: two requests under way and one being stored.
-pub const SMALL_FETCHES_PER_PEER: usize = 3 * BLOBS_MAX;
+pub(crate) const SMALL_FETCHES_PER_PEER: usize = 3 * BLOBS_MAX;
 /// Most small blobs that are fetched at once from all peers.
-pub const SMALL_FETCHES_MAX: usize = 4 * SMALL_FETCHES_PER_PEER;
-/// Milliseconds until a peer that did not hold a blob is asked for it again. They double up to [`HAVE_RETRY_MAX_MS`].
+pub(crate) const SMALL_FETCHES_MAX: usize = 4 * SMALL_FETCHES_PER_PEER;
+/// Milliseconds until a peer that did not hold a blob is asked for it again. They double up to `HAVE_RETRY_MAX_MS`.
 pub const HAVE_RETRY_MS: u64 = 2_000;
 /// Most milliseconds until a peer that did not hold a blob is asked for it again.
-pub const HAVE_RETRY_MAX_MS: u64 = 60_000;
+pub(crate) const HAVE_RETRY_MAX_MS: u64 = 60_000;
 /// Milliseconds until a peer that failed to deliver a blob is asked for it again. Also how long all fetches pause
 /// when this disk is full.
 pub const FETCH_RETRY_MS: u64 = 10_000;
@@ -83,7 +83,7 @@ pub const PIECES_MAX: u32 = 1_024;
 /// Longest blob whose pieces are single chunks, in bytes (256 MiB). Only films are longer.
 pub(crate) const PHOTO_BYTES_MAX: u64 = PIECES_MAX as u64 * CHUNK_BYTES;
 /// Most chunks that one fetch asks for. Each may be a run of its own.
-pub const CHUNKS_PER_FETCH_MAX: u64 = CHUNK_RUNS_MAX as u64;
+pub(crate) const CHUNKS_PER_FETCH_MAX: u64 = CHUNK_RUNS_MAX as u64;
 /// The rarest pieces are chosen among about this many, those of the next blobs in the queue.
 pub(crate) const CHOICE_CHUNKS: usize = 128;
 /// Of chunks that only one peer has, so many for each other linked device are enough to choose from.
@@ -101,13 +101,13 @@ pub const PARTS_MAX: usize = 1_024;
 /// Most devices that are remembered to hold one blob, besides the linked ones.
 pub(crate) const UNLINKED_COPIES_MAX: usize = 4;
 /// Most buckets of a `stock` request.
-pub const BUCKETS_MAX: usize = 128;
+pub(crate) const BUCKETS_MAX: usize = 128;
 /// Blobs in a bucket, as long as the buckets suffice.
 pub(crate) const BUCKET_BLOBS: usize = 32;
 /// Most blobs in one `tell` request.
-pub const TELL_BLOBS_MAX: usize = 128;
+pub(crate) const TELL_BLOBS_MAX: usize = 128;
 /// Most marks in one `tell` request.
-pub const TELL_MARKS_MAX: usize = 1_024;
+pub(crate) const TELL_MARKS_MAX: usize = 1_024;
 /// Milliseconds between two `tell` requests to a peer about an album, unless more blobs wait than one takes.
 pub const TELL_MS: u64 = 250;
 
@@ -126,13 +126,13 @@ pub(crate) const ALONE_REACH_MS: u64 = 1_000;
 /// Milliseconds after which the last ring has another order.
 pub const RING_MS: u64 = 10 * 60_000;
 /// Milliseconds for which a new link counts as a neighbour without having answered.
-pub const ANSWER_GRACE_MS: u64 = 15_000;
+pub(crate) const ANSWER_GRACE_MS: u64 = 15_000;
 /// Milliseconds for which a device of a large album is not dialled after its link has ended. They double up to [`REST_MAX_MS`].
-pub const REST_MS: u64 = 1_000;
+pub(crate) const REST_MS: u64 = 1_000;
 /// Most milliseconds of that.
 pub const REST_MAX_MS: u64 = 2 * 60_000;
 /// Most links over which a mark is heard. Among 1,000 devices with six neighbours, no two are more than seven apart.
-pub const HOPS_MAX: u8 = 12;
+pub(crate) const HOPS_MAX: u8 = 12;
 /// Most marks that are taken from one peer in one album.
 pub const MARKS_MAX: usize = 4_096;
 /// Milliseconds between two looks whether an album's blobs have stopped arriving, at least.
@@ -153,9 +153,9 @@ pub const HELPERS_CALLED: usize = 4;
 pub const STAGE_DEVICES_MAX: usize = 100;
 
 /// Most publishers per album of whom the last message's number is remembered, so that a lost one is noticed.
-pub const HEARD_MAX: usize = 1024;
+pub(crate) const HEARD_MAX: usize = 1024;
 /// Most peers whose messages and bytes are counted one by one. All others share one count.
-pub const TRAFFIC_PEERS_MAX: usize = 256;
+pub(crate) const TRAFFIC_PEERS_MAX: usize = 256;
 /// Most bytes of a chat line.
 pub const CHAT_BYTES_MAX: usize = crdt::limits::CHAT_BYTES_MAX;
 /// Milliseconds for which an original that is not kept stays after its last use.
@@ -170,4 +170,4 @@ pub(crate) const PASS_PAUSE_MAX_MS: u64 = 50;
 /// Most facts that are hashed for one message.
 pub const HASHED_AT_ONCE_MAX: usize = 25_000;
 /// Milliseconds between two steps of hashing more than that, while the album keeps changing.
-pub const HASHING_PAUSE_MS: u64 = 250;
+pub(crate) const HASHING_PAUSE_MS: u64 = 250;

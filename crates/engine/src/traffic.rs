@@ -93,7 +93,7 @@ impl std::ops::Sub for Flow {
     }
 }
 
-/// The flows with each peer. Peers beyond [`TRAFFIC_PEERS_MAX`] share one entry without a key.
+/// The flows with each peer. Peers beyond `TRAFFIC_PEERS_MAX` share one entry without a key.
 #[derive(Debug, Clone, Default)]
 pub struct Traffic(BTreeMap<(Option<PublicKey>, Kind), Flow>);
 

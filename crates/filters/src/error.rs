@@ -70,7 +70,7 @@ pub enum RecipeError {
         /// As it was written.
         found: String,
     },
-    /// More than [`DECIMALS_MAX`] digits after the point.
+    /// More than `DECIMALS_MAX` digits after the point.
     #[error("{filter}: {parameter} {found} has more than {DECIMALS_MAX} decimals")]
     TooPrecise {
         /// The filter's name.

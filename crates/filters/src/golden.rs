@@ -23,7 +23,7 @@ pub type Golden = (&'static str, [u64; 3]);
 pub const GOLDEN: &[Golden] = &concatenated::<{ count(step::GOLDEN) }>(step::GOLDEN);
 
 /// The recipes of filters that take too long to test at each start. [`late_filters_differ`] tests them.
-pub const GOLDEN_LATE: &[Golden] = &concatenated::<{ count(step::GOLDEN_LATE) }>(step::GOLDEN_LATE);
+pub(crate) const GOLDEN_LATE: &[Golden] = &concatenated::<{ count(step::GOLDEN_LATE) }>(step::GOLDEN_LATE);
 
 /// A recipe of several steps. `step::GOLDEN` has it behind the recipes of the filters.
 pub(crate) const CHAIN: &[Golden] = &[(
@@ -71,7 +71,7 @@ pub fn differs(golden: &[Golden]) -> Option<String> {
     })
 }
 
-/// [`differs`] for [`GOLDEN_LATE`], if `recipe` has a step that is tested late. The test runs once in a process, for
+/// [`differs`] for `GOLDEN_LATE`, if `recipe` has a step that is tested late. The test runs once in a process, for
 /// the first such recipe. `background` is tested apart, so that the styles do not wait for it.
 pub fn late_filters_differ(recipe: &Recipe) -> Option<String> {
     fn test_late(of_background: bool) -> Option<String> {

@@ -11,21 +11,21 @@ pub const PIXELS_MAX: u64 = 100_000_000;
 /// Longest side that a step may take or give, in pixels. It bounds the resampling tables, which grow with the side.
 pub const SIDE_MAX: u32 = 1_000_000;
 /// Most digits after the decimal point of a parameter: decimals are held as integer thousandths.
-pub const DECIMALS_MAX: usize = 3;
+pub(crate) const DECIMALS_MAX: usize = 3;
 
 /// Smallest Gaussian σ, in thousandths of a pixel.
-pub const SIGMA_MIN: u32 = 100;
+pub(crate) const SIGMA_MIN: u32 = 100;
 /// Largest Gaussian σ, in thousandths of a pixel.
 ///
 /// Memory sets this limit: between its two passes a blur holds about 12 σ rows, with twice the bytes of their samples. The
 /// arithmetic would allow σ = 1000 pixels: the weights sum to about (2σ)³, and that times 31 bits of sample must stay below 2⁶⁴.
-pub const SIGMA_MAX: u32 = 250_000;
+pub(crate) const SIGMA_MAX: u32 = 250_000;
 /// Largest radius of `oil`, `kuwahara` and `cartoon`, in pixels.
-pub const PAINT_RADIUS_MAX: u32 = 20;
+pub(crate) const PAINT_RADIUS_MAX: u32 = 20;
 /// Smallest gamma, in thousandths.
-pub const GAMMA_MIN: u32 = 100;
+pub(crate) const GAMMA_MIN: u32 = 100;
 /// Largest gamma, in thousandths.
-pub const GAMMA_MAX: u32 = 10_000;
+pub(crate) const GAMMA_MAX: u32 = 10_000;
 /// Largest level in `levels` and `threshold`, in steps of an 8-bit sample.
 pub const LEVEL_MAX: u32 = 255;
 /// Largest coordinate or side in `crop` and `resize`, in pixels.

@@ -20,13 +20,17 @@ pub(crate) struct Parameters<'a> {
 
 impl Parameters<'_> {
     /// Checks that there are none.
-    pub fn expect_none(&self) -> Parsed<()> {
+    pub(crate) fn expect_none(&self) -> Parsed<()> {
         self.expect_count("no parameters", 0..=0).map(|_| ())
     }
 
     /// Checks that the number of parameters is within `allowed`, and returns `self`. `expects` says for the error what
     /// the filter takes.
-    pub fn expect_count(&self, expects: &'static str, allowed: RangeInclusive<usize>) -> Parsed<&Self> {
+    pub(crate) fn expect_count(
+        &self,
+        expects: &'static str,
+        allowed: RangeInclusive<usize>,
+    ) -> Parsed<&Self> {
         let found = self.texts.len();
         if allowed.contains(&found) {
             return Ok(self);
@@ -35,7 +39,7 @@ impl Parameters<'_> {
     }
 
     /// The first parameter: a whole number from `-limit` to `limit`.
-    pub fn signed(&self, limit: i32) -> Parsed<i32> {
+    pub(crate) fn signed(&self, limit: i32) -> Parsed<i32> {
         let text = self.texts[0];
         let digits = text.strip_prefix('-').unwrap_or(text);
         if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {
@@ -49,7 +53,7 @@ impl Parameters<'_> {
 
     /// Parameter `i`, counted from 0: a number with decimals. It and its range are in thousandths. `name` is what errors
     /// call it.
-    pub fn decimal(&self, i: usize, name: &'static str, min: u32, max: u32) -> Parsed<u32> {
+    pub(crate) fn decimal(&self, i: usize, name: &'static str, min: u32, max: u32) -> Parsed<u32> {
         let text = self.texts[i];
         let value = self.thousandths(name, text, text)?;
         if (min..=max).contains(&value) {
@@ -59,7 +63,7 @@ impl Parameters<'_> {
     }
 
     /// Like [`Parameters::decimal`], from `-limit` to `limit`.
-    pub fn signed_decimal(&self, i: usize, name: &'static str, limit: i32) -> Parsed<i32> {
+    pub(crate) fn signed_decimal(&self, i: usize, name: &'static str, limit: i32) -> Parsed<i32> {
         let text = self.texts[i];
         let thousandths = self.thousandths(name, text.strip_prefix('-').unwrap_or(text), text)?;
         match i32::try_from(thousandths) {
@@ -72,17 +76,22 @@ impl Parameters<'_> {
     }
 
     /// Parameter `i`: a whole number.
-    pub fn whole(&self, i: usize, name: &'static str, min: u32, max: u32) -> Parsed<u32> {
+    pub(crate) fn whole(&self, i: usize, name: &'static str, min: u32, max: u32) -> Parsed<u32> {
         self.parse_whole(name, "a whole number", self.texts[i], min, max)
     }
 
     /// The result of `parse` if there is a parameter `i`, else `default`.
-    pub fn optional<T>(&self, i: usize, default: T, parse: impl FnOnce(&Self) -> Parsed<T>) -> Parsed<T> {
+    pub(crate) fn optional<T>(
+        &self,
+        i: usize,
+        default: T,
+        parse: impl FnOnce(&Self) -> Parsed<T>,
+    ) -> Parsed<T> {
         if i < self.texts.len() { parse(self) } else { Ok(default) }
     }
 
     /// Reads `text` as a number of pixels. It may have spaces around it, as the halves of `800 x 600` do.
-    pub fn length(&self, name: &'static str, text: &str, min: u32) -> Parsed<u32> {
+    pub(crate) fn length(&self, name: &'static str, text: &str, min: u32) -> Parsed<u32> {
         self.parse_whole(name, "a whole number of pixels", text.trim(), min, LENGTH_MAX)
     }
 
@@ -116,7 +125,7 @@ impl Parameters<'_> {
     }
 
     /// The error for a word that is not in `choices`.
-    pub fn unknown_choice(&self, found: &str, choices: &'static [Choice]) -> RecipeError {
+    pub(crate) fn unknown_choice(&self, found: &str, choices: &'static [Choice]) -> RecipeError {
         RecipeError::UnknownChoice {
             filter: self.filter,
             found: found.to_owned(),
@@ -125,7 +134,12 @@ impl Parameters<'_> {
     }
 
     /// The error for a parameter that is not of the wanted form.
-    pub fn not_a_number(&self, parameter: &'static str, wanted: &'static str, found: &str) -> RecipeError {
+    pub(crate) fn not_a_number(
+        &self,
+        parameter: &'static str,
+        wanted: &'static str,
+        found: &str,
+    ) -> RecipeError {
         RecipeError::NotANumber { filter: self.filter, parameter, wanted, found: found.to_owned() }
     }
 

@@ -38,7 +38,7 @@ impl Channels {
     }
 
     /// `Gray`, or `GrayAlpha` if there is alpha.
-    pub const fn to_gray(self) -> Channels {
+    pub(crate) const fn to_gray(self) -> Channels {
         if self.has_alpha() { Channels::GrayAlpha } else { Channels::Gray }
     }
 

@@ -108,38 +108,38 @@ macro_rules! filters {
         pub(crate) enum PreparedStep { $($Name($Filter, <$Filter as Filter>::Tables),)* }
 
         impl PreparedStep {
-            pub fn new(step: &Step, picture: &Picture) -> Self {
+            pub(crate) fn new(step: &Step, picture: &Picture) -> Self {
                 match step { $(Step::$Name(filter) => Self::$Name(*filter, filter.make_tables(picture)),)* }
             }
 
-            pub fn new_survey(&self, picture: &Picture) -> Option<Survey> {
+            pub(crate) fn new_survey(&self, picture: &Picture) -> Option<Survey> {
                 match self { $(Self::$Name(filter, _) => filter.new_survey(picture),)* }
             }
 
-            pub fn complete_tables(&mut self, survey: &Survey) {
+            pub(crate) fn complete_tables(&mut self, survey: &Survey) {
                 match self { $(Self::$Name(filter, tables) => filter.complete_tables(survey, tables),)* }
             }
 
-            pub fn update_tables(&mut self, survey: &Survey) -> bool {
+            pub(crate) fn update_tables(&mut self, survey: &Survey) -> bool {
                 match self { $(Self::$Name(filter, tables) => filter.update_tables(survey, tables),)* }
             }
 
-            pub fn look(&mut self) -> Option<&mut style::CurrentLook> {
+            pub(crate) fn look(&mut self) -> Option<&mut style::CurrentLook> {
                 match self { $(Self::$Name(filter, tables) => filter.look(tables),)* }
             }
 
-            pub fn source_rows(&self, source: Shape, rows: Range<u32>) -> Range<u32> {
+            pub(crate) fn source_rows(&self, source: Shape, rows: Range<u32>) -> Range<u32> {
                 match self { $(Self::$Name(filter, tables) => filter.source_rows(tables, source, rows),)* }
             }
 
             /// Makes the result rows `rows`, by the code for this processor's instruction set.
-            pub fn make_band<T: Depth>(&self, source: &View<T>, rows: Range<u32>, memory: &mut Memory<T>, out: &mut [T]) {
+            pub(crate) fn make_band<T: Depth>(&self, source: &View<T>, rows: Range<u32>, memory: &mut Memory<T>, out: &mut [T]) {
                 match self { $(Self::$Name(filter, tables) => make_band(filter, tables, source, rows, memory, out),)* }
             }
 
             /// [`PreparedStep::make_band`], by the code that runs on any processor.
             #[cfg(test)]
-            pub fn make_band_on_any_processor<T: Depth>(
+            pub(crate) fn make_band_on_any_processor<T: Depth>(
                 &self, source: &View<T>, rows: Range<u32>, memory: &mut Memory<T>, out: &mut [T],
             ) {
                 match self { $(Self::$Name(filter, tables) => filter.make_band_with_memory(tables, source, rows, memory, out),)* }

@@ -16,7 +16,7 @@ pub const SUBJECT_BYTES_MAX: usize = 64;
 /// Longest request.
 pub const REQUEST_BYTES_MAX: usize = 20 * 1024;
 /// The number of buckets.
-pub const BUCKETS: usize = 256;
+pub(crate) const BUCKETS: usize = 256;
 
 const REQUEST_START: &[u8] = br#"{"do":"index","#;
 /// The first byte of an answer. A refusal begins with `{`.

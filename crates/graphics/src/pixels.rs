@@ -52,7 +52,7 @@ impl Pixels {
     }
 
     /// The picture made as large as fits into a frame.
-    pub fn scaled_within(&self, width: usize, height: usize) -> Pixels {
+    pub(crate) fn scaled_within(&self, width: usize, height: usize) -> Pixels {
         let (width, height) = self.fit_within(width, height);
         self.resample(width, height)
     }

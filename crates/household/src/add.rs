@@ -109,7 +109,7 @@ async fn prepare(
     }
 
     // A name with spaces is shown as it was typed.
-    if let Ok(called) = node::called::checked(typed_name)
+    if let Ok(called) = node::account::called::checked(typed_name)
         && called != name
     {
         own.ask_at_once(SetName { name: Some(called) }.into()).await?;

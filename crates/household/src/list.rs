@@ -7,8 +7,8 @@ use commands::api::{ConnectionList, Connections, HouseholdList, HouseholdPerson,
 use commands::control::Control;
 use commands::host::run_blocking;
 use commands::settings::Settings;
+use node::health::jobs::JobKind;
 use node::household::{Household, PersonsHome, StoredFile, files_in};
-use node::jobs::JobKind;
 
 use crate::process::PersonsNode;
 use crate::{locks, managed_by, people_of, require_account};

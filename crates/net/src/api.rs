@@ -88,7 +88,7 @@ pub enum Event {
         reason: String,
     },
     /// Something was refused; counted by kind in [`crate::Net::counters`]. At most
-    /// [`limits::REFUSED_EVENTS_PER_S`] such events a second are sent, the rest is only counted.
+    /// `limits::REFUSED_EVENTS_PER_S` such events a second are sent, the rest is only counted.
     Refused {
         /// The counter's name, see [`crate::Net::counters`].
         kind: &'static str,
@@ -103,7 +103,7 @@ pub enum Event {
         topic: AlbumId,
         /// The publishing device: always the peer of the link it came on.
         from: PublicKey,
-        /// At most [`limits::GOSSIP_PAYLOAD_BYTES_MAX`] bytes.
+        /// At most `limits::GOSSIP_PAYLOAD_BYTES_MAX` bytes.
         payload: Vec<u8>,
     },
     /// A peer asks something.

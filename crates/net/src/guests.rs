@@ -22,7 +22,7 @@ pub struct Guest {
 }
 
 impl Net {
-    /// Accepts guests from now on, until the receiver is dropped. While [`limits::GUESTS_WAITING_MAX`] guests wait in
+    /// Accepts guests from now on, until the receiver is dropped. While `limits::GUESTS_WAITING_MAX` guests wait in
     /// the channel, further ones are refused.
     pub fn accept_guests(&self) -> mpsc::Receiver<Guest> {
         let (sender, guests) = mpsc::channel(limits::GUESTS_WAITING_MAX);

@@ -205,7 +205,7 @@ impl Net {
 
     /// Keeps a link to this peer. Whenever there is none, this dials the addresses in turn, again and again, with a
     /// wait that grows from about 1 s to 60 s. Fresh addresses replace the old ones and are tried at once; the same ones
-    /// again change nothing. The first [`limits::ADDRESSES_MAX`] addresses are kept, for at most [`limits::DIALS_MAX`]
+    /// again change nothing. The first [`limits::ADDRESSES_MAX`] addresses are kept, for at most `limits::DIALS_MAX`
     /// peers: for one peer more the call does nothing.
     pub fn dial(&self, peer: PublicKey, addresses: Vec<SocketAddr>) {
         if let Some(cancel) = self.shared.peers.add_dial(peer, addresses) {
@@ -250,8 +250,8 @@ impl Net {
         self.shared.rights_changes.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    /// Publishes to all linked peers that want this topic and may read it. Waits while [`limits::PUBLISH_QUEUE_MAX`]
-    /// messages or [`limits::PUBLISH_QUEUE_BYTES_MAX`] bytes are queued, as they may be behind a slow link. `Ok` only means
+    /// Publishes to all linked peers that want this topic and may read it. Waits while `limits::PUBLISH_QUEUE_MAX`
+    /// messages or `limits::PUBLISH_QUEUE_BYTES_MAX` bytes are queued, as they may be behind a slow link. `Ok` only means
     /// that the message is queued. Do not call this in the task that reads the events: two peers that do so could wait for
     /// each other.
     pub async fn publish(&self, topic: AlbumId, payload: Vec<u8>) -> Result<(), PublishError> {
@@ -274,7 +274,7 @@ impl Net {
     }
 
     /// Ends the link of a peer whose requests or gossip break the caller's rules. This counts like a broken frame:
-    /// after [`limits::STRIKES_MAX`] such cuts the peer is banned for [`limits::BAN`].
+    /// after `limits::STRIKES_MAX` such cuts the peer is banned for `limits::BAN`.
     pub fn cut(&self, peer: PublicKey, detail: &str) {
         self.shared.report_rule_break(peer, "faulty_peer", detail);
         self.shared.peers.close_link(&peer, detail);

@@ -11,7 +11,7 @@ pub const HELLO_EXTRA_BYTES_MAX: usize = 1024;
 /// A frame on the control stream: hello, bye or heartbeat, JSON.
 pub const CONTROL_FRAME_BYTES_MAX: usize = 2 * 1024;
 /// Length of the reason in a goodbye. Longer ones are cut.
-pub const BYE_REASON_BYTES_MAX: usize = 256;
+pub(crate) const BYE_REASON_BYTES_MAX: usize = 256;
 
 /// One request or reply frame: a chunk of 256 KiB and room for what names it.
 pub const REQUEST_FRAME_BYTES_MAX: usize = 256 * 1024 + 64;
@@ -29,93 +29,93 @@ pub(crate) const PROMPT_FRAME_BYTES_MAX: usize = 8 * 1024;
 pub(crate) const REPORT_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Payload of one gossip message.
-pub const GOSSIP_PAYLOAD_BYTES_MAX: usize = 1024 * 1024;
+pub(crate) const GOSSIP_PAYLOAD_BYTES_MAX: usize = 1024 * 1024;
 /// Gossip messages a peer may send at once; see [`GOSSIP_MESSAGES_PER_S`].
-pub const GOSSIP_MESSAGES_BURST: u32 = 20_000;
+pub(crate) const GOSSIP_MESSAGES_BURST: u32 = 20_000;
 /// Gossip messages a peer may send per second once the burst is used. Further ones are dropped, and the caller fetches their
 /// content later. An honest peer stores each message durably before it sends it, and so sends about a thousand.
 pub const GOSSIP_MESSAGES_PER_S: u32 = 5_000;
 /// Messages of a peer that may be dropped for coming too fast; one more closes the link. Each second,
 /// [`GOSSIP_MESSAGES_PER_S`] dropped messages are forgiven.
-pub const GOSSIP_DROPPED_BURST: u32 = 20_000;
+pub(crate) const GOSSIP_DROPPED_BURST: u32 = 20_000;
 /// Topics to which a peer may subscribe at our PUB, and we at a peer's, if its hello allows as many.
 pub const TOPICS_MAX: usize = 1024;
 /// The same if its hello allows fewer.
-pub const SUBSCRIPTIONS_MAX: usize = 64;
+pub(crate) const SUBSCRIPTIONS_MAX: usize = 64;
 /// Subscription frames a peer may send at once, for each [`SUBSCRIPTIONS_MAX`] topics that it may have; see [`SUBSCRIPTION_FRAMES_PER_S`].
-pub const SUBSCRIPTION_FRAMES_BURST: u32 = 256;
+pub(crate) const SUBSCRIPTION_FRAMES_BURST: u32 = 256;
 /// Subscription frames a peer may send per second once the burst is used.
-pub const SUBSCRIPTION_FRAMES_PER_S: u32 = 4;
+pub(crate) const SUBSCRIPTION_FRAMES_PER_S: u32 = 4;
 /// Length of a READY command, which ends the handshake of a ZeroMQ connection. The one that `zeromq` sends has 25 bytes.
-pub const READY_BYTES_MAX: usize = 255;
+pub(crate) const READY_BYTES_MAX: usize = 255;
 /// Bytes from our PUB that may wait for one link; one more closes the link.
-pub const GOSSIP_WAITING_BYTES_MAX: usize = 8 * 1024 * 1024;
+pub(crate) const GOSSIP_WAITING_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Bytes towards a peer's PUB (subscriptions only) that may wait; one more closes the link.
-pub const UPSTREAM_WAITING_BYTES_MAX: usize = 128 * 1024;
+pub(crate) const UPSTREAM_WAITING_BYTES_MAX: usize = 128 * 1024;
 
 /// Published messages that may wait for the PUB's task. At this limit [`crate::Net::publish`] waits.
-pub const PUBLISH_QUEUE_MAX: usize = 256;
+pub(crate) const PUBLISH_QUEUE_MAX: usize = 256;
 /// Bytes of published messages that may wait for the PUB's task. At this limit [`crate::Net::publish`] waits.
-pub const PUBLISH_QUEUE_BYTES_MAX: usize = 8 * 1024 * 1024;
+pub(crate) const PUBLISH_QUEUE_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Messages that the PUB's task sends before it waits until the links have carried them. From 100,000 waiting messages on,
 /// `zeromq` would drop some silently.
-pub const PACE_MESSAGES_MAX: usize = 512;
+pub(crate) const PACE_MESSAGES_MAX: usize = 512;
 /// Bytes that the PUB's task sends before it waits until the links have carried them.
-pub const PACE_BYTES_MAX: usize = 1024 * 1024;
+pub(crate) const PACE_BYTES_MAX: usize = 1024 * 1024;
 
 /// Half-open connections (accepted, but the hello is not finished) from all addresses. When one more comes, the oldest is closed.
-pub const HALF_OPEN_MAX: usize = 64;
+pub(crate) const HALF_OPEN_MAX: usize = 64;
 /// Half-open connections from one IP address.
 pub const HALF_OPEN_PER_ADDRESS_MAX: usize = 4;
 /// Half-open connections from one loopback address.
-pub const HALF_OPEN_ON_LOOPBACK_MAX: usize = 16;
+pub(crate) const HALF_OPEN_ON_LOOPBACK_MAX: usize = 16;
 /// Guests (people with an invitation code) whose connection waits for the caller; one more is refused.
-pub const GUESTS_WAITING_MAX: usize = 4;
-/// Live links. Each has three streams for good, of the 1,024 that [`WINDOWS_BYTES_MAX`] allows.
+pub(crate) const GUESTS_WAITING_MAX: usize = 4;
+/// Live links. Each has three streams for good, of the 1,024 that `WINDOWS_BYTES_MAX` allows.
 pub const LINKS_MAX: usize = 250;
 /// While further peers want a link, the oldest one makes room this often. So all have their turns.
 pub const TURN: Duration = Duration::from_secs(10);
 /// Open streams of one link, whichever side has opened them.
-pub const STREAMS_MAX: usize = 64;
+pub(crate) const STREAMS_MAX: usize = 64;
 /// Open streams of one link that the peer has opened; one more is reset. The other half is for our own.
 pub const STREAMS_INCOMING_MAX: usize = 32;
 /// Receive window of a stream: how many bytes may wait unread. yamux cannot start lower, and we do not let it grow.
-pub const WINDOW_BYTES: usize = 256 * 1024;
+pub(crate) const WINDOW_BYTES: usize = 256 * 1024;
 /// Bytes of the receive windows of all links together. That is enough for 1,024 streams; one more is reset.
-pub const WINDOWS_BYTES_MAX: usize = 256 * 1024 * 1024;
+pub(crate) const WINDOWS_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// A yamux data frame below this many bytes is "small": it costs more memory than it carries.
-pub const SMALL_FRAME_BYTES: usize = 256;
+pub(crate) const SMALL_FRAME_BYTES: usize = 256;
 /// Small yamux frames a peer may send at once; reading pauses until [`SMALL_FRAMES_PER_S`] allows more.
-pub const SMALL_FRAMES_BURST: u32 = 20_000;
+pub(crate) const SMALL_FRAMES_BURST: u32 = 20_000;
 /// Small yamux frames a peer may send per second once the burst is used.
-pub const SMALL_FRAMES_PER_S: u32 = 10_000;
+pub(crate) const SMALL_FRAMES_PER_S: u32 = 10_000;
 
 /// Peers we keep dialling.
-pub const DIALS_MAX: usize = 512;
+pub(crate) const DIALS_MAX: usize = 512;
 /// Addresses kept per peer: the first ones of a longer list.
 pub const ADDRESSES_MAX: usize = 16;
 /// Dials under way at once.
-pub const DIALS_AT_ONCE_MAX: usize = 16;
+pub(crate) const DIALS_AT_ONCE_MAX: usize = 16;
 
 /// Calls to a relay that are answered at the same time; one more is ignored, and the peer calls again.
-pub const RELAYED_AT_ONCE_MAX: usize = 32;
+pub(crate) const RELAYED_AT_ONCE_MAX: usize = 32;
 
 /// Number of cuts within [`STRIKES_WITHIN`] after which a peer is refused for [`BAN`]. A cut is a link that we end because the
 /// peer broke a rule.
-pub const STRIKES_MAX: usize = 3;
+pub(crate) const STRIKES_MAX: usize = 3;
 /// How long a cut counts.
-pub const STRIKES_WITHIN: Duration = Duration::from_secs(10 * 60);
+pub(crate) const STRIKES_WITHIN: Duration = Duration::from_secs(10 * 60);
 /// How long a peer with too many cuts stays away.
-pub const BAN: Duration = Duration::from_secs(60 * 60);
+pub(crate) const BAN: Duration = Duration::from_secs(60 * 60);
 /// Peers whose cuts are remembered; the one that was not cut for the longest time is forgotten first.
-pub const STRIKE_PEERS_MAX: usize = 1024;
+pub(crate) const STRIKE_PEERS_MAX: usize = 1024;
 /// Events of the kind [`crate::Event::Refused`] per second. Further refusals are only counted.
-pub const REFUSED_EVENTS_PER_S: u32 = 20;
+pub(crate) const REFUSED_EVENTS_PER_S: u32 = 20;
 
 /// Length of an ipc socket's path, bytes, the final NUL included (`sun_path` on the BSDs and macOS).
-pub const IPC_PATH_BYTES_MAX: usize = 104;
+pub(crate) const IPC_PATH_BYTES_MAX: usize = 104;
 /// File descriptors we ask the system for when the soft limit is lower.
-pub const FILES_WANTED: u64 = 4096;
+pub(crate) const FILES_WANTED: u64 = 4096;
 
 /// All timeouts and intervals, in one value, so that tests can shorten them.
 #[derive(Debug, Clone, Copy)]

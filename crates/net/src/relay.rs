@@ -73,7 +73,7 @@ impl Net {
         self.shared.relays.send_replace(Some(relays));
     }
 
-    /// Goes to a meeting to which a peer has called this one. If [`crate::limits::RELAYED_AT_ONCE_MAX`] calls are being
+    /// Goes to a meeting to which a peer has called this one. If `crate::limits::RELAYED_AT_ONCE_MAX` calls are being
     /// answered already, this one is ignored, and the peer calls again.
     pub fn answer_call(&self, meeting: Meeting) {
         if let Ok(permit) = self.shared.relay_answer_permits.clone().try_acquire_owned() {

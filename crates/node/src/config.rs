@@ -12,8 +12,8 @@ use decoder::Decoder;
 use engine::Strategy;
 
 use crate::common::is_loopback;
+use crate::run::watchdog::Pace;
 use crate::strip_gps::StripGps;
-use crate::watchdog::Pace;
 
 /// The name that stands for the central on this machine, which all homes of one system user share.
 pub const EMBEDDED: &str = "embedded";

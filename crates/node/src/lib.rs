@@ -11,26 +11,26 @@
 //! | the loop that owns all state | [`run`] |
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
 //! | the user's keys, devices and login | [`account`] |
-//! | finding members | `discovery`: [`central`](mod@crate::central) (the server), [`lan`], [`internet`], [`address_book`] |
-//! | who may connect | `access`: [`gate`], [`reach`], `shut_out`; [`code`] has invitations |
+//! | finding members | `discovery`: `central` (the server), `lan`, `internet`, `address_book` |
+//! | who may connect | `access`: `gate`, `reach`, `shut_out`; [`code`] has invitations |
 //! | with whom to keep links in a large album | [`swarm`] |
 //! | renamed, deleted and quit albums | [`albums`] |
 //! | albums that go on under another owner | `succession` |
 //! | changes that do not show after a sync | `overruled` |
 //! | facts that came from another album | `carried` |
-//! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
-//! | damaged and missing files; a copied database | `integrity`: [`fsck`] |
+//! | what is on the disk | `storage`: `blobs`, `checkpoint` |
+//! | damaged and missing files; a copied database | `integrity`: `fsck` |
 //! | where a file is, and whether it is safe | `custody` |
 //! | keeping less than everything | [`keep`] |
 //! | several people on one computer | [`household`] |
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
 //! | albums as ciphertext in a folder, a bucket or a share | [`vaults`] |
 //! | deleting images for good | [`purge`] |
-//! | importing and listing images | `images`: [`import`], [`library`], [`view`]; `strip_gps` |
+//! | importing and listing images | `images`: `import`, `library`, `view`; `strip_gps` |
 //! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
 //! | searching, places and duplicates | [`find`](mod@crate::find) |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
-//! | what `/doctor` and `/net` report; how background jobs are doing; homes on one computer | `health`: [`diagnose`]; [`jobs`]; [`computers`] |
+//! | what `/doctor` and `/net` report; how background jobs are doing; homes on one computer | `health`: `diagnose`; `jobs`; `computers` |
 //! | small types and functions that many folders need | `common` |
 //!
 //! This file itself has only a few helpers that several modules share.
@@ -49,7 +49,7 @@
 //! | top | `startup`, `run` |
 //!
 //! All may also use `run`, because it defines `Node`, `Snapshot` and `Handle`, which hold the state of every folder. The order
-//! applies to paths, and does not restrict calls of these types' methods. A short path such as `crate::blobs` counts for the folder
+//! applies to paths, and does not restrict calls of these types' methods. A re-export such as `crate::Config` counts for the folder
 //! that it leads to.
 //!
 //! If a folder needs something from a later one, move that down. `peer/tests/tidy/floors.rs` reads the table, and checks all code
@@ -58,24 +58,24 @@
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-mod access;
+pub mod access;
 pub mod account;
 pub mod albums;
 mod background;
 pub mod backup;
 mod carried;
 pub mod code;
-mod common;
+pub mod common;
 mod config;
 pub mod control;
 pub mod custody;
-mod discovery;
+pub mod discovery;
 mod file_check;
 pub mod find;
-mod health;
+pub mod health;
 pub mod household;
-mod images;
-mod integrity;
+pub mod images;
+pub mod integrity;
 pub mod keep;
 pub mod loading;
 pub mod news;
@@ -85,44 +85,21 @@ pub mod run;
 pub mod stacks;
 pub mod stage;
 mod startup;
-mod storage;
+pub mod storage;
 mod strip_gps;
 pub mod succession;
 pub mod swarm;
 pub mod timeline;
 pub mod together;
 pub mod vaults;
-mod verify;
-
-// Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
-pub use access::shut_out;
-pub use access::{gate, reach, refused};
-pub use account::program_versions;
-use account::signing_in;
-pub use account::{called, devices, display_names, name_keys, recovery, returning, safety_words};
-pub use common::too_old;
-use control::socket_folders;
-pub use discovery::{address_book, central, internet, lan, more_centrals, relays};
-use discovery::{central_choice, networks};
-pub use health::{computers, diagnose, jobs, traffic_counters};
-pub use images::{import, library, pattern, poster, view};
-pub use integrity::fsck;
-use integrity::incarnation;
-pub use integrity::{missing, rescue};
-use news::copied_home;
-pub use run::{activity, watchdog};
-pub use storage::declined;
-use storage::small_blobs;
-pub use storage::unlisted;
-pub use storage::{blobs, checkpoint, delivery, disk_room};
-pub use verify::self_test;
-pub use verify::{verify_clip, verify_version, version_audit};
+pub mod verify;
 
 use messages::{Code, Failure};
 use rand::RngCore as _;
 use store::HomeError;
 
 pub use access::blocked_devices::set_device_blocked;
+pub use account::signing_in::{SignedOut, begin_account, confirm_account, forget_account, sign_in, sign_out};
 pub use account::{EMBEDDED, account_central, account_device_name, has_account};
 pub use albums::entering::{keep_album, note_seen};
 pub use background::BackgroundTask;
@@ -130,13 +107,12 @@ pub use code::invite_words::normalize_code;
 pub use common::ProgressSender;
 pub use common::RESTART_ADVICE;
 pub use config::{CentralChoice, Config, StartChoices, strategy_name};
-pub use control::{Requests, Sockets};
-pub use fsck::check;
-pub use platform::machine::firewall;
-pub use signing_in::{SignedOut, begin_account, confirm_account, forget_account, sign_in, sign_out};
-pub use socket_folders::{
+pub use control::socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };
+pub use control::{Requests, Sockets};
+pub use integrity::fsck::check;
+pub use platform::machine::firewall;
 pub use startup::{RunningNode, prepare_home, start};
 pub use strip_gps::StripGps;
 

@@ -183,7 +183,7 @@ impl Node {
     }
 
     /// An event of a stage as news.
-    pub fn stage_news(&self, event: &StageEvent) -> News {
+    pub(crate) fn stage_news(&self, event: &StageEvent) -> News {
         let name_of = |user: &UserId| self.name_of(user);
         match &event.kind {
             EventKind::MemberActed(user, act) => {

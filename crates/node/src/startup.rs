@@ -20,21 +20,22 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::account::Account;
+use crate::account::signing_in::sign_in;
 use crate::background::{self, BackgroundTask, keep_running};
-use crate::central_choice::settle_centrals;
 use crate::common::blocking;
 use crate::config::{Config, StartChoices};
 use crate::control::{Requests, Sockets};
-use crate::incarnation::load_incarnation;
-use crate::internet::Internet;
-use crate::internet::open_port::{self, RouterSettings};
+use crate::discovery::central_choice::settle_centrals;
+use crate::discovery::internet::Internet;
+use crate::discovery::internet::open_port::{self, RouterSettings};
+use crate::integrity::incarnation::load_incarnation;
 use crate::loading::{OneAlbum, WholeHome, load_rest_when_needed};
+use crate::run::watchdog::{Heartbeat, Watchdog};
 use crate::run::{Handle, Input, Node, NodeParts};
-use crate::signing_in::sign_in;
-use crate::watchdog::{Heartbeat, Watchdog};
 use crate::{
-    blobs, central, code, control, explain_home_error, lan, more_centrals, networks, random_bytes,
-    socket_folders, version_audit, watchdog,
+    code, control, control::socket_folders, discovery::central, discovery::lan, discovery::more_centrals,
+    discovery::networks, explain_home_error, random_bytes, run::watchdog, storage::blobs,
+    verify::version_audit,
 };
 
 /// When the node is told to end, how long running requests may still take.
@@ -201,9 +202,9 @@ pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSe
     chores.spawn(boxed(crate::file_check::run(handle.clone())));
     chores.spawn(boxed(crate::find::run(handle.clone())));
     chores.spawn(boxed(crate::carried::run(handle.clone())));
-    chores.spawn(boxed(crate::poster::run(handle.clone())));
+    chores.spawn(boxed(crate::images::poster::run(handle.clone())));
     chores.spawn(boxed(code::hosting::run(handle.clone())));
-    chores.spawn(boxed(crate::self_test::run_ahead(handle.clone())));
+    chores.spawn(boxed(crate::verify::self_test::run_ahead(handle.clone())));
     Ok(chores)
 }
 

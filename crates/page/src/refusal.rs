@@ -38,10 +38,10 @@ pub const ASK_SENDER: &str = "Ask whoever sent it for a new one.";
 /// Advice for a phone that is away from home.
 pub const PREPARE_AT_HOME: &str =
     "At home, open the gallery on this phone, and choose Settings, Phones and browsers, Use away from home.";
-/// Advice for a computer without a launcher. The page hides it under [`NO_LAUNCHER`].
+/// Advice for a computer without a launcher. The page hides it under `NO_LAUNCHER`.
 pub const USE_TERMINAL: &str = "Type /gallery at calotype’s prompt, or run “calotype gallery” in a terminal. If that runs, start it again.";
 /// The label that reveals [`USE_TERMINAL`].
-pub const NO_LAUNCHER: &str = "The menu has no such entry";
+pub(crate) const NO_LAUNCHER: &str = "The menu has no such entry";
 
 /// The translations of each language, by their English text.
 static TRANSLATIONS: LazyLock<Vec<(&str, HashMap<String, String>)>> = LazyLock::new(|| {

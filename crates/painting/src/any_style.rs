@@ -11,12 +11,12 @@ use crate::network::{Network, NetworkShape, StyleNumbers};
 use crate::weights::NumberReader;
 
 /// The network that paints in a described style.
-pub fn network() -> &'static Network {
+pub(crate) fn network() -> &'static Network {
     &ANY_STYLE.network
 }
 
 /// What that network needs to know of the style that these numbers describe.
-pub fn style_numbers(description: &[i8; NUMBERS]) -> StyleNumbers {
+pub(crate) fn style_numbers(description: &[i8; NUMBERS]) -> StyleNumbers {
     let of_layer = |layer: &LayerSums| {
         let deviations = layer.deviations.compute(description).into_iter();
         deviations.zip(layer.means.compute(description)).map(|(deviation, mean)| [deviation, mean]).collect()

@@ -10,7 +10,7 @@ use crate::tensor::Tensor;
 use crate::weights::NumberReader;
 
 /// The shape and the weights of one convolution.
-pub struct Convolution {
+pub(crate) struct Convolution {
     /// Channels of the result.
     outputs: usize,
     /// Channels that each output reads; 1 if `depthwise`.
@@ -34,7 +34,7 @@ pub struct Convolution {
 impl Convolution {
     /// Reads its shape (u16), a factor and a bias for each output (f32), and the weights. A weight has `N` bytes in the file: an
     /// integer, which `weight_from_bytes` reads, and which is multiplied by the factor of its output.
-    pub fn read<const N: usize>(
+    pub(crate) fn read<const N: usize>(
         file: &mut NumberReader<'_>,
         transposed: bool,
         weight_from_bytes: impl Fn([u8; N]) -> f32,
@@ -61,7 +61,7 @@ impl Convolution {
     }
 
     /// Convolves `source`.
-    pub fn run(&self, source: &Tensor) -> Tensor {
+    pub(crate) fn run(&self, source: &Tensor) -> Tensor {
         let [height, width, _] = source.size;
         let result_side = |side: usize| match self.transposed {
             true => side * self.side,

@@ -16,7 +16,7 @@ use crate::tensor::{INPUT_SIDE, network_input};
 use crate::weights::NumberReader;
 
 /// How many numbers describe a style.
-pub const NUMBERS: usize = 100;
+pub(crate) const NUMBERS: usize = 100;
 /// Each number is rounded to a whole number of steps. From 0 to 1 there are this many.
 const STEPS: f32 = 12.0;
 /// The letters that stand for −32 to 31 steps.

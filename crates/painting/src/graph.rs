@@ -14,7 +14,7 @@ use crate::tensor::{Tensor, combine, double, mean};
 use crate::weights::NumberReader;
 
 /// A network: its operations, in order. The last one gives the result.
-pub struct Graph {
+pub(crate) struct Graph {
     operations: Vec<Operation>,
     /// For each tensor the last operation that reads it. After that the tensor's memory is freed.
     last_readers: Vec<usize>,
@@ -22,7 +22,7 @@ pub struct Graph {
 
 impl Graph {
     /// Reads a whole file. Its weights have `N` bytes each, which `weight_from_bytes` turns into a float.
-    pub fn read<const N: usize>(
+    pub(crate) fn read<const N: usize>(
         file: &mut NumberReader<'_>,
         weight_from_bytes: impl Fn([u8; N]) -> f32 + Copy,
     ) -> Graph {
@@ -40,7 +40,7 @@ impl Graph {
     }
 
     /// Runs all operations on a picture and returns the result of the last one.
-    pub fn run(&self, picture: Tensor) -> Tensor {
+    pub(crate) fn run(&self, picture: Tensor) -> Tensor {
         let mut tensors = vec![picture];
         for (i, operation) in self.operations.iter().enumerate() {
             let result = match operation {

@@ -26,13 +26,13 @@ use multiversion::multiversion;
 use multiversion::target::match_target;
 
 /// Outputs that are computed side by side: eight numbers of 32 bits fill a register of AVX2.
-pub const LANES: usize = 8;
+pub(crate) const LANES: usize = 8;
 
 /// One number for each output of a group of eight.
-pub type Lanes = [i32; LANES];
+pub(crate) type Lanes = [i32; LANES];
 
 /// Weights of a layer, in the order in which the sums read them.
-pub struct Kernel {
+pub(crate) struct Kernel {
     /// By row, pair of inputs, and group of eight outputs. A number has the weight of the pair's first input in its low half,
     /// and that of the second input in its high half.
     weights: Vec<Lanes>,
@@ -47,7 +47,7 @@ pub struct Kernel {
 impl Kernel {
     /// Takes the number of outputs (at most 32), of rows, and of inputs in each row. `weight(output, row, input)` returns a weight.
     /// The last pair and the last groups are filled up with weights of 0.
-    pub fn new(
+    pub(crate) fn new(
         [outputs, rows, inputs]: [usize; 3],
         step: usize,
         weight: impl Fn(usize, usize, usize) -> i16,
@@ -74,7 +74,7 @@ impl Kernel {
 
     /// Fills `sums` with `groups` entries for each position. `rows` are as many as the kernel has, and the first position is at
     /// their start.
-    pub fn add_up(&self, rows: &[&[i16]], sums: &mut [Lanes]) {
+    pub(crate) fn add_up(&self, rows: &[&[i16]], sums: &mut [Lanes]) {
         // The numbers are `GROUPS` and `POSITIONS`, chosen so that the sums of a block fit the processor's registers.
         match self.groups {
             1 => sum_positions::<1, 4>(self, rows, sums),
@@ -160,7 +160,7 @@ mod avx2 {
 
     #[target_feature(enable = "avx2")]
     #[inline]
-    pub fn sum_block<const GROUPS: usize, const POSITIONS: usize>(
+    pub(crate) fn sum_block<const GROUPS: usize, const POSITIONS: usize>(
         kernel: &Kernel,
         rows: &[&[i16]],
         position: usize,

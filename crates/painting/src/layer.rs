@@ -24,7 +24,7 @@ const POSITIONS_AT_ONCE: usize = 64;
 
 /// The size of a layer's result, compared with that of its source: the result of the layer before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scale {
+pub(crate) enum Scale {
     /// The same size. The number says how many pixels the kernel reaches to each side.
     Same(u32),
     /// The kernel of 3 by 3 stands on every other pixel.
@@ -35,7 +35,7 @@ pub enum Scale {
 
 impl Scale {
     /// Rows, and columns, of the kernel.
-    pub fn kernel_side(self) -> usize {
+    pub(crate) fn kernel_side(self) -> usize {
         match self {
             Scale::Same(reach) => 2 * reach as usize + 1,
             Scale::Half | Scale::Double => 3,
@@ -45,7 +45,7 @@ impl Scale {
 
 /// What happens to the normalised sums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Activation {
+pub(crate) enum Activation {
     /// Negative numbers become 0 (ReLU).
     Positive,
     /// This layer is the second of a *residual block*: the source of the first one is added to them.
@@ -55,7 +55,7 @@ pub enum Activation {
 }
 
 /// Where the factor and the offset of each channel come from.
-pub enum Normalisation {
+pub(crate) enum Normalisation {
     /// From the style, and from the mean and variance of the channel's sums in this picture. The list has a small number for each
     /// channel (epsilon), which is added to the variance. Its unit is the square of the sums' unit.
     Measured(Vec<u64>),
@@ -64,7 +64,7 @@ pub enum Normalisation {
 }
 
 /// A convolution with what follows it.
-pub struct Layer {
+pub(crate) struct Layer {
     pub scale: Scale,
     pub activation: Activation,
     /// Channels of the result.
@@ -77,7 +77,7 @@ pub struct Layer {
 
 impl Layer {
     /// `weights` are in the order output, row, column, input.
-    pub fn new(
+    pub(crate) fn new(
         scale: Scale,
         activation: Activation,
         [outputs, inputs]: [usize; 2],
@@ -93,7 +93,7 @@ impl Layer {
     }
 
     /// The width or height of the result, where that of the source is `source_side`.
-    pub fn result_side(&self, source_side: u32) -> u32 {
+    pub(crate) fn result_side(&self, source_side: u32) -> u32 {
         match self.scale {
             Scale::Same(_) => source_side,
             Scale::Half => source_side.div_ceil(2),
@@ -102,7 +102,7 @@ impl Layer {
     }
 
     /// The border that this layer reads around its source.
-    pub fn border(&self) -> Border {
+    pub(crate) fn border(&self) -> Border {
         match self.scale {
             Scale::Same(reach) => Border { pixels: reach, mirrored: true },
             Scale::Half => Border { pixels: 1, mirrored: true },
@@ -112,7 +112,7 @@ impl Layer {
     }
 
     /// The source rows that this layer reads to compute `rows`, where the source has `source_height` rows.
-    pub fn source_rows(&self, rows: &Range<u32>, source_height: u32) -> Range<u32> {
+    pub(crate) fn source_rows(&self, rows: &Range<u32>, source_height: u32) -> Range<u32> {
         let (start, end) = match self.scale {
             Scale::Same(reach) => (rows.start.saturating_sub(reach), rows.end + reach),
             Scale::Half => ((2 * rows.start).saturating_sub(1), 2 * rows.end),
@@ -122,13 +122,13 @@ impl Layer {
     }
 
     /// Arranges the factors and offsets of the channels for this layer's sums.
-    pub fn norm(&self, channels: &[Affine]) -> Norm {
+    pub(crate) fn norm(&self, channels: &[Affine]) -> Norm {
         Norm::new(channels, self.pixels_per_position, self.kernel.groups)
     }
 
     /// Computes row `y` and writes it to `result`. `block_source` is what [`Activation::Residual`] adds; other layers get `None`.
     /// `scratch` is only memory for the sums, which the caller keeps from row to row.
-    pub fn compute_row(
+    pub(crate) fn compute_row(
         &self,
         norm: &Norm,
         source: &Rows,
@@ -147,7 +147,7 @@ impl Layer {
     }
 
     /// Like [`Layer::compute_row`], from sums of the whole row that are computed already.
-    pub fn finish_row(
+    pub(crate) fn finish_row(
         &self,
         norm: &Norm,
         sums: &[Lanes],
@@ -160,7 +160,7 @@ impl Layer {
     }
 
     /// Computes row `y` of the painted picture, for the last layer. `put_pixel` gets each pixel's column and its three colours.
-    pub fn compute_colors(
+    pub(crate) fn compute_colors(
         &self,
         norm: &Norm,
         source: &Rows,
@@ -179,7 +179,7 @@ impl Layer {
     }
 
     /// The sums of a whole picture, row after row.
-    pub fn all_sums(&self, source: &Rows, scratch: &mut Vec<Lanes>) -> Vec<Lanes> {
+    pub(crate) fn all_sums(&self, source: &Rows, scratch: &mut Vec<Lanes>) -> Vec<Lanes> {
         let (width, height) = (self.result_side(source.width) as usize, self.result_side(source.height));
         let mut all_sums =
             Vec::with_capacity(width / self.pixels_per_position * self.kernel.groups * height as usize);
@@ -190,7 +190,7 @@ impl Layer {
     }
 
     /// Measures each channel, for its mean and variance. `all_sums` has the sums of all `height` rows.
-    pub fn moments(&self, all_sums: &[Lanes], height: u32) -> Vec<Moments> {
+    pub(crate) fn moments(&self, all_sums: &[Lanes], height: u32) -> Vec<Moments> {
         let layout = SumLayout {
             groups: self.kernel.groups,
             pixels: self.pixels_per_position,

@@ -55,7 +55,7 @@ pub use styles::{STYLES, StyleInfo};
 use weights::NAMED_STYLES;
 
 /// The largest sample that a [`Painter`] reads: full brightness.
-pub const SAMPLE_MAX: i16 = i16::MAX;
+pub(crate) const SAMPLE_MAX: i16 = i16::MAX;
 
 /// A style to paint in: one of [`STYLES`], or the style of any picture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

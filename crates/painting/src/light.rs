@@ -7,7 +7,7 @@ const STEPS: i32 = 64;
 /// The table ends at x = ±12, where the result is less than half a 16-bit step away from black or from full brightness.
 const X_MAX: i32 = 12;
 /// The integer that stands for x = 1.
-pub const ONE: i32 = 4096;
+pub(crate) const ONE: i32 = 4096;
 /// e^(−1/64) · 2⁶⁴: the factor by which e⁻ˣ falls from one entry to the next.
 const DECAY: u128 = 18_160_753_814_917_686_420;
 
@@ -28,7 +28,7 @@ static TABLE: LazyLock<Vec<i32>> = LazyLock::new(|| {
 });
 
 /// The 16-bit sample for x, where [`ONE`] stands for 1. Interpolates linearly between the entries of the table.
-pub fn logistic(x: i32) -> u16 {
+pub(crate) fn logistic(x: i32) -> u16 {
     let x = x.clamp(-X_MAX * ONE, X_MAX * ONE - 1) + X_MAX * ONE;
     let (step, rest) = ((x / (ONE / STEPS)) as usize, x % (ONE / STEPS));
     let (low, high) = (TABLE[step], TABLE[step + 1]);

@@ -58,7 +58,7 @@ impl Look {
     }
 
     /// Moves 1/2^`shift` of the way towards another look of the same style.
-    pub fn approach(&mut self, other: &Look, shift: u32) {
+    pub(crate) fn approach(&mut self, other: &Look, shift: u32) {
         self.0.iter_mut().zip(&other.0).for_each(|(norm, other)| norm.approach(other, shift));
     }
 }

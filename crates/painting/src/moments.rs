@@ -21,7 +21,7 @@ const FACTOR_MAX: i128 = 1 << 30;
 /// How a layer stores its sums. They come by *position*, a place in a row that covers one or two pixels. A position has `groups`
 /// groups of eight numbers, or *lanes*: the channels of its first pixel, those of its second pixel, and perhaps some unused ones.
 #[derive(Clone, Copy)]
-pub struct SumLayout {
+pub(crate) struct SumLayout {
     pub groups: usize,
     /// Pixels of a position.
     pub pixels: usize,
@@ -30,7 +30,7 @@ pub struct SumLayout {
 
 /// What the mean and the variance of a channel are computed from.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Moments {
+pub(crate) struct Moments {
     /// In how many pixels the channel was summed.
     count: u64,
     /// The sums of all these pixels, added up.
@@ -44,7 +44,7 @@ const SPREAD_SHIFT: u32 = 5;
 
 impl Moments {
     /// The moments of each channel. `all_sums` has the sums of all `height` rows.
-    pub fn of_channels(all_sums: &[Lanes], height: u32, layout: SumLayout) -> Vec<Moments> {
+    pub(crate) fn of_channels(all_sums: &[Lanes], height: u32, layout: SumLayout) -> Vec<Moments> {
         let SumLayout { groups, pixels, channels: channel_count } = layout;
         let used_lanes = pixels * channel_count;
 
@@ -85,7 +85,7 @@ impl Moments {
 
     /// The factor and the offset that give the channel the style's deviation and mean, which have [`STYLE_BITS`] bits after the
     /// point. In the result, `one` stands for 1. `epsilon` is added to the variance, so that a flat picture stays flat.
-    pub fn affine(&self, epsilon: u64, [style_deviation, style_mean]: [i32; 2], one: i64) -> Affine {
+    pub(crate) fn affine(&self, epsilon: u64, [style_deviation, style_mean]: [i32; 2], one: i64) -> Affine {
         let variance = (self.squares << (2 * SPREAD_SHIFT)) / u128::from(self.count.max(1));
         // With 8 bits after the point: the root halves the shift.
         let deviation = ((variance + u128::from(epsilon)) << 16).isqrt().max(1) as i128;

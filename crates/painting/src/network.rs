@@ -22,10 +22,10 @@ use crate::rows::Rows;
 use crate::weights::NumberReader;
 
 /// How far the kernels of the first and the last layer reach from their middle, in pixels.
-pub const WIDE_REACH: u32 = 4;
+pub(crate) const WIDE_REACH: u32 = 4;
 
 /// How many layers a network has, and how many channels the result of each.
-pub struct NetworkShape {
+pub(crate) struct NetworkShape {
     /// Channels of the first three layers. Those of the residual blocks have as many as the third.
     pub first: [usize; 3],
     /// Number of residual blocks.
@@ -37,18 +37,18 @@ pub struct NetworkShape {
 }
 
 /// A network with its weights.
-pub struct Network {
+pub(crate) struct Network {
     pub layers: Vec<Layer>,
 }
 
 /// A style as the network needs it: for each normalised layer the deviation and the mean of each channel, with 16 bits after
 /// the point.
-pub type StyleNumbers = Vec<Vec<[i32; 2]>>;
+pub(crate) type StyleNumbers = Vec<Vec<[i32; 2]>>;
 
 impl Network {
     /// Reads the weights; [`weights`](crate::weights) describes the files. After each layer that is normalised for each
     /// picture, `read_styles` reads what the file has about styles there; it gets the layer's number of channels.
-    pub fn read(
+    pub(crate) fn read(
         shape: &NetworkShape,
         file: &mut NumberReader<'_>,
         mut read_styles: impl FnMut(&mut NumberReader<'_>, usize),
@@ -87,7 +87,7 @@ impl Network {
 
     /// A buffer for the source of each layer: first for the picture, whose width and height are `size`, then for the result of each
     /// layer but the last. `rows_kept` says for how many rows there is room; it gets the layer that reads them, and their height.
-    pub fn buffers(&self, mut size: [u32; 2], rows_kept: impl Fn(&Layer, u32) -> u32) -> Vec<Rows> {
+    pub(crate) fn buffers(&self, mut size: [u32; 2], rows_kept: impl Fn(&Layer, u32) -> u32) -> Vec<Rows> {
         let mut channels = 3;
         let mut buffers = Vec::new();
         for layer in &self.layers {
@@ -99,7 +99,7 @@ impl Network {
     }
 
     /// The rows of a picture of `height` rows on which the painted rows `rows` depend.
-    pub fn source_rows(&self, height: u32, rows: Range<u32>) -> Range<u32> {
+    pub(crate) fn source_rows(&self, height: u32, rows: Range<u32>) -> Range<u32> {
         // The height of the picture, then that of each layer's result.
         let mut heights = vec![height];
         for (i, layer) in self.layers.iter().enumerate() {

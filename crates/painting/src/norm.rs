@@ -12,25 +12,25 @@ use multiversion::multiversion;
 use crate::kernel::{LANES, Lanes};
 
 /// The integer that stands for 1 in the result of every layer but the last.
-pub const ONE: i64 = 512;
+pub(crate) const ONE: i64 = 512;
 
 /// The factor and the offset of a channel: result = (sum · factor + offset) / 2³².
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Affine {
+pub(crate) struct Affine {
     pub factor: i32,
     pub offset: i64,
 }
 
 /// The factors and offsets of a layer's channels, in groups of eight as the sums are.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Norm {
+pub(crate) struct Norm {
     factors: Vec<Lanes>,
     offsets: Vec<[i64; LANES]>,
 }
 
 impl Norm {
     /// Arranges the channels in `groups` groups of eight, repeated for each of the `pixels` that a position has.
-    pub fn new(channels: &[Affine], pixels: usize, groups: usize) -> Norm {
+    pub(crate) fn new(channels: &[Affine], pixels: usize, groups: usize) -> Norm {
         let mut lanes: Vec<Affine> = channels.iter().copied().cycle().take(channels.len() * pixels).collect();
         lanes.resize(groups * LANES, Affine::default());
         let groups = lanes.as_chunks::<LANES>().0;
@@ -41,7 +41,7 @@ impl Norm {
     }
 
     /// Moves each number 1/2^`shift` of the way towards that of `other`.
-    pub fn approach(&mut self, other: &Norm, shift: u32) {
+    pub(crate) fn approach(&mut self, other: &Norm, shift: u32) {
         for (factor, other) in self.factors.as_flattened_mut().iter_mut().zip(other.factors.as_flattened()) {
             *factor += ((i64::from(*other) - i64::from(*factor)) >> shift) as i32;
         }
@@ -51,7 +51,7 @@ impl Norm {
     }
 
     /// Replaces each factor and then each offset by what `change` makes of it.
-    pub fn change_numbers(&mut self, change: &mut dyn FnMut(i64) -> i64) {
+    pub(crate) fn change_numbers(&mut self, change: &mut dyn FnMut(i64) -> i64) {
         self.factors.as_flattened_mut().iter_mut().for_each(|it| *it = change(i64::from(*it)) as i32);
         self.offsets.as_flattened_mut().iter_mut().for_each(|it| *it = change(*it));
     }
@@ -64,17 +64,17 @@ impl Norm {
     }
 
     /// Normalises the sums for the next layer; negative results become 0.
-    pub fn normalise_positive(&self, sums: &[Lanes], out: &mut [i16]) {
+    pub(crate) fn normalise_positive(&self, sums: &[Lanes], out: &mut [i16]) {
         normalise_positive(self, sums, out);
     }
 
     /// Normalises the sums for the next layer and adds the samples `added` to them.
-    pub fn normalise_and_add(&self, sums: &[Lanes], added: &[i16], out: &mut [i16]) {
+    pub(crate) fn normalise_and_add(&self, sums: &[Lanes], added: &[i16], out: &mut [i16]) {
         normalise_and_add(self, sums, added, out);
     }
 
     /// Normalises the sums in place, for the last layer.
-    pub fn normalise_in_place(&self, sums: &mut [Lanes]) {
+    pub(crate) fn normalise_in_place(&self, sums: &mut [Lanes]) {
         for position in sums.chunks_exact_mut(self.factors.len()) {
             for (group, sums) in position.iter_mut().enumerate() {
                 *sums = self.normalise_group(group, sums);

@@ -45,7 +45,7 @@ impl Painter {
 
     /// Paints row `y` into `out`.
     ///
-    /// `read_row` must write a row of the picture: red, green and blue of each pixel, up to [`SAMPLE_MAX`](crate::SAMPLE_MAX).
+    /// `read_row` must write a row of the picture: red, green and blue of each pixel, up to `SAMPLE_MAX`.
     /// It is called for the rows of [`Style::source_rows`](crate::Style::source_rows), and only once for each if the rows are
     /// painted from top to bottom.
     pub fn paint_row(

@@ -20,7 +20,7 @@ use crate::layer::Scale;
 
 /// The kernel for positions of `pixels` pixels. `outputs` and `inputs` are the channels of a result pixel and of a source pixel.
 /// `weights` are in the order output, row, column, input.
-pub fn arrange_weights(
+pub(crate) fn arrange_weights(
     scale: Scale,
     pixels: usize,
     [outputs, inputs]: [usize; 2],

@@ -10,7 +10,7 @@ use std::ops::Range;
 
 /// The pixels around a picture, which a kernel reads at the edges.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Border {
+pub(crate) struct Border {
     /// Width of the border in pixels.
     pub pixels: u32,
     /// Whether the picture is mirrored at its edge (… 2 1 | 0 1 2 …); otherwise the edge is repeated.
@@ -20,7 +20,7 @@ pub struct Border {
 impl Border {
     /// The row or column to read for one that may lie outside of the picture. `side` is the number of rows or columns that
     /// there are.
-    pub fn inside(&self, position: i64, side: u32) -> u32 {
+    pub(crate) fn inside(&self, position: i64, side: u32) -> u32 {
         let last = i64::from(side) - 1;
         if last == 0 || !self.mirrored {
             return position.clamp(0, last) as u32;
@@ -32,7 +32,7 @@ impl Border {
 }
 
 /// The newest rows of a picture with any number of channels, and the border to their left and right.
-pub struct Rows {
+pub(crate) struct Rows {
     /// Of the whole picture, without the border.
     pub width: u32,
     /// Of the whole picture.
@@ -48,7 +48,7 @@ pub struct Rows {
 
 impl Rows {
     /// A buffer with room for `capacity` rows, or for all rows if there are fewer.
-    pub fn new([width, height]: [u32; 2], channels: usize, border: Border, capacity: u32) -> Rows {
+    pub(crate) fn new([width, height]: [u32; 2], channels: usize, border: Border, capacity: u32) -> Rows {
         let capacity = capacity.min(height);
         let mut rows = Rows { width, height, channels, border, capacity, written: 0..0, samples: Vec::new() };
         rows.samples = vec![0; rows.row_len() * capacity as usize];
@@ -72,19 +72,19 @@ impl Rows {
     }
 
     /// Row `y` with its border.
-    pub fn row(&self, y: u32) -> &[i16] {
+    pub(crate) fn row(&self, y: u32) -> &[i16] {
         let is_here = self.written.contains(&y) && y + self.capacity >= self.written.end;
         debug_assert!(is_here, "row {y} of {:?}", self.written);
         &self.samples[self.row_start(y)..][..self.row_len()]
     }
 
     /// Row `y` without its border.
-    pub fn pixels(&self, y: u32) -> &[i16] {
+    pub(crate) fn pixels(&self, y: u32) -> &[i16] {
         &self.samples[self.pixel_range(y)]
     }
 
     /// Which of `rows` are missing. `rows` must overlap or follow the rows that were written, unless there are none yet.
-    pub fn missing_rows(&mut self, rows: &Range<u32>) -> Range<u32> {
+    pub(crate) fn missing_rows(&mut self, rows: &Range<u32>) -> Range<u32> {
         if self.written.is_empty() {
             // These rows are written next, and the buffer begins with the first of them.
             self.written = rows.start..rows.start;
@@ -93,18 +93,18 @@ impl Rows {
     }
 
     /// Forgets all rows.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.written = 0..0;
     }
 
     /// The place to write row `y` into, without its border. It replaces the oldest row. Call [`Rows::fill_border`] afterwards.
-    pub fn pixels_mut(&mut self, y: u32) -> &mut [i16] {
+    pub(crate) fn pixels_mut(&mut self, y: u32) -> &mut [i16] {
         let pixels = self.pixel_range(y);
         &mut self.samples[pixels]
     }
 
     /// Fills the border of row `y`, whose pixels were just written. From now on the row counts as written.
-    pub fn fill_border(&mut self, y: u32) {
+    pub(crate) fn fill_border(&mut self, y: u32) {
         let (pixels, channels) = (self.pixel_range(y), self.channels);
         for i in 1..=self.border.pixels {
             // The border pixel that lies `i` columns to the left of the row, and the one to its right.

@@ -7,7 +7,7 @@ use crate::SAMPLE_MAX;
 
 /// Longest side of the copy, in pixels. A larger copy would hardly change the result, but the time grows with the square of its
 /// side.
-pub const SIDE: u32 = 384;
+pub(crate) const SIDE: u32 = 384;
 
 /// A small copy of a picture. Each of its pixels is the mean of the pixels that it covers. Sketches that have different rows of
 /// a picture can be merged.
@@ -101,7 +101,7 @@ impl Sketch {
     }
 }
 
-/// Converts a 16-bit sample to the range of the painting networks, 0 to [`SAMPLE_MAX`].
+/// Converts a 16-bit sample to the range of the painting networks, 0 to `SAMPLE_MAX`.
 pub fn to_network_sample(sample: u16) -> i16 {
     const { assert!(SAMPLE_MAX == i16::MAX) };
     (sample >> 1) as i16

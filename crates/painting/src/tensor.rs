@@ -6,11 +6,11 @@
 use crate::sketch::Sketch;
 
 /// Width and height of the picture that a network reads, in pixels.
-pub const INPUT_SIDE: u32 = 256;
+pub(crate) const INPUT_SIDE: u32 = 256;
 
 /// Numbers in rows, columns and channels.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Tensor {
+pub(crate) struct Tensor {
     /// How many rows, columns and channels there are.
     pub size: [usize; 3],
     /// Row by row, pixel by pixel, channel by channel.
@@ -18,7 +18,7 @@ pub struct Tensor {
 }
 
 /// The input of a network: the sketch stretched to a square of [`INPUT_SIDE`] pixels a side, with samples from 0 to 1.
-pub fn network_input(sketch: &Sketch) -> Tensor {
+pub(crate) fn network_input(sketch: &Sketch) -> Tensor {
     let ([width, height], samples) = (sketch.size(), sketch.samples());
     let mut data = Vec::new();
     for y in 0..INPUT_SIDE {
@@ -32,14 +32,14 @@ pub fn network_input(sketch: &Sketch) -> Tensor {
 }
 
 /// Combines two tensors number by number. If one of them has a single pixel, it is combined with each pixel of the other.
-pub fn combine(a: &Tensor, b: &Tensor, function: impl Fn(f32, f32) -> f32) -> Tensor {
+pub(crate) fn combine(a: &Tensor, b: &Tensor, function: impl Fn(f32, f32) -> f32) -> Tensor {
     let (larger, smaller) = if a.data.len() < b.data.len() { (b, a) } else { (a, b) };
     let pairs = larger.data.iter().zip(smaller.data.iter().cycle());
     Tensor { size: larger.size, data: pairs.map(|(a, b)| function(*a, *b)).collect() }
 }
 
 /// A single pixel: the mean of all pixels.
-pub fn mean(source: &Tensor) -> Tensor {
+pub(crate) fn mean(source: &Tensor) -> Tensor {
     let [height, width, channels] = source.size;
     let mut sums = vec![0.0; channels];
     for pixel in source.data.chunks_exact(channels) {
@@ -50,7 +50,7 @@ pub fn mean(source: &Tensor) -> Tensor {
 }
 
 /// Doubles width and height, with linear interpolation.
-pub fn double(source: &Tensor) -> Tensor {
+pub(crate) fn double(source: &Tensor) -> Tensor {
     let [height, width, channels] = source.size;
     let mut data = Vec::with_capacity(4 * source.data.len());
     // Returns the old row or column that contains a new one, and the nearest other one. They weigh 3/4 and 1/4, because the

@@ -19,41 +19,45 @@ use crate::network::{Network, NetworkShape, StyleNumbers};
 use crate::styles::STYLES;
 
 /// Reads the numbers of a file one after the other. Holds the part of the file that was not read yet.
-pub struct NumberReader<'a>(&'a [u8]);
+pub(crate) struct NumberReader<'a>(&'a [u8]);
 
 impl<'a> NumberReader<'a> {
     /// Begins to read a file.
-    pub fn new(file: &'a [u8]) -> NumberReader<'a> {
+    pub(crate) fn new(file: &'a [u8]) -> NumberReader<'a> {
         NumberReader(file)
     }
 
     /// Whether the whole file was read.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// Reads the next `count` numbers of `N` bytes each, by a function such as `i16::from_le_bytes`. Panics if the file is too
     /// short, which cannot be: the files are part of the program.
-    pub fn take<T, const N: usize>(&mut self, count: usize, from_bytes: impl Fn([u8; N]) -> T) -> Vec<T> {
+    pub(crate) fn take<T, const N: usize>(
+        &mut self,
+        count: usize,
+        from_bytes: impl Fn([u8; N]) -> T,
+    ) -> Vec<T> {
         let (taken, rest) = self.0.split_at(count * N);
         self.0 = rest;
         taken.as_chunks::<N>().0.iter().map(|bytes| from_bytes(*bytes)).collect()
     }
 
     /// Reads one `u16`: a code, a count or an index.
-    pub fn take_u16(&mut self) -> usize {
+    pub(crate) fn take_u16(&mut self) -> usize {
         usize::from(self.take(1, u16::from_le_bytes)[0])
     }
 }
 
 /// The network that paints the named styles, and the numbers of each style, in the order of [`STYLES`].
-pub struct NamedStyles {
+pub(crate) struct NamedStyles {
     pub network: Network,
     pub numbers: Vec<StyleNumbers>,
 }
 
 /// What `styles.bin` has.
-pub static NAMED_STYLES: LazyLock<NamedStyles> = LazyLock::new(|| {
+pub(crate) static NAMED_STYLES: LazyLock<NamedStyles> = LazyLock::new(|| {
     let shape = NetworkShape { first: [32; 3], blocks: 6, last: [8, 4], first_normalised: true };
     let mut numbers = vec![StyleNumbers::new(); STYLES.len()];
     let mut file = NumberReader::new(include_bytes!("../weights/styles.bin"));

@@ -147,6 +147,9 @@ fn implementation_by_serde(mut copy: DeriveInput) -> TokenStream {
     let name = std::mem::replace(&mut copy.ident, format_ident!("CopyForSerde"));
     let name_text = name.to_string();
 
+    // Only the implementation below uses the copy.
+    copy.vis = syn::Visibility::Inherited;
+
     // The attributes of other derives, such as clap's, would be unknown on the copy.
     let clean_fields =
         |fields: &mut Fields| fields.iter_mut().for_each(|field| field.attrs.retain(is_for_serde));

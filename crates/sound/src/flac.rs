@@ -156,9 +156,9 @@ mod tests {
 
     /// Numbers that look random and are the same each time.
     mod rand_like {
-        pub struct Noise(pub u64);
+        pub(crate) struct Noise(pub u64);
         impl Noise {
-            pub fn next(&mut self) -> i16 {
+            pub(crate) fn next(&mut self) -> i16 {
                 self.0 =
                     self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
                 (self.0 >> 48) as u16 as i16

@@ -8,69 +8,69 @@
 /// Bytes of one message.
 pub const MESSAGE_BYTES_MAX: usize = 256 * 1024;
 /// Bytes of events in one message. A device that needs more asks again.
-pub const EVENTS_BYTES: usize = 160 * 1024;
+pub(crate) const EVENTS_BYTES: usize = 160 * 1024;
 /// Nesting of a message's JSON.
 pub const DEPTH_MAX: usize = 10;
 /// Bytes of the signed text of an act.
-pub const ACT_BYTES_MAX: usize = 4 * 1024;
+pub(crate) const ACT_BYTES_MAX: usize = 4 * 1024;
 /// Recipes that may be proposed in one round.
 pub const PROPOSALS_MAX: usize = 8;
 /// Bytes of a recipe on the stage.
 pub const RECIPE_BYTES_MAX: usize = 400;
 /// Times that a member may cast a ballot in one round.
-pub const BALLOTS_MAX: u32 = 16;
+pub(crate) const BALLOTS_MAX: u32 = 16;
 /// Times that a result may be kept in one round.
-pub const KEEPS_MAX: u32 = 16;
+pub(crate) const KEEPS_MAX: u32 = 16;
 /// Members that may wait for the right to propose.
 pub const QUEUE_MAX: usize = 100;
 /// Events after which the only act that the stage accepts is the one that closes it.
 pub const EVENTS_MAX: usize = 2_000;
 /// Largest number of a term, a time or an event.
-pub const NUMBER_MAX: u64 = (1 << 53) - 1;
+pub(crate) const NUMBER_MAX: u64 = (1 << 53) - 1;
 /// How far the term or the clock of a message may lie ahead of those known here.
-pub const JUMP_MAX: u64 = 1_000_000;
+pub(crate) const JUMP_MAX: u64 = 1_000_000;
 
 // Load on one device.
 
 /// Other devices whose messages are accepted.
 pub const PEERS_MAX: usize = 128;
 /// Messages that a device may send at once.
-pub const MESSAGES_BURST: u64 = 200;
+pub(crate) const MESSAGES_BURST: u64 = 200;
 /// Milliseconds after which a device may send one more message.
-pub const MESSAGE_MS: u64 = 20;
+pub(crate) const MESSAGE_MS: u64 = 20;
 /// How many further messages a request for events counts as: its answer may be long.
-pub const WANT_COST: u64 = 10;
+pub(crate) const WANT_COST: u64 = 10;
 /// Acts of this device's user that may wait for the coordinator.
-pub const PENDING_MAX: usize = 64;
+pub(crate) const PENDING_MAX: usize = 64;
 
 // The election, and the exchange of acts and events.
 
 /// Milliseconds between signs of life.
-pub const BEAT_MS: u64 = 500;
+pub(crate) const BEAT_MS: u64 = 500;
 /// Milliseconds of silence after which a device counts as gone.
-pub const SILENT_MS: u64 = 2_000;
+pub(crate) const SILENT_MS: u64 = 2_000;
 /// Milliseconds that a candidate waits for an answer of higher devices.
-pub const ANSWER_MS: u64 = 500;
+pub(crate) const ANSWER_MS: u64 = 500;
 /// Milliseconds that a candidate waits for a coordinator after a higher device answered.
 pub const WAIT_MS: u64 = 2_000;
 /// Milliseconds that a candidate waits for the events that it lacks.
-pub const GATHER_MS: u64 = 1_000;
+pub(crate) const GATHER_MS: u64 = 1_000;
 /// Milliseconds for which a coordinator accepts no acts, so that a higher device can take over.
-pub const YIELD_MS: u64 = 1_600;
+pub(crate) const YIELD_MS: u64 = 1_600;
 /// Milliseconds for which elections go on without a higher device that did not lead, and for which a device that sent or claimed
 /// something wrong is not accepted as coordinator.
-pub const PASSED_MS: u64 = 30_000;
+pub(crate) const PASSED_MS: u64 = 30_000;
 /// How often a device may claim to coordinate, or be a candidate, without leading then.
-pub const CLAIMS_MAX: u32 = 5;
+pub(crate) const CLAIMS_MAX: u32 = 5;
 /// Milliseconds between two requests for events.
-pub const WANT_MS: u64 = 250;
+pub(crate) const WANT_MS: u64 = 250;
 /// Milliseconds after which an act without an answer is sent again.
-pub const RESEND_MS: u64 = 600;
+pub(crate) const RESEND_MS: u64 = 600;
 /// Milliseconds after which an act without an answer has failed.
-pub const GIVE_UP_MS: u64 = 10_000;
+pub(crate) const GIVE_UP_MS: u64 = 10_000;
 /// Milliseconds for which a device still gives signs of life after the last act or election, or after it closed a forgotten
 /// stage.
-pub const AWAKE_MS: u64 = 5_000;
+pub(crate) const AWAKE_MS: u64 = 5_000;
 
 // Times that people notice.
 

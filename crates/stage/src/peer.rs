@@ -31,7 +31,7 @@ pub(crate) struct Peer {
 
 impl Peer {
     /// A device whose first message has just come.
-    pub fn new(user: UserId, now: u64) -> Self {
+    pub(crate) fn new(user: UserId, now: u64) -> Self {
         Peer {
             user,
             last_heard: now,
@@ -44,25 +44,25 @@ impl Peer {
     }
 
     /// Whether the device is still there: it was heard within [`SILENT_MS`].
-    pub fn is_live(&self, now: u64) -> bool {
+    pub(crate) fn is_live(&self, now: u64) -> bool {
         now < self.last_heard + SILENT_MS
     }
 
-    pub fn is_passed_over(&self, now: u64) -> bool {
+    pub(crate) fn is_passed_over(&self, now: u64) -> bool {
         now < self.passed_until
     }
 
-    pub fn is_barred(&self, now: u64) -> bool {
+    pub(crate) fn is_barred(&self, now: u64) -> bool {
         now < self.barred_until
     }
 
-    pub fn has_penalty(&self, now: u64) -> bool {
+    pub(crate) fn has_penalty(&self, now: u64) -> bool {
         self.is_passed_over(now) || self.is_barred(now)
     }
 
     /// Counts that the device has called an election, and returns whether it may take over. A device that calls one again and
     /// again, and never becomes the coordinator, is passed over.
-    pub fn admit_as_candidate(&mut self, now: u64) -> bool {
+    pub(crate) fn admit_as_candidate(&mut self, now: u64) -> bool {
         if self.has_penalty(now) {
             return false;
         }
@@ -89,7 +89,7 @@ impl MessageBudget {
     }
 
     /// Pays for a message. `false` if the device has sent too many.
-    pub fn pay(&mut self, now: u64) -> bool {
+    pub(crate) fn pay(&mut self, now: u64) -> bool {
         let more = now.saturating_sub(self.raised_at) / MESSAGE_MS;
         self.left = (self.left + more).min(MESSAGES_BURST);
         self.raised_at += more * MESSAGE_MS;

@@ -40,7 +40,7 @@ pub(crate) struct Standing {
 }
 
 impl Standing {
-    pub fn leadership(&self) -> Leadership {
+    pub(crate) fn leadership(&self) -> Leadership {
         Leadership { term: self.term, device: self.lead }
     }
 
@@ -50,7 +50,7 @@ impl Standing {
     }
 
     /// Whether both have the same events.
-    pub fn has_events_of(&self, other: &Standing) -> bool {
+    pub(crate) fn has_events_of(&self, other: &Standing) -> bool {
         (self.event_count, self.chain) == (other.event_count, other.chain)
     }
 }

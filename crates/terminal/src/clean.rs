@@ -21,12 +21,12 @@ pub fn is_control_or_invisible(c: char) -> bool {
 }
 
 /// Longest text of other people that is shown, in characters. Chat lines have no limit.
-pub const TEXT_MAX: usize = 500;
+pub(crate) const TEXT_MAX: usize = 500;
 /// Longest text in a cell of a table, in columns.
-pub const CELL_MAX: usize = 250;
+pub(crate) const CELL_MAX: usize = 250;
 
 /// The text without control and invisible characters ([`is_control_or_invisible`]). Line ends and tabs become spaces. A
-/// text longer than [`TEXT_MAX`] is cut. A joiner stays where it is part of an emoji, or of a word's spelling.
+/// text longer than `TEXT_MAX` is cut. A joiner stays where it is part of an emoji, or of a word's spelling.
 pub fn clean(text: &str) -> Cow<'_, str> {
     match text.char_indices().nth(TEXT_MAX) {
         Some((end, _)) => Cow::Owned(format!("{}…", clean_uncut(&text[..end]))),

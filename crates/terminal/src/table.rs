@@ -38,7 +38,7 @@ pub struct Cell {
     is_sentence: bool,
 }
 
-/// A left-aligned cell. Its text is cleaned, and cut to [`CELL_MAX`].
+/// A left-aligned cell. Its text is cleaned, and cut to `CELL_MAX`.
 pub fn left(text: impl AsRef<str>) -> Cell {
     let plain = crate::shorten(text.as_ref(), CELL_MAX);
     Cell { painted: plain.clone(), plain, is_right_aligned: false, is_sentence: false }

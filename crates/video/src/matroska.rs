@@ -41,7 +41,7 @@ const TRACK_TYPE_VIDEO: u64 = 1;
 const NANOSECONDS_PER_MS: u64 = 1_000_000;
 
 /// The start of the stream, before the first frame. `width` and `height` are those of the frames, in pixels.
-pub fn stream_header(width: u32, height: u32, usual_frame_ms: u32) -> Vec<u8> {
+pub(crate) fn stream_header(width: u32, height: u32, usual_frame_ms: u32) -> Vec<u8> {
     let video = [
         number_element(PIXEL_WIDTH, width.into()),
         number_element(PIXEL_HEIGHT, height.into()),
@@ -66,7 +66,7 @@ pub fn stream_header(width: u32, height: u32, usual_frame_ms: u32) -> Vec<u8> {
 }
 
 /// A frame that begins `time_ms` after the start of the video.
-pub fn frame_cluster(time_ms: u64, frame_ms: u32, pixels: &[u8]) -> Vec<u8> {
+pub(crate) fn frame_cluster(time_ms: u64, frame_ms: u32, pixels: &[u8]) -> Vec<u8> {
     // A block begins with the track's number (0x81 means 1), two bytes for its time after that of the cluster, and flags.
     let block = [&[0x81, 0, 0, 0][..], pixels].concat();
     let group = [element(BLOCK, &block), number_element(BLOCK_DURATION, frame_ms.into())].concat();

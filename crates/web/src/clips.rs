@@ -35,21 +35,21 @@ use versions::clip::{Frames, OpenedClip, filter_clip};
 /// How many frames are kept for a browser that reads slowly.
 const FRAMES_QUEUED_MAX: usize = 4;
 
-pub struct Clips {
+pub(crate) struct Clips {
     decoder: Decoder,
     /// One permit for each clip that may play at the same time.
     permits: Arc<Semaphore>,
 }
 
 impl Clips {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Clips { decoder: Decoder::own(), permits: Arc::new(Semaphore::new(CLIPS_MAX)) }
     }
 
     /// A clip of the album as a GIF that plays while it is made, with `recipe` applied. `None` if the image is not a clip, if too
     /// many clips play already, or if something went wrong. The caller then shows the still picture, or the error that comes with
     /// it.
-    pub async fn stream_gif(
+    pub(crate) async fn stream_gif(
         &self,
         node: &NodeConnection,
         album: &str,

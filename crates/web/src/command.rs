@@ -25,7 +25,7 @@ struct SentCommand {
     uploads: Option<Vec<u64>>,
 }
 
-pub async fn handle_command(
+pub(crate) async fn handle_command(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
     album: Result<InAlbum, Answer>,

@@ -33,7 +33,7 @@ const WORD: HeaderName = HeaderName::from_static("calotype-word");
 const CHANGE_TYPES: [&str; 2] = ["application/json", "application/octet-stream"];
 
 /// What the server needs to tell who may come in.
-pub struct Guard {
+pub(crate) struct Guard {
     pub records: Arc<Records>,
     pub link_guesses: Guesses,
     pub cookie_guesses: Guesses,
@@ -42,7 +42,7 @@ pub struct Guard {
 }
 
 impl Guard {
-    pub fn new(records: Arc<Records>, record: &Record) -> Self {
+    pub(crate) fn new(records: Arc<Records>, record: &Record) -> Self {
         Guard {
             records,
             link_guesses: Guesses::new(WRONG_LINKS_MAX),
@@ -53,35 +53,35 @@ impl Guard {
     }
 
     /// The first part of all the page's paths, with its slashes: `/…/`. Only a paired browser learns it.
-    pub fn path_prefix(&self) -> String {
+    pub(crate) fn path_prefix(&self) -> String {
         format!("/{}/", self.path)
     }
 
     /// The word that the page sends with its changes. Only the page can read the answer that contains it.
-    pub fn word(&self) -> &str {
+    pub(crate) fn word(&self) -> &str {
         &self.word
     }
 }
 
 /// Where browsers find the server.
-pub struct Site<'a> {
+pub(crate) struct Site<'a> {
     origin: &'a str,
     host: &'a str,
 }
 
 impl<'a> Site<'a> {
     /// `url` is written as browsers write it, and may have a path.
-    pub fn at(url: &'a str) -> Self {
+    pub(crate) fn at(url: &'a str) -> Self {
         let host_begins = url.find("://").map_or(0, |at| at + "://".len());
         let origin = &url[..url[host_begins..].find('/').map_or(url.len(), |at| host_begins + at)];
         Site { origin, host: &origin[host_begins..] }
     }
 
-    pub fn origin(&self) -> &str {
+    pub(crate) fn origin(&self) -> &str {
         self.origin
     }
 
-    pub fn refuse_other_host(&self, request: &Request) -> Option<Response<Body>> {
+    pub(crate) fn refuse_other_host(&self, request: &Request) -> Option<Response<Body>> {
         let headers = request.headers();
         // Another website may point its own name to 127.0.0.1 (DNS rebinding). Such requests have that name in `Host`.
         let authority = request.uri().authority().map(|authority| authority.as_str());
@@ -95,7 +95,7 @@ impl<'a> Site<'a> {
     }
 
     /// The refusal of a request for another host, by an unknown method, or from another website.
-    pub fn refuse_foreign(&self, request: &Request) -> Option<Response<Body>> {
+    pub(crate) fn refuse_foreign(&self, request: &Request) -> Option<Response<Body>> {
         if let Some(refusal) = self.refuse_other_host(request) {
             return Some(refusal);
         }
@@ -115,7 +115,7 @@ impl<'a> Site<'a> {
     }
 
     /// The refusal of a request that neither the page itself has sent nor the user has typed.
-    pub fn refuse_other_pages(&self, request: &Request, word: &str) -> Option<Response<Body>> {
+    pub(crate) fn refuse_other_pages(&self, request: &Request, word: &str) -> Option<Response<Body>> {
         let headers = request.headers();
         // Browsers say here from where a request comes: from this page, or from no page at all if the user typed the address.
         let is_own_site = |it: &HeaderValue| matches!(it.as_bytes(), b"same-origin" | b"none");
@@ -136,22 +136,22 @@ impl<'a> Site<'a> {
 }
 
 /// The origin of an entrance by the home's local name, if a request asks for that.
-pub fn named_origin(record: &Record, entrance: Entrance, request: &Request) -> Option<String> {
+pub(crate) fn named_origin(record: &Record, entrance: Entrance, request: &Request) -> Option<String> {
     record.named_origin(entrance).filter(|origin| Site::at(origin).refuse_other_host(request).is_none())
 }
 
-pub fn not_for_other_pages() -> Response<Body> {
+pub(crate) fn not_for_other_pages() -> Response<Body> {
     text_response(StatusCode::FORBIDDEN, "This is not for other pages.\n".to_owned())
 }
 
 /// The value of a header, if the request has it exactly once.
-pub fn single_value<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
+pub(crate) fn single_value<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
     let mut values = headers.get_all(name).iter();
     let first = values.next()?.to_str().ok()?;
     values.next().is_none().then_some(first)
 }
 
-pub fn text_response(status: StatusCode, text: String) -> Response<Body> {
+pub(crate) fn text_response(status: StatusCode, text: String) -> Response<Body> {
     let mut answer = Response::new(Body::from(text));
     *answer.status_mut() = status;
     let kind = HeaderValue::from_static("text/plain; charset=utf-8");
@@ -160,7 +160,7 @@ pub fn text_response(status: StatusCode, text: String) -> Response<Body> {
 }
 
 /// Adds the headers that every response has.
-pub fn add_headers(answer: &mut Response<Body>) {
+pub(crate) fn add_headers(answer: &mut Response<Body>) {
     let headers = answer.headers_mut();
     let fixed_headers = [
         (header::CONTENT_SECURITY_POLICY, POLICY),

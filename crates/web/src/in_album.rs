@@ -13,7 +13,7 @@ use crdt::id::AlbumId;
 
 /// The id of a request's album, in hex; for `albums/all/` the label of all albums.
 #[derive(Debug, Clone)]
-pub struct InAlbum(pub String);
+pub(crate) struct InAlbum(pub String);
 
 impl FromRequestParts<Arc<Gallery>> for InAlbum {
     type Rejection = Answer;
@@ -27,7 +27,7 @@ impl FromRequestParts<Arc<Gallery>> for InAlbum {
 
 /// Takes `albums/ID/` out of a request's address, where it follows `prefix`, and notes the album in the request. So one table of
 /// routes serves all albums.
-pub fn take_from_address(request: &mut Request, prefix: &str) {
+pub(crate) fn take_from_address(request: &mut Request, prefix: &str) {
     let split = |address: &str| {
         let (id, rest) = address.strip_prefix(prefix)?.strip_prefix("albums/")?.split_once('/')?;
         let label = if id == "all" { ALL_ALBUMS.to_owned() } else { AlbumId::from_hex(id)?.hex() };

@@ -8,7 +8,7 @@ use super::limits::{CHANGE_BYTES_MAX, CHANGE_WAIT};
 use commands::api::{Code, Failure, Result};
 
 /// Reads the JSON body of a request, within the limits on its size and time.
-pub async fn read_json<T: DeserializeOwned>(body: Body) -> Result<T> {
+pub(crate) async fn read_json<T: DeserializeOwned>(body: Body) -> Result<T> {
     let invalid_request =
         |why: String| Failure::new(Code::Usage, why, "the page itself asks rightly; load it again");
     let bytes = match timeout(CHANGE_WAIT, to_bytes(body, CHANGE_BYTES_MAX)).await {

@@ -25,7 +25,7 @@ const NODE_RETRY: Duration = Duration::from_secs(1);
 
 /// Sends news as `watch --json` prints them, until the browser closes the stream. The events `online` and `offline` say whether
 /// there is a node.
-pub async fn stream_news(State(gallery): GalleryState) -> Answer {
+pub(crate) async fn stream_news(State(gallery): GalleryState) -> Answer {
     let Ok(permit) = gallery.news_permits.clone().try_acquire_owned() else {
         let why = "the gallery is open in too many windows";
         return failure_response(Failure::new(Code::Busy, why, "close some of them"));

@@ -14,7 +14,7 @@ use commands::host::Host;
 use commands::settings::Settings;
 use commands::ui::Ui;
 
-pub struct NodeConnection {
+pub(crate) struct NodeConnection {
     shared: Arc<Shared>,
     /// Who asks. Requests that need more are refused.
     sender: Access,
@@ -34,14 +34,14 @@ struct Shared {
 
 impl NodeConnection {
     /// Connects to the running node, or starts one.
-    pub async fn open(settings: Settings) -> Result<Self> {
+    pub(crate) async fn open(settings: Settings) -> Result<Self> {
         let host = Host::open(&settings).await?;
         host.keep_export_folder(&settings);
         Ok(Self::new(host.control.clone(), Some(host), settings))
     }
 
     /// Uses whichever node the home has, and never starts one.
-    pub fn follow(settings: Settings) -> Self {
+    pub(crate) fn follow(settings: Settings) -> Self {
         Self::new(Control::for_home(&settings.home.value), None, settings)
     }
 
@@ -57,22 +57,22 @@ impl NodeConnection {
     }
 
     /// The same connection, for the requests of another sender.
-    pub fn for_sender(&self, sender: Access) -> Self {
+    pub(crate) fn for_sender(&self, sender: Access) -> Self {
         NodeConnection { shared: self.shared.clone(), sender }
     }
 
-    pub fn settings(&self) -> &Settings {
+    pub(crate) fn settings(&self) -> &Settings {
         &self.shared.settings
     }
 
-    pub fn control(&self) -> Control {
+    pub(crate) fn control(&self) -> Control {
         self.shared.control.read().clone()
     }
 
     /// Sends a request that the node answers at once. If the node has ended, the request goes to its successor.
     ///
     /// Fails with the node's failure, or like [`Host::open`] if there is no node.
-    pub async fn ask<C: Command>(&self, command: C) -> Result<C::Reply> {
+    pub(crate) async fn ask<C: Command>(&self, command: C) -> Result<C::Reply> {
         self.ask_any(command.into()).await?.take()
     }
 
@@ -90,7 +90,7 @@ impl NodeConnection {
     /// If the node was ending and had not begun the request, it goes to the next node.
     ///
     /// Fails like [`NodeConnection::ask`].
-    pub async fn ask_with_progress<C: Command>(
+    pub(crate) async fn ask_with_progress<C: Command>(
         &self,
         command: C,
         stop: &CancellationToken,
@@ -115,7 +115,7 @@ impl NodeConnection {
     }
 
     /// Looks for a new node if the old one does not answer. Returns whether there is a new one, and fails if there is none at all.
-    pub async fn replace_lost_node(&self) -> Result<bool> {
+    pub(crate) async fn replace_lost_node(&self) -> Result<bool> {
         let _lock = self.shared.replacement.lock().await;
         if self.control().is_reachable().await {
             return Ok(false);
@@ -128,7 +128,7 @@ impl NodeConnection {
     }
 
     /// Ends the node of this process, does `work`, and starts another. A node of another process goes on.
-    pub async fn while_paused<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+    pub(crate) async fn while_paused<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
         let _lock = self.shared.replacement.lock().await;
         // `ended` holds the lock. It is woken once this is next in line.
         let (mut host, ()) =
@@ -156,7 +156,7 @@ impl NodeConnection {
     }
 
     /// Completes when a node in this process has ended. The end of other nodes does not count.
-    pub async fn ended(&self) -> Result<()> {
+    pub(crate) async fn ended(&self) -> Result<()> {
         loop {
             let host = self.shared.host.read().await;
             if let Some(own_host) = host.as_ref().filter(|host| host.is_own()) {
@@ -172,7 +172,7 @@ impl NodeConnection {
     }
 
     /// Disconnects from the node. A node in this process finishes its work and ends.
-    pub async fn close(&self, ui: &Ui) {
+    pub(crate) async fn close(&self, ui: &Ui) {
         if let Some(host) = self.shared.host.write().await.take() {
             host.leave(ui).await;
         }

@@ -5,7 +5,7 @@ use axum::body::Body;
 use super::responses::{Answer, response};
 
 /// The response with a file of the page, if there is one with this path.
-pub fn page_file(path: &str) -> Option<Answer> {
+pub(crate) fn page_file(path: &str) -> Option<Answer> {
     let file = page::file(path)?;
 
     Some(response(file.content_type, Body::from(file.content)))

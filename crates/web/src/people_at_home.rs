@@ -29,7 +29,7 @@ use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::{Browser, GalleryFolder, Holder, lan_address};
 
-pub fn routes() -> Router<Arc<Gallery>> {
+pub(crate) fn routes() -> Router<Arc<Gallery>> {
     Router::new()
         .route("/api/household", get(list_people))
         .route("/api/household/add", post(add_person))
@@ -41,7 +41,7 @@ pub fn routes() -> Router<Arc<Gallery>> {
 
 /// What `api/home` tells the page in a person's home.
 #[derive(Serialize)]
-pub struct PersonAtHome {
+pub(crate) struct PersonAtHome {
     /// Whether this browser may set a phone up.
     may_set_up: bool,
     /// Whether the person has yet to keep their recovery words.
@@ -49,7 +49,7 @@ pub struct PersonAtHome {
 }
 
 impl PersonAtHome {
-    pub fn of(settings: &Settings, browser: &Browser) -> Option<Self> {
+    pub(crate) fn of(settings: &Settings, browser: &Browser) -> Option<Self> {
         let home = &settings.home.value;
         Household::person_of(home)?;
 

@@ -8,10 +8,10 @@ use axum::body::Bytes;
 use super::pictures::Size;
 
 /// An image's hash, the size of the picture, and the degrees by which it is turned.
-pub type Key = (String, Size, u16);
+pub(crate) type Key = (String, Size, u16);
 
 #[derive(Default)]
-pub struct Cache {
+pub(crate) struct Cache {
     /// Size of all pictures together.
     bytes: usize,
     /// How often pictures were used so far. This number serves as the time of a use.
@@ -29,7 +29,7 @@ struct CachedPicture {
 }
 
 impl Cache {
-    pub fn get(&mut self, key: &Key) -> Option<Bytes> {
+    pub(crate) fn get(&mut self, key: &Key) -> Option<Bytes> {
         let picture = self.pictures.get_mut(key)?;
         self.use_count += 1;
         self.by_last_use.remove(&picture.last_use);
@@ -39,7 +39,7 @@ impl Cache {
     }
 
     /// Drops the pictures of an image.
-    pub fn forget(&mut self, hash: &str) {
+    pub(crate) fn forget(&mut self, hash: &str) {
         let sizes = [Size::Small, Size::Large, Size::Zoomed, Size::Television];
         let keys = [0, 90, 180, 270].map(|turn| sizes.map(|size| (hash.to_owned(), size, turn)));
         for key in keys.as_flattened() {
@@ -51,14 +51,14 @@ impl Cache {
     }
 
     /// Drops the pictures that were made of an image before its preview was renewed.
-    pub fn note_renewed(&mut self, hash: &str) {
+    pub(crate) fn note_renewed(&mut self, hash: &str) {
         if self.renewed.insert(hash.to_owned()) {
             self.forget(hash);
         }
     }
 
     /// Adds a picture, and then drops old ones until at most `bytes_max` bytes are left.
-    pub fn put(&mut self, key: Key, jpeg: Bytes, bytes_max: usize) {
+    pub(crate) fn put(&mut self, key: Key, jpeg: Bytes, bytes_max: usize) {
         if jpeg.len() > bytes_max || self.get(&key).is_some() {
             return;
         }

@@ -30,7 +30,7 @@ const PICTURES_EDITION: u32 = 2;
 /// The query of `filtered/…`: a recipe as the command `preview` takes it.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FilteredQuery {
+pub(crate) struct FilteredQuery {
     recipe: String,
     /// Longest side of the picture, in pixels.
     side: Option<u32>,
@@ -40,7 +40,7 @@ pub struct FilteredQuery {
     turn: Option<u16>,
 }
 
-pub async fn send_filtered_picture(
+pub(crate) async fn send_filtered_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
@@ -71,7 +71,7 @@ pub async fn send_filtered_picture(
 }
 
 /// Sends some rows of the picture that a stage has made, from the row `first` on. The running peer has encoded them as a JPEG.
-pub async fn send_stage_rows(
+pub(crate) async fn send_stage_rows(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path((hash, first)): Path<(String, u32)>,
@@ -87,7 +87,7 @@ pub async fn send_stage_rows(
     }
 }
 
-pub async fn send_small_picture(
+pub(crate) async fn send_small_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
@@ -98,16 +98,16 @@ pub async fn send_small_picture(
 }
 
 #[derive(Deserialize)]
-pub struct TurnQuery {
+pub(crate) struct TurnQuery {
     turn: u16,
 }
 
 #[derive(Deserialize)]
-pub struct LargeQuery {
+pub(crate) struct LargeQuery {
     side: u32,
 }
 
-pub async fn send_large_picture(
+pub(crate) async fn send_large_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
@@ -141,7 +141,7 @@ async fn send_picture(
 }
 
 /// Sends a JPEG, also of a clip.
-pub async fn send_still_picture(
+pub(crate) async fn send_still_picture(
     gallery: &Gallery,
     album: &str,
     hash: &str,

@@ -28,16 +28,16 @@ enum ResponsePart {
 }
 
 /// Passes the node's progress on to the browser.
-pub struct Reporter(mpsc::Sender<ResponsePart>);
+pub(crate) struct Reporter(mpsc::Sender<ResponsePart>);
 
 impl Reporter {
     /// If the browser reads too slowly, this line is left out. A later one tells more.
-    pub fn report(&self, progress: &Progress) {
+    pub(crate) fn report(&self, progress: &Progress) {
         let _ = self.0.try_send(ResponsePart::Progress(json::to_line(progress).into()));
     }
 
     /// Asks the node. If the browser goes away, the node stops as it does after Ctrl-C, and what is done by then stays.
-    pub async fn ask<C: Command>(&self, node: &NodeConnection, command: C) -> Result<C::Reply> {
+    pub(crate) async fn ask<C: Command>(&self, node: &NodeConnection, command: C) -> Result<C::Reply> {
         let stop = CancellationToken::new();
         let work = node.ask_with_progress(command, &stop, |progress| self.report(progress));
         tokio::pin!(work);
@@ -52,7 +52,7 @@ impl Reporter {
 }
 
 /// Starts `work`, and responds with its progress and its answer.
-pub async fn answer_with_progress<F, R: ReplyType>(work: impl FnOnce(Reporter) -> F) -> Answer
+pub(crate) async fn answer_with_progress<F, R: ReplyType>(work: impl FnOnce(Reporter) -> F) -> Answer
 where
     F: Future<Output = Result<R>> + Send + 'static,
 {

@@ -32,7 +32,7 @@ const PAGE_IMAGES_DEFAULT: usize = 60;
 /// The query of `api/images`. Its words mean the same as the flags of `get-images`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ImagesQuery {
+pub(crate) struct ImagesQuery {
     sort: Option<Sort>,
     #[serde(default)]
     reverse: bool,
@@ -47,7 +47,7 @@ pub struct ImagesQuery {
     versions: bool,
 }
 
-pub async fn list_images(
+pub(crate) async fn list_images(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     query: Result<Query<ImagesQuery>, QueryRejection>,
@@ -75,7 +75,7 @@ pub async fn list_images(
     json_response(gallery.node.ask(GetImages { album, select, ..GetImages::default() }).await)
 }
 
-pub async fn show_image(
+pub(crate) async fn show_image(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
@@ -84,17 +84,17 @@ pub async fn show_image(
     json_response(gallery.node.ask(Details { album, hash, guest: None }).await)
 }
 
-pub async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
+pub(crate) async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     let album = Some(album);
     json_response(gallery.node.ask(Members { album }).await)
 }
 
-pub async fn list_successions(State(gallery): GalleryState) -> Answer {
+pub(crate) async fn list_successions(State(gallery): GalleryState) -> Answer {
     json_response(gallery.node.ask(Successions {}).await)
 }
 
 /// Who is logged in, their albums, and what the page needs before it has opened one.
-pub async fn show_home(
+pub(crate) async fn show_home(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
     start_album: Result<InAlbum, Answer>,
@@ -151,7 +151,7 @@ pub async fn show_home(
 }
 
 /// What the user may do in the album (their standing), and what else the page needs to make changes.
-pub async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
+pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     #[derive(Serialize)]
     struct StandingAnswer<'a> {
         #[serde(flatten)]
@@ -182,7 +182,7 @@ pub async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum
 
 /// The state of the album's stage, where members vote on filters for a picture, and this machine's time. The deadlines of votes
 /// are in this machine's time, which may differ from a phone's clock.
-pub async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
+pub(crate) async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     let answer = async {
         let stage = gallery
             .node
@@ -200,12 +200,12 @@ pub async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -
 /// The query of `api/trash`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct TrashQuery {
+pub(crate) struct TrashQuery {
     #[serde(default)]
     offset: usize,
 }
 
-pub async fn list_trash(
+pub(crate) async fn list_trash(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     query: Result<Query<TrashQuery>, QueryRejection>,
@@ -218,6 +218,6 @@ pub async fn list_trash(
     detailed_response(gallery.node.ask(trash).await, Detail::Full)
 }
 
-pub async fn list_filters() -> Answer {
+pub(crate) async fn list_filters() -> Answer {
     response("application/json", Body::from(json::to_line(&FilterList::all())))
 }

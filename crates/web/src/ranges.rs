@@ -20,7 +20,7 @@ use super::stored_files::RangeReader;
 use commands::api::Result;
 
 /// What can be sent.
-pub struct Content<'a> {
+pub(crate) struct Content<'a> {
     pub content_type: &'static str,
     pub len: u64,
     /// Stands for just these bytes, without quotes.
@@ -28,14 +28,14 @@ pub struct Content<'a> {
 }
 
 /// Takes the bytes of a response.
-pub struct Output(mpsc::Sender<Result<Bytes>>);
+pub(crate) struct Output(mpsc::Sender<Result<Bytes>>);
 
 impl Output {
-    pub async fn send(&self, bytes: impl Into<Bytes>) {
+    pub(crate) async fn send(&self, bytes: impl Into<Bytes>) {
         let _ = self.0.send(Ok(bytes.into())).await;
     }
 
-    pub async fn send_all(&self, mut reader: RangeReader<'_>) -> Result<()> {
+    pub(crate) async fn send_all(&self, mut reader: RangeReader<'_>) -> Result<()> {
         while let Some(bytes) = reader.next().await? {
             self.send(bytes).await;
         }
@@ -45,7 +45,7 @@ impl Output {
 
 /// Answers a GET or HEAD. `write` sends the range that it is given. If it fails before its first bytes, that failure is returned.
 /// Later the response breaks off, and the browser sees that it is too short.
-pub async fn answer<Work: Future<Output = Result<()>> + Send + 'static>(
+pub(crate) async fn answer<Work: Future<Output = Result<()>> + Send + 'static>(
     request: &Parts,
     Content { content_type, len, tag }: Content<'_>,
     write: impl FnOnce(Range<u64>, Output) -> Work,

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::responses::{Answer, failure_response, refuse_query, response};
 
 /// `GET api/recipe-words`. The labels are English, and the page translates them.
-pub async fn list_words() -> Answer {
+pub(crate) async fn list_words() -> Answer {
     let by_name = |labels: &[(&str, &str)]| -> Map<String, Value> {
         labels.iter().map(|(name, label)| ((*name).to_owned(), json!(label))).collect()
     };
@@ -37,7 +37,7 @@ pub async fn list_words() -> Answer {
 }
 
 #[derive(Deserialize)]
-pub struct RecipeQuery {
+pub(crate) struct RecipeQuery {
     text: String,
     /// The size of the photo's file, and the degrees by which it is shown turned.
     width: u32,
@@ -47,7 +47,7 @@ pub struct RecipeQuery {
 }
 
 /// `GET api/recipe`: the steps that a typed text stands for, with the numbers that suit a photo.
-pub async fn read_typed_recipe(query: Result<Query<RecipeQuery>, QueryRejection>) -> Answer {
+pub(crate) async fn read_typed_recipe(query: Result<Query<RecipeQuery>, QueryRejection>) -> Answer {
     let Ok(Query(RecipeQuery { text, width, height, turn })) = query else {
         return refuse_query("there is no text, or the size is no number");
     };

@@ -11,18 +11,18 @@ use crate::guard::{single_value, text_response};
 use crate::responses::{Answer, response, set_header};
 use commands::sharing::new_secret;
 
-pub const SCRIPT_PATH: &str = "/back.js";
+pub(crate) const SCRIPT_PATH: &str = "/back.js";
 const SCRIPT: &str = r#"const path = localStorage.getItem("calotype.page-path");
 if (location.pathname === "/" && /^\/\w+\/$/.test(path)) location.replace(path);
 "#;
 const TEXT_BYTES_MAX: usize = 4096;
 
-pub fn script() -> Answer {
+pub(crate) fn script() -> Answer {
     response("text/javascript; charset=utf-8", Body::from(SCRIPT))
 }
 
 /// A refusal in plain text. The lines are texts of [`page::refusal`]: a heading, and then advice.
-pub fn refuse(status: StatusCode, heading: &str, advice: &[&str]) -> Answer {
+pub(crate) fn refuse(status: StatusCode, heading: &str, advice: &[&str]) -> Answer {
     let mut text = format!("{heading}\n");
     for line in advice {
         text.push_str(line);
@@ -32,7 +32,7 @@ pub fn refuse(status: StatusCode, heading: &str, advice: &[&str]) -> Answer {
 }
 
 /// How the sender of a request wants to be refused.
-pub struct RefusalPage {
+pub(crate) struct RefusalPage {
     /// Whether a browser is going to show the answer.
     is_wanted: bool,
     accepted_languages: String,
@@ -40,7 +40,7 @@ pub struct RefusalPage {
 }
 
 impl RefusalPage {
-    pub fn for_request(headers: &HeaderMap) -> Self {
+    pub(crate) fn for_request(headers: &HeaderMap) -> Self {
         let accepted_types = single_value(headers, &header::ACCEPT).unwrap_or_default();
         let accepted_languages = single_value(headers, &header::ACCEPT_LANGUAGE).unwrap_or_default();
 
@@ -52,13 +52,13 @@ impl RefusalPage {
     }
 
     /// Adds the script that leads a phone back to its page. The entrance must serve [`SCRIPT_PATH`].
-    pub fn leading_back(self) -> Self {
+    pub(crate) fn leading_back(self) -> Self {
         RefusalPage { script_path: Some(SCRIPT_PATH), ..self }
     }
 
     /// Any answer but a refusal in plain text stays as it is. Call this after `guard::add_headers`, because the page needs its own
     /// content policy.
-    pub async fn apply(self, answer: Answer) -> Answer {
+    pub(crate) async fn apply(self, answer: Answer) -> Answer {
         let kind = single_value(answer.headers(), &header::CONTENT_TYPE).unwrap_or_default();
         let is_refusal = answer.status().is_client_error() || answer.status().is_server_error();
         if !self.is_wanted || !is_refusal || !kind.starts_with("text/plain") {

@@ -13,56 +13,56 @@ use commands::names::Spelling;
 use commands::ui::json;
 
 /// Hint of the failure for a wrong query. The page itself never sends one.
-pub const QUERY_HINT: &str = "the page itself asks rightly";
+pub(crate) const QUERY_HINT: &str = "the page itself asks rightly";
 
-pub type Answer = Response<Body>;
+pub(crate) type Answer = Response<Body>;
 
 /// A response with a content type.
-pub fn response(content_type: &'static str, body: Body) -> Answer {
+pub(crate) fn response(content_type: &'static str, body: Body) -> Answer {
     let mut answer = Response::new(body);
     answer.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
     answer
 }
 
 /// A failure, or the basic keys of a reply, as a response with the HTTP status that fits it.
-pub fn json_response(answer: Result<impl ReplyType>) -> Answer {
+pub(crate) fn json_response(answer: Result<impl ReplyType>) -> Answer {
     detailed_response(answer, Detail::Basic)
 }
 
 /// As [`json_response`], for a route whose browsers may know more.
-pub fn detailed_response(answer: Result<impl ReplyType>, detail: Detail) -> Answer {
+pub(crate) fn detailed_response(answer: Result<impl ReplyType>, detail: Detail) -> Answer {
     line_response(answer.and_then(|reply| reply_line(Reply::new(reply), detail)))
 }
 
 /// The response for a line of JSON that [`reply_line`] has written.
-pub fn line_response(line: Result<String>) -> Answer {
+pub(crate) fn line_response(line: Result<String>) -> Answer {
     or_failure(line.map(|line| response("application/json", Body::from(line))))
 }
 
 /// The response for a failure, with the HTTP status that fits it.
-pub fn failure_response(failure: Failure) -> Answer {
+pub(crate) fn failure_response(failure: Failure) -> Answer {
     let mut response = response("application/json", Body::from(failure_line(&failure)));
     *response.status_mut() = status_of(failure.code);
     response
 }
 
 /// The response of a handler that may fail.
-pub fn or_failure(answer: Result<Answer>) -> Answer {
+pub(crate) fn or_failure(answer: Result<Answer>) -> Answer {
     answer.unwrap_or_else(failure_response)
 }
 
 /// Sets a header. Its text must be printable ASCII.
-pub fn set_header(answer: &mut Answer, name: header::HeaderName, text: &str) {
+pub(crate) fn set_header(answer: &mut Answer, name: header::HeaderName, text: &str) {
     answer.headers_mut().extend(HeaderValue::from_str(text).map(|value| (name, value)));
 }
 
 /// What a browser gets of a reply, as a line of JSON.
-pub fn reply_line(reply: Reply, detail: Detail) -> Result<String> {
+pub(crate) fn reply_line(reply: Reply, detail: Detail) -> Result<String> {
     Ok(json::to_line(&keys_of(reply, detail)?))
 }
 
 /// A failure as a line of JSON, with what a browser gets of the reply about the part that was done.
-pub fn failure_line(failure: &Failure) -> String {
+pub(crate) fn failure_line(failure: &Failure) -> String {
     let done = failure.any_reply().and_then(|reply| keys_of(reply.clone(), Detail::Basic).ok());
     json::with_failure(json::to_line(&done.unwrap_or_default()), failure, Spelling::Shell)
 }
@@ -88,6 +88,6 @@ fn status_of(code: Code) -> StatusCode {
 }
 
 /// The response to a request whose query (the part after `?`) is wrong.
-pub fn refuse_query(why: &str) -> Answer {
+pub(crate) fn refuse_query(why: &str) -> Answer {
     failure_response(Failure::new(Code::Usage, why, QUERY_HINT))
 }

@@ -19,7 +19,7 @@ use super::{command, computer, timeline};
 use commands::api::{Code, Failure};
 
 /// All routes, behind the guard.
-pub fn router(gallery: &Arc<Gallery>) -> Router {
+pub(crate) fn router(gallery: &Arc<Gallery>) -> Router {
     let routes: Router = table(gallery).all().fallback(send_page_file).with_state(gallery.clone());
 
     // A router of its own, so that the address can be changed before a route is chosen.
@@ -27,7 +27,7 @@ pub fn router(gallery: &Arc<Gallery>) -> Router {
 }
 
 /// The routes that work away from home, without a gate.
-pub fn away_from_home(gallery: &Arc<Gallery>) -> Router {
+pub(crate) fn away_from_home(gallery: &Arc<Gallery>) -> Router {
     table(gallery).only_away().fallback(send_page_file_away).with_state(gallery.clone())
 }
 

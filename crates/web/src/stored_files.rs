@@ -15,7 +15,7 @@ use commands::host::run_blocking;
 const READ_TRIES: usize = 3;
 
 /// What the album says of an image's file. The image may be in the trash.
-pub async fn find(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+pub(crate) async fn find(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
     let request =
         FindFiles { album: Some(album.to_owned()), hashes: vec![hash.to_owned()], like: Vec::new() };
     let StoredFiles { mut files } = node.ask(request).await?;
@@ -23,7 +23,7 @@ pub async fn find(node: &NodeConnection, album: &str, hash: &str) -> Result<Stor
 }
 
 /// As [`find`], but not in the trash.
-pub async fn find_in_album(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+pub(crate) async fn find_in_album(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
     Some(find(node, album, hash).await?).filter(|file| !file.is_removed).ok_or_else(not_in_album)
 }
 
@@ -32,17 +32,17 @@ fn not_in_album() -> Failure {
 }
 
 /// The type of film that the album states for a file; `None` for anything else.
-pub fn film_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
+pub(crate) fn film_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
     codec::UndecodedMedia::from_mime(file.media.as_deref()?).filter(|kind| kind.is_film())
 }
 
 /// The same for AVIF and JPEG XL, the still pictures that only ffmpeg decodes.
-pub fn still_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
+pub(crate) fn still_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
     codec::UndecodedMedia::from_mime(file.media.as_deref()?).filter(|kind| !kind.is_film())
 }
 
 /// Reads a range of a file, piece by piece.
-pub struct RangeReader<'a> {
+pub(crate) struct RangeReader<'a> {
     node: &'a NodeConnection,
     album: &'a str,
     hash: &'a str,
@@ -52,15 +52,15 @@ pub struct RangeReader<'a> {
 }
 
 impl<'a> RangeReader<'a> {
-    pub fn new(node: &'a NodeConnection, album: &'a str, hash: &'a str, range: Range<u64>) -> Self {
+    pub(crate) fn new(node: &'a NodeConnection, album: &'a str, hash: &'a str, range: Range<u64>) -> Self {
         RangeReader { node, album, hash, range, mask: None }
     }
 
-    pub fn through(self, mask: &'a NameMask) -> Self {
+    pub(crate) fn through(self, mask: &'a NameMask) -> Self {
         RangeReader { mask: Some(mask), ..self }
     }
 
-    pub async fn into_bytes(mut self) -> Result<Vec<u8>> {
+    pub(crate) async fn into_bytes(mut self) -> Result<Vec<u8>> {
         let mut all = Vec::new();
         while let Some(bytes) = self.next().await? {
             all.extend_from_slice(&bytes);
@@ -69,7 +69,7 @@ impl<'a> RangeReader<'a> {
     }
 
     /// The next verified bytes, or `None` at the end of the range. Fails with `not_found` if nobody who has them is online.
-    pub async fn next(&mut self) -> Result<Option<Bytes>> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
         if self.range.is_empty() {
             return Ok(None);
         }
@@ -95,6 +95,6 @@ impl<'a> RangeReader<'a> {
     }
 }
 
-pub fn damaged_failure() -> Failure {
+pub(crate) fn damaged_failure() -> Failure {
     Failure::new(Code::Damaged, "the stored file cannot be read rightly", "run calotype fsck")
 }

@@ -18,7 +18,7 @@ use commands::sharing::Guest;
 const TILES_DEFAULT: usize = 100;
 
 /// The part of the timeline that a request's query asks for. For a guest it is limited to what the link gives.
-pub struct ViewQuery(TimelineView);
+pub(crate) struct ViewQuery(TimelineView);
 
 impl FromRequestParts<Arc<Gallery>> for ViewQuery {
     type Rejection = Answer;
@@ -35,13 +35,13 @@ impl FromRequestParts<Arc<Gallery>> for ViewQuery {
 }
 
 #[derive(Deserialize)]
-pub struct PageQuery {
+pub(crate) struct PageQuery {
     #[serde(default)]
     offset: usize,
     limit: Option<usize>,
 }
 
-pub async fn count_months(
+pub(crate) async fn count_months(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     ViewQuery(view): ViewQuery,
@@ -49,7 +49,7 @@ pub async fn count_months(
     json_response(gallery.node.ask(Months { album: Some(album), view }).await)
 }
 
-pub async fn list_tiles(
+pub(crate) async fn list_tiles(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     view: ViewQuery,
@@ -67,7 +67,7 @@ pub async fn list_tiles(
 }
 
 /// Answers with an empty page of tiles, whose `offset` is the position.
-pub async fn find_position(
+pub(crate) async fn find_position(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,

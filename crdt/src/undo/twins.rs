@@ -77,7 +77,7 @@ impl<'a> Removals<'a> {
     }
 
     /// If the author of an op saw a file stay: the removal of it that they had not seen.
-    pub fn made_apart_from(&self, op: &HeaderHash, file: &BlobHash) -> Option<HeaderHash> {
+    pub(crate) fn made_apart_from(&self, op: &HeaderHash, file: &BlobHash) -> Option<HeaderHash> {
         let graph = &self.album.graph;
         let unseen = self.unseen_removal(graph.find(op)?, file)?;
         Some(graph.node(unseen).hash)

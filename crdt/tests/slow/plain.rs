@@ -8,11 +8,11 @@
 use crdt::fact::Role;
 
 /// A set of ops: bit n is op n.
-pub type Ops = u32;
+pub(crate) type Ops = u32;
 
 /// What an op says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Says {
+pub(crate) enum Says {
     Genesis,
     Grant(u8, Role),
     /// A `role` fact: a limit, and a grant unless it is none.
@@ -28,7 +28,7 @@ pub enum Says {
 
 /// An op.
 #[derive(Debug, Clone, Copy)]
-pub struct Deed {
+pub(crate) struct Deed {
     pub user: u8,
     /// Root keys are devices too.
     pub device: u8,
@@ -41,7 +41,7 @@ pub struct Deed {
 
 /// What a set of received ops comes to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Verdict {
+pub(crate) struct Verdict {
     pub valid: Ops,
     /// Ops whose author is a curator by the owner's facts (pass 1).
     pub curators: Ops,
@@ -54,10 +54,10 @@ pub struct Verdict {
 }
 
 /// Users that a history may have.
-pub const USERS: usize = 5;
+pub(crate) const USERS: usize = 5;
 
 /// The members of a set, the lowest first.
-pub fn each(mut ops: Ops) -> impl Iterator<Item = usize> {
+pub(crate) fn each(mut ops: Ops) -> impl Iterator<Item = usize> {
     std::iter::from_fn(move || {
         let op = (ops != 0).then(|| ops.trailing_zeros() as usize);
         ops &= ops.wrapping_sub(1);
@@ -74,7 +74,7 @@ fn those(ops: Ops, test: impl Fn(usize) -> bool) -> Ops {
 }
 
 /// Judges the received ops among `deeds`; the past of each must be received.
-pub fn judge(deeds: &[Deed], received: Ops) -> Verdict {
+pub(crate) fn judge(deeds: &[Deed], received: Ops) -> Verdict {
     let plain = Plain { deeds, received };
     let owners = plain.select(|deed| deed.user == 0);
     // Rule 1.

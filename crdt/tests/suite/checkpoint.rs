@@ -12,7 +12,7 @@ use crate::laws::{ops_of, play, script};
 use crate::texts::an_album_of_odd_texts;
 
 /// The album as it comes back, which is the same in all that is kept.
-pub fn through_a_checkpoint(album: &Album) -> Album {
+pub(crate) fn through_a_checkpoint(album: &Album) -> Album {
     let bytes = album.to_checkpoint().unwrap();
     let again = Album::from_checkpoint(album.id(), bytes.clone()).unwrap();
     album.check_same(&again).unwrap();

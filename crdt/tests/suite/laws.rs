@@ -16,7 +16,7 @@ use crate::world::{Peer, chat, fact_id, grant, image, peers, pull, rating, role}
 
 /// What one of the peers does.
 #[derive(Debug, Clone)]
-pub enum Do {
+pub(crate) enum Do {
     Add(u8),
     /// Removes the n-th entry that is shown.
     Kill(u8),
@@ -29,7 +29,7 @@ pub enum Do {
     Fork(u8),
 }
 
-pub fn script(rights: bool) -> impl Strategy<Value = Vec<(u8, Do)>> {
+pub(crate) fn script(rights: bool) -> impl Strategy<Value = Vec<(u8, Do)>> {
     let act = prop_oneof![
         4 => (0..6u8).prop_map(Do::Add),
         3 => any::<u8>().prop_map(Do::Kill),
@@ -52,7 +52,7 @@ fn start() -> Vec<Peer> {
 }
 
 /// Plays a script. A peer does only what it may do.
-pub fn play(script: &[(u8, Do)]) -> Vec<Peer> {
+pub(crate) fn play(script: &[(u8, Do)]) -> Vec<Peer> {
     let mut all = start();
     for (who, act) in script {
         let who = usize::from(*who) % all.len();
@@ -99,7 +99,7 @@ pub fn play(script: &[(u8, Do)]) -> Vec<Peer> {
     all
 }
 
-pub fn ops_of(all: &[Peer]) -> Vec<Arc<Op>> {
+pub(crate) fn ops_of(all: &[Peer]) -> Vec<Arc<Op>> {
     let ops: BTreeMap<_, _> =
         all.iter().flat_map(|peer| peer.album.ops()).map(|op| (op.order(), op.clone())).collect();
     ops.into_values().collect()

@@ -206,7 +206,7 @@ fn check_by_the_rules(album: &Album) {
 }
 
 /// 64 cases with a fixed seed; `PROPTEST_CASES` asks for more, and other ones.
-pub fn config() -> ProptestConfig {
+pub(crate) fn config() -> ProptestConfig {
     match std::env::var_os("PROPTEST_CASES") {
         Some(_) => ProptestConfig::default(),
         None => ProptestConfig { rng_seed: RngSeed::Fixed(34), ..ProptestConfig::with_cases(64) },

@@ -16,9 +16,9 @@ use crdt::{Album, Author, Trust};
 use crate::world::{AT, OpBuilder, album, blob, device, dot, grant, image, record_op, role};
 
 /// The base all stories share: O1 genesis; O2 role(C, curator); C1 grant(A) sees O2; O3 grant(B) sees O2.
-pub const BASE: &str = "O2 role(C, curator); C1 grant(A); O3 grant(B)";
+pub(crate) const BASE: &str = "O2 role(C, curator); C1 grant(A); O3 grant(B)";
 
-pub struct Story {
+pub(crate) struct Story {
     pub base: Album,
     /// Every op by its name.
     pub ops: BTreeMap<String, Arc<Op>>,
@@ -29,7 +29,7 @@ pub struct Story {
 }
 
 /// Which person and device a letter is.
-pub fn author_of(letter: char) -> Author {
+pub(crate) fn author_of(letter: char) -> Author {
     match letter {
         'R' => device(b'O', 0),
         'r' => device(b'C', 0),
@@ -40,7 +40,7 @@ pub fn author_of(letter: char) -> Author {
 }
 
 impl Story {
-    pub fn new(text: &str) -> Story {
+    pub(crate) fn new(text: &str) -> Story {
         let owner = author_of('O');
         let (base, genesis) = album(&owner);
         let mut story = Story {
@@ -58,7 +58,7 @@ impl Story {
         story
     }
 
-    pub fn tell(&mut self, text: &str) {
+    pub(crate) fn tell(&mut self, text: &str) {
         text.split(';').map(str::trim).filter(|s| !s.is_empty()).for_each(|s| self.sentence(s));
     }
 
@@ -151,7 +151,7 @@ impl Story {
     }
 
     /// Names of the received ops that are held.
-    pub fn held(&self, album: &Album) -> String {
+    pub(crate) fn held(&self, album: &Album) -> String {
         let held = self.ops.iter().filter(|(_, op)| album.is_valid(&op.hash) == Some(false));
         held.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(" ")
     }

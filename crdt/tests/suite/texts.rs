@@ -105,7 +105,7 @@ fn an_odd_spelling_goes_through_byte_for_byte() {
 }
 
 /// An album of all these spellings, with images, ratings, chat, previews, removals and a fork.
-pub fn an_album_of_odd_texts() -> Album {
+pub(crate) fn an_album_of_odd_texts() -> Album {
     let mut all = peers(&[(b'A', Role::Contributor), (b'B', Role::Curator)]);
     let (id, base) = (all[0].album.id(), all[0].album.ops().last().unwrap().clone());
     let ada = all[1].author.clone();

@@ -9,14 +9,14 @@ use crdt::id::{AlbumId, AlbumSeed, BlobHash, Incarnation, Signature, UserId};
 use crdt::keys::{Certificate, KeyPair};
 use crdt::op::Op;
 use crdt::{Album, Author, FactId};
-pub use proptests::model::fact_id;
+pub(crate) use proptests::model::fact_id;
 use proptests::op_builder;
 
 /// The clock of all authors, ms since 1970.
-pub const AT: u64 = 1_700_000_000_000;
+pub(crate) const AT: u64 = 1_700_000_000_000;
 
 /// The ops that a test wrote for one album, the genesis first. Each may have a note that describes it.
-pub type Recording = Vec<(Arc<Op>, String)>;
+pub(crate) type Recording = Vec<(Arc<Op>, String)>;
 
 thread_local! {
     /// What [`record`] has collected so far, or `None` while it is not running.
@@ -24,14 +24,14 @@ thread_local! {
 }
 
 /// Runs a test, and returns the ops that it wrote with this module, for each album that it created.
-pub fn record(test: impl FnOnce()) -> Vec<Recording> {
+pub(crate) fn record(test: impl FnOnce()) -> Vec<Recording> {
     RECORDINGS.set(Some(Vec::new()));
     test();
     RECORDINGS.take().unwrap()
 }
 
 /// Adds an op to the recording of the newest album, or replaces its note if it is there already.
-pub fn record_op(op: &Arc<Op>, note: &str) {
+pub(crate) fn record_op(op: &Arc<Op>, note: &str) {
     RECORDINGS.with_borrow_mut(|recordings| {
         let Some(recording) = recordings.as_mut().and_then(|all| all.last_mut()) else { return };
 
@@ -43,12 +43,12 @@ pub fn record_op(op: &Arc<Op>, note: &str) {
 }
 
 /// The root key of a person named by one letter.
-pub fn root(person: u8) -> KeyPair {
+pub(crate) fn root(person: u8) -> KeyPair {
     KeyPair::from_seed(&[person; 32])
 }
 
 /// A person's device: 0 is the root key itself, 1 and up are devices.
-pub fn device(person: u8, number: u8) -> Author {
+pub(crate) fn device(person: u8, number: u8) -> Author {
     let incarnation = Incarnation([number; 16]);
     if number == 0 {
         return Author::root(root(person), incarnation);
@@ -60,11 +60,11 @@ pub fn device(person: u8, number: u8) -> Author {
     Author { device, certificate, incarnation }
 }
 
-pub fn user(person: u8) -> UserId {
+pub(crate) fn user(person: u8) -> UserId {
     crdt::keys::user_id(&root(person).public())
 }
 
-pub fn album(owner: &Author) -> (Album, Arc<Op>) {
+pub(crate) fn album(owner: &Author) -> (Album, Arc<Op>) {
     let (album, genesis) = Album::create(owner, AlbumSeed([9; 16]), "trip", "owner", AT).unwrap();
 
     RECORDINGS.with_borrow_mut(|recordings| {
@@ -75,20 +75,20 @@ pub fn album(owner: &Author) -> (Album, Arc<Op>) {
     (album, genesis)
 }
 
-pub fn grant(person: u8, role: Role) -> Fact {
+pub(crate) fn grant(person: u8, role: Role) -> Fact {
     Fact::Grant { user: user(person), role, name: char::from(person).to_string(), at: AT, invite: None }
 }
 
-pub fn role(person: u8, role: Role) -> Fact {
+pub(crate) fn role(person: u8, role: Role) -> Fact {
     Fact::Role { user: user(person), role, at: AT }
 }
 
-pub fn blob(text: &str) -> BlobHash {
+pub(crate) fn blob(text: &str) -> BlobHash {
     BlobHash(*blake3::hash(text.as_bytes()).as_bytes())
 }
 
 /// A classic entry whose bytes are its name.
-pub fn image(name: &str) -> Fact {
+pub(crate) fn image(name: &str) -> Fact {
     Fact::Image(Image {
         name: name.to_owned(),
         hash: blob(name),
@@ -102,22 +102,22 @@ pub fn image(name: &str) -> Fact {
     })
 }
 
-pub fn chat(text: &str) -> Fact {
+pub(crate) fn chat(text: &str) -> Fact {
     Fact::Chat { text: text.to_owned(), at: AT }
 }
 
-pub fn rating(image: &str, stars: u8) -> Fact {
+pub(crate) fn rating(image: &str, stars: u8) -> Fact {
     Fact::Rating { image: blob(image), stars, at: AT }
 }
 
 /// The first dot of an op.
-pub fn dot(op: &Op) -> DotRun {
+pub(crate) fn dot(op: &Op) -> DotRun {
     DotRun { actor: op.header.actor, first: op.header.first, count: 1 }
 }
 
 /// Builds an op with any parents and content. It does not ask whether an album would take the op.
 #[derive(Clone)]
-pub struct OpBuilder<'a> {
+pub(crate) struct OpBuilder<'a> {
     pub author: &'a Author,
     pub album: AlbumId,
     pub prev: Option<&'a Op>,
@@ -127,41 +127,41 @@ pub struct OpBuilder<'a> {
 }
 
 impl<'a> OpBuilder<'a> {
-    pub fn new(author: &'a Author, album: AlbumId, prev: Option<&'a Op>, deps: &[&'a Op]) -> Self {
+    pub(crate) fn new(author: &'a Author, album: AlbumId, prev: Option<&'a Op>, deps: &[&'a Op]) -> Self {
         OpBuilder { author, album, prev, deps: deps.to_vec(), facts: vec![], removes: vec![] }
     }
 
-    pub fn facts(mut self, facts: &[Fact]) -> Self {
+    pub(crate) fn facts(mut self, facts: &[Fact]) -> Self {
         self.facts = facts.to_vec();
         self
     }
 
-    pub fn removes(mut self, removes: &[DotRun]) -> Self {
+    pub(crate) fn removes(mut self, removes: &[DotRun]) -> Self {
         self.removes = removes.to_vec();
         self
     }
 
     /// The header as an honest author writes it.
-    pub fn header(&self) -> Header {
+    pub(crate) fn header(&self) -> Header {
         op_builder::header(self.author, self.album, self.prev, &self.deps, &self.facts, &self.removes)
     }
 
-    pub fn sign(&self) -> Arc<Op> {
+    pub(crate) fn sign(&self) -> Arc<Op> {
         self.sign_as(&self.header())
     }
 
     /// Signs another header over the same facts.
-    pub fn sign_as(&self, header: &Header) -> Arc<Op> {
+    pub(crate) fn sign_as(&self, header: &Header) -> Arc<Op> {
         self.try_sign(header).unwrap()
     }
 
-    pub fn try_sign(&self, header: &Header) -> Result<Arc<Op>, crdt::op::Refusal> {
+    pub(crate) fn try_sign(&self, header: &Header) -> Result<Arc<Op>, crdt::op::Refusal> {
         op_builder::sign(self.author, header, &self.facts).inspect(|op| record_op(op, ""))
     }
 
     /// The op without a valid signature, which costs less. Header and hash are the same, and replicas that receive it
     /// as `Stored` take it.
-    pub fn unsigned(&self) -> Arc<Op> {
+    pub(crate) fn unsigned(&self) -> Arc<Op> {
         let texts: Vec<String> = self.facts.iter().map(Fact::to_text).collect();
         let (header, sig) = (self.header().to_text(), Signature([0; 64]));
         let text = format!(r#"{{"header":{header},"sig":"{sig}","facts":[{}]}}"#, texts.join(","));
@@ -170,7 +170,7 @@ impl<'a> OpBuilder<'a> {
 }
 
 /// Calls `visit` with every order of `0..n`.
-pub fn permutations(n: usize, visit: &mut impl FnMut(&[usize])) {
+pub(crate) fn permutations(n: usize, visit: &mut impl FnMut(&[usize])) {
     fn go(order: &mut Vec<usize>, from: usize, visit: &mut impl FnMut(&[usize])) {
         if from == order.len() {
             return visit(order);
@@ -186,35 +186,35 @@ pub fn permutations(n: usize, visit: &mut impl FnMut(&[usize])) {
 
 /// A replica and the author who writes in it.
 #[derive(Clone)]
-pub struct Peer {
+pub(crate) struct Peer {
     pub author: Author,
     pub album: Album,
 }
 
 impl Peer {
-    pub fn write(&mut self, facts: &[Fact], removes: &[FactId]) -> Vec<Arc<Op>> {
+    pub(crate) fn write(&mut self, facts: &[Fact], removes: &[FactId]) -> Vec<Arc<Op>> {
         let draft = crdt::Draft { facts: facts.to_vec(), removes: removes.to_vec() };
         let ops = self.ask(draft).unwrap();
         self.album.check_invariants().unwrap();
         ops
     }
 
-    pub fn ask(&mut self, draft: crdt::Draft) -> Result<Vec<Arc<Op>>, crdt::AuthorError> {
+    pub(crate) fn ask(&mut self, draft: crdt::Draft) -> Result<Vec<Arc<Op>>, crdt::AuthorError> {
         let ops = self.album.author(&self.author, draft)?;
         ops.iter().for_each(|op| record_op(op, ""));
         Ok(ops)
     }
 
-    pub fn say(&mut self, fact: Fact) -> Arc<Op> {
+    pub(crate) fn say(&mut self, fact: Fact) -> Arc<Op> {
         self.write(&[fact], &[]).pop().unwrap()
     }
 
-    pub fn kill(&mut self, id: FactId) -> Arc<Op> {
+    pub(crate) fn kill(&mut self, id: FactId) -> Arc<Op> {
         self.write(&[], &[id]).pop().unwrap()
     }
 
     /// Receives all ops that the other has, and checks their signatures.
-    pub fn pull(&mut self, other: &Peer) {
+    pub(crate) fn pull(&mut self, other: &Peer) {
         for op in other.album.ops() {
             record_op(op, "");
             let receipt = self.album.receive(op.clone(), crdt::Trust::Verify);
@@ -223,13 +223,13 @@ impl Peer {
         self.album.check_invariants().unwrap();
     }
 
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.album.images().map(|view| view.name).collect()
     }
 }
 
 /// Owner O and the named members, all of one state.
-pub fn peers(members: &[(u8, Role)]) -> Vec<Peer> {
+pub(crate) fn peers(members: &[(u8, Role)]) -> Vec<Peer> {
     let author = device(b'O', 1);
     let (album, _) = album(&author);
     let mut owner = Peer { author, album };
@@ -244,13 +244,13 @@ pub fn peers(members: &[(u8, Role)]) -> Vec<Peer> {
 }
 
 /// Peer `to` receives what peer `from` has.
-pub fn pull(peers: &mut [Peer], to: usize, from: usize) {
+pub(crate) fn pull(peers: &mut [Peer], to: usize, from: usize) {
     let from = peers[from].clone();
     peers[to].pull(&from);
 }
 
 /// All receive what the others have, and must then be equal.
-pub fn meet(peers: &mut [Peer]) {
+pub(crate) fn meet(peers: &mut [Peer]) {
     let all = peers.to_vec();
     for peer in &mut *peers {
         all.iter().for_each(|other| peer.pull(other));

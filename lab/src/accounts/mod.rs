@@ -12,7 +12,7 @@ use messages::{Code, Secret};
 use crate::error::{self, Error, Result, internal};
 use crate::state::{Lab, blocking};
 
-pub use tokens::{NO_EXPIRY_MS, Purpose, random_token, renew_token};
+pub(crate) use tokens::{NO_EXPIRY_MS, Purpose, random_token, renew_token};
 
 /// How long a login lasts.
 const LOGIN_MS: i64 = 24 * 60 * 60 * 1_000;
@@ -20,7 +20,7 @@ const LOGIN_MS: i64 = 24 * 60 * 60 * 1_000;
 const WRONG_PASSWORDS_MAX: i64 = 10;
 const WRONG_PAUSE_MS: i64 = 60_000;
 /// Longest name of an account, in characters.
-pub const NAME_MAX: usize = 64;
+pub(crate) const NAME_MAX: usize = 64;
 /// Longest password, in bytes.
 const PASSWORD_MAX: usize = 1_024;
 
@@ -37,7 +37,7 @@ const MIGRATIONS: &[&str] = &["
     CREATE INDEX token_ends ON token (ends)
 "];
 
-pub fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
+pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
     db.migrate("accounts", MIGRATIONS)
 }
 
@@ -49,7 +49,12 @@ struct StoredAccount {
 
 impl Lab {
     /// Checks the password and returns a token. With `may_create_account`, the first login with a name creates its account.
-    pub async fn login(&self, name: &str, password: Secret, may_create_account: bool) -> Result<Secret> {
+    pub(crate) async fn login(
+        &self,
+        name: &str,
+        password: Secret,
+        may_create_account: bool,
+    ) -> Result<Secret> {
         let wrong_login = || {
             let hint = "check both; to create an account, run `calotype-lab user add NAME` on the service's computer";
             error::new(Code::Auth, "wrong name or password", hint)
@@ -98,7 +103,7 @@ impl Lab {
     }
 
     /// Makes an account, or gives it another password. Its tokens stay valid.
-    pub async fn add_account(&self, name: &str, password: Secret) -> Result<()> {
+    pub(crate) async fn add_account(&self, name: &str, password: Secret) -> Result<()> {
         self.store_account(name, password, "DO UPDATE SET password = $2, wrong = 0").await
     }
 
@@ -126,7 +131,7 @@ impl Lab {
     }
 
     /// The names of all accounts, in alphabetical order.
-    pub async fn account_names(&self) -> Result<Vec<String>> {
+    pub(crate) async fn account_names(&self) -> Result<Vec<String>> {
         let rows = self.run(|sql| sql.query("SELECT name FROM account ORDER BY name", &[])).await?;
         rows.iter().map(|row| row.text(0).map_err(Error::from)).collect()
     }

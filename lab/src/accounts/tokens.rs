@@ -15,11 +15,11 @@ use crate::state::Lab;
 /// How long an expired token stays in the database. Until then its user is told that it has expired, not that it is wrong.
 const EXPIRED_TOKENS_KEPT_MS: i64 = 30 * LOGIN_MS;
 /// The validity of a token that never expires, for practical purposes. It is not `i64::MAX`, as the current time is added to it.
-pub const NO_EXPIRY_MS: i64 = i64::MAX / 4;
+pub(crate) const NO_EXPIRY_MS: i64 = i64::MAX / 4;
 
 /// What a token may be used for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub(crate) enum Purpose {
     /// For users: the pictures and songs of the token's account.
     Pictures,
     /// For workers: all stored bytes, and jobs to run.
@@ -38,7 +38,12 @@ impl Purpose {
 
 impl Lab {
     /// Makes a token that is valid for `validity_ms` from now. Only its hash is stored.
-    pub async fn new_token(&self, account: &str, purpose: Purpose, validity_ms: i64) -> Result<Secret> {
+    pub(crate) async fn new_token(
+        &self,
+        account: &str,
+        purpose: Purpose,
+        validity_ms: i64,
+    ) -> Result<Secret> {
         let token = random_token();
         let values = [hash_of(&token.0), account.into(), purpose.name().into(), validity_ms.into()];
         self.run(move |sql| {
@@ -53,7 +58,7 @@ impl Lab {
     }
 
     /// Returns the account of a token, if the token is valid for this purpose.
-    pub async fn account_of(&self, token: &str, purpose: Purpose) -> Result<String> {
+    pub(crate) async fn account_of(&self, token: &str, purpose: Purpose) -> Result<String> {
         // The second column tells whether the token is still valid.
         let select = "SELECT account, CASE WHEN ends > now_ms() THEN 1 ELSE 0 END FROM token
             WHERE hash = $1 AND purpose = $2";
@@ -67,7 +72,7 @@ impl Lab {
     }
 
     /// Revokes a token.
-    pub async fn logout(&self, token: &str) -> Result<()> {
+    pub(crate) async fn logout(&self, token: &str) -> Result<()> {
         let hash = hash_of(token);
         let delete = "DELETE FROM token WHERE hash = $1";
         self.run(move |sql| sql.execute(delete, std::slice::from_ref(&hash))).await.map(drop)
@@ -75,13 +80,17 @@ impl Lab {
 }
 
 /// Makes a token valid for `validity_ms` from now, also if it has expired. One that was revoked stays revoked.
-pub fn renew_token(sql: &mut dyn Sql, token: &Secret, validity_ms: i64) -> std::result::Result<(), DbError> {
+pub(crate) fn renew_token(
+    sql: &mut dyn Sql,
+    token: &Secret,
+    validity_ms: i64,
+) -> std::result::Result<(), DbError> {
     let update = "UPDATE token SET ends = now_ms() + $2 WHERE hash = $1";
     sql.execute(update, &[hash_of(&token.0), validity_ms.into()]).map(drop)
 }
 
 /// Makes a token that nobody can guess. It is valid only where it is stored.
-pub fn random_token() -> Secret {
+pub(crate) fn random_token() -> Secret {
     let mut random = [0; 32];
     rand::rngs::OsRng.fill_bytes(&mut random);
     Secret(base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(random))

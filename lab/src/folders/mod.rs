@@ -17,7 +17,7 @@ use messages::Code;
 use tokio::sync::Mutex;
 
 use self::names::Stamp;
-pub use self::names::prepare;
+pub(crate) use self::names::prepare;
 use crate::error::{self, Error, Result};
 use crate::kinds::ending_for;
 use crate::state::{Lab, blocking};
@@ -44,7 +44,7 @@ struct Missing {
     stamp: Stamp,
 }
 
-pub struct Folders {
+pub(crate) struct Folders {
     root: PathBuf,
     progress: Mutex<Progress>,
 }
@@ -58,7 +58,7 @@ struct Progress {
 }
 
 impl Folders {
-    pub fn open(root: PathBuf) -> Result<Folders> {
+    pub(crate) fn open(root: PathBuf) -> Result<Folders> {
         std::fs::create_dir_all(&root).and_then(|()| tempfile::tempfile_in(&root)).map_err(|error| {
             error::new(
                 Code::Denied,
@@ -200,7 +200,7 @@ fn write_error(path: &Path, error: &std::io::Error) -> Error {
 }
 
 /// Updates the folders for ever, if there are any.
-pub async fn keep_up_to_date(lab: &Lab) {
+pub(crate) async fn keep_up_to_date(lab: &Lab) {
     let Some(folders) = &lab.folders else { return std::future::pending().await };
     let retries = async {
         loop {
@@ -226,7 +226,7 @@ pub async fn keep_up_to_date(lab: &Lab) {
 }
 
 /// Updates the folders now. A route calls this before it answers, so that its client finds the files that the answer speaks of.
-pub async fn catch_up(lab: &Lab) {
+pub(crate) async fn catch_up(lab: &Lab) {
     if let Some(folders) = &lab.folders {
         // `keep_up_to_date` reports errors.
         let _ = tokio::time::timeout(UPDATE_TIMEOUT, folders.update(lab)).await;

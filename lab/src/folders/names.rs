@@ -27,7 +27,7 @@ const MIGRATIONS: &[&str] = &["
     CREATE INDEX place_wanted ON place (parent, wanted, number)
 "];
 
-pub fn prepare(db: &dyn Db) -> Result<(), DbError> {
+pub(crate) fn prepare(db: &dyn Db) -> Result<(), DbError> {
     db.migrate("folders", MIGRATIONS)
 }
 
@@ -41,11 +41,11 @@ pub(super) struct Stamp {
 
 impl Stamp {
     /// In even seconds, which all file systems can store.
-    pub fn modified(self) -> SystemTime {
+    pub(crate) fn modified(self) -> SystemTime {
         SystemTime::UNIX_EPOCH + Duration::from_secs(self.created as u64 / 2_000 * 2)
     }
 
-    pub fn is_on(self, path: &Path) -> bool {
+    pub(crate) fn is_on(self, path: &Path) -> bool {
         path.symlink_metadata()
             .is_ok_and(|file| file.len() == self.size as u64 && file.modified().ok() == Some(self.modified()))
     }

@@ -51,7 +51,7 @@ const REFUSAL_BYTES_MAX: usize = 4_096;
 
 /// axum refuses some requests by itself, in plain text: a query without a required field, for example. This converts such answers
 /// to the JSON of all other failures.
-pub async fn refusal_as_json(answer: Response) -> Response {
+pub(crate) async fn refusal_as_json(answer: Response) -> Response {
     let content_type = answer.headers().get(header::CONTENT_TYPE);
     let is_plain_text = content_type.is_some_and(|value| value.as_bytes().starts_with(b"text/plain"));
     if !answer.status().is_client_error() || !is_plain_text {

@@ -19,10 +19,10 @@ use crate::state::Lab;
 
 /// The page's cookie, for what the browser itself loads: pictures and downloads. It is accepted only for requests that
 /// change nothing.
-pub const COOKIE: &str = "calotype-lab";
+pub(crate) const COOKIE: &str = "calotype-lab";
 
 /// The account that sends a request, by its token.
-pub struct Account(pub String);
+pub(crate) struct Account(pub String);
 
 impl FromRequestParts<Lab> for Account {
     type Rejection = Error;
@@ -42,7 +42,7 @@ impl FromRequestParts<Lab> for Account {
 /// The account that sends a request about songs. Requests without a token are accepted from this machine, as these routes
 /// imitate an older service whose clients know no login. All of them share one account. Nobody can log in to it, since its
 /// name is not allowed.
-pub struct AccountOrLocal(pub String);
+pub(crate) struct AccountOrLocal(pub String);
 
 /// The name of the account for requests without a token.
 const LOCAL_ACCOUNT: &str = "(this machine)";
@@ -65,7 +65,7 @@ impl FromRequestParts<Lab> for AccountOrLocal {
 
 /// Whether a web page sends this request. Any page on the internet can make its visitor's browser send requests to this machine,
 /// so pages need a token.
-pub fn is_from_web_page(headers: &HeaderMap) -> bool {
+pub(crate) fn is_from_web_page(headers: &HeaderMap) -> bool {
     // Browsers send `none` if no page is the cause, but a typed address, for example.
     let fetch_site = headers.get("sec-fetch-site").map(|site| site.as_bytes());
     headers.contains_key(header::ORIGIN) || fetch_site.is_some_and(|site| site != b"none")
@@ -86,7 +86,7 @@ fn token_in_cookie(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// The token in the Authorization header.
-pub fn bearer(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
     let (scheme, token) = value.trim().split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
@@ -94,7 +94,7 @@ pub fn bearer(headers: &HeaderMap) -> Option<&str> {
 
 /// Whether requests from this machine may do some things without a token: the option `--trust-local`.
 #[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub enum TrustLocal {
+pub(crate) enum TrustLocal {
     #[value(alias = "true")]
     Yes,
     #[value(alias = "false")]
@@ -103,7 +103,7 @@ pub enum TrustLocal {
 
 /// Whether a request needs no token where one from this machine needs none. Only [`TrustLocal::No`] keeps out all who come through
 /// a proxy: nginx by default adds no header, and puts the service's own address into Host.
-pub fn is_trusted(extensions: &Extensions, headers: &HeaderMap) -> bool {
+pub(crate) fn is_trusted(extensions: &Extensions, headers: &HeaderMap) -> bool {
     extensions.get() == Some(&TrustLocal::Yes) && is_local(extensions, headers)
 }
 

@@ -12,7 +12,7 @@ use crate::records::Background;
 use crate::state::Lab;
 
 /// What a request for a new workload may contain. Only a multipart form has a file: any other body is its fields.
-pub fn form_content(headers: &HeaderMap) -> FormContent {
+pub(crate) fn form_content(headers: &HeaderMap) -> FormContent {
     match media_type(headers) == "multipart/form-data" {
         true => FormContent::FieldsAndFile,
         false => FormContent::FieldsOnly,
@@ -21,7 +21,7 @@ pub fn form_content(headers: &HeaderMap) -> FormContent {
 
 /// If the form's recipe has a picture as its background, stores the form's file, and returns it with the recipe
 /// that names it. `None` for all other recipes.
-pub async fn store_background(lab: &Lab, form: &mut Form) -> Result<Option<(String, Background)>> {
+pub(crate) async fn store_background(lab: &Lab, form: &mut Form) -> Result<Option<(String, Background)>> {
     let Some(Ok(wording)) = form.get("filter").map(|text| vocabulary::read(&[text])) else {
         return Ok(None);
     };
@@ -50,7 +50,7 @@ pub async fn store_background(lab: &Lab, form: &mut Form) -> Result<Option<(Stri
 }
 
 /// Fails if a recipe that came without a file has a picture as its background.
-pub fn refuse_picture(text: &str) -> Result<()> {
+pub(crate) fn refuse_picture(text: &str) -> Result<()> {
     let has_picture = match text.parse::<Recipe>() {
         Ok(recipe) => recipe.background_file().is_some(),
         // A name with an ending is a file's, and no mistyped colour.

@@ -29,13 +29,17 @@ async fn check_worker_token(lab: &Lab, headers: &HeaderMap) -> Result<()> {
 }
 
 /// `GET /bytes/HASH`.
-pub async fn load(State(lab): State<Lab>, Path(hash): Path<String>, headers: HeaderMap) -> Result<Vec<u8>> {
+pub(crate) async fn load(
+    State(lab): State<Lab>,
+    Path(hash): Path<String>,
+    headers: HeaderMap,
+) -> Result<Vec<u8>> {
     check_worker_token(&lab, &headers).await?;
     lab.load(&hash).await
 }
 
 #[derive(Deserialize)]
-pub struct StoreQuery {
+pub(crate) struct StoreQuery {
     /// The task (the work on one picture or song) that needs these bytes. They are kept at least until it ends.
     task: String,
     /// The bytes are not needed any more when the task ends.
@@ -44,7 +48,7 @@ pub struct StoreQuery {
 }
 
 /// `PUT /bytes/HASH`.
-pub async fn store(
+pub(crate) async fn store(
     State(lab): State<Lab>,
     Path(hash): Path<String>,
     Query(StoreQuery { task, is_temporary }): Query<StoreQuery>,
@@ -66,7 +70,7 @@ pub async fn store(
 
 /// Opens a worker's connection. A worker that is trusted as local needs no token. Web pages are refused, as browsers let any
 /// page open a WebSocket to this machine.
-pub async fn worker(
+pub(crate) async fn worker(
     State(lab): State<Lab>,
     extensions: Extensions,
     headers: HeaderMap,

@@ -16,7 +16,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::sync::mpsc;
 
 /// Answers with a file that never changes, or with the range of it that the request asks for.
-pub fn file_answer(
+pub(crate) fn file_answer(
     request_headers: &HeaderMap,
     name: &str,
     media: &str,
@@ -35,7 +35,7 @@ pub fn file_answer(
 }
 
 /// What the headers of an answer say about its file.
-pub struct FileHeaders<'a> {
+pub(crate) struct FileHeaders<'a> {
     pub name: &'a str,
     /// Its Content-Type.
     pub media: &'a str,
@@ -50,7 +50,11 @@ pub struct FileHeaders<'a> {
 impl FileHeaders<'_> {
     /// Answers with the whole file, or with the range that the request asks for. `body` is called with the range and makes only
     /// these bytes.
-    pub fn answer(self, request_headers: &HeaderMap, body: impl FnOnce(Range<usize>) -> Body) -> Response {
+    pub(crate) fn answer(
+        self,
+        request_headers: &HeaderMap,
+        body: impl FnOnce(Range<usize>) -> Body,
+    ) -> Response {
         let FileHeaders { name, media, size, .. } = self;
         let tag = format!("\"{}\"", self.tag);
         let request_header =
@@ -106,14 +110,14 @@ fn wanted_range(headers: &HeaderMap, len: u64) -> Option<Range<u64>> {
 }
 
 /// Encodes text for a header (RFC 8187). It works for the query of an address too.
-pub fn percent_encode(text: &str) -> String {
+pub(crate) fn percent_encode(text: &str) -> String {
     const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// A body that is sent piece by piece, as the pieces come through the channel. An error breaks the answer off, so that the client
 /// does not take the part that it has for the whole file.
-pub fn body_from_pieces(pieces: mpsc::Receiver<std::io::Result<Bytes>>) -> Body {
+pub(crate) fn body_from_pieces(pieces: mpsc::Receiver<std::io::Result<Bytes>>) -> Body {
     Body::from_stream(ReceiverStream(pieces))
 }
 

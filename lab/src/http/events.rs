@@ -28,7 +28,7 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 const REASON_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Sends events: `progress` when something has changed, `heartbeat` while nothing does, and `done` or `failed` at the end.
-pub async fn events(
+pub(crate) async fn events(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -93,7 +93,7 @@ async fn send_progress(lab: &Lab, account: &str, id: &str, events: &mpsc::Sender
 }
 
 /// Waits until the work on a picture has ended, with or without a result.
-pub async fn wait_for_end(lab: &Lab, account: &str, id: &str) -> Result<File> {
+pub(crate) async fn wait_for_end(lab: &Lab, account: &str, id: &str) -> Result<File> {
     let mut bells = lab.listen_to_bells();
     loop {
         let (account, id) = (account.to_owned(), id.to_owned());

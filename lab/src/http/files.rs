@@ -23,7 +23,7 @@ const NAMED_MAX: i64 = 100;
 
 /// `POST /equalize`: queues the work and answers at once. The field `parts` may say into how many bands of rows the picture
 /// is cut, for different workers.
-pub async fn equalize(
+pub(crate) async fn equalize(
     State(lab): State<Lab>,
     Account(account): Account,
     request: Request,
@@ -62,12 +62,12 @@ pub async fn equalize(
 }
 
 #[derive(Deserialize)]
-pub struct NameQuery {
+pub(crate) struct NameQuery {
     name: String,
 }
 
 /// `GET /files?name=NAME`: the account's pictures with this name.
-pub async fn list_named(
+pub(crate) async fn list_named(
     State(lab): State<Lab>,
     Account(account): Account,
     Query(NameQuery { name }): Query<NameQuery>,
@@ -76,7 +76,7 @@ pub async fn list_named(
 }
 
 /// `GET /files/ID`.
-pub async fn show(
+pub(crate) async fn show(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -85,7 +85,7 @@ pub async fn show(
 }
 
 /// `DELETE /files/ID`: cancels the work on one picture. The other pictures of its workload go on.
-pub async fn cancel(
+pub(crate) async fn cancel(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -97,7 +97,7 @@ pub async fn cancel(
 }
 
 /// `POST /files/ID/retry`: begins anew with a picture that was given up or cancelled.
-pub async fn retry(
+pub(crate) async fn retry(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -112,7 +112,7 @@ pub async fn retry(
 }
 
 /// `GET /files/ID/frames`: how many frames of a film or a clip are painted.
-pub async fn frames(
+pub(crate) async fn frames(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -121,7 +121,7 @@ pub async fn frames(
 }
 
 /// `GET /files/ID/frames/NUMBER`: a painted frame.
-pub async fn frame(
+pub(crate) async fn frame(
     State(lab): State<Lab>,
     Account(account): Account,
     Path((id, number)): Path<(String, i64)>,
@@ -132,7 +132,7 @@ pub async fn frame(
 }
 
 /// `GET /files/ID/content`: the result of the work on this picture.
-pub async fn content(
+pub(crate) async fn content(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,

@@ -26,7 +26,7 @@ const BANDS_MAX: u64 = 64;
 const NAME_CHARS_MAX: usize = 200;
 
 /// `POST /images`: a form with the file and `workload_id`. With `type=filtered` the file is stored as a result.
-pub async fn upload(
+pub(crate) async fn upload(
     State(lab): State<Lab>,
     Account(account): Account,
     request: Request,
@@ -84,7 +84,7 @@ impl ImageType {
 }
 
 /// What belongs to an uploaded file: its ids, and how it should be worked on.
-pub struct UploadOptions {
+pub(crate) struct UploadOptions {
     pub id: String,
     pub account: String,
     pub workload: String,
@@ -96,7 +96,7 @@ pub struct UploadOptions {
 
 impl Lab {
     /// Stores a picture and queues the work on it.
-    pub async fn store_picture(&self, options: UploadOptions, file: UploadedFile) -> Result<()> {
+    pub(crate) async fn store_picture(&self, options: UploadOptions, file: UploadedFile) -> Result<()> {
         let upload = self.store_upload(options, file).await?;
         self.run(move |sql| records::add_image(sql, &upload)).await?;
         // This notice reaches all services, so that their idle workers get the new jobs at once.
@@ -147,7 +147,7 @@ impl Lab {
 }
 
 /// `GET /images/ID`.
-pub async fn bytes(
+pub(crate) async fn bytes(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -157,7 +157,12 @@ pub async fn bytes(
 }
 
 /// Answers with the file of one of the account's pictures. `headers` are those of the request.
-pub async fn picture_answer(lab: &Lab, account: String, id: String, headers: &HeaderMap) -> Result<Response> {
+pub(crate) async fn picture_answer(
+    lab: &Lab,
+    account: String,
+    id: String,
+    headers: &HeaderMap,
+) -> Result<Response> {
     let stored = lab.run(move |sql| records::find_stored_picture(sql, &account, &id)).await?;
     let bytes = lab.load(&stored.hash).await?;
     Ok(download::file_answer(headers, &stored.name, &stored.media, &stored.hash, bytes))
@@ -165,11 +170,11 @@ pub async fn picture_answer(lab: &Lab, account: String, id: String, headers: &He
 
 /// The id for whatever a request creates. A request that is repeated with the same Idempotency-Key header gets the same id,
 /// and so creates nothing new.
-pub fn id_for_request(account: &str, headers: &HeaderMap) -> String {
+pub(crate) fn id_for_request(account: &str, headers: &HeaderMap) -> String {
     let key = headers.get("idempotency-key").and_then(|key| key.to_str().ok());
     key.map_or_else(new_id, |key| id_of_key(account, key))
 }
 
-pub fn missing_file() -> Error {
+pub(crate) fn missing_file() -> Error {
     error::new(Code::Usage, "the file is missing", "send it as the field data: curl -F data=@photo.jpg")
 }

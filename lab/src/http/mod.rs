@@ -33,13 +33,13 @@ use crate::error::{self, Error};
 use crate::state::Lab;
 use auth::{Account, AccountOrLocal, COOKIE, bearer, is_trusted};
 
-pub use auth::TrustLocal;
-pub use download::percent_encode;
+pub(crate) use auth::TrustLocal;
+pub(crate) use download::percent_encode;
 
 /// Longest request, in bytes: the largest picture file that is accepted, and 1 MiB for the form around it.
-pub const BODY_BYTES_MAX: u64 = store::BLOB_BYTES_MAX + (1 << 20);
+pub(crate) const BODY_BYTES_MAX: u64 = store::BLOB_BYTES_MAX + (1 << 20);
 
-pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
+pub(crate) fn router(lab: Lab, trust_local: TrustLocal) -> Router {
     Router::new()
         .route("/login", get(users::login).post(users::login))
         .route("/logout", delete(users::logout))

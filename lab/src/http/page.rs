@@ -30,7 +30,7 @@ const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
 const ALLOWED_SOURCES: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; \
                      media-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-pub fn router(trust_local: TrustLocal) -> Router<Lab> {
+pub(crate) fn router(trust_local: TrustLocal) -> Router<Lab> {
     let page = ("/", "text/html; charset=utf-8", Bytes::from(page_text(trust_local)));
     let files = FILES.map(|(path, content_type, content)| (path, content_type, Bytes::from_static(content)));
 

@@ -22,7 +22,7 @@ use crate::state::{JOBS_CANCELLED, Lab, new_id};
 /// How long a preview may take. After that the waiting user gets an error.
 const PREVIEW_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub async fn preview(
+pub(crate) async fn preview(
     State(lab): State<Lab>,
     Account(account): Account,
     request: Request,

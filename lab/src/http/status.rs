@@ -25,7 +25,7 @@ const EXAMPLE_SHORT_SIDE: u32 = vocabulary::EXAMPLE_SIDE * 3 / 4;
 const PLACE_FACTOR_MAX: u32 = 100;
 
 /// `GET /status`: all workers, and the account's unfinished workloads (groups of pictures with one filter).
-pub async fn status(
+pub(crate) async fn status(
     State(lab): State<Lab>,
     Account(account): Account,
     Query(query): Query<IdsQuery>,
@@ -46,7 +46,7 @@ pub async fn status(
 }
 
 /// `GET /metrics`, in Prometheus's text format. It needs no token, as it tells only numbers.
-pub async fn metrics(State(lab): State<Lab>) -> Result<Response> {
+pub(crate) async fn metrics(State(lab): State<Lab>) -> Result<Response> {
     let JobCounts { open, running, dead } = lab.run(count_jobs).await?;
     let workers = lab.workers().await?.len();
     let mut text = String::new();
@@ -86,14 +86,14 @@ fn count_jobs(sql: &mut dyn Sql) -> Result<JobCounts> {
 }
 
 /// `GET /healthz`: succeeds as long as the database answers.
-pub async fn healthz(State(lab): State<Lab>) -> Result<&'static str> {
+pub(crate) async fn healthz(State(lab): State<Lab>) -> Result<&'static str> {
     lab.run(|sql| sql.query("SELECT 1", &[])).await?;
     Ok("ok\n")
 }
 
 /// The size of the picture that the examples of `GET /filters` are for, in pixels.
 #[derive(Deserialize)]
-pub struct PictureSizeQuery {
+pub(crate) struct PictureSizeQuery {
     width: Option<u32>,
     height: Option<u32>,
 }
@@ -120,7 +120,10 @@ impl PictureSizeQuery {
 }
 
 /// `GET /filters`: the filters that a recipe can name, and then the algorithms that connected workers offer.
-pub async fn filters(State(lab): State<Lab>, Query(size): Query<PictureSizeQuery>) -> Result<Json<Value>> {
+pub(crate) async fn filters(
+    State(lab): State<Lab>,
+    Query(size): Query<PictureSizeQuery>,
+) -> Result<Json<Value>> {
     // The parameters of `transfer` are computed from a second picture, which the service does not take.
     let filters = filters::catalog().iter().filter(|filter| filter.name != "transfer");
     let descriptions = filters.map(|filter| {

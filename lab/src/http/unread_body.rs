@@ -21,7 +21,7 @@ const DISCARD_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Runs the route, and discards the rest of the body while the answer is sent. A body that announces more than
 /// [`BODY_BYTES_MAX`] is not waited for.
-pub async fn discard_after_route(request: Request, next: Next) -> Response {
+pub(crate) async fn discard_after_route(request: Request, next: Next) -> Response {
     if request.body().is_end_stream() || request.body().size_hint().lower() > BODY_BYTES_MAX {
         return next.run(request).await;
     }

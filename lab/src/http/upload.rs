@@ -27,7 +27,7 @@ const TEXT_BYTES_MAX: usize = 64 << 10;
 const FIELDS_MAX: usize = 32;
 
 #[derive(Default)]
-pub struct Form {
+pub(crate) struct Form {
     fields: HashMap<String, String>,
     pub file: Option<UploadedFile>,
     /// This request's share of the memory for uploads. It is free again when the form is dropped.
@@ -36,25 +36,25 @@ pub struct Form {
 
 /// What a request may contain.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum FormContent {
+pub(crate) enum FormContent {
     FieldsOnly,
     FieldsAndFile,
 }
 
-pub struct UploadedFile {
+pub(crate) struct UploadedFile {
     pub name: String,
     pub bytes: Vec<u8>,
 }
 
 impl Form {
-    pub fn get(&self, name: &str) -> Option<&str> {
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.fields.get(name).map(|text| text.trim()).filter(|text| !text.is_empty())
     }
 
     /// Reads a request. The fields are in its query or its body. The body may be a multipart form, a URL-encoded form, JSON
     /// or empty. If the request may contain a file, a body whose Content-Type is not that of a form is that file, even if
     /// it is JSON.
-    pub async fn read(lab: &Lab, mut request: Request, content: FormContent) -> Result<Form> {
+    pub(crate) async fn read(lab: &Lab, mut request: Request, content: FormContent) -> Result<Form> {
         let may_have_file = content == FormContent::FieldsAndFile;
         let body_max = if may_have_file { BODY_BYTES_MAX } else { TEXT_BYTES_MAX as u64 };
         let memory = reserve_memory(lab, request.headers(), body_max).await?;
@@ -150,16 +150,16 @@ async fn reserve_memory(lab: &Lab, headers: &HeaderMap, body_max: u64) -> Result
     memory.map_err(|_| internal("the service is shutting down"))
 }
 
-pub fn media_type(headers: &HeaderMap) -> String {
+pub(crate) fn media_type(headers: &HeaderMap) -> String {
     let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
-pub fn too_large(bytes_max: u64) -> Error {
+pub(crate) fn too_large(bytes_max: u64) -> Error {
     error::new(Code::TooLarge, format!("a request may have at most {bytes_max} bytes"), "send a smaller file")
 }
 
-pub fn unreadable(why: &str) -> Error {
+pub(crate) fn unreadable(why: &str) -> Error {
     error::new(
         Code::Usage,
         format!("the request cannot be read: {why}"),
@@ -168,7 +168,7 @@ pub fn unreadable(why: &str) -> Error {
 }
 
 /// Reads a whole body, if it has no more than `bytes_max` bytes.
-pub async fn read_body(body: Body, bytes_max: u64) -> Result<Vec<u8>> {
+pub(crate) async fn read_body(body: Body, bytes_max: u64) -> Result<Vec<u8>> {
     match axum::body::to_bytes(body, bytes_max as usize).await {
         Ok(bytes) => Ok(bytes.into()),
         Err(error) if std::error::Error::source(&error).is_some_and(|why| why.is::<LengthLimitError>()) => {
@@ -180,7 +180,7 @@ pub async fn read_body(body: Body, bytes_max: u64) -> Result<Vec<u8>> {
 
 /// Reads the header of a picture's file, on a thread that may block. Gives the file back together with it. The pixels are
 /// decoded later, by a worker. Of a film the service reads only the first bytes.
-pub async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, PictureHeader)> {
+pub(crate) async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, PictureHeader)> {
     if let Some(format) = video::video_format(&bytes) {
         let media = match format {
             "matroska" => "video/x-matroska",

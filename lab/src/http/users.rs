@@ -17,7 +17,7 @@ use crate::error::{self, Result, internal};
 use crate::state::Lab;
 
 /// Logs in by HTTP Basic. A body is ignored, as some clients send one with every request.
-pub async fn login(State(lab): State<Lab>, request: Request) -> Response {
+pub(crate) async fn login(State(lab): State<Lab>, request: Request) -> Response {
     // At this challenge a browser would lay a dialog of its own over the page.
     let wants_challenge = !is_from_web_page(request.headers());
     let mut answer = check_login(lab, request).await.into_response();
@@ -62,7 +62,7 @@ fn basic_login(headers: &HeaderMap) -> Option<(String, Secret)> {
 
 /// Logs out. This takes the token from the Authorization header, as [`Account`] accepts the page's cookie only for requests that
 /// change nothing. Clients of an older service, which this one imitates, read `logout_message`.
-pub async fn logout(
+pub(crate) async fn logout(
     State(lab): State<Lab>,
     Account(user): Account,
     headers: HeaderMap,

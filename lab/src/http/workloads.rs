@@ -24,7 +24,7 @@ const DEFAULT_RECIPE: &str = "grayscale";
 const WORKLOADS_MAX: i64 = 100;
 
 /// `POST /workloads`. With `results=versions` the results are made as an album needs them.
-pub async fn create(
+pub(crate) async fn create(
     State(lab): State<Lab>,
     Account(account): Account,
     request: Request,
@@ -53,18 +53,18 @@ pub async fn create(
 }
 
 #[derive(Clone, Copy, Deserialize)]
-pub struct IdsQuery {
+pub(crate) struct IdsQuery {
     /// With `false`, `filtered_images` stays empty. That is for those who ask often.
     ids: Option<bool>,
 }
 
 impl IdsQuery {
-    pub fn ids(self) -> Ids {
+    pub(crate) fn ids(self) -> Ids {
         if self.ids == Some(false) { Ids::LeftOut } else { Ids::Listed }
     }
 }
 
-pub async fn list(
+pub(crate) async fn list(
     State(lab): State<Lab>,
     Account(account): Account,
     Query(query): Query<IdsQuery>,
@@ -72,7 +72,7 @@ pub async fn list(
     lab.run(move |sql| records::list_workloads(sql, &account, WORKLOADS_MAX, query.ids())).await.map(Json)
 }
 
-pub async fn show(
+pub(crate) async fn show(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -86,7 +86,7 @@ pub async fn show(
 }
 
 /// `POST /workloads/ID/retry`: begins anew with all its pictures that were given up or cancelled.
-pub async fn retry(
+pub(crate) async fn retry(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -101,13 +101,13 @@ pub async fn retry(
 }
 
 #[derive(Deserialize)]
-pub struct CancelQuery {
+pub(crate) struct CancelQuery {
     /// Also remove what is cancelled, with its results.
     #[serde(default)]
     pub forget: bool,
 }
 
-pub async fn cancel(
+pub(crate) async fn cancel(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -121,7 +121,7 @@ pub async fn cancel(
 }
 
 /// `GET /workloads/ID/files`: the uploaded pictures, each with how far the work on it is.
-pub async fn files(
+pub(crate) async fn files(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
@@ -132,7 +132,7 @@ pub async fn files(
 
 /// Checks what a user has given as the filter, and returns it in its usual spelling. It is a recipe, or `NAME:TEXT` for an algorithm
 /// that a worker offers now, or `algorithm:NAME:TEXT` for any algorithm.
-pub async fn read_recipe(lab: &Lab, text: Option<&str>) -> Result<String> {
+pub(crate) async fn read_recipe(lab: &Lab, text: Option<&str>) -> Result<String> {
     let text = text.unwrap_or(DEFAULT_RECIPE).trim();
     if AlgorithmCall::is_in(text) {
         return Ok(AlgorithmCall::parse(text)?.to_string());

@@ -27,7 +27,7 @@ const ZIP_PIECES_AHEAD: usize = 4;
 /// Size of such a piece, in bytes.
 const ZIP_PIECE_BYTES: usize = 256 << 10;
 
-pub async fn zip(
+pub(crate) async fn zip(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,

@@ -14,7 +14,7 @@ use super::{
 use crate::error::{self, Result, explained};
 use crate::state::blocking;
 
-pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
+pub(crate) const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
     name: "algorithm",
     stages: 1,
     can_do: |task| AlgorithmCall::is_in(&task.recipe),

@@ -21,7 +21,7 @@ const RETRY_PAUSES: [Duration; 3] =
     [Duration::from_millis(100), Duration::from_secs(1), Duration::from_secs(3)];
 
 #[derive(Clone)]
-pub struct JobContext {
+pub(crate) struct JobContext {
     /// Decodes pictures, in a child process.
     pub decoder: Decoder,
     /// Reads songs and takes them apart, in child processes.

@@ -23,7 +23,7 @@ use super::{JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask
 use crate::error::{Result, explained, internal};
 use crate::state::blocking;
 
-pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
+pub(crate) const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
     name: "equalize",
     stages: 4,
     // For an album `filter` does the work, as only that makes what an album notes about a result.

@@ -32,7 +32,7 @@ use crate::state::blocking;
 const NOBODY_NOTE: &str =
     "nobody was found, or only somebody very small: nearly all was treated as background";
 
-pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
+pub(crate) const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
     name: "filter",
     stages: 1,
     can_do: |_| true,

@@ -13,8 +13,8 @@ mod context;
 mod cut_song;
 mod equalize;
 mod filter;
-pub mod frames;
-pub mod separate;
+pub(crate) mod frames;
+pub(crate) mod separate;
 
 use std::pin::Pin;
 
@@ -28,7 +28,7 @@ use crate::error::{Result, internal};
 use crate::needs::tag_for_recipe;
 use crate::separator_choice::SeparatorChoice;
 
-pub use context::JobContext;
+pub(crate) use context::JobContext;
 
 /// The kinds of work on pictures. The first one that can do a task is used.
 const PICTURE_KINDS: [&Kind<PictureTask, Box<PictureResult>>; 4] =
@@ -40,7 +40,7 @@ type JobFuture = Pin<Box<dyn Future<Output = Result<Value>> + Send>>;
 type JobFunction = fn(input: Value, JobContext) -> JobFuture;
 
 /// A kind of work on a `Task` (a [`PictureTask`] or a [`SongTask`]), with an `Outcome`.
-pub struct Kind<Task, Outcome> {
+pub(crate) struct Kind<Task, Outcome> {
     pub name: &'static str,
     /// How many stages the work has.
     pub stages: i64,
@@ -55,7 +55,7 @@ pub struct Kind<Task, Outcome> {
 
 /// The work on a picture.
 #[derive(Clone, Debug)]
-pub struct PictureTask {
+pub(crate) struct PictureTask {
     pub id: String,
     /// The hash of the picture's file.
     pub hash: String,
@@ -76,7 +76,7 @@ pub struct PictureTask {
 
 /// Whether the frames of a file are shared among workers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Motion {
+pub(crate) enum Motion {
     /// It is a still picture, or one job does all its frames.
     None,
     Clip,
@@ -85,7 +85,7 @@ pub enum Motion {
 
 /// The work on a song.
 #[derive(Clone, Debug)]
-pub struct SongTask {
+pub(crate) struct SongTask {
     /// Each attempt at a song has its own id.
     pub id: String,
     /// The hashes of the pieces in which the song's file is stored.
@@ -95,7 +95,7 @@ pub struct SongTask {
 }
 
 /// What follows when a stage is done.
-pub enum NextStage<Outcome> {
+pub(crate) enum NextStage<Outcome> {
     Jobs(Vec<Job>),
     Done(Outcome),
 }
@@ -110,7 +110,7 @@ struct JobPosition {
 
 /// The result of the work on a picture: the output of the last job.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct PictureResult {
+pub(crate) struct PictureResult {
     /// The hash of the result's file.
     pub hash: String,
     pub size: i64,
@@ -125,18 +125,18 @@ pub struct PictureResult {
 }
 
 /// The kind of work that does this task.
-pub fn kind_for_task(task: &PictureTask) -> &'static Kind<PictureTask, Box<PictureResult>> {
+pub(crate) fn kind_for_task(task: &PictureTask) -> &'static Kind<PictureTask, Box<PictureResult>> {
     // `filter` can do every task, so one is always found.
     PICTURE_KINDS.into_iter().find(|kind| (kind.can_do)(task)).unwrap_or(&filter::KIND)
 }
 
 /// The kind of work with which a task was begun.
-pub fn kind_named(name: &str) -> &'static Kind<PictureTask, Box<PictureResult>> {
+pub(crate) fn kind_named(name: &str) -> &'static Kind<PictureTask, Box<PictureResult>> {
     PICTURE_KINDS.into_iter().find(|kind| kind.name == name).unwrap_or(&filter::KIND)
 }
 
 /// Finds what a worker does for jobs of this kind.
-pub fn find_job_function(name: &str) -> Option<JobFunction> {
+pub(crate) fn find_job_function(name: &str) -> Option<JobFunction> {
     let picture_jobs = PICTURE_KINDS.into_iter().map(|kind| (kind.name, kind.run_job));
     let song_jobs = SONG_KINDS.into_iter().map(|kind| (kind.name, kind.run_job));
     picture_jobs.chain(song_jobs).find_map(|(kind, run_job)| (kind == name).then_some(run_job))
@@ -144,7 +144,7 @@ pub fn find_job_function(name: &str) -> Option<JobFunction> {
 
 /// Whether one worker may succeed at a job of this kind that another cannot do at all. Each has its own outside programs,
 /// and only some have ffmpeg for songs.
-pub fn depends_on_worker(kind: &str) -> bool {
+pub(crate) fn depends_on_worker(kind: &str) -> bool {
     [algorithm::KIND.name, separate::KIND.name].contains(&kind)
 }
 
@@ -192,7 +192,7 @@ fn result_media(source: Media, raster: &filters::Raster) -> Media {
 }
 
 /// The name of a result's file: `scan.jpg` becomes `scan-EQUALIZED.jpg` or `scan-blur-2.jpg`.
-pub fn result_name(recipe: &str, name: &str, result: &PictureResult) -> String {
+pub(crate) fn result_name(recipe: &str, name: &str, result: &PictureResult) -> String {
     let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
     let suffix = if recipe == "equalize" {
         "EQUALIZED".to_owned()
@@ -203,12 +203,12 @@ pub fn result_name(recipe: &str, name: &str, result: &PictureResult) -> String {
 }
 
 /// The ending for the name of a result's file.
-pub fn ending_for(media: &str) -> &'static str {
+pub(crate) fn ending_for(media: &str) -> &'static str {
     if media == frames::MP4 { "mp4" } else { Media::from_mime(media).map_or("png", Media::extension) }
 }
 
 /// A recipe for use in names: of an algorithm only the name.
-pub fn short_recipe(recipe: &str) -> String {
+pub(crate) fn short_recipe(recipe: &str) -> String {
     match AlgorithmCall::parse(recipe) {
         Ok(call) if AlgorithmCall::is_in(recipe) => call.name,
         _ => recipe.to_owned(),

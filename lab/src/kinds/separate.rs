@@ -23,7 +23,7 @@ use crate::needs::separator_tag;
 use crate::separator_choice::SeparatorChoice;
 use crate::studio::ModelChoice;
 
-pub const KIND: Kind<SongTask, ()> = Kind {
+pub(crate) const KIND: Kind<SongTask, ()> = Kind {
     name: "separate",
     stages: 2,
     can_do: |_| true,
@@ -65,7 +65,7 @@ enum JobInput {
 
 /// The sound of a song, cut into blocks.
 #[derive(Serialize, Deserialize)]
-pub struct CutSong {
+pub(crate) struct CutSong {
     /// The song's length.
     pub frames: u64,
     /// The hash of each block's sound.
@@ -79,7 +79,7 @@ pub struct CutSong {
 
 /// The result of a block.
 #[derive(Serialize, Deserialize)]
-pub struct BlockResult {
+pub(crate) struct BlockResult {
     pub block: u64,
     /// The hash of [`sound::Stems`] as bytes.
     pub stems: String,
@@ -89,7 +89,7 @@ pub struct BlockResult {
 
 impl CutSong {
     /// The size of each block's sound, in bytes.
-    pub fn block_sizes(&self) -> impl Iterator<Item = i64> {
+    pub(crate) fn block_sizes(&self) -> impl Iterator<Item = i64> {
         let frames = self.frames;
         (0..self.blocks.len() as u64).map(move |block| {
             let input = input_range(block, frames);
@@ -99,7 +99,7 @@ impl CutSong {
 }
 
 /// Reads a worker's output and checks that its numbers fit together.
-pub fn parse_cut_song(output: &Value) -> Result<CutSong> {
+pub(crate) fn parse_cut_song(output: &Value) -> Result<CutSong> {
     let cut: CutSong = from_json(output)?;
     match cut.blocks.len() as u64 == block_count(cut.frames) && cut.frames > 0 {
         true => Ok(cut),
@@ -110,7 +110,7 @@ pub fn parse_cut_song(output: &Value) -> Result<CutSong> {
 }
 
 /// Reads the output of the job for a block or for a section.
-pub fn parse_block_results(output: &Value) -> Result<Vec<BlockResult>> {
+pub(crate) fn parse_block_results(output: &Value) -> Result<Vec<BlockResult>> {
     if output.is_array() { from_json(output) } else { Ok(vec![from_json(output)?]) }
 }
 

@@ -20,7 +20,7 @@ const HEADER_BYTES: usize = 42;
 
 /// Encodes a song of `frames` frames as it comes, and sends the file. `samples` brings samples of 16 bits, little-endian,
 /// left and right in turn. If they break off with an error, this returns it. It blocks its thread.
-pub fn write(
+pub(crate) fn write(
     frames: u64,
     mut samples: mpsc::Receiver<std::io::Result<Bytes>>,
     sender: mpsc::Sender<std::io::Result<Bytes>>,

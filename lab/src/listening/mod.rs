@@ -15,7 +15,7 @@
 //!
 //! A *frame* is the left and the right sample of one moment.
 
-pub mod flac;
+pub(crate) mod flac;
 
 use std::ops::Range;
 
@@ -28,13 +28,13 @@ use crate::songs;
 use crate::state::{Lab, blocking};
 
 /// Size of a WAV file's header, in bytes.
-pub const WAV_HEADER_BYTES: usize = 44;
+pub(crate) const WAV_HEADER_BYTES: usize = 44;
 const FRAME_BYTES: usize = size_of::<Frame>();
 
 /// A WAV file of a song's stems. It does not exist as a file; any range of it can be computed. The song must be done, since
 /// before that some blocks have no stems.
 #[derive(Clone, Debug)]
-pub struct SoundFile {
+pub(crate) struct SoundFile {
     /// The song's id.
     pub song: i64,
     /// The song's length.
@@ -45,7 +45,7 @@ pub struct SoundFile {
 
 /// A stem that is heard.
 #[derive(Clone, Copy, Debug)]
-pub struct Voice {
+pub(crate) struct Voice {
     /// Its number in [`sound::STEMS`], from 1.
     pub stem: i64,
     /// How loud it is. 100 is as loud as in the song. The route refuses more than 200.
@@ -54,12 +54,12 @@ pub struct Voice {
 
 impl SoundFile {
     /// Size of the whole file, in bytes.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         WAV_HEADER_BYTES + self.frames as usize * FRAME_BYTES
     }
 
     /// Sends a range of the file's bytes.
-    pub async fn send(
+    pub(crate) async fn send(
         self,
         lab: Lab,
         range: Range<usize>,
@@ -144,7 +144,7 @@ fn mix(voices: &[Voice], stems: &[Vec<Frame>; 4]) -> Vec<u8> {
 
 /// The header of a WAV file with 16-bit stereo (Microsoft's and IBM's "Multimedia Programming Interface", 1991). Its size field
 /// ends at 4 GiB. For a longer song it says that much, and players go on reading.
-pub fn wav_header(frames: u64) -> [u8; WAV_HEADER_BYTES] {
+pub(crate) fn wav_header(frames: u64) -> [u8; WAV_HEADER_BYTES] {
     let data_size = u32::try_from(frames * FRAME_BYTES as u64).unwrap_or(u32::MAX);
     // The first size is that of the file without its first 8 bytes. The 16 bytes of the part `fmt ` are: format 1
     // (PCM), 2 channels, frames a second, bytes a second, bytes of a frame, and bits of a sample.

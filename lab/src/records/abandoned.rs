@@ -11,7 +11,7 @@ const KEPT_MS: i64 = 24 * 60 * 60 * 1_000;
 
 /// Removes the workloads of albums in which nothing has happened for a day. One with an unfinished picture stays, since its command
 /// may still be waiting for a worker.
-pub fn forget_abandoned_workloads(sql: &mut dyn Sql) -> Result<()> {
+pub(crate) fn forget_abandoned_workloads(sql: &mut dyn Sql) -> Result<()> {
     // Other programs may ask for versions too, and expect them to stay. Only calotype calls its workloads `album`.
     let select =
         "SELECT account, id FROM workload WHERE versions = 1 AND name = 'album' AND created < now_ms() - $1

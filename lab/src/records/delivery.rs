@@ -12,7 +12,7 @@ use crate::state::id_of_key;
 
 /// Records an upload as a result of its workload. `source` is the id of the picture that it was made from, and the work on that picture
 /// ends with this. Repeating the same upload changes nothing.
-pub fn add_delivered_result(sql: &mut dyn Sql, upload: &Upload, source: Option<&str>) -> Result<()> {
+pub(crate) fn add_delivered_result(sql: &mut dyn Sql, upload: &Upload, source: Option<&str>) -> Result<()> {
     let workload = stored_workload(sql, &upload.account, &upload.workload)?;
     if is_recorded(sql, upload)? {
         return Ok(());

@@ -20,7 +20,7 @@ const SELECT_FILE: &str =
     FROM image LEFT JOIN image AS made ON made.id = image.result";
 
 /// Describes one picture. Unlike the lists below, this includes what an album must know about the result (`version`).
-pub fn find_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<File> {
+pub(crate) fn find_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<File> {
     let select = format!("{SELECT_FILE} WHERE image.id = $1 AND image.account = $2");
     let rows = sql.query(&select, &[id.into(), account.into()])?;
     let mut file = rows.first().map_or_else(|| Err(image_not_found(id)), file_from_row)?;
@@ -34,7 +34,7 @@ pub fn find_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<File> {
 
 /// Which originals of a workload to list.
 #[derive(Deserialize)]
-pub struct FileQuery {
+pub(crate) struct FileQuery {
     /// The id of the last file of the answer before.
     #[serde(default)]
     after: String,
@@ -44,7 +44,12 @@ pub struct FileQuery {
 
 /// The originals of a workload, sorted by id. That is the order of upload, except for ids that are derived from a client's
 /// Idempotency-Key header.
-pub fn list_files(sql: &mut dyn Sql, account: &str, workload: &str, query: &FileQuery) -> Result<Vec<File>> {
+pub(crate) fn list_files(
+    sql: &mut dyn Sql,
+    account: &str,
+    workload: &str,
+    query: &FileQuery,
+) -> Result<Vec<File>> {
     // This fails unless the workload is the account's.
     stored_workload(sql, account, workload)?;
     let select = format!(
@@ -64,7 +69,12 @@ pub fn list_files(sql: &mut dyn Sql, account: &str, workload: &str, query: &File
 }
 
 /// All pictures of an account with this name, newest first. Uploads and results both count.
-pub fn list_files_named(sql: &mut dyn Sql, account: &str, name: &str, listed_max: i64) -> Result<Vec<File>> {
+pub(crate) fn list_files_named(
+    sql: &mut dyn Sql,
+    account: &str,
+    name: &str,
+    listed_max: i64,
+) -> Result<Vec<File>> {
     // An id that is derived from an Idempotency-Key does not sort by time.
     let select = format!(
         "{SELECT_FILE} WHERE image.account = $1 AND image.name = $2 ORDER BY image.created DESC, image.id DESC LIMIT $3"
@@ -98,7 +108,7 @@ fn file_from_row(row: &Row) -> Result<File> {
 
 /// The file of a stored picture.
 #[derive(Clone, Debug)]
-pub struct StoredPicture {
+pub(crate) struct StoredPicture {
     pub name: String,
     pub media: String,
     pub hash: String,
@@ -110,14 +120,14 @@ fn stored_picture(row: &Row) -> Result<StoredPicture> {
     Ok(StoredPicture { name: row.text(0)?, media: row.text(1)?, hash: row.text(2)?, created: row.int(3)? })
 }
 
-pub fn find_stored_picture(sql: &mut dyn Sql, account: &str, id: &str) -> Result<StoredPicture> {
+pub(crate) fn find_stored_picture(sql: &mut dyn Sql, account: &str, id: &str) -> Result<StoredPicture> {
     let select = "SELECT name, media, hash, created FROM image WHERE id = $1 AND account = $2";
     let rows = sql.query(select, &[id.into(), account.into()])?;
     stored_picture(rows.first().ok_or_else(|| image_not_found(id))?)
 }
 
 /// The filtered pictures of a workload, for a ZIP file.
-pub fn list_results(sql: &mut dyn Sql, account: &str, workload: &str) -> Result<Vec<StoredPicture>> {
+pub(crate) fn list_results(sql: &mut dyn Sql, account: &str, workload: &str) -> Result<Vec<StoredPicture>> {
     // This fails unless the workload is the account's.
     stored_workload(sql, account, workload)?;
     let select =

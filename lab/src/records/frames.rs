@@ -12,7 +12,7 @@ use crate::kinds::frames::FrameNews;
 const LAST_FRAMES: i64 = 6;
 
 #[derive(Serialize)]
-pub struct FrameProgress {
+pub(crate) struct FrameProgress {
     /// 0 until the file is read, and for a still picture.
     frames: i64,
     frames_done: i64,
@@ -41,7 +41,7 @@ pub(super) fn record_news(sql: &mut dyn Sql, task: &str, news: FrameNews) -> Res
     Ok(())
 }
 
-pub fn frame_progress(sql: &mut dyn Sql, account: &str, id: &str) -> Result<FrameProgress> {
+pub(crate) fn frame_progress(sql: &mut dyn Sql, account: &str, id: &str) -> Result<FrameProgress> {
     let rows = sql.query(
         "SELECT frames, frames_done FROM image WHERE id = $1 AND account = $2",
         &[id.into(), account.into()],
@@ -54,7 +54,7 @@ pub fn frame_progress(sql: &mut dyn Sql, account: &str, id: &str) -> Result<Fram
 }
 
 /// The hash of a painted frame's PNG file.
-pub fn find_frame(sql: &mut dyn Sql, account: &str, id: &str, number: i64) -> Result<String> {
+pub(crate) fn find_frame(sql: &mut dyn Sql, account: &str, id: &str, number: i64) -> Result<String> {
     let select = "SELECT frame.hash FROM frame JOIN image ON image.id = frame.task
         WHERE frame.task = $1 AND frame.number = $2 AND image.account = $3";
     let rows = sql.query(select, &[id.into(), number.into(), account.into()])?;

@@ -17,17 +17,17 @@ mod workloads;
 
 use jobs::{Db, DbError};
 
-pub use abandoned::forget_abandoned_workloads;
-pub use delivery::add_delivered_result;
-pub use files::{
+pub(crate) use abandoned::forget_abandoned_workloads;
+pub(crate) use delivery::add_delivered_result;
+pub(crate) use files::{
     FileQuery, StoredPicture, find_file, find_stored_picture, list_files, list_files_named, list_results,
 };
-pub use frames::{FrameProgress, find_frame, frame_progress};
-pub use work::{
+pub(crate) use frames::{FrameProgress, find_frame, frame_progress};
+pub(crate) use work::{
     PictureHeader, Upload, accept_output, add_image, cancel_file, keep_bytes_for_task, record_failure,
     record_start, retry_file, retry_workload,
 };
-pub use workloads::{
+pub(crate) use workloads::{
     Background, Ids, NewWorkload, WorkloadState, add_workload, cancel_workload, find_workload,
     list_workloads, reopen_workload, why_file_waits,
 };
@@ -67,6 +67,6 @@ const MIGRATIONS: &[&str] = &["
     CREATE INDEX image_result ON image (created, id) WHERE type = 'filtered'
 "];
 
-pub fn prepare(db: &dyn Db) -> Result<(), DbError> {
+pub(crate) fn prepare(db: &dyn Db) -> Result<(), DbError> {
     db.migrate("records", MIGRATIONS)
 }

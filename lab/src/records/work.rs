@@ -30,7 +30,7 @@ const NORMAL_RANK: i64 = 1;
 
 /// An uploaded picture, and how it should be worked on.
 #[derive(Clone, Debug)]
-pub struct Upload {
+pub(crate) struct Upload {
     pub id: String,
     pub workload: String,
     pub account: String,
@@ -46,7 +46,7 @@ pub struct Upload {
 
 /// What the header of a picture's file says. Of a film only the type is known.
 #[derive(Clone, Copy, Debug)]
-pub struct PictureHeader {
+pub(crate) struct PictureHeader {
     pub media: &'static str,
     pub width: u32,
     pub height: u32,
@@ -57,7 +57,7 @@ pub struct PictureHeader {
 }
 
 /// Records a picture and queues its first jobs. Repeating the same upload changes nothing.
-pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
+pub(crate) fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
     let workload = stored_workload(sql, &upload.account, &upload.workload)?;
     require_open(&workload)?;
     // The memory that a worker needs, estimated: the decoder's planes, the pixels and the result take about four times the pixels.
@@ -125,7 +125,7 @@ fn begin(sql: &mut dyn Sql, original: &Original, rank: i64) -> Result<()> {
 }
 
 /// Begins the work on a picture anew, with all its attempts, if it was given up or cancelled. Otherwise nothing changes.
-pub fn retry_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> {
+pub(crate) fn retry_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> {
     let original = find_original(sql, id)?.filter(|original| original.account == account);
     let original = original.ok_or_else(|| image_not_found(id))?;
     let set_queued =
@@ -140,7 +140,7 @@ pub fn retry_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> {
 }
 
 /// [`retry_file`] for all pictures of a workload.
-pub fn retry_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> {
+pub(crate) fn retry_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> {
     // This fails unless the workload is the account's.
     stored_workload(sql, account, id)?;
     let select = "SELECT id FROM image WHERE workload = $1 AND type = 'original' AND state IN ('failed', 'cancelled') ORDER BY id";
@@ -148,7 +148,7 @@ pub fn retry_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> 
 }
 
 /// Cancels the work on one uploaded picture, if that has not ended. With `forget`, also removes the picture and its result.
-pub fn cancel_file(sql: &mut dyn Sql, account: &str, id: &str, forget: bool) -> Result<File> {
+pub(crate) fn cancel_file(sql: &mut dyn Sql, account: &str, id: &str, forget: bool) -> Result<File> {
     let select = "SELECT 1 FROM image WHERE id = $1 AND account = $2 AND type = 'original'";
     if sql.query(select, &[id.into(), account.into()])?.is_empty() {
         let message = format!("you have uploaded no original {id:?}");
@@ -194,14 +194,14 @@ pub(super) fn insert_original(sql: &mut dyn Sql, upload: &Upload, kind: &str, me
 }
 
 /// Records that the work on a picture has begun.
-pub fn record_start(sql: &mut dyn Sql, task: &str) -> Result<()> {
+pub(crate) fn record_start(sql: &mut dyn Sql, task: &str) -> Result<()> {
     let set_running = "UPDATE image SET state = 'running' WHERE id = $1 AND state = 'queued'";
     Ok(sql.execute(set_running, &[task.into()]).map(drop)?)
 }
 
 /// Lists bytes that a worker has stored for a task in the table `part`, so that the clean-up of unused bytes spares them.
 /// This does nothing if the task has ended already, which it has if none of its jobs is open (state 0).
-pub fn keep_bytes_for_task(sql: &mut dyn Sql, task: &str, hash: &str) -> Result<()> {
+pub(crate) fn keep_bytes_for_task(sql: &mut dyn Sql, task: &str, hash: &str) -> Result<()> {
     let insert = "INSERT INTO part (task, hash) SELECT CAST($1 AS TEXT), CAST($2 AS TEXT)
         WHERE EXISTS (SELECT 1 FROM job WHERE task = $1 AND state = 0)";
     Ok(sql.execute(insert, &[task.into(), hash.into()]).map(drop)?)
@@ -209,7 +209,7 @@ pub fn keep_bytes_for_task(sql: &mut dyn Sql, task: &str, hash: &str) -> Result<
 
 /// Takes the output of a job. If it was the last of its stage, queues the next stage or records the result. Returns whether the
 /// work on the picture has ended.
-pub fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &serde_json::Value) -> Result<bool> {
+pub(crate) fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &serde_json::Value) -> Result<bool> {
     let outputs_of_stage = queue::finish_job(sql, lease, &output.to_string())?;
     let Some(Original { account, name: original_name, kind, task, .. }) = find_original(sql, &lease.task)?
     else {
@@ -334,7 +334,7 @@ pub(super) fn record_result(
 }
 
 /// Records that the work on a picture has failed.
-pub fn record_failure(sql: &mut dyn Sql, task: &str, why: &str) -> Result<()> {
+pub(crate) fn record_failure(sql: &mut dyn Sql, task: &str, why: &str) -> Result<()> {
     let set_failed = "UPDATE image SET state = 'failed', error = $2 WHERE id = $1 AND state <> 'done'";
     sql.execute(set_failed, &[task.into(), why.into()])?;
     delete_task_data(sql, task)

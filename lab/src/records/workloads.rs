@@ -15,7 +15,7 @@ use crate::worker_list::{self, WorkerInfo};
 
 /// A new workload: what should be done with its pictures.
 #[derive(Clone, Debug, Default)]
-pub struct NewWorkload {
+pub(crate) struct NewWorkload {
     pub id: String,
     pub account: String,
     /// If empty, the workload is in no list.
@@ -32,7 +32,7 @@ pub struct NewWorkload {
 
 /// The picture that a workload's recipe has as its background.
 #[derive(Clone, Debug)]
-pub struct Background {
+pub(crate) struct Background {
     pub hash: String,
     /// Memory that it takes in a job, in bytes.
     pub memory: u64,
@@ -51,7 +51,7 @@ pub(super) struct StoredWorkload {
 
 /// What the routes say about a workload.
 #[derive(Serialize)]
-pub struct WorkloadState {
+pub(crate) struct WorkloadState {
     #[serde(flatten)]
     pub workload: Workload,
     /// The recipe in full: `blur:2`, where `filter` is `blur`.
@@ -68,13 +68,13 @@ pub struct WorkloadState {
 
 /// Whether a description lists the ids of the results. They can be 100,000.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Ids {
+pub(crate) enum Ids {
     Listed,
     LeftOut,
 }
 
 /// Records a workload, unless there is one with this id already.
-pub fn add_workload(sql: &mut dyn Sql, new_workload: &NewWorkload) -> Result<()> {
+pub(crate) fn add_workload(sql: &mut dyn Sql, new_workload: &NewWorkload) -> Result<()> {
     let insert = "INSERT INTO workload (id, account, name, recipe, versions, given, tags, background_memory, created, cancelled)
         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, now_ms(), 0) ON CONFLICT DO NOTHING";
     let NewWorkload { id, account, name, recipe, given, tags, is_for_album, background } = new_workload;
@@ -94,14 +94,14 @@ fn background_task(workload: &str) -> Value {
     Value::Text(format!("background of {workload}"))
 }
 
-pub fn find_workload(sql: &mut dyn Sql, account: &str, id: &str, ids: Ids) -> Result<WorkloadState> {
+pub(crate) fn find_workload(sql: &mut dyn Sql, account: &str, id: &str, ids: Ids) -> Result<WorkloadState> {
     let workers = worker_list::list(sql)?;
     describe(sql, account, id, ids, &workers)
 }
 
 /// An account's workloads, newest first, as ids sort by time. Only an id that is derived from a client's Idempotency-Key
 /// header may stand anywhere.
-pub fn list_workloads(
+pub(crate) fn list_workloads(
     sql: &mut dyn Sql,
     account: &str,
     listed_max: i64,
@@ -172,7 +172,7 @@ fn why_jobs_wait(sql: &mut dyn Sql, id: &str, workers: &[WorkerInfo]) -> Result<
 }
 
 /// What holds up the workload of a picture.
-pub fn why_file_waits(sql: &mut dyn Sql, account: &str, id: &str) -> Result<WaitReason> {
+pub(crate) fn why_file_waits(sql: &mut dyn Sql, account: &str, id: &str) -> Result<WaitReason> {
     let select = "SELECT workload FROM image WHERE id = $1 AND account = $2";
     let rows = sql.query(select, &[id.into(), account.into()])?;
     let Some(row) = rows.first() else { return Ok(WaitReason::default()) };
@@ -182,7 +182,12 @@ pub fn why_file_waits(sql: &mut dyn Sql, account: &str, id: &str) -> Result<Wait
 }
 
 /// Cancels the work that is not done yet. With `forget`, also removes the workload and its pictures.
-pub fn cancel_workload(sql: &mut dyn Sql, account: &str, id: &str, forget: bool) -> Result<WorkloadState> {
+pub(crate) fn cancel_workload(
+    sql: &mut dyn Sql,
+    account: &str,
+    id: &str,
+    forget: bool,
+) -> Result<WorkloadState> {
     // An account can cancel only its own workloads.
     stored_workload(sql, account, id)?;
     queue::cancel_workload(sql, id)?;
@@ -206,7 +211,7 @@ pub fn cancel_workload(sql: &mut dyn Sql, account: &str, id: &str, forget: bool)
 }
 
 /// Lets a cancelled workload take new pictures. Those that were cancelled stay so.
-pub fn reopen_workload(sql: &mut dyn Sql, id: &str) -> Result<()> {
+pub(crate) fn reopen_workload(sql: &mut dyn Sql, id: &str) -> Result<()> {
     Ok(sql.execute("UPDATE workload SET cancelled = 0 WHERE id = $1", &[id.into()]).map(drop)?)
 }
 

@@ -18,7 +18,7 @@ const LISTED_MAX: i64 = 1_000;
 
 /// What is known about a song.
 #[derive(Clone, Debug)]
-pub struct SongInfo {
+pub(crate) struct SongInfo {
     pub id: i64,
     pub name: String,
     /// The artist.
@@ -44,7 +44,7 @@ pub struct SongInfo {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Status {
+pub(crate) enum Status {
     /// Uploaded, but nobody has had it taken apart.
     New,
     Running,
@@ -55,7 +55,7 @@ pub enum Status {
 
 impl SongInfo {
     /// How many of its blocks are done, in percent. It is 100 only when all stems can be heard.
-    pub fn progress(&self) -> i64 {
+    pub(crate) fn progress(&self) -> i64 {
         match self.status {
             Status::Done => 100,
             _ => (100 * self.blocks_done / self.blocks.max(1)).min(99),
@@ -63,12 +63,12 @@ impl SongInfo {
     }
 
     /// The numbers of the stems that the user is shown: the wanted ones, or all.
-    pub fn shown_stems(&self) -> Vec<i64> {
+    pub(crate) fn shown_stems(&self) -> Vec<i64> {
         if self.wanted.is_empty() { (1..=STEMS.len() as i64).collect() } else { self.wanted.clone() }
     }
 
     /// The numbers of the stems in its mix: the wanted ones, or drums and bass.
-    pub fn stems_in_mix(&self) -> Vec<i64> {
+    pub(crate) fn stems_in_mix(&self) -> Vec<i64> {
         let is_drums_or_bass = |stem: &i64| ["drums", "bass"].contains(&STEMS[*stem as usize - 1]);
         if self.wanted.is_empty() {
             self.shown_stems().into_iter().filter(is_drums_or_bass).collect()
@@ -83,14 +83,14 @@ const SELECT_SONG: &str = "SELECT id, name, band, wanted, run, state, frames, no
     (SELECT count(*) FROM block WHERE block.song = song.id),
     (SELECT count(*) FROM block WHERE block.song = song.id AND seconds IS NOT NULL) FROM song";
 
-pub fn song_info(sql: &mut dyn Sql, account: &str, id: i64) -> Result<SongInfo> {
+pub(crate) fn song_info(sql: &mut dyn Sql, account: &str, id: i64) -> Result<SongInfo> {
     let select = format!("{SELECT_SONG} WHERE id = $1 AND account = $2");
     let rows = sql.query(&select, &[id.into(), account.into()])?;
     rows.first().map_or_else(|| Err(song_not_found()), |row| song_from_row(sql, row))
 }
 
 /// An account's songs, newest first.
-pub fn list_songs(sql: &mut dyn Sql, account: &str) -> Result<Vec<SongInfo>> {
+pub(crate) fn list_songs(sql: &mut dyn Sql, account: &str) -> Result<Vec<SongInfo>> {
     let select = format!("{SELECT_SONG} WHERE account = $1 ORDER BY id DESC LIMIT $2");
     let rows = sql.query(&select, &[account.into(), LISTED_MAX.into()])?;
     rows.iter().map(|row| song_from_row(sql, row)).collect()
@@ -133,7 +133,7 @@ fn song_not_found() -> Error {
 
 /// What `GET /job/{id}` says about a job: a block of a song.
 #[derive(Clone, Debug, serde::Serialize)]
-pub struct JobInfo {
+pub(crate) struct JobInfo {
     pub job_id: i64,
     /// Size of the block's sound, in bytes.
     pub size: i64,
@@ -144,12 +144,12 @@ pub struct JobInfo {
 }
 
 /// The numbers of an account's jobs: the blocks of its songs.
-pub fn job_ids(sql: &mut dyn Sql, account: &str) -> Result<Vec<i64>> {
+pub(crate) fn job_ids(sql: &mut dyn Sql, account: &str) -> Result<Vec<i64>> {
     let select = "SELECT block.id FROM block JOIN song ON song.id = block.song WHERE song.account = $1 ORDER BY block.id";
     sql.query(select, &[account.into()])?.iter().map(|row| Ok(row.int(0)?)).collect()
 }
 
-pub fn job_info(sql: &mut dyn Sql, account: &str, id: i64) -> Result<JobInfo> {
+pub(crate) fn job_info(sql: &mut dyn Sql, account: &str, id: i64) -> Result<JobInfo> {
     let select =
         "SELECT block.size, COALESCE(block.seconds, 0), song.id FROM block JOIN song ON song.id = block.song
         WHERE block.id = $1 AND song.account = $2";

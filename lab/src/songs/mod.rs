@@ -15,8 +15,10 @@ use jobs::{Db, DbError, Sql, Value};
 
 use crate::error::Result;
 
-pub use info::{JobInfo, SongInfo, Status, job_ids, job_info, list_songs, song_info};
-pub use work::{accept_output, cancel_all_work, cancel_work, record_failure, song_of_task, start_work};
+pub(crate) use info::{JobInfo, SongInfo, Status, job_ids, job_info, list_songs, song_info};
+pub(crate) use work::{
+    accept_output, cancel_all_work, cancel_work, record_failure, song_of_task, start_work,
+};
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
 ///
@@ -52,13 +54,13 @@ const SONG_FILE: i64 = 0;
 /// The four stems of a block, as [`sound::Stems`] in bytes.
 const BLOCK_STEMS: i64 = 1;
 
-pub fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
+pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
     db.migrate("songs", MIGRATIONS)
 }
 
 /// An uploaded song.
 #[derive(Clone, Debug)]
-pub struct NewSong {
+pub(crate) struct NewSong {
     /// The id of the upload. Repeating it makes no second song.
     pub request: String,
     pub account: String,
@@ -71,7 +73,7 @@ pub struct NewSong {
 }
 
 /// Records a song and returns its number. A repeated upload returns the number of the first.
-pub fn add_song(sql: &mut dyn Sql, song: &NewSong) -> Result<i64> {
+pub(crate) fn add_song(sql: &mut dyn Sql, song: &NewSong) -> Result<i64> {
     let earlier = sql.query("SELECT id FROM song WHERE request = $1", &[Value::from(&song.request)])?;
     if let Some(row) = earlier.first() {
         return Ok(row.int(0)?);
@@ -103,7 +105,7 @@ fn piece_hashes(sql: &mut dyn Sql, song: i64, kind: i64, first: i64) -> Result<V
 
 /// The hashes of the stems of a song's blocks, from block `first_block` on. Unfinished blocks are left out, so use this only for
 /// songs that are done.
-pub fn stem_hashes(sql: &mut dyn Sql, song: i64, first_block: u64) -> Result<Vec<String>> {
+pub(crate) fn stem_hashes(sql: &mut dyn Sql, song: i64, first_block: u64) -> Result<Vec<String>> {
     piece_hashes(sql, song, BLOCK_STEMS, first_block as i64)
 }
 

@@ -34,7 +34,7 @@ const TASK_PREFIX: &str = "song-";
 
 /// Queues the work on a song. `wanted` has the numbers of the stems that the user wants to hear. If the work is done or has
 /// begun already, only these change. `separator` is the one that the user has asked for, if any.
-pub fn start_work(
+pub(crate) fn start_work(
     sql: &mut dyn Sql,
     account: &str,
     id: i64,
@@ -98,7 +98,12 @@ pub(super) fn error_before_retry(sql: &mut dyn Sql, song: &SongInfo) -> Result<O
 ///
 /// The job is always one of the song's last run: when a run is cancelled, its jobs are deleted, and the queue refuses
 /// what comes late.
-pub fn accept_output(sql: &mut dyn Sql, id: i64, lease: &Lease, output: &serde_json::Value) -> Result<bool> {
+pub(crate) fn accept_output(
+    sql: &mut dyn Sql,
+    id: i64,
+    lease: &Lease,
+    output: &serde_json::Value,
+) -> Result<bool> {
     let stage_is_done = queue::finish_job(sql, lease, &output.to_string())?.is_some();
     let select = "SELECT account, separator FROM song WHERE id = $1";
     let rows = sql.query(select, &[id.into()])?;
@@ -161,14 +166,14 @@ fn record_stems(sql: &mut dyn Sql, id: i64, task: &str, result: &separate::Block
 }
 
 /// Records that the work on a song has failed. `task` is its last run, for the same reason as in [`accept_output`].
-pub fn record_failure(sql: &mut dyn Sql, id: i64, task: &str, why: &str) -> Result<()> {
+pub(crate) fn record_failure(sql: &mut dyn Sql, id: i64, task: &str, why: &str) -> Result<()> {
     let set_failed = "UPDATE song SET state = 'failed', note = $2 WHERE id = $1 AND state = 'running'";
     sql.execute(set_failed, &[id.into(), why.into()])?;
     delete_task_data(sql, task)
 }
 
 /// Cancels the work on a song, including running jobs. With `forget`, also removes the song.
-pub fn cancel_work(sql: &mut dyn Sql, account: &str, id: i64, forget: bool) -> Result<()> {
+pub(crate) fn cancel_work(sql: &mut dyn Sql, account: &str, id: i64, forget: bool) -> Result<()> {
     let song = song_info(sql, account, id)?;
     let task = task_id(id, song.run);
     queue::cancel_workload(sql, &task)?;
@@ -184,7 +189,7 @@ pub fn cancel_work(sql: &mut dyn Sql, account: &str, id: i64, forget: bool) -> R
 }
 
 /// Cancels the work on all songs of an account. With `forget`, also removes them.
-pub fn cancel_all_work(sql: &mut dyn Sql, account: &str, forget: bool) -> Result<()> {
+pub(crate) fn cancel_all_work(sql: &mut dyn Sql, account: &str, forget: bool) -> Result<()> {
     let select = "SELECT id FROM song WHERE account = $1 AND ($2 = 1 OR state = 'running')";
     let songs = sql.query(select, &[account.into(), i64::from(forget).into()])?;
     songs.iter().try_for_each(|row| cancel_work(sql, account, row.int(0)?, forget))
@@ -225,6 +230,6 @@ fn task_id(id: i64, run: i64) -> String {
 }
 
 /// The number of the song that a task works on. `None` for tasks of pictures.
-pub fn song_of_task(task: &str) -> Option<i64> {
+pub(crate) fn song_of_task(task: &str) -> Option<i64> {
     task.strip_prefix(TASK_PREFIX)?.split('-').next()?.parse().ok()
 }

@@ -41,13 +41,13 @@ const MIGRATIONS: &[&str] = &[
 ",
 ];
 
-pub fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
+pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
     db.migrate("bytes", MIGRATIONS)
 }
 
 /// Where the bytes are.
 #[derive(Clone)]
-pub enum Storage {
+pub(crate) enum Storage {
     /// In files. Storing takes the lock for reading, and the sweep takes it for writing. So the sweep never removes a
     /// file that is being stored again at the same moment.
     Files(Blobs, Arc<RwLock<()>>),
@@ -59,7 +59,7 @@ pub enum Storage {
 
 impl Lab {
     /// Loads the bytes with this hash. Those of files and objects are verified.
-    pub async fn load(&self, hash: &str) -> Result<Vec<u8>> {
+    pub(crate) async fn load(&self, hash: &str) -> Result<Vec<u8>> {
         let missing = || {
             error::new(
                 Code::NotFound,

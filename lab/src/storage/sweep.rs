@@ -18,7 +18,7 @@ use crate::state::{Lab, blocking};
 
 impl Lab {
     /// Removes bytes that no picture, no song and no running task needs any more. Returns how many entries were removed.
-    pub async fn sweep(&self) -> Result<usize> {
+    pub(crate) async fn sweep(&self) -> Result<usize> {
         self.run(records::forget_abandoned_workloads).await?;
 
         // Held until the files are removed, so that nobody stores one of them again in between.

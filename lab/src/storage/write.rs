@@ -30,13 +30,13 @@ struct NewRow {
 
 impl Lab {
     /// Stores bytes durably and returns their hash.
-    pub async fn store(&self, bytes: Vec<u8>) -> Result<String> {
+    pub(crate) async fn store(&self, bytes: Vec<u8>) -> Result<String> {
         self.store_for(bytes, UNNAMED_KEPT_MS).await
     }
 
     /// Stores bytes that are of no use when their task has ended. The decoded sound of a song is such: it is
     /// several times as large as its file.
-    pub async fn store_temporary(&self, bytes: Vec<u8>) -> Result<String> {
+    pub(crate) async fn store_temporary(&self, bytes: Vec<u8>) -> Result<String> {
         self.store_for(bytes, TEMPORARY_KEPT_MS).await
     }
 

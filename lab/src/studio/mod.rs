@@ -23,7 +23,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
 use self::pipe::{SAMPLES, receive_message};
-pub use self::process::run_child;
+pub(crate) use self::process::run_child;
 use crate::error::{self, Error, Result, internal};
 use crate::separator_choice::MODELS_PREFIX;
 
@@ -41,7 +41,7 @@ const KEEP_MEMORY: &str =
 
 /// The child processes of a worker.
 #[derive(Clone, Default)]
-pub struct Studio {
+pub(crate) struct Studio {
     /// Only if the user has models of their own.
     own_models: Option<Arc<OwnModels>>,
     /// Children that have their models loaded and no work.
@@ -57,7 +57,7 @@ struct OwnModels {
 
 /// The models to take a block apart with.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum ModelChoice {
+pub(crate) enum ModelChoice {
     /// Those in the program itself.
     BuiltIn,
     /// The user's own. Only workers that have them get jobs that need them, by [`Studio::models_tag`].
@@ -73,7 +73,7 @@ struct SeparatorProcess {
 }
 
 /// A song file that is being read by a child.
-pub struct SongReader {
+pub(crate) struct SongReader {
     _child: Tied<Child>,
     output: ChildStdout,
     /// How many pieces of the file could not be decoded. It is known only at the end.
@@ -82,7 +82,7 @@ pub struct SongReader {
 
 impl Studio {
     /// Uses the models in this folder, or the built-in ones. The user's own models are loaded at once, so that errors in them show.
-    pub async fn new(models: Option<&Path>) -> Result<Studio> {
+    pub(crate) async fn new(models: Option<&Path>) -> Result<Studio> {
         let Some(folder) = models else { return Ok(Studio::default()) };
         let folder = folder.canonicalize().map_err(|error| {
             error::new(
@@ -99,12 +99,12 @@ impl Studio {
     }
 
     /// A tag that all workers with the same models have, if these are the user's own.
-    pub fn models_tag(&self) -> Option<&str> {
+    pub(crate) fn models_tag(&self) -> Option<&str> {
         self.own_models.as_ref().map(|models| models.tag.as_str())
     }
 
     /// Starts to read a song file from its beginning.
-    pub fn open_song(&self, file: File) -> Result<SongReader> {
+    pub(crate) fn open_song(&self, file: File) -> Result<SongReader> {
         let mut child = start_tied_async(child_command(&["read".into()])?.stdin(file))?;
         let output = child.stdout.take().ok_or_else(|| internal("no pipe"))?;
         Ok(SongReader { _child: child, output, lost_pieces: 0 })
@@ -112,7 +112,7 @@ impl Studio {
 
     /// Takes block number `block` of a song with `frames` frames apart. `sound` is the samples in bytes of the block and of what
     /// surrounds it; the two numbers say how much that is. The result is [`sound::Stems`] in bytes.
-    pub async fn separate(
+    pub(crate) async fn separate(
         &self,
         models: ModelChoice,
         block: u64,
@@ -186,7 +186,7 @@ impl SeparatorProcess {
 
 impl SongReader {
     /// Appends the next samples. Returns `false` after the last ones.
-    pub async fn read(&mut self, samples: &mut Vec<u8>) -> Result<bool> {
+    pub(crate) async fn read(&mut self, samples: &mut Vec<u8>) -> Result<bool> {
         let old_length = samples.len();
         if receive_message(&mut self.output, samples).await? == SAMPLES {
             return Ok(true);

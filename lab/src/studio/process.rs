@@ -25,7 +25,7 @@ use super::pipe::{ANSWER, MESSAGE_BYTES_MAX, SAMPLES, send_failure, send_message
 const MESSAGE_FRAMES: usize = 1 << 16;
 
 /// If this process was started as such a child, does its work and returns the exit code. Otherwise returns `None`.
-pub fn run_child(arguments: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
+pub(crate) fn run_child(arguments: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     let mut arguments = arguments.into_iter().skip(1);
     if arguments.next()? != CHILD_ARGUMENT {
         return None;

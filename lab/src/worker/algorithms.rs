@@ -13,7 +13,7 @@ const TEXT: &str = "{text}";
 const SHELLS: [&str; 7] = ["sh", "bash", "dash", "ash", "ksh", "zsh", "fish"];
 
 #[derive(Clone, Debug)]
-pub struct Algorithm {
+pub(crate) struct Algorithm {
     program: Program,
 }
 
@@ -24,7 +24,7 @@ const SHARED_WITH_FILTERS: [&str; 10] = [
 
 impl Algorithm {
     /// Reads `NAME=COMMAND`.
-    pub fn parse(option: &str) -> std::result::Result<Algorithm, String> {
+    pub(crate) fn parse(option: &str) -> std::result::Result<Algorithm, String> {
         let (name, command) = option
             .split_once('=')
             .filter(|(name, _)| !name.contains(':'))
@@ -72,12 +72,12 @@ fn shell_script(words: &[String]) -> Option<&String> {
 }
 
 /// All algorithms of a worker.
-pub struct Algorithms {
+pub(crate) struct Algorithms {
     all: Vec<Algorithm>,
 }
 
 impl Algorithms {
-    pub fn new(all: Vec<Algorithm>) -> Result<Algorithms> {
+    pub(crate) fn new(all: Vec<Algorithm>) -> Result<Algorithms> {
         let is_first =
             |(index, one): (usize, &Algorithm)| all[..index].iter().all(|other| other.name() != one.name());
         if all.len() > TAGS_MAX || !all.iter().enumerate().all(is_first) {
@@ -87,12 +87,17 @@ impl Algorithms {
         Ok(Algorithms { all })
     }
 
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.all.iter().map(|algorithm| algorithm.name().to_owned()).collect()
     }
 
     /// Gives a PNG file to an algorithm, and returns the file that it has written. If this is dropped, the program is killed.
-    pub async fn run(&self, call: &AlgorithmCall, png: &[u8], time_limit: TimeLimit) -> Result<Vec<u8>> {
+    pub(crate) async fn run(
+        &self,
+        call: &AlgorithmCall,
+        png: &[u8],
+        time_limit: TimeLimit,
+    ) -> Result<Vec<u8>> {
         let name = &call.name;
         let algorithm = self.all.iter().find(|algorithm| algorithm.name() == name);
         let algorithm = algorithm.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;

@@ -31,7 +31,7 @@ pub(super) struct Guard(tokio::process::Child);
 
 impl Guard {
     /// Starts a program whose files are in the temporary `folder`.
-    pub fn start(
+    pub(crate) fn start(
         folder: &Path,
         program: &str,
         arguments: impl Iterator<Item = OsString>,
@@ -50,7 +50,7 @@ impl Guard {
     }
 
     /// Waits for the end of the program. Returns its status, and its [`last_message`].
-    pub async fn wait(&mut self) -> io::Result<(ExitStatus, String)> {
+    pub(crate) async fn wait(&mut self) -> io::Result<(ExitStatus, String)> {
         let pipe = self.0.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
         let line = BufReader::new(pipe).lines().next_line().await?;
         let line = line.ok_or_else(|| io::Error::other("the process that guards it was killed"))?;
@@ -61,7 +61,7 @@ impl Guard {
 }
 
 /// Does the guard's work, if this process was started as one.
-pub fn run_child(arguments: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
+pub(crate) fn run_child(arguments: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     let mut arguments = arguments.into_iter().skip(1);
     if arguments.next()? != GUARD_ARGUMENT {
         return None;

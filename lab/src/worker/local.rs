@@ -17,7 +17,7 @@ const RESTART_PAUSE: Duration = Duration::from_secs(1);
 /// Keeps `count` workers running on this machine. They are processes that connect like workers elsewhere, so a crash of one harms
 /// nobody else. `service` is the address that the service listens on, and `models` the folder of the option `--models`.
 /// This returns only with an error.
-pub async fn keep_workers(
+pub(crate) async fn keep_workers(
     service: SocketAddr,
     count: usize,
     models: Option<&Path>,

@@ -18,7 +18,7 @@ const MEASURED_MIN: Duration = Duration::from_millis(100);
 const ASSUMED_MEMORY: u64 = 4 << 30;
 
 /// Measures the load since the last call. Linux only has totals since it was started, so the last ones are kept here.
-pub struct LoadMeter {
+pub(crate) struct LoadMeter {
     last_times: ProcessorTimes,
     last_measured_at: Instant,
     /// The last answer about the graphics processors. Asking can take seconds, so a task of its own does that.
@@ -32,7 +32,7 @@ struct ProcessorTimes {
 }
 
 impl LoadMeter {
-    pub fn new() -> LoadMeter {
+    pub(crate) fn new() -> LoadMeter {
         let (sender, gpus) = watch::channel(Vec::new());
         tokio::spawn(keep_asking_gpus(sender));
 
@@ -40,13 +40,13 @@ impl LoadMeter {
     }
 
     /// Measures as soon as enough time has passed to tell how busy the processors are.
-    pub async fn wait_and_measure(&mut self) -> MachineLoad {
+    pub(crate) async fn wait_and_measure(&mut self) -> MachineLoad {
         tokio::time::sleep(MEASURED_MIN.saturating_sub(self.last_measured_at.elapsed())).await;
         self.measure()
     }
 
     /// Only reads counters of the kernel, so a beat never waits for it.
-    pub fn measure(&mut self) -> MachineLoad {
+    pub(crate) fn measure(&mut self) -> MachineLoad {
         self.last_measured_at = Instant::now();
         let times = ProcessorTimes::read();
         let passed = times.total.saturating_sub(self.last_times.total).max(1);
@@ -72,12 +72,12 @@ impl LoadMeter {
 }
 
 /// Memory that jobs may take together, in bytes: three quarters of what is free.
-pub fn memory_for_jobs(load: &MachineLoad) -> u64 {
+pub(crate) fn memory_for_jobs(load: &MachineLoad) -> u64 {
     load.free_memory().map_or(ASSUMED_MEMORY, |free| free / 4 * 3)
 }
 
 /// This machine's name.
-pub fn host_name() -> String {
+pub(crate) fn host_name() -> String {
     let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
     if name.is_empty() { format!("worker-{}", std::process::id()) } else { name }
 }

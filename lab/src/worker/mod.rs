@@ -5,15 +5,15 @@
 //! Pictures and songs are read in child processes, so that a broken file cannot crash the worker. [`Decoder`] starts those
 //! for pictures, and [`Studio`] those for songs.
 
-pub mod algorithms;
+pub(crate) mod algorithms;
 mod connect;
 mod container;
-pub mod guard;
-pub mod local;
+pub(crate) mod guard;
+pub(crate) mod local;
 mod machine;
 mod program;
 mod running_jobs;
-pub mod separator;
+pub(crate) mod separator;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -57,7 +57,7 @@ const BYE_TIMEOUT: Duration = Duration::from_secs(2);
   calotype-lab worker --controller https://lab.example.org --token-file token --tags gpu,big
   calotype-lab worker --algorithm 'swirl=convert {input} -swirl {text} {output}'
   calotype-lab worker --jobs 1 --separator 'demucs=demucs --float32 --clip-mode none -o {output} {input}'")]
-pub struct Worker {
+pub(crate) struct Worker {
     /// Address of the service: HOST:PORT, or a URL with http or https
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8480")]
     controller: String,
@@ -99,7 +99,7 @@ pub struct Worker {
 type Socket = WebSocketStream<TokioIo<Upgraded>>;
 
 impl Worker {
-    pub async fn run(self) -> Result<()> {
+    pub(crate) async fn run(self) -> Result<()> {
         if let Some(after) = self.crash_after {
             tokio::spawn(async move {
                 after.expired().await;

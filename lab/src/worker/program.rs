@@ -37,7 +37,11 @@ pub(super) struct FinishedProgram {
 
 impl Program {
     /// Reads a command. If it has none of the `placeholders`, they become its last arguments.
-    pub fn parse(name: String, command: &str, placeholders: &[&str]) -> std::result::Result<Program, String> {
+    pub(crate) fn parse(
+        name: String,
+        command: &str,
+        placeholders: &[&str],
+    ) -> std::result::Result<Program, String> {
         let words = shlex::split(command).ok_or("a quote in the command is not closed")?;
         if words.is_empty() {
             return Err("the command is empty".into());
@@ -57,17 +61,17 @@ impl Program {
         Ok(program)
     }
 
-    pub fn words(&self) -> &[String] {
+    pub(crate) fn words(&self) -> &[String] {
         &self.words
     }
 
-    pub fn has(&self, placeholder: &str) -> bool {
+    pub(crate) fn has(&self, placeholder: &str) -> bool {
         self.words.iter().any(|word| word.contains(placeholder))
     }
 
     /// Runs the program with these values for its placeholders. Its files are in the temporary `folder`. If this is dropped, the
     /// program is killed.
-    pub async fn run(
+    pub(crate) async fn run(
         &self,
         folder: &Path,
         values: &[(&str, &OsStr)],

@@ -35,7 +35,7 @@ struct RunRequest {
 
 impl RunningJobs {
     /// Handles a message of the service. Returns the answer, if there is one already.
-    pub fn handle_message(&mut self, message: Message, context: &JobContext) -> Option<Message> {
+    pub(crate) fn handle_message(&mut self, message: Message, context: &JobContext) -> Option<Message> {
         match (message.method.as_deref(), message.id) {
             (Some("run"), Some(id)) => {
                 let params = RunParams::deserialize(message.params).ok();
@@ -62,12 +62,12 @@ impl RunningJobs {
     }
 
     /// Stops all jobs, and waits until their child processes are killed and their files removed.
-    pub async fn stop_all(mut self) {
+    pub(crate) async fn stop_all(mut self) {
         self.jobs.shutdown().await;
     }
 
     /// Waits until a job ends, and returns the answer for it. A job that was stopped gets none. Without jobs it waits for ever.
-    pub async fn next_answer(&mut self) -> Option<Message> {
+    pub(crate) async fn next_answer(&mut self) -> Option<Message> {
         let Some(ended_job) = self.jobs.join_next_with_id().await else {
             return std::future::pending().await;
         };

@@ -19,23 +19,23 @@ pub(super) struct Health {
 }
 
 impl Health {
-    pub fn tally(&self) -> &JobTally {
+    pub(crate) fn tally(&self) -> &JobTally {
         &self.tally
     }
 
-    pub fn count_result(&mut self) {
+    pub(crate) fn count_result(&mut self) {
         self.tally.jobs_done += 1;
         self.tally.failures_in_a_row = 0;
         self.rests_until = None;
     }
 
     /// Counts a failure for which the file or the recipe is to blame.
-    pub fn count_bad_job(&mut self) {
+    pub(crate) fn count_bad_job(&mut self) {
         self.tally.jobs_failed += 1;
     }
 
     /// Counts a failure for which the worker may be to blame.
-    pub fn count_failure(&mut self, now: Instant) {
+    pub(crate) fn count_failure(&mut self, now: Instant) {
         self.tally.jobs_failed += 1;
         self.tally.failures_in_a_row = self.tally.failures_in_a_row.saturating_add(1);
 
@@ -45,7 +45,7 @@ impl Health {
         }
     }
 
-    pub fn is_resting(&self, now: Instant) -> bool {
+    pub(crate) fn is_resting(&self, now: Instant) -> bool {
         self.rests_until.is_some_and(|end| now < end)
     }
 }

@@ -63,7 +63,7 @@ struct WorkerConnection {
 }
 
 /// Serves a worker until its connection ends or it falls silent. Then others get its jobs.
-pub async fn serve(lab: Lab, mut socket: WebSocket) {
+pub(crate) async fn serve(lab: Lab, mut socket: WebSocket) {
     let (request_id, hello) = match timeout(HELLO_TIMEOUT, receive_hello(&mut socket)).await {
         Ok(Ok(received)) => received,
         Ok(Err(error)) => return tracing::warn!("a worker was refused: {}", error.0),

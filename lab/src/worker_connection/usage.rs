@@ -42,7 +42,7 @@ pub(super) struct Busy {
 }
 
 impl Usage {
-    pub fn new(load: MachineLoad, memory_for_jobs: u64) -> Usage {
+    pub(crate) fn new(load: MachineLoad, memory_for_jobs: u64) -> Usage {
         let (now, in_all) = (Instant::now(), percent_busy(&load));
         Usage {
             first_memory: (memory_for_jobs, load.free_memory()),
@@ -55,16 +55,16 @@ impl Usage {
         }
     }
 
-    pub fn load(&self) -> &MachineLoad {
+    pub(crate) fn load(&self) -> &MachineLoad {
         &self.load
     }
 
-    pub fn busy(&self) -> Busy {
+    pub(crate) fn busy(&self) -> Busy {
         self.busy
     }
 
     /// Notes whether the worker has had jobs since the last call.
-    pub fn count_time(&mut self, had_jobs: bool) {
+    pub(crate) fn count_time(&mut self, had_jobs: bool) {
         if had_jobs {
             self.time_with_jobs += self.counted_at.elapsed();
         }
@@ -72,7 +72,7 @@ impl Usage {
     }
 
     /// Takes a new report. Returns whether it differs so much from the last one that other workers should know at once.
-    pub fn report(&mut self, load: MachineLoad) -> bool {
+    pub(crate) fn report(&mut self, load: MachineLoad) -> bool {
         let time_with_jobs = std::mem::take(&mut self.time_with_jobs);
         let passed = std::mem::replace(&mut self.reported_at, Instant::now()).elapsed();
         let own_percent = (100 * time_with_jobs.as_micros() / passed.as_micros().max(1)).min(100) as u8;
@@ -89,12 +89,12 @@ impl Usage {
     }
 
     /// Bytes of memory for further jobs, if the running ones have reserved `reserved`.
-    pub fn memory_left(&self, reserved: u64) -> u64 {
+    pub(crate) fn memory_left(&self, reserved: u64) -> u64 {
         self.memory_for_jobs.saturating_sub(reserved).min(self.load.free_memory().unwrap_or(u64::MAX))
     }
 
     /// The same once these jobs have ended.
-    pub fn memory_when_idle(&self, reserved: u64) -> u64 {
+    pub(crate) fn memory_when_idle(&self, reserved: u64) -> u64 {
         self.memory_left(reserved).saturating_add(reserved).min(self.memory_for_jobs)
     }
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::service::{Service, png, raster};
 
 /// The program `calotype` of the same build. `None` if it was not built; then the test is skipped.
-pub fn calotype_program() -> Option<PathBuf> {
+pub(crate) fn calotype_program() -> Option<PathBuf> {
     let program = Path::new(env!("CARGO_BIN_EXE_calotype-lab")).with_file_name("calotype");
     let there = program.is_file();
     if !there {
@@ -18,13 +18,13 @@ pub fn calotype_program() -> Option<PathBuf> {
 }
 
 /// A home with an album of five pictures.
-pub struct Album<'a> {
+pub(crate) struct Album<'a> {
     program: PathBuf,
     folder: &'a Path,
 }
 
 impl Album<'_> {
-    pub fn new(folder: &Path) -> Option<Album<'_>> {
+    pub(crate) fn new(folder: &Path) -> Option<Album<'_>> {
         let album = Album { program: calotype_program()?, folder };
         std::fs::write(folder.join("pw"), "a password\n").unwrap();
         album.done(&["register", "ann", "--password-file", "pw"]);
@@ -36,11 +36,11 @@ impl Album<'_> {
         Some(album)
     }
 
-    pub fn run(&self, words: &[&str]) -> Output {
+    pub(crate) fn run(&self, words: &[&str]) -> Output {
         self.command(words).output().unwrap()
     }
 
-    pub fn command(&self, words: &[&str]) -> Command {
+    pub(crate) fn command(&self, words: &[&str]) -> Command {
         let at = |name: &str| self.folder.join(name);
         let mut command = Command::new(&self.program);
         command
@@ -59,7 +59,7 @@ impl Album<'_> {
         command
     }
 
-    pub fn done(&self, words: &[&str]) -> Value {
+    pub(crate) fn done(&self, words: &[&str]) -> Value {
         let output = self.run(&[&["--json"], words].concat());
         let told = String::from_utf8_lossy(&output.stderr).into_owned();
         assert!(output.status.success(), "{words:?}: {}{told}", String::from_utf8_lossy(&output.stdout));

@@ -65,7 +65,7 @@ async fn imagemagick_is_listed_gets_its_jobs_and_its_results_are_not_verifiable(
 }
 
 /// A running `calotype up`, which is killed when this is dropped.
-pub struct RunningPeer(pub std::process::Child);
+pub(crate) struct RunningPeer(pub std::process::Child);
 
 impl Drop for RunningPeer {
     fn drop(&mut self) {

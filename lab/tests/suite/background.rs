@@ -16,7 +16,11 @@ fn photo() -> Raster {
 }
 
 /// As `curl -F filter=FILTER -F background=@beach.png` does.
-pub async fn workload_with_file(client: &Client, filter: &str, file: &[u8]) -> Result<Workload, Failure> {
+pub(crate) async fn workload_with_file(
+    client: &Client,
+    filter: &str,
+    file: &[u8],
+) -> Result<Workload, Failure> {
     workload_with_key(client, filter, file, &format!("{filter} {}", file.len())).await
 }
 
@@ -114,7 +118,7 @@ async fn a_background_is_kept_exactly_as_long_as_its_workload() {
 }
 
 /// A picture of one colour, with nobody in it.
-pub fn empty_sky(blue: u8) -> Vec<u8> {
+pub(crate) fn empty_sky(blue: u8) -> Vec<u8> {
     png(&Raster::new(64, 64, Channels::Rgb, Samples::U8([90, 140, blue].repeat(64 * 64))).unwrap())
 }
 

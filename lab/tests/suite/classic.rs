@@ -11,7 +11,7 @@ use crate::service::{Service, completed, decoded, filtered, form, png, raster, u
 const BASIC: &str = "Basic YW5uOmEgcGFzc3dvcmQ=";
 
 /// Sends a request exactly as given, and returns the status and the body.
-pub fn send_request(
+pub(crate) fn send_request(
     address: &str,
     method: &str,
     path: &str,

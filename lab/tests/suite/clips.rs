@@ -24,7 +24,7 @@ fn drawn(number: usize) -> Raster {
     frame(SIZE, (0..SIZE.0 * SIZE.1).flat_map(pixel).collect())
 }
 
-pub fn clip(media: Media, frames: usize) -> Vec<u8> {
+pub(crate) fn clip(media: Media, frames: usize) -> Vec<u8> {
     let mut file = Cursor::new(Vec::new());
     let mut writer: Box<dyn ClipWriter> = match media {
         Media::Gif => Box::new(GifWriter::new(&mut file, Some(3))),

@@ -18,7 +18,7 @@ use crate::service::{Service, bytes, decoded, order, png, raster, worked_on};
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/algorithms/stable_diffusion.py");
 
-pub type Requests = Arc<Mutex<Vec<Value>>>;
+pub(crate) type Requests = Arc<Mutex<Vec<Value>>>;
 
 async fn txt2img(
     State(requests): State<Requests>,
@@ -55,7 +55,7 @@ async fn img2img(State(requests): State<Requests>, Json(request): Json<Value>) -
     Json(json!({ "images": request["init_images"], "parameters": {}, "info": "{}" }))
 }
 
-pub async fn start_server() -> (SocketAddr, Requests) {
+pub(crate) async fn start_server() -> (SocketAddr, Requests) {
     let requests = Requests::default();
     let router = Router::new()
         .route("/sdapi/v1/txt2img", axum::routing::post(txt2img))

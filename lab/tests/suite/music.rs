@@ -14,7 +14,7 @@ use crate::service::{Running, Service, bytes as bytes_at, until, worker_command,
 const RATE: f64 = 44_100.0;
 
 /// A song of this length in seconds, with a beat, a bass and a tune, as a WAV file.
-pub fn wav_song(seconds: f64) -> Vec<u8> {
+pub(crate) fn wav_song(seconds: f64) -> Vec<u8> {
     let samples = (0..(seconds * RATE) as u32).flat_map(|at| {
         let time = f64::from(at) / RATE;
         let since = time % 0.5;
@@ -28,7 +28,7 @@ pub fn wav_song(seconds: f64) -> Vec<u8> {
 }
 
 /// A WAV file of stereo, from left and right samples in turn.
-pub fn wav_file(samples: impl Iterator<Item = i16>) -> Vec<u8> {
+pub(crate) fn wav_file(samples: impl Iterator<Item = i16>) -> Vec<u8> {
     let samples: Vec<u8> = samples.flat_map(i16::to_le_bytes).collect();
     let size = samples.len() as u32;
     let head = [
@@ -52,7 +52,7 @@ fn json_of((status, body): (u16, Vec<u8>)) -> Value {
 }
 
 /// Uploads a song and returns its number.
-pub async fn upload_song(client: &Client, file: &[u8]) -> i64 {
+pub(crate) async fn upload_song(client: &Client, file: &[u8]) -> i64 {
     let answer = client.post("/music?name=Queen%20-%20One.wav", "audio/wav", file).await.unwrap();
     answer.json::<Value>().await.unwrap()["music_id"].as_i64().unwrap()
 }
@@ -62,7 +62,7 @@ async fn get_json(client: &Client, path: &str) -> Value {
 }
 
 /// Waits until the work on a song has ended. Checks that the progress never goes back, and is 100 only when the song is done.
-pub async fn wait_for_end(client: &Client, id: i64) -> Value {
+pub(crate) async fn wait_for_end(client: &Client, id: i64) -> Value {
     let mut last = 0;
     until("the end of the song", async || {
         let now = get_json(client, &format!("/music/{id}")).await;

@@ -6,12 +6,12 @@ use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-pub const KEY: &str = "calotype";
-pub const SECRET: &str = "a secret of the test";
-pub const BUCKET: &str = "pictures";
+pub(crate) const KEY: &str = "calotype";
+pub(crate) const SECRET: &str = "a secret of the test";
+pub(crate) const BUCKET: &str = "pictures";
 
 /// Killed, and its folder removed, at the end.
-pub struct ObjectServer {
+pub(crate) struct ObjectServer {
     process: Child,
     folder: tempfile::TempDir,
     /// HOST:PORT.
@@ -20,7 +20,7 @@ pub struct ObjectServer {
 
 impl ObjectServer {
     /// One with an empty bucket. Nothing where MinIO is not installed: the test says so and was not run.
-    pub fn start() -> Option<ObjectServer> {
+    pub(crate) fn start() -> Option<ObjectServer> {
         let folder = tempfile::Builder::new().prefix("calotype-s3-").tempdir().unwrap();
         let Some((process, address)) = run(folder.path(), "127.0.0.1:0") else {
             crate::skip::skip("MinIO is not installed (no minio in PATH)");
@@ -43,18 +43,18 @@ impl ObjectServer {
     }
 
     /// Ends it at once, as a crash does.
-    pub fn kill(&mut self) {
+    pub(crate) fn kill(&mut self) {
         self.process.kill().unwrap();
         self.process.wait().unwrap();
     }
 
     /// Starts it anew, at the same address.
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         (self.process, self.address) = run(self.folder.path(), &self.address).unwrap();
     }
 
     /// What a service reads from its environment.
-    pub fn variable(&self, name: &str) -> Option<String> {
+    pub(crate) fn variable(&self, name: &str) -> Option<String> {
         match name {
             "AWS_ENDPOINT_URL" => Some(format!("http://{}", self.address)),
             "AWS_ACCESS_KEY_ID" => Some(KEY.into()),
@@ -80,7 +80,11 @@ fn run(folder: &Path, address: &str) -> Option<(Child, String)> {
 
 /// Starts MinIO with these further environment variables, and returns its URL once it is ready. It serves HTTPS if the folder has
 /// `public.crt` and `private.key`.
-pub fn start_minio(folder: &Path, address: &str, variables: &[(&str, &str)]) -> Option<(Child, String)> {
+pub(crate) fn start_minio(
+    folder: &Path,
+    address: &str,
+    variables: &[(&str, &str)],
+) -> Option<(Child, String)> {
     let mut process = Command::new("minio")
         .args(["server", "data", "--certs-dir", ".", "--address", address])
         .current_dir(folder)

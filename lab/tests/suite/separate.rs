@@ -115,7 +115,7 @@ fn a_mix_without_vocals_is_read_back() {
 }
 
 /// Writes a tone of 0.6 s with a title in both containers of Opus, and returns the names of the files.
-pub fn write_opus_songs(folder: &Path) -> [&'static str; 2] {
+pub(crate) fn write_opus_songs(folder: &Path) -> [&'static str; 2] {
     let names = ["song.opus", "song.webm"];
     for name in names {
         let words = ["-v", "error", "-i", SONG, "-c:a", "libopus", "-metadata", "title=Für Elise", name];

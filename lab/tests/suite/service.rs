@@ -12,9 +12,9 @@ use messages::Secret;
 
 use crate::output::Capture as _;
 
-pub const PROGRAM: &str = env!("CARGO_BIN_EXE_calotype-lab");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_calotype-lab");
 /// How long a test waits for anything.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Today's program, or that of a release while it is being recorded (`released.rs`).
 fn program() -> String {
@@ -22,10 +22,10 @@ fn program() -> String {
 }
 
 /// A process that is killed when this is dropped.
-pub struct Running(pub Child);
+pub(crate) struct Running(pub Child);
 
 impl Running {
-    pub fn signal(&self, name: &str) {
+    pub(crate) fn signal(&self, name: &str) {
         let done = Command::new("sh").args(["-c", &format!("kill -{name} {}", self.0.id())]).status();
         assert!(done.unwrap().success());
     }
@@ -38,7 +38,7 @@ impl Drop for Running {
     }
 }
 
-pub struct Service {
+pub(crate) struct Service {
     pub process: Running,
     pub address: String,
     folder: tempfile::TempDir,
@@ -46,19 +46,19 @@ pub struct Service {
 
 impl Service {
     /// Starts a service with this many workers, and more arguments for `serve`.
-    pub fn start(workers: usize, words: &[&str]) -> Service {
+    pub(crate) fn start(workers: usize, words: &[&str]) -> Service {
         Service::with(&[], workers, words)
     }
 
     /// The same with variables in its environment.
-    pub fn with(environment: &[(&str, String)], workers: usize, words: &[&str]) -> Service {
+    pub(crate) fn with(environment: &[(&str, String)], workers: usize, words: &[&str]) -> Service {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path().join("data");
         Service::run(environment, &data, folder, workers, words)
     }
 
     /// Starts a service with its data in a folder that is kept when it ends.
-    pub fn at(data: &Path, folder: tempfile::TempDir, workers: usize, words: &[&str]) -> Service {
+    pub(crate) fn at(data: &Path, folder: tempfile::TempDir, workers: usize, words: &[&str]) -> Service {
         Service::run(&[], data, folder, workers, words)
     }
 
@@ -101,36 +101,36 @@ impl Service {
         Service { process, address: ready["http"].as_str().unwrap().to_owned(), folder }
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         self.folder.path()
     }
 
     /// Runs a statement in the SQLite of a service that was not given a folder for its data.
-    pub fn query(&self, statement: &str) -> Vec<jobs::Row> {
+    pub(crate) fn query(&self, statement: &str) -> Vec<jobs::Row> {
         query(&self.path().join("data"), statement)
     }
 
-    pub fn worker(&self, name: &str, words: &[&str]) -> Running {
+    pub(crate) fn worker(&self, name: &str, words: &[&str]) -> Running {
         // A worker that is killed may leave temporary files behind.
         Running(worker_command(&self.address, name, words).env("TMPDIR", self.path()).spawn().unwrap())
     }
 
-    pub async fn login(&self, name: &str) -> Client {
+    pub(crate) async fn login(&self, name: &str) -> Client {
         Client::new(&self.address).unwrap().login(name, &Secret("a password".into())).await.unwrap()
     }
 }
 
 /// Runs a statement in the SQLite of this data folder.
-pub fn query(data: &Path, statement: &str) -> Vec<jobs::Row> {
+pub(crate) fn query(data: &Path, statement: &str) -> Vec<jobs::Row> {
     let db = jobs::Sqlite::open(&data.join("lab.db"), Arc::new(|| 0), Arc::new(|_| ())).unwrap();
     (&db as &dyn jobs::Db).run(|sql| sql.query(statement, &[])).unwrap()
 }
 
-pub fn worker(address: &str, name: &str, words: &[&str]) -> Running {
+pub(crate) fn worker(address: &str, name: &str, words: &[&str]) -> Running {
     Running(worker_command(address, name, words).spawn().unwrap())
 }
 
-pub fn worker_command(address: &str, name: &str, words: &[&str]) -> Command {
+pub(crate) fn worker_command(address: &str, name: &str, words: &[&str]) -> Command {
     let mut command = Command::new(program());
     command.args(["worker", "--controller", address, "--worker-name", name]).args(words);
     command.stdout(Stdio::null()).stderr(Stdio::null());
@@ -138,7 +138,7 @@ pub fn worker_command(address: &str, name: &str, words: &[&str]) -> Command {
 }
 
 /// A picture. Each seed gives another one.
-pub fn raster(width: u32, height: u32, seed: u32) -> Raster {
+pub(crate) fn raster(width: u32, height: u32, seed: u32) -> Raster {
     let sample = |i: u32| {
         let (x, y) = (i / 3 % width, i / 3 / width);
         (x * 180 / width + y * 40 / height + (i.wrapping_mul(2_654_435_761) ^ seed) % 23 + i % 3 * 9) as u8
@@ -147,21 +147,21 @@ pub fn raster(width: u32, height: u32, seed: u32) -> Raster {
     Raster::new(width, height, Channels::Rgb, Samples::U8(samples)).unwrap()
 }
 
-pub fn png(raster: &Raster) -> Vec<u8> {
+pub(crate) fn png(raster: &Raster) -> Vec<u8> {
     codec::encode_as(Media::Png, raster, &Metadata::default()).unwrap().bytes
 }
 
-pub fn decoded(file: &[u8]) -> Raster {
+pub(crate) fn decoded(file: &[u8]) -> Raster {
     codec::decode(file, &codec::Limits::default()).unwrap().raster
 }
 
-pub fn filtered(raster: &Raster, recipe: &str) -> Raster {
+pub(crate) fn filtered(raster: &Raster, recipe: &str) -> Raster {
     let recipe: Recipe = recipe.parse().unwrap();
     recipe.apply(raster, &mut |_| std::ops::ControlFlow::Continue(())).unwrap()
 }
 
 /// A multipart form as classic clients write it: first the texts, then the file without a Content-Type.
-pub fn form(workload: &str, file: &[u8]) -> (String, Vec<u8>) {
+pub(crate) fn form(workload: &str, file: &[u8]) -> (String, Vec<u8>) {
     let mut body = Vec::new();
     for (name, text) in [("workload_id", workload), ("type", "original")] {
         body.extend(
@@ -174,23 +174,23 @@ pub fn form(workload: &str, file: &[u8]) -> (String, Vec<u8>) {
     ("multipart/form-data; boundary=edge".to_owned(), body)
 }
 
-pub async fn workload(client: &Client, filter: &str) -> Workload {
+pub(crate) async fn workload(client: &Client, filter: &str) -> Workload {
     let body = serde_json::json!({ "filter": filter, "workload_name": "test" }).to_string();
     client.post("/workloads", "application/json", body.as_bytes()).await.unwrap().json().await.unwrap()
 }
 
 /// Creates a workload with these fields, and returns its id.
-pub async fn order(client: &Client, fields: serde_json::Value) -> String {
+pub(crate) async fn order(client: &Client, fields: serde_json::Value) -> String {
     let answer = client.post("/workloads", "application/json", fields.to_string().as_bytes()).await.unwrap();
     answer.json::<Workload>().await.unwrap().workload_id
 }
 
-pub async fn json(client: &Client, path: &str) -> serde_json::Value {
+pub(crate) async fn json(client: &Client, path: &str) -> serde_json::Value {
     client.get(path).await.unwrap().json().await.unwrap()
 }
 
 /// Waits until this many workers are connected.
-pub async fn workers_are(client: &Client, count: usize) {
+pub(crate) async fn workers_are(client: &Client, count: usize) {
     let line = format!("\ncalotype_workers {count}\n");
     until("the workers", async || {
         String::from_utf8_lossy(&bytes(client, "/metrics").await).contains(&line).then_some(())
@@ -199,7 +199,7 @@ pub async fn workers_are(client: &Client, count: usize) {
 }
 
 /// Uploads a file, and returns its record when the work on it has ended.
-pub async fn worked_on(client: &Client, workload: &str, file: &[u8]) -> lab_client::File {
+pub(crate) async fn worked_on(client: &Client, workload: &str, file: &[u8]) -> lab_client::File {
     let id = upload(client, workload, file).await.image_id;
     completed(client, workload).await;
     client.get(&format!("/files/{id}")).await.unwrap().json().await.unwrap()
@@ -207,14 +207,14 @@ pub async fn worked_on(client: &Client, workload: &str, file: &[u8]) -> lab_clie
 
 /// An address for a program that cannot choose a free port: one is held at 127.0.0.1, and the program takes it at another
 /// address of this machine.
-pub fn reserved_address() -> (std::net::TcpListener, std::net::SocketAddr) {
+pub(crate) fn reserved_address() -> (std::net::TcpListener, std::net::SocketAddr) {
     let held = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = ([127, 0, 0, 80], held.local_addr().unwrap().port()).into();
     (held, address)
 }
 
 /// Makes `NAME.crt` and `NAME.key` in a folder, as the manuals of PostgreSQL and nginx do. `words` are for `openssl req`.
-pub fn make_certificate(folder: &Path, name: &str, words: &str) {
+pub(crate) fn make_certificate(folder: &Path, name: &str, words: &str) {
     let words = format!(
         "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout {name}.key -out {name}.crt {words}"
     );
@@ -222,13 +222,13 @@ pub fn make_certificate(folder: &Path, name: &str, words: &str) {
     assert!(made.status.success(), "{made:?}");
 }
 
-pub async fn upload(client: &Client, workload: &str, file: &[u8]) -> Image {
+pub(crate) async fn upload(client: &Client, workload: &str, file: &[u8]) -> Image {
     let (kind, body) = form(workload, file);
     client.post("/images", &kind, &body).await.unwrap().json().await.unwrap()
 }
 
 /// Calls `ask` until it returns something.
-pub async fn until<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
+pub(crate) async fn until<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
     let started = Instant::now();
     loop {
         if let Some(it) = ask().await {
@@ -239,7 +239,7 @@ pub async fn until<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T 
     }
 }
 
-pub async fn completed(client: &Client, id: &str) -> Workload {
+pub(crate) async fn completed(client: &Client, id: &str) -> Workload {
     let path = format!("/workloads/{id}");
     until("the end of the workload", async || {
         // Ignore errors: the database may be restarting.
@@ -250,6 +250,6 @@ pub async fn completed(client: &Client, id: &str) -> Workload {
     .await
 }
 
-pub async fn bytes(client: &Client, path: &str) -> Vec<u8> {
+pub(crate) async fn bytes(client: &Client, path: &str) -> Vec<u8> {
     client.get(path).await.unwrap().bytes().await.unwrap()
 }

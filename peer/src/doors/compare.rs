@@ -21,7 +21,7 @@ use decoder::explain::ExplainedError as _;
 
 /// Compares two pictures, and draws both and their difference. If `out` is given, the difference is written there.
 /// Errors: the bytes cannot be decoded; `usage` if their proportions differ; the file cannot be written.
-pub async fn compare(
+pub(crate) async fn compare(
     shown: ShownImage,
     out: Option<PathBuf>,
     width: Option<u16>,

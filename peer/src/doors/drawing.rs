@@ -16,13 +16,13 @@ use super::perform::{CommandError, ask_with_progress};
 use super::preview::{PreviewOptions, ReportWithDrawing};
 
 /// Where and how the result of `preview` is shown; see [`PreviewOptions`].
-pub struct PreviewOutput {
+pub(crate) struct PreviewOutput {
     pub out: Option<PathBuf>,
     pub width: Option<u16>,
     pub beside: bool,
 }
 
-pub async fn show(
+pub(crate) async fn show(
     request: Request,
     width: Option<u16>,
     control: &Control,
@@ -43,7 +43,7 @@ pub async fn show(
     Ok(ui.print_drawing(&draw(request, width, control, ui, stop).await?)?)
 }
 
-pub async fn preview(
+pub(crate) async fn preview(
     request: Request,
     output: PreviewOutput,
     control: &Control,
@@ -69,7 +69,7 @@ fn with_detail(request: &Request, ui: &Ui) -> Option<Request> {
     has_more_detail.then(|| Picture { detailed: true, ..picture.clone() }.into())
 }
 
-pub fn is_undecodable(failure: &Failure) -> bool {
+pub(crate) fn is_undecodable(failure: &Failure) -> bool {
     matches!(failure.code, Code::NotAnImage | Code::Damaged | Code::TooLarge)
 }
 

@@ -6,16 +6,16 @@ use std::time::Duration;
 use commands::api::{JobNews, ReportJob, ReportNotAdded};
 use commands::control::Control;
 use crdt::id::AlbumId;
-use node::jobs::{Job, JobHealth, JobKind, NotAdded};
+use node::health::jobs::{Job, JobHealth, JobKind, NotAdded};
 use node::run::Handle;
 use platform::wakeups::Ticks;
 
-/// How often the node is told that the job still runs. This is well below `node::jobs::SILENCE_MAX`, and an idle node wakes at these
+/// How often the node is told that the job still runs. This is well below `node::health::jobs::SILENCE_MAX`, and an idle node wakes at these
 /// moments anyway.
 const SIGN_OF_LIFE_INTERVAL: Duration = Duration::from_secs(12);
 
 /// The job of one folder.
-pub struct FolderJob<'a> {
+pub(crate) struct FolderJob<'a> {
     job: Job,
     control: &'a Control,
     /// The node, if it runs in this process.
@@ -23,23 +23,23 @@ pub struct FolderJob<'a> {
 }
 
 impl<'a> FolderJob<'a> {
-    pub fn new(kind: JobKind, folder: &Path, control: &'a Control) -> Self {
+    pub(crate) fn new(kind: JobKind, folder: &Path, control: &'a Control) -> Self {
         FolderJob { job: Job::new(kind, &folder.display().to_string()), control, own_node: None }
     }
 
     /// The same job, which gives its signs of life directly. Each request over the socket wakes several threads.
-    pub fn beside(self, own_node: &'a Handle) -> Self {
+    pub(crate) fn beside(self, own_node: &'a Handle) -> Self {
         FolderJob { own_node: Some(own_node), ..self }
     }
 
     /// The same job, as one of this album.
-    pub fn of_album(mut self, album: Option<AlbumId>) -> Self {
+    pub(crate) fn of_album(mut self, album: Option<AlbumId>) -> Self {
         self.job.album = album;
         self
     }
 
     /// Keeps the job in the list until `work` is done.
-    pub async fn run<T>(&self, work: impl Future<Output = T>) -> T {
+    pub(crate) async fn run<T>(&self, work: impl Future<Output = T>) -> T {
         let keep_listed = async {
             let mut ticks = Ticks::every(SIGN_OF_LIFE_INTERVAL);
             loop {
@@ -60,7 +60,7 @@ impl<'a> FolderJob<'a> {
     }
 
     /// `has_worked` says whether files were added or written since the last report.
-    pub async fn report(&self, health: JobHealth, has_worked: bool) {
+    pub(crate) async fn report(&self, health: JobHealth, has_worked: bool) {
         if has_worked && health == JobHealth::default() {
             self.send(JobNews::Succeeded).await;
         } else {
@@ -69,7 +69,7 @@ impl<'a> FolderJob<'a> {
     }
 
     /// For a watched folder. Errors are ignored for the same reasons as those of other reports.
-    pub async fn report_not_added(&self, not_added: NotAdded) {
+    pub(crate) async fn report_not_added(&self, not_added: NotAdded) {
         let _ = self.control.ask_at_once(ReportNotAdded { job: self.job.clone(), not_added }.into()).await;
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use commands::api::{AwaitChange, Cause, Code, Export, ExportReport, ExportRound, Failure, Reply};
 use commands::control::Control;
 use commands::ui::Ui;
-use node::jobs::{JobHealth, JobKind};
+use node::health::jobs::{JobHealth, JobKind};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -22,7 +22,7 @@ const REST_MAX: Duration = Duration::from_secs(10);
 const NODE_RETRY: Duration = Duration::from_millis(500);
 
 /// Keeps the folder current until it is stopped, or until the folder cannot be written at all.
-pub async fn run(
+pub(crate) async fn run(
     export: Export,
     control: &Control,
     ui: &Ui,

@@ -14,12 +14,12 @@ use commands::api::{Code, Failure, Progress, Reply, Result};
 use commands::control::Control;
 use commands::fsck::{CheckHome, CheckedHome};
 use commands::ui::{Meter, Ui};
-use node::missing;
+use node::integrity::missing;
 
 /// How long to wait for another process that is just leaving the home.
 const LOCK_WAIT: Duration = Duration::from_secs(5);
 
-pub fn run(invocation: &Invocation) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation) -> Result<u8> {
     let (ui, home) = (invocation.ui(), invocation.settings.home.value.clone());
     block_on(async move {
         let (home_checked, mut failure) = check_home(home.clone(), &ui).await?;
@@ -69,7 +69,7 @@ async fn check_home(home: PathBuf, ui: &Ui) -> Result<(CheckedHome, Option<Failu
     let meter_ui = ui.clone();
     let check_here = move || -> Result<_> {
         let mut meter = Meter::new(&meter_ui);
-        let (report, rescue) = node::fsck::check_and_rescue(&home, LOCK_WAIT, &mut |so_far| {
+        let (report, rescue) = node::integrity::fsck::check_and_rescue(&home, LOCK_WAIT, &mut |so_far| {
             meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
             // The check goes on.
             true

@@ -7,7 +7,7 @@ use super::interrupt::stop_signal;
 use super::{Invocation, block_on, exit_code_of_output, oneshot};
 
 /// Serves the page until the user ends it or its time is over. Returns the exit code.
-pub fn run(invocation: &Invocation, flags: &commands::gallery::Gallery) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, flags: &commands::gallery::Gallery) -> Result<u8> {
     let (ui, album) = (invocation.ui(), invocation.flags.album.clone());
     block_on(async {
         Ok(match web::run_server(&invocation.settings, album, flags, &ui, stop_signal()?).await? {

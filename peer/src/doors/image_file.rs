@@ -7,10 +7,10 @@ use super::run_blocking;
 use commands::api::{Failure, Result};
 use decoder::explain::{self, ExplainedError as _};
 use decoder::{Decoder, Picture};
-pub use versions::finishing::media_for;
+pub(crate) use versions::finishing::media_for;
 
 /// Reads a file and decodes it. `decoder` does that in a child process.
-pub async fn decode_file(decoder: &Decoder, from: &Path) -> Result<Picture> {
+pub(crate) async fn decode_file(decoder: &Decoder, from: &Path) -> Result<Picture> {
     let strip_gps = false;
     let (bytes, _) = read_file(decoder, from, strip_gps).await?;
     decoder.decode(&bytes).await.map_err(|error| error.failure_of(from.display()))
@@ -19,7 +19,11 @@ pub async fn decode_file(decoder: &Decoder, from: &Path) -> Result<Picture> {
 /// Reads a file, within the size limit of `decoder`. With `strip_gps` it removes the location where the photo was taken.
 ///
 /// Returns the bytes, and the names of those parts of the file that may still tell the location.
-pub async fn read_file(decoder: &Decoder, from: &Path, strip_gps: bool) -> Result<(Vec<u8>, Vec<String>)> {
+pub(crate) async fn read_file(
+    decoder: &Decoder,
+    from: &Path,
+    strip_gps: bool,
+) -> Result<(Vec<u8>, Vec<String>)> {
     let (path, bytes_max) = (from.to_path_buf(), decoder.limits().codec.file_bytes_max);
     let with_path =
         |failure: Failure| Failure { message: format!("{}: {failure}", from.display()), ..failure };

@@ -5,20 +5,20 @@ use platform::signals::{Signal, Signals};
 use commands::api::{Code, Failure, Result};
 
 /// Ctrl-C, for the prompt, scripts and single commands. It listens all the time, so that no key press is lost between two commands.
-pub struct Interrupt(Signals);
+pub(crate) struct Interrupt(Signals);
 
 impl Interrupt {
-    pub fn listen() -> Result<Self> {
+    pub(crate) fn listen() -> Result<Self> {
         listen(&[Signal::Interrupt]).map(Interrupt)
     }
 
     /// Waits for Ctrl-C. Returns at once if it was pressed already.
-    pub async fn pressed(&mut self) {
+    pub(crate) async fn pressed(&mut self) {
         self.0.received().await;
     }
 
     /// Forgets a Ctrl-C that was pressed while no command ran.
-    pub async fn forget(&mut self) {
+    pub(crate) async fn forget(&mut self) {
         tokio::select! {
             biased;
             () = self.0.received() => {}
@@ -28,7 +28,7 @@ impl Interrupt {
 }
 
 /// SIGTERM, Ctrl-C or a closed terminal, for commands such as `up` and `gallery`, which run until they are told to end.
-pub fn stop_signal() -> Result<Signals> {
+pub(crate) fn stop_signal() -> Result<Signals> {
     let mut signals = Signals::STOP.to_vec();
     if !platform::signals::outlasts_terminal() {
         signals.push(Signal::TerminalClosed);
@@ -36,7 +36,7 @@ pub fn stop_signal() -> Result<Signals> {
     listen(&signals)
 }
 
-pub fn listen(signals: &[Signal]) -> Result<Signals> {
+pub(crate) fn listen(signals: &[Signal]) -> Result<Signals> {
     Signals::listen(signals)
         .map_err(|e| Failure::new(Code::Internal, format!("cannot listen for signals: {e}"), ""))
 }

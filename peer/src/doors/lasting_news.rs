@@ -18,7 +18,7 @@ use commands::control::NewsStream;
 /// How long a device has to stay. A single command waits up to two seconds before its work, and as long after it.
 const STAY_MIN: Duration = Duration::from_secs(5);
 
-pub struct LastingNews {
+pub(crate) struct LastingNews {
     stream: NewsStream,
     /// The oldest first. There is at most one for each connected device.
     arrivals: VecDeque<HeldArrival>,
@@ -33,17 +33,17 @@ struct HeldArrival {
 }
 
 impl LastingNews {
-    pub fn new(stream: NewsStream) -> Self {
+    pub(crate) fn new(stream: NewsStream) -> Self {
         LastingNews { stream, arrivals: VecDeque::new(), on_held_back: None }
     }
 
     /// Has `waker` notified of each notice that is held back or dropped, so that a count of peers can follow at once.
-    pub fn waking(self, waker: Arc<Notify>) -> Self {
+    pub(crate) fn waking(self, waker: Arc<Notify>) -> Self {
         LastingNews { on_held_back: Some(waker), ..self }
     }
 
     /// As [`NewsStream::next`]. No notice is lost if the future is dropped.
-    pub async fn next(&mut self) -> Result<Option<Notice>> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Notice>> {
         loop {
             let due = self.arrivals.front().map(|arrival| arrival.due);
             let notice = tokio::select! {

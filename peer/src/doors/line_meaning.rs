@@ -24,11 +24,11 @@ use commands::ui::{Ui, clean, quote_if_needed};
 use commands::{Context, DoorTask, PromptCommand};
 
 /// The request for the next page of a list, with the `--album` and the typed line of that list.
-pub type NextPage = (Request, Option<String>, ParsedLine);
+pub(crate) type NextPage = (Request, Option<String>, ParsedLine);
 
 /// Where a line comes from.
 #[derive(Clone, Copy)]
-pub enum Source<'a> {
+pub(crate) enum Source<'a> {
     /// A person at a terminal.
     Prompt {
         album: &'a OwnAlbum,
@@ -47,7 +47,7 @@ impl Source<'_> {
 
 /// What a line asks for.
 #[allow(clippy::large_enum_variant)] // one at a time
-pub enum LineMeaning {
+pub(crate) enum LineMeaning {
     /// It is empty or a comment.
     Nothing,
     Quit,
@@ -60,7 +60,7 @@ pub enum LineMeaning {
     Question(Box<Question>, Ui),
 }
 
-pub struct LineReader<'a> {
+pub(crate) struct LineReader<'a> {
     pub invocation: &'a Invocation,
     pub ui: Ui,
     pub source: Source<'a>,
@@ -68,7 +68,7 @@ pub struct LineReader<'a> {
 
 impl LineReader<'_> {
     /// Reads a line. If it is refused as it stands, the node at `place` helps to find what was meant.
-    pub async fn read(&self, line: &str, place: Place<'_>) -> Result<LineMeaning> {
+    pub(crate) async fn read(&self, line: &str, place: Place<'_>) -> Result<LineMeaning> {
         let as_typed = self.read_as_typed(line);
         if as_typed.is_ok() {
             return as_typed;
@@ -81,7 +81,7 @@ impl LineReader<'_> {
         }
     }
 
-    pub fn read_as_typed(&self, line: &str) -> Result<LineMeaning> {
+    pub(crate) fn read_as_typed(&self, line: &str) -> Result<LineMeaning> {
         let is_person = self.source.is_person();
         if !is_person && command_line::trim_invisible(line).starts_with('#') {
             return Ok(LineMeaning::Nothing);
@@ -224,7 +224,11 @@ impl LineReader<'_> {
 }
 
 /// Fails if a person has typed the line, and its task would change an image by a name that several have.
-pub async fn refuse_shared_names(task: &mut DoorTask, line: &ParsedLine, control: &Control) -> Result<()> {
+pub(crate) async fn refuse_shared_names(
+    task: &mut DoorTask,
+    line: &ParsedLine,
+    control: &Control,
+) -> Result<()> {
     let DoorTask::Ask(request) = task else { return Ok(()) };
     if !line.is_interactive {
         return Ok(());

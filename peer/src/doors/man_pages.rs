@@ -9,7 +9,7 @@ use commands::completions::{self, CompletionScript, Completions};
 use commands::man::{self, Man, ManPages, WrittenPages};
 use commands::paths;
 
-pub fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {
+pub(crate) fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {
     let pages = man::pages();
     let answer = match &flags.dir {
         None => Reply::new(ManPages { pages }),
@@ -21,7 +21,7 @@ pub fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {
     Ok(exit_code_of_output(invocation.ui().print_reply(&answer)))
 }
 
-pub fn completions(invocation: &Invocation, flags: &Completions) -> Result<u8> {
+pub(crate) fn completions(invocation: &Invocation, flags: &Completions) -> Result<u8> {
     let (shell, script) = (flags.shell.to_string(), completions::script(flags.shell));
     Ok(exit_code_of_output(invocation.ui().print_reply(&Reply::new(CompletionScript { shell, script }))))
 }

@@ -21,29 +21,29 @@ pub(super) struct NewFile {
 
 impl NewFile {
     /// Creates the temporary file in the folder of `to`, because a file can only be renamed within one file system.
-    pub fn beside(to: &Path) -> Result<NewFile> {
+    pub(crate) fn beside(to: &Path) -> Result<NewFile> {
         let file = platform::private::ordinary_temp_file(to.parent().unwrap_or(Path::new(".")));
         Ok(NewFile { to: to.to_path_buf(), file: file.map_err(|error| write_failure(to, &error))? })
     }
 
     /// As [`NewFile::beside`], with this content.
-    pub fn with_bytes(to: &Path, bytes: &[u8]) -> Result<NewFile> {
+    pub(crate) fn with_bytes(to: &Path, bytes: &[u8]) -> Result<NewFile> {
         let mut new_file = NewFile::beside(to)?;
         new_file.file.write_all(bytes).map_err(|error| write_failure(to, &error))?;
         Ok(new_file)
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         self.file.path()
     }
 
     /// A second handle of the file, to write into.
-    pub fn second_handle(&self) -> std::io::Result<File> {
+    pub(crate) fn second_handle(&self) -> std::io::Result<File> {
         self.file.as_file().try_clone()
     }
 
     /// Gives the file its final name. Returns its size in bytes.
-    pub fn finish(self) -> Result<u64> {
+    pub(crate) fn finish(self) -> Result<u64> {
         let finish = || {
             platform::disk::sync(self.file.as_file())?;
             let size = self.file.as_file().metadata()?.len();

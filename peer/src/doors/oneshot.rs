@@ -27,10 +27,10 @@ use commands::ui::Ui;
 use household::Gathering;
 
 /// How long the process waits at its end until others have the change, in milliseconds.
-pub const SYNC_MS: u64 = 2_000;
+pub(crate) const SYNC_MS: u64 = 2_000;
 
 /// Runs the task of a command. Returns the exit code.
-pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
+pub(crate) fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
     let ui = invocation.ui();
     let task = task?;
 
@@ -126,7 +126,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
 }
 
 /// The request to wait for other members, for commands that change something.
-pub fn sync_request(task: &DoorTask) -> Option<Request> {
+pub(crate) fn sync_request(task: &DoorTask) -> Option<Request> {
     let album = match task {
         DoorTask::AddVault { request, .. } if request.is::<AddLibrary>() => {
             return Some(commands::api::SendToVaults {}.into());
@@ -144,7 +144,7 @@ pub fn sync_request(task: &DoorTask) -> Option<Request> {
 }
 
 /// The exit code of a command. A failure is shown.
-pub fn exit_code_of_command(result: Result<(), CommandError>, ui: &Ui) -> u8 {
+pub(crate) fn exit_code_of_command(result: Result<(), CommandError>, ui: &Ui) -> u8 {
     match result {
         Ok(()) | Err(CommandError::BrokenPipe) => 0,
         Err(CommandError::Failure(failure)) => report_failure(ui, &failure),
@@ -152,7 +152,7 @@ pub fn exit_code_of_command(result: Result<(), CommandError>, ui: &Ui) -> u8 {
 }
 
 /// As [`exit_code_of_command`], with a note for people. After a failure it goes into the hint, so that the error keeps its two lines.
-pub fn exit_code_with_note(mut result: Result<(), CommandError>, note: Option<String>, ui: &Ui) -> u8 {
+pub(crate) fn exit_code_with_note(mut result: Result<(), CommandError>, note: Option<String>, ui: &Ui) -> u8 {
     if let Some(note) = note.filter(|_| !ui.json) {
         match &mut result {
             Err(CommandError::Failure(failure)) => failure.hint = format!("{}. But {note}", failure.hint),
@@ -163,7 +163,7 @@ pub fn exit_code_with_note(mut result: Result<(), CommandError>, note: Option<St
 }
 
 /// The exit code when the node of this process ends while a task runs. A failure is shown.
-pub fn exit_code_of_ended_task(task: &DoorTask, node_result: Result<()>, ui: &Ui) -> u8 {
+pub(crate) fn exit_code_of_ended_task(task: &DoorTask, node_result: Result<()>, ui: &Ui) -> u8 {
     exit_code_of_early_end(result_of_ended_task(task, node_result), ui)
 }
 
@@ -179,7 +179,7 @@ fn result_of_ended_task(task: &DoorTask, node_result: Result<()>) -> Result<()> 
 }
 
 /// The exit code when the node of this process ends before it has answered a request. The failure is shown.
-pub fn exit_code_without_answer(node_result: Result<()>, ui: &Ui) -> u8 {
+pub(crate) fn exit_code_without_answer(node_result: Result<()>, ui: &Ui) -> u8 {
     report_failure(ui, &failure_without_answer(node_result))
 }
 
@@ -194,7 +194,7 @@ fn failure_without_answer(node_result: Result<()>) -> Failure {
 
 /// The exit code when the node of this process ends while no command waits for it: 0 if a request has shut it down, else the code
 /// of its failure, which is shown.
-pub fn exit_code_of_early_end(node_result: Result<()>, ui: &Ui) -> u8 {
+pub(crate) fn exit_code_of_early_end(node_result: Result<()>, ui: &Ui) -> u8 {
     node_result.map_or_else(|failure| report_failure(ui, &failure), |()| 0)
 }
 

@@ -15,7 +15,7 @@ use household::Removal;
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, password, question, up};
 
-pub fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Result<u8> {
     let action = arguments.action.unwrap_or(HouseholdAction::List);
     if matches!(action, HouseholdAction::Run) {
         household::end_with_standard_input();

@@ -30,7 +30,7 @@ const REDRAW_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Why a command ended without showing its whole answer.
 #[derive(Debug)]
-pub enum CommandError {
+pub(crate) enum CommandError {
     Failure(Box<Failure>),
     /// Nobody reads the output any more (a broken pipe). This is no failure.
     BrokenPipe,
@@ -38,7 +38,7 @@ pub enum CommandError {
 
 impl CommandError {
     /// Whether the node was just ending and so has done nothing.
-    pub fn was_ending(&self) -> bool {
+    pub(crate) fn was_ending(&self) -> bool {
         matches!(self, CommandError::Failure(failure) if was_ending(failure))
     }
 }
@@ -63,7 +63,7 @@ impl From<std::io::Error> for CommandError {
 ///
 /// Returns `None` if Ctrl-C stopped it. Most commands are dropped at once then. Some are told to stop, and are waited for until
 /// they have shown what was done by then; if that is a failure, it is returned. A second Ctrl-C does not wait.
-pub async fn run_until_interrupt(
+pub(crate) async fn run_until_interrupt(
     task: DoorTask,
     control: &Control,
     ui: &Ui,

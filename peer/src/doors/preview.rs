@@ -24,10 +24,10 @@ use decoder::{self, Decoder};
 use versions::finishing::{LastTouches, SourceFacts};
 
 /// A report, and a drawing for the terminal if there is one.
-pub type ReportWithDrawing<T> = Result<(T, Option<String>)>;
+pub(crate) type ReportWithDrawing<T> = Result<(T, Option<String>)>;
 
 /// What to preview, and how to show it.
-pub struct PreviewOptions {
+pub(crate) struct PreviewOptions {
     pub recipe: Recipe,
     /// The file to write in full size. Without one the picture is drawn on the terminal.
     pub out: Option<PathBuf>,
@@ -39,7 +39,7 @@ pub struct PreviewOptions {
 
 /// Filters a picture, and draws or writes the result. Errors: the bytes cannot be decoded; the recipe does not fit them; the file
 /// cannot be written; or `usage` with the message `cancelled`, if `stop` was cancelled.
-pub async fn preview(
+pub(crate) async fn preview(
     shown: ShownImage,
     options: PreviewOptions,
     ui: Ui,
@@ -116,7 +116,7 @@ fn filter_for_preview(
 
 /// A picture as it is drawn: 8 bits each for the red, green and blue of sRGB, and white behind transparency. `icc` is its colour
 /// profile.
-pub fn for_display(raster: &Raster, icc: Option<&[u8]>) -> Result<Raster> {
+pub(crate) fn for_display(raster: &Raster, icc: Option<&[u8]>) -> Result<Raster> {
     let shown = codec::shown(raster).map_err(|error| error.failure())?;
     Ok(graphics::to_srgb(shown, icc))
 }

@@ -4,11 +4,11 @@
 use commands::api::{Code, Failure};
 
 /// The name in the prompt while nobody is logged in.
-pub const NOBODY: &str = "calotype";
+pub(crate) const NOBODY: &str = "calotype";
 
 /// A line, divided at the end of its prompt.
 #[derive(Debug, PartialEq, Eq)]
-pub struct PromptedLine<'a> {
+pub(crate) struct PromptedLine<'a> {
     pub user: &'a str,
     pub album: Option<&'a str>,
     /// Whether the prompt ends in a state, such as `(2 peers)`.
@@ -19,7 +19,7 @@ pub struct PromptedLine<'a> {
 
 impl<'a> PromptedLine<'a> {
     /// `None` if the line has no prompt. `cats > dogs` is chat, so a name alone counts as a prompt only before a command.
-    pub fn read(line: &'a str) -> Option<Self> {
+    pub(crate) fn read(line: &'a str) -> Option<Self> {
         let prompted = Self::read_loosely(line)?;
 
         let is_before_chat = !prompted.typed.is_empty() && !prompted.typed.starts_with('/');
@@ -28,7 +28,7 @@ impl<'a> PromptedLine<'a> {
     }
 
     /// As [`Self::read`], but takes `cats > dogs` for a line with a prompt too.
-    pub fn read_loosely(line: &'a str) -> Option<Self> {
+    pub(crate) fn read_loosely(line: &'a str) -> Option<Self> {
         let (prompt, typed) = line.split_once('>')?;
         let typed = typed.trim();
 
@@ -59,7 +59,7 @@ fn without_state(prompt: &str) -> &str {
 }
 
 /// The failure for a line that was copied with its prompt. `typed` is what follows the prompt.
-pub fn copied_prompt_failure(typed: &str) -> Failure {
+pub(crate) fn copied_prompt_failure(typed: &str) -> Failure {
     let message = match typed {
         "" => "this is a prompt without a command".to_owned(),
         typed => format!("the prompt was copied too; type only: {typed}"),

@@ -23,7 +23,7 @@ const CLOSED_READ_MAX: Duration = Duration::from_millis(20);
 
 /// Sends `request` to the running peer at intervals of `every`, which must not be zero, and shows each reply. `line` is the command
 /// as it was typed, for the heading. On a terminal the key q ends it. At Ctrl-C the caller drops the future.
-pub async fn run(
+pub(crate) async fn run(
     every: Duration,
     line: &str,
     request: &Request,

@@ -10,7 +10,7 @@ use commands::api::{Progress, RestoreBackup, Result};
 use commands::paths::resolve_path;
 use commands::ui::Meter;
 
-pub fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> {
     let dir = resolve_path(&flags.dir, &invocation.context(&invocation.flags))?;
     if let Some(task) = RestoreBackup::merge_task(&dir, &invocation.settings) {
         return super::oneshot::run_task(invocation, Ok(task));

@@ -24,7 +24,7 @@ use commands::{Context, DoorTask, GlobalFlags, PromptCommand, ShellCommand};
 const START_WAIT: Duration = Duration::from_secs(30);
 
 /// Where a line was typed.
-pub struct Place<'a> {
+pub(crate) struct Place<'a> {
     pub invocation: &'a Invocation,
     /// The connection to the node, if the door has one.
     pub control: Option<Control>,
@@ -34,7 +34,7 @@ pub struct Place<'a> {
 
 impl<'a> Place<'a> {
     /// For the shell and for scripts, whose album is that of the program's `--album`.
-    pub fn new(invocation: &'a Invocation, control: Option<Control>) -> Self {
+    pub(crate) fn new(invocation: &'a Invocation, control: Option<Control>) -> Self {
         Place { invocation, control, album: invocation.flags.album.clone() }
     }
 
@@ -105,7 +105,7 @@ fn with_program_name(words: &[String]) -> Vec<OsString> {
 }
 
 /// For a line of the prompt or of a script. `parsed` is what `parse` has made of its words as they were typed.
-pub async fn parse_again<T>(
+pub(crate) async fn parse_again<T>(
     place: Place<'_>,
     typed: &str,
     mut parsed: Result<T>,
@@ -127,7 +127,7 @@ pub async fn parse_again<T>(
 }
 
 /// For a command of the shell that has not become a task. Returns the exit code.
-pub fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) -> u8 {
+pub(crate) fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) -> u8 {
     let Some(line) = RefusedLine::new(words, Spelling::Shell, &failure) else {
         return report_failure(ui, &failure);
     };
@@ -155,7 +155,7 @@ pub fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) -> u8 {
 }
 
 /// What to carry out instead of a line that the node has refused. If there is nothing, the failure may get a better hint.
-pub async fn next_try(
+pub(crate) async fn next_try(
     place: &Place<'_>,
     parsed_line: &ParsedLine,
     result: &mut Option<Result<(), CommandError>>,
@@ -178,7 +178,7 @@ pub async fn next_try(
 }
 
 /// As [`run_until_interrupt`], for a typed line. If the node refuses it, its second reading is carried out.
-pub async fn run_typed_task(
+pub(crate) async fn run_typed_task(
     invocation: &Invocation,
     task: DoorTask,
     parsed_line: &ParsedLine,

@@ -19,7 +19,7 @@ use commands::api::{Code, Failure, Reply, Result};
 use commands::central::{Central, CentralCommand, CentralKey};
 
 /// Runs the server until it is told to end, or one of the other subcommands. Returns the exit code.
-pub fn run(invocation: &Invocation, command: Central) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, command: Central) -> Result<u8> {
     let mut args = match command.subcommand {
         None => command.args,
         Some(CentralCommand::Trust(trust)) => {

@@ -4,7 +4,7 @@
 //! A new command needs its line here, and its help with an example; the tests say what is missing.
 
 /// How a command is seen to work.
-pub enum Good {
+pub(crate) enum Good {
     /// It prints one object with `--json`.
     Prints(&'static [&'static str]),
     /// The same; then this line of chat makes it print one.
@@ -16,7 +16,7 @@ pub enum Good {
 }
 
 /// One command.
-pub struct Call {
+pub(crate) struct Call {
     /// As in `calotype NAME`.
     pub name: &'static str,
     /// Whose home.
@@ -38,7 +38,7 @@ const fn at(home: &'static str, name: &'static str, good: Good, bad: &'static [&
 const NOWHERE: &[&str] = &["--album", "nowhere"];
 
 /// All commands of the shell, in the order they are tried.
-pub const CALLS: &[Call] = &[
+pub(crate) const CALLS: &[Call] = &[
     at(
         "carol",
         "register",
@@ -240,7 +240,7 @@ pub const CALLS: &[Call] = &[
 ];
 
 /// Commands of the prompt alone, as lines of a script.
-pub const LINES: &[Call] = &[
+pub(crate) const LINES: &[Call] = &[
     at("alice", "more", Good::Elsewhere("the prompt's own, as lists have pages only there"), &[]),
     call("quit", &[], &["now"]),
 ];

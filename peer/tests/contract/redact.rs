@@ -15,23 +15,23 @@ const VARYING: [&str; 31] = [
 ];
 
 /// Takes ids, times, ports and folders out of texts; the same id has the same name in all texts of one of these.
-pub struct Redact {
+pub(crate) struct Redact {
     folder: String,
     ids: Vec<String>,
 }
 
 impl Redact {
-    pub fn new(folder: &Path) -> Self {
+    pub(crate) fn new(folder: &Path) -> Self {
         Self { folder: folder.to_str().unwrap().trim_end_matches('/').to_owned(), ids: Vec::new() }
     }
 
     /// One JSON object, pretty, its varying values gone.
-    pub fn json(&mut self, mut value: Value) -> String {
+    pub(crate) fn json(&mut self, mut value: Value) -> String {
         vary(&mut value);
         self.text(&serde_json::to_string_pretty(&value).unwrap())
     }
 
-    pub fn text(&mut self, text: &str) -> String {
+    pub(crate) fn text(&mut self, text: &str) -> String {
         let text = text.replace(&self.folder, "WORLD");
         let parts = text.split('"').map(|part| if is_code(part) { "CODE" } else { part });
         let text = parts.collect::<Vec<_>>().join("\"");

@@ -11,7 +11,7 @@ use crate::world::{World, copy};
 const FIRST_ALBUM: &str = include_str!("../../../docs/start/first-album.md");
 
 /// A line of the tour.
-pub enum Step {
+pub(crate) enum Step {
     /// Somebody starts the program, with these words.
     Starts(String),
     /// The one whose name the prompt begins with types a line; `calotype` is who started last.
@@ -21,12 +21,12 @@ pub enum Step {
 }
 
 /// Puts the checkout's sample photos where the people of a test start the program.
-pub fn copy_samples(world: &World) {
+pub(crate) fn copy_samples(world: &World) {
     copy(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../samples"), &world.path("samples"));
 }
 
 /// The blocks of the section of a page that has this heading.
-pub fn blocks(page: &str, heading: &str) -> Vec<Vec<Step>> {
+pub(crate) fn blocks(page: &str, heading: &str) -> Vec<Vec<Step>> {
     let (_, text) = page.split_once(heading).unwrap();
     let (text, _) = text.split_once("\n## ").unwrap();
     let blocks = text.split("```").skip(1).step_by(2);
@@ -47,14 +47,14 @@ fn step(line: &str) -> Step {
 }
 
 /// `7-carpet-monkey-lamp`.
-pub fn is_code(word: &str) -> bool {
+pub(crate) fn is_code(word: &str) -> bool {
     let parts: Vec<&str> = word.split('-').collect();
     let letters = |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_lowercase());
     parts.len() == 4 && parts[0].bytes().all(|byte| byte.is_ascii_digit()) && parts[1..].iter().all(letters)
 }
 
 /// What is the same in every run: no numbers, sizes, ids, folders, and one space between words.
-pub fn shape(line: &str) -> String {
+pub(crate) fn shape(line: &str) -> String {
     let word = |word: &str| {
         let core = word.trim_matches(['(', ')', ',', '.', ';']);
         let number = core.chars().all(|c| c.is_ascii_hexdigit() || ".:×-".contains(c))

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::world::{Up, World, bitmap, socket, wait_for};
 
 /// Makes an album of these users, of whom the last ones share work.
-pub fn trip(world: &World, users: &[&str], sharing: &[&str]) -> Vec<Up> {
+pub(crate) fn trip(world: &World, users: &[&str], sharing: &[&str]) -> Vec<Up> {
     std::fs::create_dir_all(world.path("shares/calotype")).unwrap();
     std::fs::write(world.path("shares/calotype/config.toml"), "share_work = true\n").unwrap();
     let mut peers = world.trip(users);

@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use crate::world::{PATIENCE, World, wait_eagerly};
 
 /// The liar at work.
-pub struct Liar {
+pub(crate) struct Liar {
     pub runtime: Runtime,
     pub net: Net,
     pub keys: KeyPair,
@@ -41,23 +41,23 @@ fn account(world: &World, home: &str) -> Value {
     serde_json::from_slice(&std::fs::read(world.path(home).join("account.json")).unwrap()).unwrap()
 }
 
-pub fn certificate_of(world: &World, home: &str) -> Certificate {
+pub(crate) fn certificate_of(world: &World, home: &str) -> Certificate {
     serde_json::from_value(account(world, home)["certificate"].clone()).unwrap()
 }
 
 /// The key of a home's device.
-pub fn device_of(world: &World, home: &str) -> PublicKey {
+pub(crate) fn device_of(world: &World, home: &str) -> PublicKey {
     certificate_of(world, home).device
 }
 
 impl Liar {
     /// Takes the keys of a home whose own process has ended. `events` it takes notice of before it lets them lie.
-    pub fn with_keys_of(world: &World, home: &str, events: usize) -> Self {
+    pub(crate) fn with_keys_of(world: &World, home: &str, events: usize) -> Self {
         Self::with_hello(world, home, events, br#"{"shares":true,"member-ops":true}"#)
     }
 
     /// The same, with what it says of itself when a link begins.
-    pub fn with_hello(world: &World, home: &str, events: usize, hello: &[u8]) -> Self {
+    pub(crate) fn with_hello(world: &World, home: &str, events: usize, hello: &[u8]) -> Self {
         let account = account(world, home);
         let hex = account["device_seed"].as_str().unwrap();
         let seed: Vec<u8> =
@@ -78,7 +78,13 @@ impl Liar {
     }
 
     /// Hears of an album and links; `false` once the other side will `never` have it.
-    pub fn link(&mut self, peer: PublicKey, address: &str, album: AlbumId, never: impl Fn() -> bool) -> bool {
+    pub(crate) fn link(
+        &mut self,
+        peer: PublicKey,
+        address: &str,
+        album: AlbumId,
+        never: impl Fn() -> bool,
+    ) -> bool {
         self.net.subscribe(album);
         let _in = self.runtime.enter();
         self.net.dial(peer, vec![address.parse().unwrap()]);
@@ -90,7 +96,7 @@ impl Liar {
     }
 
     /// Claims to hold whatever is asked for, `size` bytes each, and answers with others, until `enough`.
-    pub fn serve_wrong(&mut self, size: usize, enough: impl Fn() -> bool) {
+    pub(crate) fn serve_wrong(&mut self, size: usize, enough: impl Fn() -> bool) {
         let answers = |call: Call| match call {
             Call::Have { blobs, .. } => vec![encode_answer::have(&vec![true; blobs.len()])],
             // Of a file of one chunk the list is empty.
@@ -122,7 +128,7 @@ impl Liar {
     }
 
     /// Asks for something; the frames of the answer, or as many as came.
-    pub fn ask(&self, peer: PublicKey, body: &[u8]) -> Vec<Vec<u8>> {
+    pub(crate) fn ask(&self, peer: PublicKey, body: &[u8]) -> Vec<Vec<u8>> {
         self.runtime.block_on(async {
             let mut replies = self.net.request(peer, body.to_vec()).await.unwrap();
             let mut frames = Vec::new();
@@ -134,7 +140,7 @@ impl Liar {
     }
 
     /// Answers the requests that came since with these frames; nothing where they are none.
-    pub fn answer(&mut self, mut frames: impl FnMut(&[u8]) -> Vec<Vec<u8>>) {
+    pub(crate) fn answer(&mut self, mut frames: impl FnMut(&[u8]) -> Vec<Vec<u8>>) {
         while let Ok(event) = self.events.try_recv() {
             if let Event::Request { body, mut reply, .. } = event {
                 let frames = frames(&body);
@@ -149,7 +155,7 @@ impl Liar {
     }
 
     /// The next op that somebody publishes.
-    pub fn hear_op(&mut self) -> Op {
+    pub(crate) fn hear_op(&mut self) -> Op {
         let heard = async {
             loop {
                 if let Some(Event::Gossip { payload, .. }) = self.events.recv().await
@@ -163,7 +169,12 @@ impl Liar {
     }
 
     /// Publishes `count` messages as fast as they go, or until the link is cut; how many went.
-    pub fn pour(&mut self, album: AlbumId, count: usize, mut message: impl FnMut(usize) -> Vec<u8>) -> usize {
+    pub(crate) fn pour(
+        &mut self,
+        album: AlbumId,
+        count: usize,
+        mut message: impl FnMut(usize) -> Vec<u8>,
+    ) -> usize {
         self.runtime.block_on(async {
             for number in 0..count {
                 while let Ok(event) = self.events.try_recv() {
@@ -179,14 +190,14 @@ impl Liar {
     }
 
     /// Waits for the end of the link.
-    pub fn is_cut(&mut self) {
+    pub(crate) fn is_cut(&mut self) {
         let cut = async { while !matches!(self.events.recv().await, Some(Event::LinkDown { .. }) | None) {} };
         self.runtime.block_on(async { timeout(PATIENCE, cut).await.expect("a cut") });
     }
 }
 
 /// An op in another's name under this key; each number gives another one.
-pub fn forge(keys: &KeyPair, of: &Op, number: usize, album: Option<AlbumId>) -> Op {
+pub(crate) fn forge(keys: &KeyPair, of: &Op, number: usize, album: Option<AlbumId>) -> Op {
     let mut header = of.header.clone();
     header.lamport += 1 + number as u64;
     header.album = album.or(header.album);
@@ -195,7 +206,7 @@ pub fn forge(keys: &KeyPair, of: &Op, number: usize, album: Option<AlbumId>) -> 
 }
 
 /// A message of the protocol around an op.
-pub fn message(number: usize, op: &Op) -> Vec<u8> {
+pub(crate) fn message(number: usize, op: &Op) -> Vec<u8> {
     let heads = crdt::id::Digest([7; 32]);
     encode_message(Epoch([1; 8]), 1 + number as u64, &heads, &[Arc::new(op.clone())])
 }

@@ -6,10 +6,10 @@ mod central;
 mod children;
 mod floods;
 mod full_disk;
-pub mod helpers;
+pub(crate) mod helpers;
 mod homes;
 mod kills;
-pub mod liar;
+pub(crate) mod liar;
 mod merging_backups;
 mod rescue;
 #[cfg(target_os = "linux")]

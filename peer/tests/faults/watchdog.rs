@@ -3,7 +3,7 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use node::watchdog::{HUNG_EXIT_CODE, Pace};
+use node::run::watchdog::{HUNG_EXIT_CODE, Pace};
 use node::{CentralChoice, Config};
 use rustix::process::Signal;
 

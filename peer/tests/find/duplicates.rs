@@ -22,7 +22,7 @@ fn draw(world: &World, name: &str, (width, height): (u32, u32), grey: impl Fn(u3
 }
 
 /// Writes `NAME.bmp`, the shrunk `NAME-small.bmp`, and the shrunk and turned `NAME-turned.bmp`.
-pub fn draw_copies(world: &World, name: &str, seed: u32) {
+pub(crate) fn draw_copies(world: &World, name: &str, seed: u32) {
     draw(world, &format!("{name}.bmp"), (160, 128), |x, y| scene(seed, x, y));
     draw(world, &format!("{name}-small.bmp"), (80, 64), |x, y| scene(seed, 2 * x, 2 * y));
     draw(world, &format!("{name}-turned.bmp"), (32, 40), |x, y| scene(seed, 4 * y, 127 - 4 * x));
@@ -34,7 +34,7 @@ fn add(home: &Home<'_>, names: &[&str]) {
     }
 }
 
-pub fn groups(home: &Home<'_>, words: &[&str]) -> Value {
+pub(crate) fn groups(home: &Home<'_>, words: &[&str]) -> Value {
     home.json(&[&["duplicates"], words].concat())["groups"].take()
 }
 

@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use crate::readers::{are_installed, output_of};
 use crate::world::{Home, World};
 
-pub const COLOSSEUM: [&str; 2] = ["-GPSLatitude*=41.8902", "-GPSLongitude*=12.4922"];
-pub const MARIENPLATZ: [&str; 2] = ["-GPSLatitude*=48.1374", "-GPSLongitude*=11.5755"];
+pub(crate) const COLOSSEUM: [&str; 2] = ["-GPSLatitude*=41.8902", "-GPSLongitude*=12.4922"];
+pub(crate) const MARIENPLATZ: [&str; 2] = ["-GPSLatitude*=48.1374", "-GPSLongitude*=11.5755"];
 const TREVI: [&str; 2] = ["-GPSLatitude*=41.9009", "-GPSLongitude*=12.4833"];
 const CORCOVADO: [&str; 2] = ["-GPSLatitude*=-22.9519", "-GPSLongitude*=-43.2105"];
 
 /// Writes a JPEG with these tags. Its pixels are made of its name.
-pub fn photo(world: &World, name: &str, tags: &[&str]) {
+pub(crate) fn photo(world: &World, name: &str, tags: &[&str]) {
     let samples = filters::Samples::U8(name.bytes().cycle().take(32 * 32 * 3).collect());
     let raster = filters::Raster::new(32, 32, filters::Channels::Rgb, samples).unwrap();
     let file = codec::encode_as(codec::Media::Jpeg, &raster, &codec::Metadata::default()).unwrap();
@@ -26,7 +26,7 @@ pub fn photo(world: &World, name: &str, tags: &[&str]) {
 }
 
 /// The names in a list of images, in its order.
-pub fn listed(home: &Home<'_>, args: &[&str]) -> Vec<String> {
+pub(crate) fn listed(home: &Home<'_>, args: &[&str]) -> Vec<String> {
     let list = home.json(args);
     list["images"]
         .as_array()

@@ -5,14 +5,14 @@ use serde_json::{Value, json};
 use crate::world::terminal::Person;
 use crate::world::{Home, Up, World};
 
-pub const RED: [u8; 3] = [220, 30, 30];
-pub const BLUE: [u8; 3] = [30, 30, 220];
+pub(crate) const RED: [u8; 3] = [220, 30, 30];
+pub(crate) const BLUE: [u8; 3] = [30, 30, 220];
 /// North and east, in thousandths of a degree.
-pub const ROME: Option<(u32, u32)> = Some((41_890, 12_492));
-pub const PARIS: Option<(u32, u32)> = Some((48_858, 2_294));
+pub(crate) const ROME: Option<(u32, u32)> = Some((41_890, 12_492));
+pub(crate) const PARIS: Option<(u32, u32)> = Some((48_858, 2_294));
 
 /// EXIF with nothing but a position.
-pub fn exif((north, east): (u32, u32)) -> Vec<u8> {
+pub(crate) fn exif((north, east): (u32, u32)) -> Vec<u8> {
     let entry = |tag: u16, kind: u16, count: u32, value: u32| {
         [&tag.to_le_bytes()[..], &kind.to_le_bytes(), &count.to_le_bytes(), &value.to_le_bytes()].concat()
     };
@@ -26,7 +26,13 @@ pub fn exif((north, east): (u32, u32)) -> Vec<u8> {
 }
 
 /// Writes a grey photo of which so many per cent have a colour.
-pub fn photo(world: &World, name: &str, colour: [u8; 3], per_cent: usize, position: Option<(u32, u32)>) {
+pub(crate) fn photo(
+    world: &World,
+    name: &str,
+    colour: [u8; 3],
+    per_cent: usize,
+    position: Option<(u32, u32)>,
+) {
     let pixels = (0..100 * 100).flat_map(|pixel| if pixel / 100 < per_cent { colour } else { [128; 3] });
     let raster =
         filters::Raster::new(100, 100, filters::Channels::Rgb, filters::Samples::U8(pixels.collect()));
@@ -62,7 +68,7 @@ fn words(line: &str) -> Vec<&str> {
 }
 
 /// The images of a list, as `a b` for `a.jpg` and `b.jpg`.
-pub fn names(home: &Home<'_>, line: &str) -> String {
+pub(crate) fn names(home: &Home<'_>, line: &str) -> String {
     let list = home.json(&words(line));
     let names = list["images"].as_array().unwrap().iter().map(|image| image["name"].as_str().unwrap());
     names.map(|name| name.trim_end_matches(".jpg")).collect::<Vec<_>>().join(" ")

@@ -1,7 +1,5 @@
 //! `--rating`, which is also the example of a flag that was added to released commands.
 
-use std::io::BufRead as _;
-
 use crate::world::terminal::Person;
 use crate::world::{Home, World};
 

@@ -24,7 +24,7 @@ fn drawn(size: (u32, u32), at: u32) -> Raster {
     frame(size, (0..size.0 * size.1).flat_map(pixel).collect())
 }
 
-pub fn gif(size: (u32, u32), frames: u32, ms: u32) -> Vec<u8> {
+pub(crate) fn gif(size: (u32, u32), frames: u32, ms: u32) -> Vec<u8> {
     let mut file = Cursor::new(Vec::new());
     let mut writer = GifWriter::new(&mut file, Some(2));
     (0..frames).for_each(|at| writer.add(&drawn(size, at), ms).unwrap());
@@ -33,7 +33,7 @@ pub fn gif(size: (u32, u32), frames: u32, ms: u32) -> Vec<u8> {
     file.into_inner()
 }
 
-pub fn read(file: &[u8]) -> (ClipInfo, Vec<Vec<u8>>) {
+pub(crate) fn read(file: &[u8]) -> (ClipInfo, Vec<Vec<u8>>) {
     let mut clip = Clip::open(file, &Limits::default(), &ClipLimits::default()).unwrap();
     let mut frames = Vec::new();
     while clip.next_frame().unwrap().is_some() {

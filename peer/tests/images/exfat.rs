@@ -19,7 +19,7 @@ fn refuse(calls: BTreeMap<i64, Vec<SeccompRule>>, errno: i32) {
 }
 
 /// No hard links, and no flags for a rename.
-pub fn imitate_exfat() {
+pub(crate) fn imitate_exfat() {
     const FLAGS_ARGUMENT: u8 = 4;
     let has_flags =
         SeccompCondition::new(FLAGS_ARGUMENT, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, 0).unwrap();

@@ -110,7 +110,7 @@ fn what_rots_is_noticed_where_it_is_read() {
     let bytes = std::fs::read(&db).unwrap();
     let at = bytes.windows(10).position(|name| name == b"image2.bmp").unwrap();
     flip(&db, at, 0);
-    // Without it, the ops are read at the start; with it, soon after (`node::checkpoint`).
+    // Without it, the ops are read at the start; with it, soon after (`node::storage::checkpoint`).
     std::fs::remove_dir_all(world.path("bob/checkpoints")).unwrap();
     let up = world.up("bob", &[]);
     world.sync(&["alice", "bob"]);

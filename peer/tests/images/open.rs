@@ -7,7 +7,7 @@ use crate::world::{self, Run, World, bmp};
 use serde_json::Value;
 
 /// A world in which alice has the album trip, and the system's viewer is this shell script.
-pub fn with_viewer(script: &str) -> World {
+pub(crate) fn with_viewer(script: &str) -> World {
     let world = World::new();
     let home = world.home("alice");
     home.ok(&["register", "alice", "--password-file", "pw"]);
@@ -21,7 +21,7 @@ pub fn with_viewer(script: &str) -> World {
     world
 }
 
-pub fn open(world: &World, words: &[&str]) -> Run {
+pub(crate) fn open(world: &World, words: &[&str]) -> Run {
     let mut path = vec![world.path("bin")];
     path.extend(std::env::split_paths(&std::env::var_os("PATH").unwrap()));
     let mut command = world.home("alice").command(&[&["open"], words].concat());

@@ -13,7 +13,10 @@ use crate::world::{Home, World};
 const VIDEO_ERROR_MAX: f64 = 8.0;
 
 /// Alice's home with the album `trip`, and the names and bytes of the photos in it.
-pub fn album_of_photos<'a>(world: &'a World, random: &mut Random) -> (Home<'a>, Vec<(String, Vec<u8>)>) {
+pub(crate) fn album_of_photos<'a>(
+    world: &'a World,
+    random: &mut Random,
+) -> (Home<'a>, Vec<(String, Vec<u8>)>) {
     let alice = world.home("alice");
     alice.ok(&["register", "alice", "--password-file", "pw"]);
     alice.ok(&["create-album", "trip"]);

@@ -1,6 +1,6 @@
 //! Names to show.
 
-use node::called::{NamesToShow, checked};
+use node::account::called::{NamesToShow, checked};
 
 use crate::world::{World, wait_for};
 

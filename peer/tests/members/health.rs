@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::sync::mpsc::{self, Receiver};
 
-use node::jobs::DAY_MS;
+use node::health::jobs::DAY_MS;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 

@@ -130,7 +130,7 @@ fn a_vault_has_a_warning_until_the_right_words_are_typed() {
     let added = alice.run(&["add-vault", "stick", "--all-albums"], "");
     assert!(added.code == 0 && added.err.contains("calotype confirm-words"), "{added:?}");
 
-    fs::write(world.path("others"), node::recovery::words_of(&[7; 32]).as_bytes()).unwrap();
+    fs::write(world.path("others"), node::account::recovery::words_of(&[7; 32]).as_bytes()).unwrap();
     assert_eq!(alice.run(&["confirm-words", "--words-file", "others"], "").code, 3);
     assert_eq!(cautions(&alice, "words_unconfirmed").len(), 1);
 

@@ -20,7 +20,7 @@ const ANY: &str = "…";
 
 /// The answers to the lines of one file.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Answers {
+pub(crate) struct Answers {
     /// How each line ended: `LINE => EXIT CODE, KIND OF ERROR`.
     ended: Vec<String>,
     /// By command: the path to each value in its JSON, and the value's types, as in `null|text`.
@@ -30,35 +30,35 @@ pub struct Answers {
 }
 
 impl Answers {
-    pub fn ended(&mut self, line: &str, how: &str) {
+    pub(crate) fn ended(&mut self, line: &str, how: &str) {
         self.ended.push(format!("{line} => {how}"));
     }
 
-    pub fn answered(&mut self, command: &str, object: &Value) {
+    pub(crate) fn answered(&mut self, command: &str, object: &Value) {
         let keys = self.keys.entry(command.to_owned()).or_default();
         add_keys(String::new(), object, keys);
     }
 
-    pub fn shown(&mut self, line: &str, object: &Value) {
+    pub(crate) fn shown(&mut self, line: &str, object: &Value) {
         self.shown.insert(line.to_owned(), object.clone());
     }
 
     /// The whole answer to a line with the verb `shows`.
-    pub fn answer_to(&self, line: &str) -> &Value {
+    pub(crate) fn answer_to(&self, line: &str) -> &Value {
         self.shown.get(line).unwrap_or_else(|| panic!("no line {line:?} was played"))
     }
 
     /// The lines that did not end with the exit code 0, each with its code.
-    pub fn failures(&self) -> Vec<&str> {
+    pub(crate) fn failures(&self) -> Vec<&str> {
         self.ended.iter().map(String::as_str).filter(|ended| !ended.ends_with(" => 0")).collect()
     }
 
-    pub fn from_text(text: &str) -> Answers {
+    pub(crate) fn from_text(text: &str) -> Answers {
         serde_json::from_str(text).unwrap()
     }
 
     /// JSON, an entry a line.
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let part = |(name, part): (&String, &Value)| {
             let (open, lines, close): (_, Vec<String>, _) = match part {
                 Value::Object(map) => {
@@ -75,7 +75,7 @@ impl Answers {
     }
 
     /// Leaves out what hung on the moment: other answers to the same lines lack it, or have another value there.
-    pub fn keep_what_is_alike(&mut self, other: &Answers) {
+    pub(crate) fn keep_what_is_alike(&mut self, other: &Answers) {
         assert_eq!(self.ended, other.ended);
         self.keys.retain(|command, _| other.keys.contains_key(command));
         for (command, keys) in &mut self.keys {
@@ -89,7 +89,7 @@ impl Answers {
     }
 
     /// What these answers have and the others lack, in words.
-    pub fn missing_in(&self, today: &Answers) -> Vec<String> {
+    pub(crate) fn missing_in(&self, today: &Answers) -> Vec<String> {
         let typed = |answers: &Answers| -> Vec<String> {
             let line = |ended: &String| ended.split(" => ").next().map(str::to_owned);
             answers.ended.iter().filter_map(line).collect()

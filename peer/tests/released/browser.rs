@@ -10,7 +10,7 @@ use crate::world::PATIENCE;
 const COOKIE: &str = "browser/cookie";
 
 /// Follows a link that pairs. Returns the status line.
-pub fn open(stage: &Stage, link: &str) -> String {
+pub(crate) fn open(stage: &Stage, link: &str) -> String {
     let (host, path) = host_and_path(link);
     let mut head = get(host, path, "");
     let cookie = head.iter().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
@@ -20,7 +20,7 @@ pub fn open(stage: &Stage, link: &str) -> String {
 }
 
 /// Asks the server of a link for the albums, with the cookie in place of the link's secret. Returns the status line.
-pub fn revisit(stage: &Stage, link: &str) -> String {
+pub(crate) fn revisit(stage: &Stage, link: &str) -> String {
     let cookie = fs::read_to_string(stage.path(COOKIE)).unwrap();
     let mut parts = cookie.split("; ");
     let header = format!("Cookie: {}\r\n", parts.next().unwrap());
@@ -28,7 +28,7 @@ pub fn revisit(stage: &Stage, link: &str) -> String {
     get(host_and_path(link).0, &format!("{page}api/home"), &header).remove(0)
 }
 
-pub fn host_and_path(link: &str) -> (&str, &str) {
+pub(crate) fn host_and_path(link: &str) -> (&str, &str) {
     let rest = link.strip_prefix("http://").unwrap();
     rest.split_at(rest.find('/').unwrap())
 }

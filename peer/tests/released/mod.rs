@@ -25,13 +25,13 @@
 
 #![allow(dead_code, reason = "each test program uses a part of it")]
 
-pub mod answers;
+pub(crate) mod answers;
 mod browser;
 mod moving;
 mod phone;
-pub mod play;
-pub mod stage;
-pub mod stored;
+pub(crate) mod play;
+pub(crate) mod stage;
+pub(crate) mod stored;
 mod web_space;
 
 use std::path::{Path, PathBuf};
@@ -39,12 +39,12 @@ use std::path::{Path, PathBuf};
 use answers::Answers;
 
 /// Where the releases are.
-pub const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
+pub(crate) const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
 /// Names the folder of a release that is to be written, instead of being compared.
 const RECORD: &str = "CALOTYPE_RECORD_RELEASE";
 
 /// The folders of all releases, or the one that is being written.
-pub fn releases() -> Vec<PathBuf> {
+pub(crate) fn releases() -> Vec<PathBuf> {
     if let Some(name) = recorded() {
         return vec![name];
     }
@@ -54,17 +54,17 @@ pub fn releases() -> Vec<PathBuf> {
     releases
 }
 
-pub fn recorded() -> Option<PathBuf> {
+pub(crate) fn recorded() -> Option<PathBuf> {
     let name = std::env::var_os(RECORD)?;
     Some(Path::new(RELEASES).join(name))
 }
 
-pub fn read(path: &Path) -> String {
+pub(crate) fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
 /// Writes what was answered, or compares it with what the release answered.
-pub fn settle(release: &Path, name: &str, answers: &Answers) {
+pub(crate) fn settle(release: &Path, name: &str, answers: &Answers) {
     let file = release.join(name);
     if recorded().is_some() {
         return std::fs::write(file, answers.to_text()).unwrap();

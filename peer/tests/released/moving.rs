@@ -25,7 +25,7 @@ const HOME_WITH_PHONE: &str = "fay";
 const HERE: &str = "{here}";
 
 /// Takes the path of `machine` out of the homes that were copied from there.
-pub fn move_out(homes: &Path, machine: &Path) {
+pub(crate) fn move_out(homes: &Path, machine: &Path) {
     replace_in_settings(homes, machine.canonicalize().unwrap().to_str().unwrap(), HERE);
 
     for home in homes_with_places(homes) {
@@ -37,7 +37,7 @@ pub fn move_out(homes: &Path, machine: &Path) {
 }
 
 /// Makes recorded homes at home in the folder to which they were copied.
-pub fn move_in(machine: &Path) {
+pub(crate) fn move_in(machine: &Path) {
     replace_in_settings(machine, HERE, machine.canonicalize().unwrap().to_str().unwrap());
 
     for home in homes_with_places(machine) {

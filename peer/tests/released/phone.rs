@@ -12,9 +12,9 @@ use crate::released::stage::Stage;
 use crate::world::{PATIENCE, wait_for};
 
 /// The file with the address of the phone's folder, its user and its password, between spaces.
-pub const ACCOUNT: &str = "phone/account";
+pub(crate) const ACCOUNT: &str = "phone/account";
 
-pub fn remember(stage: &Stage, account: &str) {
+pub(crate) fn remember(stage: &Stage, account: &str) {
     let file = stage.path(ACCOUNT);
     fs::create_dir_all(file.parent().unwrap()).unwrap();
     fs::write(file, account).unwrap();
@@ -22,7 +22,7 @@ pub fn remember(stage: &Stage, account: &str) {
 
 /// Sends a request such as `PUT c.bmp`, and returns the status line. `PUT` sends the file of that name, and `GET` must bring it.
 /// A third word is used in place of the password.
-pub fn ask(stage: &Stage, request: &str) -> String {
+pub(crate) fn ask(stage: &Stage, request: &str) -> String {
     let account = read(&stage.path(ACCOUNT));
     let account: Vec<&str> = account.split(' ').collect();
     let [address, user, password] = account[..] else { panic!("{account:?} is no account") };

@@ -60,7 +60,7 @@ struct Player<'a> {
 }
 
 /// Performs all lines; what was answered.
-pub fn play(stage: &Stage, lines: &str) -> Answers {
+pub(crate) fn play(stage: &Stage, lines: &str) -> Answers {
     let mut player = Player { stage, staying: BTreeMap::new(), answers: Answers::default() };
     for line in lines.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         let began = Instant::now();

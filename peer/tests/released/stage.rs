@@ -24,14 +24,14 @@ const FAR_AHEAD_MS: u64 = 4_102_444_800_000;
 
 /// What a process left.
 #[derive(Debug)]
-pub struct Run {
+pub(crate) struct Run {
     pub code: i32,
     pub out: String,
     pub err: String,
 }
 
 /// One machine.
-pub struct Stage {
+pub(crate) struct Stage {
     dir: tempfile::TempDir,
     release: PathBuf,
     /// Locked while this machine has the recorded homes.
@@ -40,7 +40,7 @@ pub struct Stage {
 
 impl Stage {
     /// A machine with the files that a release's lines speak of.
-    pub fn new(release: &Path) -> Stage {
+    pub(crate) fn new(release: &Path) -> Stage {
         let dir = tempfile::tempdir().unwrap();
         let stage = Stage { dir, release: release.to_owned(), recording_lock: None };
         copy(&release.join("files"), stage.dir.path());
@@ -55,16 +55,16 @@ impl Stage {
         stage
     }
 
-    pub fn is_of(&self, release: &str) -> bool {
+    pub(crate) fn is_of(&self, release: &str) -> bool {
         self.release.ends_with(release)
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
 
     /// Where the release's recording has the file of this name.
-    pub fn recorded(&self, name: &str) -> PathBuf {
+    pub(crate) fn recorded(&self, name: &str) -> PathBuf {
         self.release.join("homes").join(name)
     }
 
@@ -72,7 +72,7 @@ impl Stage {
     ///
     /// Copies of these homes have the same keys and remember the same ports, so the copies of two tests would sync with each other.
     /// Therefore this waits until no other test, in any process, uses the recording.
-    pub fn with_recorded_homes(release: &Path) -> Stage {
+    pub(crate) fn with_recorded_homes(release: &Path) -> Stage {
         let lock = File::open(release.join("looks.txt")).unwrap();
         lock.lock().unwrap();
 
@@ -85,7 +85,7 @@ impl Stage {
     }
 
     /// Keeps the homes, the central's data and the other folders in [`KEPT`].
-    pub fn keep(&self, homes: &Path) {
+    pub(crate) fn keep(&self, homes: &Path) {
         let _ = fs::remove_dir_all(homes);
         for name in KEPT.into_iter().filter(|name| self.path(name).exists()) {
             copy(&self.path(name), &homes.join(name));
@@ -99,7 +99,7 @@ impl Stage {
     }
 
     /// Deletes a home's stored copy of the file `name`, as a failing disk might.
-    pub fn lose_original(&self, home: &str, name: &str) {
+    pub(crate) fn lose_original(&self, home: &str, name: &str) {
         let original = fs::read(self.path(name)).unwrap();
         let store = self.path(home).join("blobs");
 
@@ -109,7 +109,7 @@ impl Stage {
     }
 
     /// The program, for the home of that name.
-    pub fn command(&self, home: &str) -> Command {
+    pub(crate) fn command(&self, home: &str) -> Command {
         let program = std::env::var_os(PROGRAM).unwrap_or_else(|| env!("CARGO_BIN_EXE_calotype").into());
         let mut command = Command::new(program);
         let path = std::env::var("PATH").unwrap();
@@ -148,7 +148,7 @@ fn prolong_links(file: &Path) {
 }
 
 /// Runs a command to its end, with this on its standard input.
-pub fn run(mut command: Command, input: &str) -> Run {
+pub(crate) fn run(mut command: Command, input: &str) -> Run {
     let mut child = command.stdin(Stdio::piped()).spawn().unwrap();
     // A process that ends before it reads all is no failure of the test.
     let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
@@ -161,7 +161,7 @@ pub fn run(mut command: Command, input: &str) -> Run {
 }
 
 /// The bytes of all files in a folder and its subfolders, by their paths relative to it.
-pub fn files_below(folder: &Path) -> BTreeMap<String, Vec<u8>> {
+pub(crate) fn files_below(folder: &Path) -> BTreeMap<String, Vec<u8>> {
     let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
 
     let mut files = BTreeMap::new();

@@ -7,11 +7,11 @@ use crate::released::stage::{Stage, files_below};
 use crate::released::{read, recorded, settle};
 
 /// The release whose homes the quick tests open. The slow tests open those of all others.
-pub const QUICK_RELEASE: &str = "2a58455d";
+pub(crate) const QUICK_RELEASE: &str = "2a58455d";
 
 /// The release's homes and central are opened: everything in them is shown as the release showed it. Then two of the homes meet,
 /// and what is new in one comes to the other.
-pub fn check_homes(release: &Path) {
+pub(crate) fn check_homes(release: &Path) {
     let look = || {
         let stage = Stage::with_recorded_homes(release);
         let answers = play(&stage, &read(&release.join("looks.txt")));

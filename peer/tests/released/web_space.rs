@@ -11,7 +11,7 @@ const LEAVE_ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/pub
 
 /// Has the release publish a link and get answers to it. That needs nginx, so it is done only for a recording; today's program
 /// needs no web server to take them in.
-pub fn collect_answers(stage: &Stage, home: &str, folder: &str) {
+pub(crate) fn collect_answers(stage: &Stage, home: &str, folder: &str) {
     if recorded().is_none() {
         return;
     }
@@ -26,7 +26,7 @@ pub fn collect_answers(stage: &Stage, home: &str, folder: &str) {
 }
 
 /// Deletes the page's scripts and styles, which would be the largest part of a recording. `published --update` sends them again.
-pub fn leave_out_page(folder: &Path) {
+pub(crate) fn leave_out_page(folder: &Path) {
     let Ok(entries) = fs::read_dir(folder) else { return };
     for path in entries.map(|entry| entry.unwrap().path()) {
         if path.is_dir() {
@@ -38,7 +38,7 @@ pub fn leave_out_page(folder: &Path) {
 }
 
 /// Says for each link in a folder whether its list of photos is the recorded one. The name of a link is part of its address.
-pub fn inspect(stage: &Stage, folder: &str) -> String {
+pub(crate) fn inspect(stage: &Stage, folder: &str) -> String {
     let mut links = Vec::new();
     for entry in fs::read_dir(stage.path(folder)).unwrap() {
         let name = entry.unwrap().file_name().into_string().unwrap();

@@ -9,7 +9,7 @@ use super::output::Capture as _;
 use super::{World, wait_for};
 
 /// A running central. It is killed when this is dropped.
-pub struct Central {
+pub(crate) struct Central {
     child: Child,
     pub address: String,
     /// The words that stand for its public key.
@@ -18,11 +18,11 @@ pub struct Central {
 
 impl Central {
     /// Starts a central with the data folder `data`. With `127.0.0.1:0` for `listen` it takes any free port.
-    pub fn start(world: &World, data: &str, listen: &str) -> Self {
+    pub(crate) fn start(world: &World, data: &str, listen: &str) -> Self {
         Self::start_with(world, data, listen, &[])
     }
 
-    pub fn start_with(world: &World, data: &str, listen: &str, flags: &[&str]) -> Self {
+    pub(crate) fn start_with(world: &World, data: &str, listen: &str, flags: &[&str]) -> Self {
         let file = world.path("central.ready");
         let args = ["central", "--data", data, "--listen", listen, "--ready-file", "central.ready"];
         let child = world.home("nobody").command(&args).args(flags).capture_output().spawn().unwrap();
@@ -35,7 +35,7 @@ impl Central {
         Self { child, address: text("address"), words: text("words") }
     }
 
-    pub fn kill(mut self) {
+    pub(crate) fn kill(mut self) {
         self.child.kill().unwrap();
         self.child.wait().unwrap();
     }
@@ -49,7 +49,7 @@ impl Drop for Central {
 }
 
 /// Deletes the database in a central's data folder, but not the key.
-pub fn wipe(data: &Path) {
+pub(crate) fn wipe(data: &Path) {
     for entry in std::fs::read_dir(data).unwrap().map(Result::unwrap) {
         let name = entry.file_name().into_string().unwrap();
         if name.starts_with("central.db") {

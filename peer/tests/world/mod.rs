@@ -5,7 +5,7 @@
 #![allow(dead_code, missing_docs, reason = "each test file uses a part of it")]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
-use std::io::{BufRead, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -15,29 +15,29 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use output::Capture as _;
-pub use system::lan_address;
+pub(crate) use system::lan_address;
 
-pub mod central;
-pub mod namespace;
-pub mod output;
+pub(crate) mod central;
+pub(crate) mod namespace;
+pub(crate) mod output;
 mod pty;
-pub mod set_ups;
-pub mod share;
-pub mod socket;
-pub mod stories;
+pub(crate) mod set_ups;
+pub(crate) mod share;
+pub(crate) mod socket;
+pub(crate) mod stories;
 mod system;
-pub mod terminal;
+pub(crate) mod terminal;
 
 /// How long anything may take before the test gives up.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 /// With this variable a script waits an hour to be let into an album, so no test sees the end of that wait.
-pub const ENDLESS_GRANT_WAIT: [(&str, &str); 1] = [("CALOTYPE_TEST_GRANT_MS", "3600000")];
+pub(crate) const ENDLESS_GRANT_WAIT: [(&str, &str); 1] = [("CALOTYPE_TEST_GRANT_MS", "3600000")];
 /// The pause between two looks at a condition doubles from the first to the longest, since many looks start a process.
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
 /// The folder of one test.
-pub struct World {
+pub(crate) struct World {
     dir: tempfile::TempDir,
     has_real_passwords: bool,
     /// Unless this is set, each home stands for a computer of its own.
@@ -47,7 +47,7 @@ pub struct World {
 }
 
 /// One person's home.
-pub struct Home<'a> {
+pub(crate) struct Home<'a> {
     world: &'a World,
     name: String,
     /// Whether commands run here can use the simulated local network.
@@ -58,14 +58,14 @@ pub struct Home<'a> {
 
 /// Result of a process that has ended.
 #[derive(Debug)]
-pub struct Run {
+pub(crate) struct Run {
     pub code: i32,
     pub out: String,
     pub err: String,
 }
 
 /// A running `up`. It is killed when this is dropped.
-pub struct Up {
+pub(crate) struct Up {
     child: Child,
     /// The content of its ready file.
     pub ready: Value,
@@ -73,21 +73,21 @@ pub struct Up {
 
 /// The control socket of a running peer. Requests through it are faster than by starting the binary.
 #[derive(Debug, Clone)]
-pub struct Control(PathBuf);
+pub(crate) struct Control(PathBuf);
 
 impl Control {
     /// Sends a request and returns the reply. The error is the failure's message, or none if the node died.
-    pub fn ask(&self, request: Request) -> Result<Reply, Option<String>> {
+    pub(crate) fn ask(&self, request: Request) -> Result<Reply, Option<String>> {
         socket::ask(&self.0, request).ok_or(None)?.map_err(|failure| Some(failure.message))
     }
 
     /// The reply to a request that has to work.
-    pub fn get<C: commands::api::Command>(&self, command: C) -> C::Reply {
+    pub(crate) fn get<C: commands::api::Command>(&self, command: C) -> C::Reply {
         self.ask(command.into()).unwrap().take().unwrap()
     }
 
     /// Adds an entry for bytes that nobody has. Returns when the node has acknowledged it.
-    pub fn add(&self, name: &str) -> Result<(), Option<String>> {
+    pub(crate) fn add(&self, name: &str) -> Result<(), Option<String>> {
         let add = AddClassic {
             album: None,
             name: name.to_owned(),
@@ -97,21 +97,21 @@ impl Control {
         self.ask(add.into()).map(drop)
     }
 
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.get(GetImages::default()).images.into_iter().map(|image| image.name).collect()
     }
 
-    pub fn status(&self) -> NodeState {
+    pub(crate) fn status(&self) -> NodeState {
         self.get(Status::default())
     }
 
-    pub fn digest(&self) -> String {
+    pub(crate) fn digest(&self) -> String {
         self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).digest
     }
 }
 
 /// Waits until all these peers have the same digest.
-pub fn one_digest(controls: &[&Control]) {
+pub(crate) fn one_digest(controls: &[&Control]) {
     wait_for("one digest", || {
         let mut digests: Vec<String> = controls.iter().map(|control| control.digest()).collect();
         digests.dedup();
@@ -120,13 +120,13 @@ pub fn one_digest(controls: &[&Control]) {
 }
 
 /// A number from an environment variable, or else `usual`. With it, tests can run longer than usual.
-pub fn number(variable: &str, usual: u64) -> u64 {
+pub(crate) fn number(variable: &str, usual: u64) -> u64 {
     let given = std::env::var(variable).ok();
     given.map_or(usual, |text| text.parse().unwrap())
 }
 
 /// Copies a folder and everything in it.
-pub fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     std::fs::create_dir(to).unwrap();
     std::fs::set_permissions(to, std::fs::metadata(from).unwrap().permissions()).unwrap();
     for entry in std::fs::read_dir(from).unwrap().map(Result::unwrap) {
@@ -140,7 +140,7 @@ pub fn copy(from: &Path, to: &Path) {
 }
 
 impl World {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let dir = system::short_temp_dir();
         std::fs::write(dir.path().join("pw"), "a password of tests\n").unwrap();
         // Killed processes leave their sockets behind. Here they are deleted with the folder.
@@ -149,32 +149,32 @@ impl World {
     }
 
     /// A world in which Argon2 costs what it costs people: for tests of passwords, and of stored accounts.
-    pub fn with_real_passwords() -> Self {
+    pub(crate) fn with_real_passwords() -> Self {
         World { has_real_passwords: true, ..Self::new() }
     }
 
     /// A world whose homes are on one computer, as they really are.
-    pub fn on_one_computer() -> Self {
+    pub(crate) fn on_one_computer() -> Self {
         World { is_one_computer: true, ..Self::new() }
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
 
-    pub fn home(&self, name: &str) -> Home<'_> {
+    pub(crate) fn home(&self, name: &str) -> Home<'_> {
         Home { world: self, name: name.to_owned(), in_lan: false, uses_test_model: false }
     }
 
     /// Starts `up` for a user, in the home that is named after them. `more`: further arguments.
-    pub fn up(&self, user: &str, more: &[&str]) -> Up {
+    pub(crate) fn up(&self, user: &str, more: &[&str]) -> Up {
         let session = ["--user", user, "--password-file", "pw"];
         self.home(user).up(&[&session, more].concat())
     }
 
     /// Registers these users and starts their peers. The first one makes the album `trip` and adds the others. Returns when all
     /// have the same state.
-    pub fn trip(&self, users: &[&str]) -> Vec<Up> {
+    pub(crate) fn trip(&self, users: &[&str]) -> Vec<Up> {
         let peers: Vec<Up> = users.iter().map(|user| self.up(user, &["--register"])).collect();
         let first = self.home(users[0]);
         first.ok(&["create-album", "trip"]);
@@ -187,7 +187,7 @@ impl World {
     }
 
     /// Waits until the peers of these users are in sync and have the same digest.
-    pub fn sync(&self, users: &[&str]) {
+    pub(crate) fn sync(&self, users: &[&str]) {
         for user in users {
             self.home(user).ok(&["sync", "--timeout", "30s"]);
         }
@@ -199,24 +199,24 @@ impl World {
     }
 
     /// Writes a small picture to the file `name`.
-    pub fn image(&self, name: &str, seed: u8) {
+    pub(crate) fn image(&self, name: &str, seed: u8) {
         std::fs::write(self.path(name), bmp(seed)).unwrap();
     }
 }
 
 impl Home<'_> {
     /// The same home, but in a simulated local network, where this machine has the address [`lan_address`].
-    pub fn in_lan(self) -> Self {
+    pub(crate) fn in_lan(self) -> Self {
         Self { in_lan: true, ..self }
     }
 
     /// The same home, on a machine of its own that uses the tiny model. That is not installed yet.
-    pub fn with_test_model(self) -> Self {
+    pub(crate) fn with_test_model(self) -> Self {
         Self { uses_test_model: true, ..self }
     }
 
     /// The binary in this home, without the settings and environment of the person who runs the tests.
-    pub fn command(&self, args: &[&str]) -> Command {
+    pub(crate) fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_calotype"));
         let keep = std::env::vars_os().filter(|(name, _)| {
             let name = name.to_string_lossy();
@@ -253,7 +253,7 @@ impl Home<'_> {
     }
 
     /// Runs a command to its end, with `input` on its stdin.
-    pub fn run(&self, args: &[&str], input: &str) -> Run {
+    pub(crate) fn run(&self, args: &[&str], input: &str) -> Run {
         let mut command = self.command(args);
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -278,36 +278,36 @@ impl Home<'_> {
     }
 
     /// Runs a command that must succeed, and returns its stdout.
-    pub fn ok(&self, args: &[&str]) -> String {
+    pub(crate) fn ok(&self, args: &[&str]) -> String {
         let run = self.run(args, "");
         assert_eq!(run.code, 0, "{args:?}: {run:?}");
         run.out
     }
 
     /// Runs a command that must succeed with `--json`, and returns the object it prints.
-    pub fn json(&self, args: &[&str]) -> Value {
+    pub(crate) fn json(&self, args: &[&str]) -> Value {
         serde_json::from_str(&self.ok(&[args, &["--json"]].concat())).unwrap()
     }
 
     /// Digest of the album in this home.
-    pub fn digest(&self) -> String {
+    pub(crate) fn digest(&self) -> String {
         self.json(&["get-or-set"])["digest"].as_str().unwrap().to_owned()
     }
 
     /// Names of the images, oldest first.
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         let images = self.json(&["get-images"]);
         let names = images["images"].as_array().unwrap().iter().map(|image| &image["name"]);
         names.map(|name| name.as_str().unwrap().to_owned()).collect()
     }
 
     /// Starts `up` and waits until it is ready.
-    pub fn up(&self, args: &[&str]) -> Up {
+    pub(crate) fn up(&self, args: &[&str]) -> Up {
         self.up_with(args, &[])
     }
 
     /// Like [`Home::up`], with more environment variables.
-    pub fn up_with(&self, args: &[&str], env: &[(&str, &str)]) -> Up {
+    pub(crate) fn up_with(&self, args: &[&str], env: &[(&str, &str)]) -> Up {
         let file = self.world.path(&format!("{}.ready", self.name));
         let mut command = self.command(&["up", "--ready-file", file.to_str().unwrap()]);
         let mut child = command.args(args).envs(env.iter().copied()).capture_output().spawn().unwrap();
@@ -330,32 +330,32 @@ impl Home<'_> {
 
 impl Up {
     /// Wraps a process that may never become ready, so that it is killed when this is dropped.
-    pub fn not_ready(child: Child) -> Self {
+    pub(crate) fn not_ready(child: Child) -> Self {
         Up { child, ready: Value::Null }
     }
 
-    pub fn pid(&self) -> u32 {
+    pub(crate) fn pid(&self) -> u32 {
         self.child.id()
     }
 
     /// Kills the process without warning.
-    pub fn kill(mut self) {
+    pub(crate) fn kill(mut self) {
         self.child.kill().unwrap();
         self.child.wait().unwrap();
     }
 
     /// Sends a signal, for example to pause the process and let it continue.
-    pub fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         let pid = rustix::process::Pid::from_child(&self.child);
         rustix::process::kill_process(pid, signal).unwrap();
     }
 
-    pub fn control(&self) -> Control {
+    pub(crate) fn control(&self) -> Control {
         Control(PathBuf::from(self.ready["control"].as_str().unwrap()))
     }
 
     /// Memory of the process in bytes: now, and the highest value since [`Up::forget_peak`].
-    pub fn memory(&self) -> (u64, u64) {
+    pub(crate) fn memory(&self) -> (u64, u64) {
         let text = std::fs::read_to_string(format!("/proc/{}/status", self.pid())).unwrap();
         let of = |key: &str| {
             let line = text.lines().find_map(|line| line.strip_prefix(key)).unwrap();
@@ -365,21 +365,21 @@ impl Up {
     }
 
     /// Resets the highest value that [`Up::memory`] returns.
-    pub fn forget_peak(&self) {
+    pub(crate) fn forget_peak(&self) {
         std::fs::write(format!("/proc/{}/clear_refs", self.pid()), "5").unwrap();
     }
 
-    pub fn is_alive(&mut self) -> bool {
+    pub(crate) fn is_alive(&mut self) -> bool {
         self.child.try_wait().unwrap().is_none()
     }
 
     /// The address at which other peers reach it.
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         self.ready["peer_address"].as_str().unwrap().to_owned()
     }
 
     /// Ends the process with SIGTERM, and returns the exit code.
-    pub fn end(mut self) -> i32 {
+    pub(crate) fn end(mut self) -> i32 {
         self.signal(Signal::TERM);
         let status = poll("the process to end", FIRST_PAUSE, || self.child.try_wait().unwrap());
         status.code().unwrap_or(-1)
@@ -394,13 +394,13 @@ impl Drop for Up {
 }
 
 /// Calls `look` until it returns something. Panics after [`PATIENCE`], with `what` in the message.
-pub fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
+pub(crate) fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
     poll(what, LONGEST_PAUSE, look)
 }
 
 /// Like [`wait_for`], but looks every millisecond: to answer events, or to interrupt a process as early as possible. A test must
 /// also pass if the look comes late.
-pub fn wait_eagerly<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
+pub(crate) fn wait_eagerly<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
     poll(what, Duration::from_millis(1), look)
 }
 
@@ -418,7 +418,7 @@ fn poll<T>(what: &str, longest_pause: Duration, mut look: impl FnMut() -> Option
 }
 
 /// A BMP picture of 4 × 2 pixels. Each seed gives a different one.
-pub fn bmp(seed: u8) -> Vec<u8> {
+pub(crate) fn bmp(seed: u8) -> Vec<u8> {
     let mut out = b"BM".to_vec();
     out.extend(78u32.to_le_bytes());
     out.extend([0; 4]);
@@ -434,7 +434,7 @@ pub fn bmp(seed: u8) -> Vec<u8> {
 }
 
 /// A BMP picture of this size, with random pixels that are always the same.
-pub fn bitmap(width: u32, height: u32) -> Vec<u8> {
+pub(crate) fn bitmap(width: u32, height: u32) -> Vec<u8> {
     let row = (width * 3).next_multiple_of(4);
     let mut out = b"BM".to_vec();
     out.extend((54 + row * height).to_le_bytes());

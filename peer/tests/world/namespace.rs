@@ -5,7 +5,7 @@ use std::process::Command;
 const INSIDE: &str = "CALOTYPE_TEST_IN_NAMESPACE";
 
 /// Starts the calling test once more, under `unshare --user` with these flags, and fails if that does. Returns `true` only there.
-pub fn is_in_namespace(flags: &[&str]) -> bool {
+pub(crate) fn is_in_namespace(flags: &[&str]) -> bool {
     if std::env::var_os(INSIDE).is_some() {
         return true;
     }

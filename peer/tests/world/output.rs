@@ -5,7 +5,7 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 
-pub trait Capture {
+pub(crate) trait Capture {
     /// Captures standard error.
     fn capture_errors(&mut self) -> &mut Self;
 

@@ -10,7 +10,7 @@ use rustix::process::{ioctl_tiocsctty, setsid};
 use rustix::pty::{grantpt, ptsname, unlockpt};
 
 /// Returns the two sides of a new pseudo-terminal: first the test's, then the program's.
-pub fn open() -> (File, File) {
+pub(crate) fn open() -> (File, File) {
     let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
 
     // `openpt` opens this device too, but rustix offers no `CLOEXEC` for it on macOS. Without that flag, the processes of other
@@ -28,7 +28,7 @@ pub fn open() -> (File, File) {
 /// Starts a program in a new session, with `terminal` as its standard streams and its controlling terminal. Only a controlling
 /// terminal turns Ctrl-C into a signal.
 #[allow(unsafe_code, reason = "std has no safe way to start a session, and macOS has no program `setsid`")]
-pub fn spawn_in_session(mut command: Command, terminal: File) -> Child {
+pub(crate) fn spawn_in_session(mut command: Command, terminal: File) -> Child {
     command.stdin(terminal.try_clone().unwrap());
     command.stdout(terminal.try_clone().unwrap());
     command.stderr(terminal);

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{Home, World};
 
 /// A home that is alice's, with the album `trip` and three pictures in it.
-pub fn album(world: &World) -> Home<'_> {
+pub(crate) fn album(world: &World) -> Home<'_> {
     let home = world.home("alice");
     home.ok(&["register", "alice", "--password-file", "pw"]);
     home.ok(&["create-album", "trip"]);
@@ -19,7 +19,7 @@ pub fn album(world: &World) -> Home<'_> {
 }
 
 /// Whether the password in this file logs in, and whether it opens the root key.
-pub fn opens(home: &Home<'_>, file: &str) -> (bool, bool) {
+pub(crate) fn opens(home: &Home<'_>, file: &str) -> (bool, bool) {
     let works = |command: &[&str]| {
         let run = home.run(&[command, &["--password-file", file]].concat(), "");
         assert!(matches!(run.code, 0 | 3), "{run:?}");
@@ -29,13 +29,13 @@ pub fn opens(home: &Home<'_>, file: &str) -> (bool, bool) {
 }
 
 /// How many files there are below a folder.
-pub fn files_in(folder: &Path) -> usize {
+pub(crate) fn files_in(folder: &Path) -> usize {
     let count = |entry: std::fs::DirEntry| if entry.path().is_dir() { files_in(&entry.path()) } else { 1 };
     std::fs::read_dir(folder).into_iter().flatten().flatten().map(count).sum()
 }
 
 /// Runs a command that must fail with this error code, and returns its message and hint.
-pub fn refused(home: &Home<'_>, words: &[&str], code: &str) -> String {
+pub(crate) fn refused(home: &Home<'_>, words: &[&str], code: &str) -> String {
     let run = home.run(&[words, &["--json"]].concat(), "");
     let error = &serde_json::from_str::<Value>(&run.out).unwrap()["error"];
     assert_eq!(error["code"], code, "{words:?}: {run:?}");

@@ -4,13 +4,13 @@ use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-pub struct Share {
+pub(crate) struct Share {
     server: Child,
     pub address: String,
 }
 
 impl Share {
-    pub fn start(folder: &Path) -> Option<Share> {
+    pub(crate) fn start(folder: &Path) -> Option<Share> {
         std::fs::create_dir(folder).unwrap();
         let mut command = Command::new("rclone");
 

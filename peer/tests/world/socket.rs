@@ -8,7 +8,10 @@ use commands::api::{Failure, Reply, Request};
 use commands::control::lines::{AnswerReader, Event, request_line};
 
 /// Sends a request, and returns what the node answers until it hangs up. That is nothing if it cannot be reached.
-pub fn send(socket: &Path, request: Request) -> impl Iterator<Item = Result<Event<Reply>, Failure>> + use<> {
+pub(crate) fn send(
+    socket: &Path,
+    request: Request,
+) -> impl Iterator<Item = Result<Event<Reply>, Failure>> + use<> {
     let line = request_line(&request).unwrap();
     let stream = UnixStream::connect(socket)
         .and_then(|mut stream| stream.write_all(line.0.as_bytes()).map(|()| stream));
@@ -25,7 +28,7 @@ pub fn send(socket: &Path, request: Request) -> impl Iterator<Item = Result<Even
 }
 
 /// The result of a request; `None` if the node has died.
-pub fn ask(socket: &Path, request: Request) -> Option<Result<Reply, Failure>> {
+pub(crate) fn ask(socket: &Path, request: Request) -> Option<Result<Reply, Failure>> {
     send(socket, request).find_map(|event| match event {
         Ok(Event::Reply(reply)) => Some(Ok(reply)),
         Ok(_) => None,

@@ -12,7 +12,7 @@ const TEMP_PATH_BYTES_MAX: usize = 16;
 ///
 /// Tests compare the paths that the program prints, and it resolves some of them. On macOS `TMPDIR` has 49 characters, and both it
 /// and `/tmp` are behind a link.
-pub fn short_temp_dir() -> TempDir {
+pub(crate) fn short_temp_dir() -> TempDir {
     let mut parent = std::env::temp_dir().canonicalize().unwrap();
     if parent.as_os_str().len() > TEMP_PATH_BYTES_MAX {
         parent = Path::new("/tmp").canonicalize().unwrap();
@@ -24,7 +24,7 @@ pub fn short_temp_dir() -> TempDir {
 /// A loopback address other than 127.0.0.1, which stands for this machine's address in a local network.
 ///
 /// It is 127.0.0.2 on Linux, where a container may lack IPv6. macOS has only 127.0.0.1 and ::1.
-pub fn lan_address() -> IpAddr {
+pub(crate) fn lan_address() -> IpAddr {
     let candidates: [IpAddr; 2] = [Ipv4Addr::new(127, 0, 0, 2).into(), Ipv6Addr::LOCALHOST.into()];
     let can_be_bound = |address: &IpAddr| TcpListener::bind((*address, 0)).is_ok();
 

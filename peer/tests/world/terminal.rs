@@ -12,7 +12,7 @@ use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 use super::{PATIENCE, World, pty, wait_for};
 
 /// The content of the terminal's screen. It understands those control sequences of ECMA-48 that the prompt uses.
-pub struct Screen {
+pub(crate) struct Screen {
     rows: Vec<Vec<char>>,
     columns: usize,
     /// Row of the cursor.
@@ -46,22 +46,22 @@ impl Screen {
     }
 
     /// Text of a row, without the spaces at its end.
-    pub fn text(&self, row: usize) -> String {
+    pub(crate) fn text(&self, row: usize) -> String {
         self.rows[row].iter().collect::<String>().trim_end().to_owned()
     }
 
     /// Whether any row contains this text.
-    pub fn has(&self, text: &str) -> bool {
+    pub(crate) fn has(&self, text: &str) -> bool {
         (0..self.rows.len()).any(|row| self.text(row).contains(text))
     }
 
     /// Whether any row has this word, with nothing but spaces beside it.
-    pub fn has_word(&self, word: &str) -> bool {
+    pub(crate) fn has_word(&self, word: &str) -> bool {
         (0..self.rows.len()).any(|row| self.text(row).split(' ').any(|found| found == word))
     }
 
     /// Whether the alternate screen is shown.
-    pub fn is_alternate(&self) -> bool {
+    pub(crate) fn is_alternate(&self) -> bool {
         self.first.is_some()
     }
 
@@ -184,7 +184,7 @@ fn size(columns: u16, rows: u16) -> Winsize {
 }
 
 /// A program on a terminal, and the person who uses it. The program is killed when this is dropped.
-pub struct Person {
+pub(crate) struct Person {
     pub child: Child,
     /// The person's side of the pseudo-terminal.
     keys: File,
@@ -199,13 +199,13 @@ pub struct Person {
 
 impl Person {
     /// Opens the prompt of a home, in a terminal with 120 columns and 40 rows.
-    pub fn sit(world: &World, home: &str) -> Self {
+    pub(crate) fn sit(world: &World, home: &str) -> Self {
         let inner = world.home(home).command(&["--color", "never"]);
         Self::start(&inner, 120, 40)
     }
 
     /// Starts a program in a terminal of this size.
-    pub fn start(inner: &Command, columns: u16, rows: u16) -> Self {
+    pub(crate) fn start(inner: &Command, columns: u16, rows: u16) -> Self {
         let (keys, tty) = pty::open();
         tcsetwinsize(&tty, size(columns, rows)).unwrap();
         let mut command = Command::new(inner.get_program());
@@ -240,20 +240,20 @@ impl Person {
     }
 
     /// Changes the terminal's width and clears the screen.
-    pub fn resize(&mut self, columns: u16) {
+    pub(crate) fn resize(&mut self, columns: u16) {
         let rows = self.screen.rows.len();
         tcsetwinsize(&self.keys, size(columns, rows as u16)).unwrap();
         self.screen = Screen::new(columns.into(), rows);
     }
 
     /// Whether the terminal shows what is typed and collects it into lines, as a shell leaves it for a command.
-    pub fn has_usual_modes(&self) -> bool {
+    pub(crate) fn has_usual_modes(&self) -> bool {
         let modes = tcgetattr(&self.keys).unwrap().local_modes;
         modes.contains(LocalModes::ISIG | LocalModes::ICANON | LocalModes::ECHO)
     }
 
     /// Makes the window wider, and joins full rows with the next ones, as most terminals do. The cursor must be at the text's end.
-    pub fn widen(&mut self, columns: u16) {
+    pub(crate) fn widen(&mut self, columns: u16) {
         let mut screen = Screen::new(columns.into(), self.screen.rows.len());
         for row in 0..=self.screen.row {
             let text = self.screen.text(row);
@@ -268,20 +268,20 @@ impl Person {
     }
 
     /// Forgets what the screen shows.
-    pub fn blank(&mut self) {
+    pub(crate) fn blank(&mut self) {
         self.screen = Screen::new(self.screen.columns, self.screen.rows.len());
     }
 
-    pub fn types(&mut self, keys: &str) {
+    pub(crate) fn types(&mut self, keys: &str) {
         self.sends(keys.as_bytes());
     }
 
-    pub fn sends(&mut self, bytes: &[u8]) {
+    pub(crate) fn sends(&mut self, bytes: &[u8]) {
         self.keys.write_all(bytes).unwrap();
     }
 
     /// Waits until `is_so` is true for the screen.
-    pub fn until(&mut self, what: &str, mut is_so: impl FnMut(&Screen) -> bool) {
+    pub(crate) fn until(&mut self, what: &str, mut is_so: impl FnMut(&Screen) -> bool) {
         let until = Instant::now() + PATIENCE;
         while !is_so(&self.screen) {
             match self.pieces.recv_timeout(until.saturating_duration_since(Instant::now())) {
@@ -302,7 +302,7 @@ impl Person {
     }
 
     /// Waits until the cursor's row has alice's prompt with this text typed. A hint may follow the text.
-    pub fn line(&mut self, typed: &str) {
+    pub(crate) fn line(&mut self, typed: &str) {
         self.until(&format!("the line {typed:?}"), |screen| {
             let line = screen.text(screen.row);
             let rest = line.strip_prefix("alice@trip (").and_then(|line| line.split_once(" >"));
@@ -314,14 +314,14 @@ impl Person {
     }
 
     /// Waits until a row above the cursor contains this text.
-    pub fn above(&mut self, text: &str) {
+    pub(crate) fn above(&mut self, text: &str) {
         self.until(&format!("{text:?} above"), |screen| {
             (0..screen.row).any(|row| screen.text(row).contains(text))
         });
     }
 
     /// Waits until a command is running instead of the line editor. Only then does Ctrl-C send a signal.
-    pub fn is_at_work(&self) {
+    pub(crate) fn is_at_work(&self) {
         wait_for("the command to run", || {
             let modes = tcgetattr(&self.keys).unwrap().local_modes;
             modes.contains(LocalModes::ISIG | LocalModes::ICANON).then_some(())
@@ -329,14 +329,14 @@ impl Person {
     }
 
     /// Types a line at the prompt, and waits for the output `brings` and then for the next prompt.
-    pub fn does(&mut self, line: &str, brings: &str) {
+    pub(crate) fn does(&mut self, line: &str, brings: &str) {
         self.types(&format!("{line}\r"));
         self.above(brings);
         self.line("");
     }
 
     /// Types a text, presses Tab, waits until the line is `makes`, and clears the line.
-    pub fn tab(&mut self, typed: &str, makes: &str) {
+    pub(crate) fn tab(&mut self, typed: &str, makes: &str) {
         self.types(typed);
         self.line(typed);
         self.types("\t");
@@ -346,7 +346,7 @@ impl Person {
     }
 
     /// Waits until the program ends. Returns all its output and the exit code.
-    pub fn last(mut self) -> (String, i32) {
+    pub(crate) fn last(mut self) -> (String, i32) {
         while let Ok(bytes) = self.pieces.recv_timeout(PATIENCE) {
             self.bytes.extend(bytes);
         }
@@ -355,7 +355,7 @@ impl Person {
     }
 
     /// Waits until the program ends. Returns the exit code.
-    pub fn ends(mut self) -> i32 {
+    pub(crate) fn ends(mut self) -> i32 {
         wait_for("the end", || self.child.try_wait().unwrap()).code().unwrap_or(-1)
     }
 }

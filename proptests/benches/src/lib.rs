@@ -18,7 +18,7 @@ pub const FACT_BYTES: usize = 250;
 /// How many people write facts.
 pub const ACTORS: usize = 8;
 /// How many facts are added later, one at a time.
-pub const ADDS: usize = 200;
+pub(crate) const ADDS: usize = 200;
 
 /// The measurements, each with an explanation, in the order of the table.
 pub const ROWS: [(&str, &str); 15] = [
@@ -76,7 +76,7 @@ pub fn fact_text(n: usize) -> String {
 }
 
 /// The fact whose text is [`fact_text`].
-pub fn image_fact(n: usize) -> Fact {
+pub(crate) fn image_fact(n: usize) -> Fact {
     let unpadded_bytes = padded_fact(n, 0).to_text().len();
     padded_fact(n, FACT_BYTES - unpadded_bytes)
 }

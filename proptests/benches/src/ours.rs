@@ -100,7 +100,7 @@ fn image_name(n: usize) -> String {
 }
 
 /// Receives ops one at a time, as from the store or a peer.
-pub fn receive_ops(album: &mut Album, ops: &[String], trust: Trust) {
+pub(crate) fn receive_ops(album: &mut Album, ops: &[String], trust: Trust) {
     for text in ops {
         receive_op(album, Arc::new(Op::decode(text).expect("a written op is read")), trust);
     }

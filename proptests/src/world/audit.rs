@@ -96,7 +96,7 @@ impl World {
     ///
     /// That holds for peers that know of the same removals and revocations as the members do. A device that is shut out hears of no
     /// more, so it may go by an *earlier* removal, which is on hold for all others (`scenarios/revoked_removal.txt`).
-    pub fn note_seen_by_all(&mut self, album: AlbumId) {
+    pub(crate) fn note_seen_by_all(&mut self, album: AlbumId) {
         let Some(reference) = self.reference(album) else {
             return;
         };

@@ -77,18 +77,18 @@ impl Disk {
     }
 
     /// When a write is on the disk that would be there at `time`: not before the writes before it.
-    pub fn next_sync(&mut self, time: u64) -> u64 {
+    pub(crate) fn next_sync(&mut self, time: u64) -> u64 {
         self.last_sync = self.last_sync.max(time);
         self.last_sync
     }
 
     /// When the engine hears of a write that it would hear of at `time`: not before it has heard of earlier ones.
-    pub fn next_told(&mut self, time: u64) -> u64 {
+    pub(crate) fn next_told(&mut self, time: u64) -> u64 {
         self.last_told = self.last_told.max(time);
         self.last_told
     }
 
-    pub fn unsynced(&self) -> usize {
+    pub(crate) fn unsynced(&self) -> usize {
         self.unfinished.len()
     }
 

@@ -105,7 +105,7 @@ fn pair(a: PeerIndex, b: PeerIndex) -> (PeerIndex, PeerIndex) {
 }
 
 impl Net {
-    pub fn latency(&self, rng: &mut ChaCha12Rng) -> u64 {
+    pub(crate) fn latency(&self, rng: &mut ChaCha12Rng) -> u64 {
         rng.gen_range(self.latency_ms.clone())
     }
 
@@ -167,7 +167,7 @@ impl World {
     }
 
     /// Lets each of these peers reach the next one, whatever the shape.
-    pub fn bridge(&mut self, chain: &[PeerIndex]) {
+    pub(crate) fn bridge(&mut self, chain: &[PeerIndex]) {
         let before = self.net.bridges.len();
         let pairs = chain.windows(2).map(|two| pair(two[0], two[1]));
         self.net.bridges.extend(pairs);
@@ -177,7 +177,7 @@ impl World {
     }
 
     /// Checks all links again. To be called after changing [`Net::shape`].
-    pub fn recheck_links(&mut self) {
+    pub(crate) fn recheck_links(&mut self) {
         self.net.recheck = None;
         self.schedule_link_check();
     }
@@ -257,7 +257,7 @@ impl World {
         }
     }
 
-    pub fn take_down(&mut self, a: PeerIndex, b: PeerIndex) {
+    pub(crate) fn take_down(&mut self, a: PeerIndex, b: PeerIndex) {
         if self.net.up.remove(&pair(a, b)).is_some() {
             for (at, other) in [(a, b), (b, a)] {
                 let peer = self.peers[other].key();

@@ -92,7 +92,7 @@ impl World {
 
     /// Settles the album, and links each honest member with the next, so that no cheat can stand between them. Who the members
     /// are may change meanwhile, so the links are made again every five seconds.
-    pub fn settle_whole(&mut self, album: AlbumId) {
+    pub(crate) fn settle_whole(&mut self, album: AlbumId) {
         let until = self.now + SETTLE_WITHIN_MS;
         while !self.is_settled(album) && self.now < until {
             let members = self.members(album);

@@ -18,7 +18,7 @@ const HEAL_WITHIN_MS: u64 = 120_000;
 
 /// A mistake that a test makes on purpose, to see that the properties find it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Bug {
+pub(crate) enum Bug {
     /// Peers rely on gossip alone, and never compare their albums.
     NoAntiEntropy,
     /// Of a photo that was added twice, a removal takes only the first entry.
@@ -28,7 +28,7 @@ pub enum Bug {
 }
 
 /// An edit that a peer has made.
-pub struct Edit {
+pub(crate) struct Edit {
     pub author: PeerIndex,
     pub photo: String,
     pub kind: EditKind,
@@ -39,7 +39,7 @@ pub struct Edit {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum EditKind {
+pub(crate) enum EditKind {
     /// Of an original, or of a filter's result.
     Add,
     Remove,
@@ -48,7 +48,7 @@ pub enum EditKind {
 }
 
 /// Peers that share one album, in which all of them may add and remove.
-pub struct Group {
+pub(crate) struct Group {
     pub world: World,
     pub album_id: AlbumId,
     /// All edits in the order in which they were made, also those that a crash has lost.
@@ -57,7 +57,7 @@ pub struct Group {
 }
 
 impl Group {
-    pub fn new(peers: &[Replication], bug: Option<Bug>) -> Group {
+    pub(crate) fn new(peers: &[Replication], bug: Option<Bug>) -> Group {
         let mut world = World::new(0);
         world.net.latency_ms = 10..=10;
         world.net.sync_ms = 5..=5;
@@ -80,32 +80,32 @@ impl Group {
         group
     }
 
-    pub fn peers(&self) -> std::ops::Range<PeerIndex> {
+    pub(crate) fn peers(&self) -> std::ops::Range<PeerIndex> {
         0..self.world.peers.len()
     }
 
     /// A peer's copy of the album.
-    pub fn album(&self, peer: PeerIndex) -> &Album {
+    pub(crate) fn album(&self, peer: PeerIndex) -> &Album {
         self.world.album(peer, self.album_id)
     }
 
     /// The ops that a peer has now.
-    pub fn ops(&self, peer: PeerIndex) -> BTreeSet<HeaderHash> {
+    pub(crate) fn ops(&self, peer: PeerIndex) -> BTreeSet<HeaderHash> {
         self.album(peer).ops().map(|op| op.hash).collect()
     }
 
     /// The edits that a peer has now, in the order in which they were made.
-    pub fn edits_at(&self, peer: PeerIndex) -> Vec<&Edit> {
+    pub(crate) fn edits_at(&self, peer: PeerIndex) -> Vec<&Edit> {
         let ops = self.ops(peer);
         self.edits.iter().filter(|edit| ops.contains(&edit.op)).collect()
     }
 
     /// Whether the author was told that the edit is on its disk. Only then does the program reply to its user.
-    pub fn is_acknowledged(&self, edit: &Edit) -> bool {
+    pub(crate) fn is_acknowledged(&self, edit: &Edit) -> bool {
         self.world.peers[edit.author].acknowledged.contains(&(self.album_id, edit.op))
     }
 
-    pub fn play(&mut self, step: &Step) {
+    pub(crate) fn play(&mut self, step: &Step) {
         match step {
             Step::Peer(peer, action) => self.act(*peer, *action),
             Step::Wait(milliseconds) => self.world.run(*milliseconds),
@@ -115,7 +115,7 @@ impl Group {
     }
 
     /// Ends all partitions, and gives the peers time to become equal.
-    pub fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         self.world.heal();
         self.world.run_until(HEAL_WITHIN_MS, |world| world.is_settled(self.album_id));
 

@@ -17,18 +17,18 @@ const STEPS_MAX: usize = 60;
 /// There are few photos, so that peers often edit the same one at the same time.
 const ORIGINALS: &[&str] = &["cat", "dog"];
 /// The originals, and the versions that the filter makes of them.
-pub const PHOTOS: &[&str] = &["cat", "dog", "cat-sepia", "dog-sepia"];
+pub(crate) const PHOTOS: &[&str] = &["cat", "dog", "cat-sepia", "dog-sepia"];
 
 /// Some peers that share an album, and what happens to them.
 #[derive(Clone)]
-pub struct History {
+pub(crate) struct History {
     /// How each peer sends its edits: one by one, in batches, or as the whole album.
     pub peers: Vec<Replication>,
     pub steps: Vec<Step>,
 }
 
 #[derive(Debug, Clone)]
-pub enum Step {
+pub(crate) enum Step {
     Peer(PeerIndex, Action),
     /// This many milliseconds pass. No other step takes time, so edits with no wait between them are concurrent.
     Wait(u64),
@@ -40,7 +40,7 @@ pub enum Step {
 
 /// What one peer does, or what happens to it.
 #[derive(Debug, Clone, Copy)]
-pub enum Action {
+pub(crate) enum Action {
     Add(&'static str),
     Remove(&'static str),
     /// Gives a photo this many stars.
@@ -56,12 +56,14 @@ pub enum Action {
 }
 
 /// Histories of 2 to 5 peers, each of which uses one of these ways to replicate.
-pub fn histories(replications: &'static [Replication]) -> impl Strategy<Value = History> {
+pub(crate) fn histories(replications: &'static [Replication]) -> impl Strategy<Value = History> {
     histories_of(step(), replications)
 }
 
 /// As [`histories`], with many captions. There are few texts, so that some collisions are between equal ones.
-pub fn histories_with_captions(replications: &'static [Replication]) -> impl Strategy<Value = History> {
+pub(crate) fn histories_with_captions(
+    replications: &'static [Replication],
+) -> impl Strategy<Value = History> {
     let text = select(vec![Some("dawn"), Some("noon"), Some("dusk"), None]);
     let caption = (0..PEERS_MAX, select(ORIGINALS), text)
         .prop_map(|(peer, photo, text)| Step::Peer(peer, Action::Caption(photo, text)));

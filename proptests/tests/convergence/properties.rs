@@ -12,7 +12,7 @@ use crate::group::{Edit, EditKind, Group};
 use crate::history::PHOTOS;
 
 /// All peers have the same album, and all of its files.
-pub fn all_peers_are_equal(group: &Group) -> TestCaseResult {
+pub(crate) fn all_peers_are_equal(group: &Group) -> TestCaseResult {
     let first = group.album(0);
 
     for peer in group.peers() {
@@ -27,7 +27,7 @@ pub fn all_peers_are_equal(group: &Group) -> TestCaseResult {
 }
 
 /// An add is shown unless somebody who had seen it removed the photo. So it wins against a concurrent removal.
-pub fn add_wins(group: &Group) -> TestCaseResult {
+pub(crate) fn add_wins(group: &Group) -> TestCaseResult {
     for peer in group.peers() {
         let edits = group.edits_at(peer);
         let is_removed = |add: &Edit| {
@@ -44,7 +44,7 @@ pub fn add_wins(group: &Group) -> TestCaseResult {
 }
 
 /// Every peer has every acknowledged edit, and shows each user's last rating. A crash may lose an edit that was not acknowledged.
-pub fn nothing_acknowledged_is_lost(group: &Group) -> TestCaseResult {
+pub(crate) fn nothing_acknowledged_is_lost(group: &Group) -> TestCaseResult {
     for peer in group.peers() {
         let ops = group.ops(peer);
         for edit in group.edits.iter().filter(|edit| group.is_acknowledged(edit)) {
@@ -68,7 +68,7 @@ pub fn nothing_acknowledged_is_lost(group: &Group) -> TestCaseResult {
 
 /// Each caption, rating and version shows, or was replaced by somebody who had seen it, or is listed as overruled. Nothing else is
 /// listed.
-pub fn no_work_vanishes_silently(group: &Group) -> TestCaseResult {
+pub(crate) fn no_work_vanishes_silently(group: &Group) -> TestCaseResult {
     for peer in group.peers() {
         let album = group.album(peer);
         let edits = group.edits_at(peer);
@@ -120,7 +120,7 @@ pub fn no_work_vanishes_silently(group: &Group) -> TestCaseResult {
 }
 
 /// Each peer shows the photos that the add-wins set of the crate `crdts` has after the same edits.
-pub fn same_set_as_orswot(group: &Group) -> TestCaseResult {
+pub(crate) fn same_set_as_orswot(group: &Group) -> TestCaseResult {
     // Each edit is made again on an Orswot that has seen just what the edit's author had seen.
     let mut log = Vec::new();
     for edit in &group.edits {

@@ -24,7 +24,7 @@ use crate::proto::{AlbumEntry, AlbumList, Code, Failure, Genesis, NO_HINT, Push,
 
 /// A list whose text, signature and certificate were checked, with the genesis that came along, if any.
 #[derive(Debug)]
-pub struct VerifiedList {
+pub(crate) struct VerifiedList {
     list: AlbumList,
     text: String,
     sig: crdt::id::Signature,
@@ -35,7 +35,7 @@ pub struct VerifiedList {
 
 /// What to do with a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ListPlan {
+pub(crate) enum ListPlan {
     /// The list is the newest: store it.
     Store(Change),
     /// The list is stored already.
@@ -64,7 +64,7 @@ fn rank(list: &AlbumList, text: &str) -> Rank {
 
 impl VerifiedList {
     /// Checks the form and the signatures, which is costly. It needs nothing from the registry, and so does not hold its lock.
-    pub fn check(
+    pub(crate) fn check(
         text: String,
         sig: crdt::id::Signature,
         cert: Certificate,
@@ -86,7 +86,7 @@ impl VerifiedList {
 impl Registry {
     /// Checks whether a list may replace the stored one, and whether it is newer. No other change is planned before this
     /// list is applied, so the answer still holds then.
-    pub fn plan_list(&self, session: SessionId, new_list: VerifiedList) -> Result<ListPlan> {
+    pub(crate) fn plan_list(&self, session: SessionId, new_list: VerifiedList) -> Result<ListPlan> {
         let VerifiedList { list, text, sig, cert, genesis } = new_list;
         let signer = self.session_user(session)?;
         if cert.user() != signer {

@@ -65,7 +65,7 @@ impl Registry {
         Ok((answer, self.ask_next_device(exchange, now_ms)))
     }
 
-    /// Asks the next device that is online and had no turn yet. If there is none, [`Registry::came_online`] asks those
+    /// Asks the next device that is online and had no turn yet. If there is none, `Registry::came_online` asks those
     /// that come later.
     fn ask_next_device(&mut self, id: ExchangeId, now_ms: u64) -> Vec<Delivery> {
         let Some(exchange) = self.mailboxes.exchanges.get(&id) else { return Vec::new() };
@@ -110,7 +110,7 @@ impl Registry {
     }
 
     /// Called when a device came online. Asks it to answer the knocks that it may answer and nobody has answered yet.
-    pub fn came_online(&mut self, session: SessionId, now_ms: u64) -> Vec<Delivery> {
+    pub(crate) fn came_online(&mut self, session: SessionId, now_ms: u64) -> Vec<Delivery> {
         let Some(device) = self.device_of(session) else { return Vec::new() };
         let unanswered = self.mailboxes.exchanges.iter().filter(|(_, exchange)| exchange.responder.is_none());
         let with_box = unanswered.filter_map(|(id, exchange)| {

@@ -36,7 +36,7 @@ impl Registry {
     }
 
     /// Counts a knock against the limits, unless it repeats an earlier knock at the same mailbox.
-    pub fn count_knock(
+    pub(crate) fn count_knock(
         &mut self,
         session: SessionId,
         address: IpAddr,
@@ -64,7 +64,7 @@ impl Registry {
     }
 
     /// Checks whether a knock is let in. Returns the change to store if it is a new guess, `None` if it repeats an earlier knock.
-    pub fn plan_knock(
+    pub(crate) fn plan_knock(
         &self,
         session: SessionId,
         number: u32,

@@ -113,7 +113,7 @@ impl Registry {
 
     /// Plans a new mailbox, for one person and with the lowest free number. The caller may change both in the planned
     /// row, by [`MailboxRow::for_people`] and [`Registry::free_number`].
-    pub fn plan_mailbox(
+    pub(crate) fn plan_mailbox(
         &self,
         session: SessionId,
         (kind, album): (MailboxKind, Option<AlbumId>),
@@ -163,7 +163,7 @@ impl Registry {
 
     /// The number that a client wishes for, if no mailbox has it. For a code that is to work across the internet, the
     /// client has looked for a number that is free there too.
-    pub fn free_number(&self, wished: Option<u32>) -> Option<u32> {
+    pub(crate) fn free_number(&self, wished: Option<u32>) -> Option<u32> {
         wished.filter(|number| *number > 0 && !self.mailboxes.rows.contains_key(number))
     }
 
@@ -192,7 +192,7 @@ impl Registry {
     }
 
     /// Plans to close a mailbox, which only its opener may do. `None` if it has ended already.
-    pub fn plan_close(&self, session: SessionId, number: u32, now_ms: u64) -> Result<Option<Change>> {
+    pub(crate) fn plan_close(&self, session: SessionId, number: u32, now_ms: u64) -> Result<Option<Change>> {
         let user = self.session_user(session)?;
         let row = self.mailboxes.rows.get(&number).filter(|row| row.opener == user);
         let Some(row) = row else { return Err(no_code(number)) };
@@ -200,12 +200,12 @@ impl Registry {
     }
 
     /// Plans to note that a guess was answered. `None` if that is noted already.
-    pub fn plan_answer(&self, guess_id: GuessId) -> Option<Change> {
+    pub(crate) fn plan_answer(&self, guess_id: GuessId) -> Option<Change> {
         (!self.guess(guess_id)?.answered).then_some(Change::MailboxAnswer { guess_id })
     }
 
     /// Plans to note how the exchange about a guess ended. `None` if it had ended already, or the mailbox was closed.
-    pub fn plan_end(&self, guess_id: GuessId, end: End) -> Option<Change> {
+    pub(crate) fn plan_end(&self, guess_id: GuessId, end: End) -> Option<Change> {
         let closed = self.mailboxes.rows.get(&guess_id.number)?.closed;
         (!closed && self.guess(guess_id)?.end.is_none()).then_some(Change::MailboxEnd { guess_id, end })
     }
@@ -215,7 +215,7 @@ impl Registry {
     }
 
     /// Plans to forget old mailboxes, whose numbers are then free again. `None` if there are none.
-    pub fn plan_forget(&self, now_ms: u64) -> Option<Change> {
+    pub(crate) fn plan_forget(&self, now_ms: u64) -> Option<Change> {
         let unix_ms = self.mailboxes.unix_ms(now_ms);
         let is_old = |row: &&MailboxRow| unix_ms >= row.until_ms.saturating_add(MAILBOX_REST_MS);
         let numbers: Vec<u32> = self.mailboxes.rows.values().filter(is_old).map(|row| row.number).collect();

@@ -7,7 +7,7 @@ use super::RGBA;
 
 /// A rectangle on the canvas, in pixels. It may reach beyond the canvas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Area {
+pub(crate) struct Area {
     pub left: u32,
     pub top: u32,
     pub width: u32,
@@ -16,7 +16,7 @@ pub struct Area {
 
 /// How the pixels of a frame come onto the canvas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub(crate) enum Mode {
     /// Over the pixels that are there, which show through where the frame is transparent.
     Blend,
     /// In place of the pixels that are there.
@@ -25,7 +25,7 @@ pub enum Mode {
 
 /// What happens to the area of a frame before the next frame is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Disposal {
+pub(crate) enum Disposal {
     Keep,
     /// It becomes transparent. The file may name a background colour, but players ignore it.
     Clear,
@@ -34,7 +34,7 @@ pub enum Disposal {
 }
 
 /// The picture on which frames are drawn.
-pub struct Canvas {
+pub(crate) struct Canvas {
     pub width: u32,
     pub height: u32,
     /// Row by row: red, green, blue and alpha.
@@ -45,7 +45,7 @@ pub struct Canvas {
 
 impl Canvas {
     /// An empty canvas. Its memory is allocated with the first frame.
-    pub fn new((width, height): (u32, u32)) -> Canvas {
+    pub(crate) fn new((width, height): (u32, u32)) -> Canvas {
         Canvas { width, height, pixels: Vec::new(), to_dispose: None }
     }
 
@@ -56,7 +56,7 @@ impl Canvas {
         Area { left, top, width, height }
     }
 
-    /// Where [`Canvas::pixels`] has row `y` of an area.
+    /// Where `Canvas::pixels` has row `y` of an area.
     fn row_range(&self, area: Area, y: u32) -> Range<usize> {
         let start = ((area.top + y) as usize * self.width as usize + area.left as usize) * RGBA;
         start..start + area.width as usize * RGBA
@@ -64,7 +64,7 @@ impl Canvas {
 
     /// Draws a frame. `pixels` must be all pixels of `area` as RGBA, also those outside of the canvas. Returns the rows that may
     /// have changed since the frame before.
-    pub fn draw(&mut self, area: Area, pixels: &[u8], mode: Mode, disposal: Disposal) -> Range<u32> {
+    pub(crate) fn draw(&mut self, area: Area, pixels: &[u8], mode: Mode, disposal: Disposal) -> Range<u32> {
         self.pixels.resize(self.width as usize * self.height as usize * RGBA, 0);
         let visible_area = self.clip_area(area);
         let frame_rows = visible_area.top..visible_area.top + visible_area.height;

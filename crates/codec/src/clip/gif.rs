@@ -12,7 +12,7 @@ use crate::CodecError;
 use crate::frames::{gif_colour_table_len, gif_data_end};
 
 /// Counts the frames and adds up their time, without decoding any.
-pub fn read_info(bytes: &[u8]) -> ClipInfo {
+pub(crate) fn read_info(bytes: &[u8]) -> ClipInfo {
     let mut info = ClipInfo { frames: 0, length_ms: 0, plays: Some(1) };
     let Some(flags) = bytes.get(10) else { return info };
     // The header has 13 bytes; a colour table may follow.
@@ -48,14 +48,14 @@ pub fn read_info(bytes: &[u8]) -> ClipInfo {
 }
 
 /// Reads a GIF frame by frame.
-pub struct Reader<'a> {
+pub(crate) struct Reader<'a> {
     decoder: Decoder<Cursor<&'a [u8]>>,
     /// The pixels of the last frame.
     pixels: Vec<u8>,
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(bytes: &'a [u8]) -> Result<Reader<'a>, CodecError> {
+    pub(crate) fn new(bytes: &'a [u8]) -> Result<Reader<'a>, CodecError> {
         let mut options = DecodeOptions::new();
         options.set_color_output(ColorOutput::RGBA);
         let decoder = options.read_info(Cursor::new(bytes)).map_err(|error| damaged(&error))?;
@@ -63,7 +63,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Draws the next frame on the canvas. `None` after the last one.
-    pub fn draw_next(&mut self, canvas: &mut Canvas) -> Result<Option<ClipFrame>, CodecError> {
+    pub(crate) fn draw_next(&mut self, canvas: &mut Canvas) -> Result<Option<ClipFrame>, CodecError> {
         let Some(frame) = self.decoder.next_frame_info().map_err(|error| damaged(&error))? else {
             return Ok(None);
         };

@@ -18,7 +18,7 @@ const COLORS_MAX: usize = 255;
 const UNKNOWN: u8 = 255;
 
 /// The colours of a frame, at most [`COLORS_MAX`].
-pub struct Palette {
+pub(crate) struct Palette {
     pub colors: Vec<[u8; 3]>,
     numbers: ColorNumbers,
 }
@@ -97,7 +97,7 @@ impl Group {
 
 impl Palette {
     /// The palette for some pixels.
-    pub fn new(pixels: impl Iterator<Item = [u8; 3]> + Clone) -> Palette {
+    pub(crate) fn new(pixels: impl Iterator<Item = [u8; 3]> + Clone) -> Palette {
         let mut numbers = HashMap::new();
         let mut colors = Vec::new();
         for color in pixels.clone() {
@@ -144,7 +144,7 @@ impl Palette {
 
     /// The number of a colour in the palette, or that of the nearest colour. `color` must be one of the pixels for which the
     /// palette was made.
-    pub fn number_of(&mut self, color: [u8; 3]) -> u8 {
+    pub(crate) fn number_of(&mut self, color: [u8; 3]) -> u8 {
         match &mut self.numbers {
             ColorNumbers::Exact(numbers) => numbers.get(&color).copied().unwrap_or(0),
             ColorNumbers::Nearest(numbers) => {

@@ -52,7 +52,7 @@ fn number_of_3_bytes(bytes: &[u8]) -> u32 {
 }
 
 /// Counts the frames and adds up their time, without decoding any.
-pub fn read_info(bytes: &[u8]) -> ClipInfo {
+pub(crate) fn read_info(bytes: &[u8]) -> ClipInfo {
     let mut info = ClipInfo { frames: 0, length_ms: 0, plays: None };
     let mut position = CHUNKS_START;
     for chunk in chunks(bytes, CHUNKS_START) {
@@ -81,19 +81,19 @@ pub fn read_info(bytes: &[u8]) -> ClipInfo {
 const FRAME_HEAD_LEN: usize = 16;
 
 /// Reads a WebP frame by frame.
-pub struct Reader<'a> {
+pub(crate) struct Reader<'a> {
     bytes: &'a [u8],
     /// Where the next chunk begins.
     position: usize,
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(bytes: &'a [u8]) -> Reader<'a> {
+    pub(crate) fn new(bytes: &'a [u8]) -> Reader<'a> {
         Reader { bytes, position: CHUNKS_START }
     }
 
     /// Draws the next frame on the canvas. `None` after the last one.
-    pub fn draw_next(&mut self, canvas: &mut Canvas) -> Result<Option<ClipFrame>, CodecError> {
+    pub(crate) fn draw_next(&mut self, canvas: &mut Canvas) -> Result<Option<ClipFrame>, CodecError> {
         let frame = loop {
             let Some(chunk) = chunk_at(self.bytes, self.position) else { return Ok(None) };
             self.position = chunk.next_start;

@@ -44,13 +44,13 @@ pub(super) struct ColourSpace {
 }
 
 impl ColourSpace {
-    pub const SRGB: ColourSpace = ColourSpace { primaries: Primaries::SRGB, curve: Curve::Srgb };
-    pub const ADOBE_RGB: ColourSpace =
+    pub(crate) const SRGB: ColourSpace = ColourSpace { primaries: Primaries::SRGB, curve: Curve::Srgb };
+    pub(crate) const ADOBE_RGB: ColourSpace =
         ColourSpace { primaries: Primaries::ADOBE_RGB, curve: Curve::Gamma(563.0 / 256.0) };
 
     /// By the codes of ITU-T H.273 for the primaries and the curve. `None` if they say nothing, or something that is not known
     /// here. HDR is among the latter, because its samples are converted instead.
-    pub fn from_codes(codes: (u16, u16)) -> Option<ColourSpace> {
+    pub(crate) fn from_codes(codes: (u16, u16)) -> Option<ColourSpace> {
         const UNSPECIFIED: u16 = 2;
         if codes == (UNSPECIFIED, UNSPECIFIED) {
             return None;
@@ -76,7 +76,7 @@ impl ColourSpace {
     }
 
     /// `None` for sRGB, which needs no profile, and for primaries that cannot be real.
-    pub fn profile(self) -> Option<Vec<u8>> {
+    pub(crate) fn profile(self) -> Option<Vec<u8>> {
         if self == ColourSpace::SRGB {
             return None;
         }
@@ -87,7 +87,7 @@ impl ColourSpace {
     }
 
     /// The same for a picture in gray, for which only the curve counts.
-    pub fn gray_profile(self) -> Option<Vec<u8>> {
+    pub(crate) fn gray_profile(self) -> Option<Vec<u8>> {
         (self.curve != Curve::Srgb).then(|| profile::of_gray(&self.curve.tag_value()))
     }
 }
@@ -106,7 +106,8 @@ impl Curve {
 }
 
 impl Primaries {
-    pub const SRGB: Primaries = Primaries { colours: [[0.64, 0.33], [0.30, 0.60], [0.15, 0.06]], white: D65 };
+    pub(crate) const SRGB: Primaries =
+        Primaries { colours: [[0.64, 0.33], [0.30, 0.60], [0.15, 0.06]], white: D65 };
     const ADOBE_RGB: Primaries =
         Primaries { colours: [[0.64, 0.33], [0.21, 0.71], [0.15, 0.06]], white: D65 };
     const DISPLAY_P3: Primaries =
@@ -114,7 +115,7 @@ impl Primaries {
     const BT_2020: Primaries =
         Primaries { colours: [[0.708, 0.292], [0.17, 0.797], [0.131, 0.046]], white: D65 };
 
-    pub fn is_near(&self, other: &Primaries) -> bool {
+    pub(crate) fn is_near(&self, other: &Primaries) -> bool {
         let numbers =
             |primaries: &Primaries| [primaries.colours.as_flattened(), &primaries.white[..]].concat();
         numbers(self).into_iter().zip(numbers(other)).all(|(a, b)| (a - b).abs() < POINT_TOLERANCE)

@@ -14,7 +14,6 @@ use filters::{Channels, Raster, Recipe, Samples};
 use thiserror::Error;
 
 use crate::eight_bit;
-pub use ssim::SSIM_WINDOW;
 use ssim::ssim;
 
 /// How much two pictures of the same size differ.
@@ -24,7 +23,7 @@ pub struct Comparison {
     pub mse: f64,
     /// Peak signal-to-noise ratio, 10 · log₁₀(255² / MSE), in decibels; `None` where nothing differs.
     pub psnr: Option<f64>,
-    /// Structural similarity, −1 to 1, of the luma; `None` where a side is below [`SSIM_WINDOW`].
+    /// Structural similarity, −1 to 1, of the luma; `None` where a side is below `ssim::SSIM_WINDOW`.
     pub ssim: Option<f64>,
     /// The largest difference of two samples, 0 to 255.
     pub largest: u8,

@@ -8,7 +8,7 @@
 //! Sums are added up in a fixed order, so that the result is the same on every machine.
 
 /// Side of the window of SSIM, in pixels. Smaller pictures have no SSIM.
-pub const SSIM_WINDOW: u32 = 11;
+pub(crate) const SSIM_WINDOW: u32 = 11;
 
 /// The Gaussian of σ = 1.5 at −5 to 5, divided by its sum; the window is its product with itself (Wang et al. 2004, §III-B).
 /// Written out, since `exp` is not the same everywhere.

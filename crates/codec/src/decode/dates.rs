@@ -21,7 +21,7 @@ pub(crate) struct Dates<'a> {
 }
 
 impl Dates<'_> {
-    pub fn best(&self) -> Option<Moment> {
+    pub(crate) fn best(&self) -> Option<Moment> {
         self.made().or_else(|| DateField::CHANGED.read(self.exif?))
     }
 

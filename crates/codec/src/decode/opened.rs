@@ -63,7 +63,7 @@ pub(super) enum Reader<'a> {
 }
 
 impl<'a> Opened<'a> {
-    pub fn new(
+    pub(crate) fn new(
         purpose: Purpose,
         media: Media,
         bytes: &'a [u8],
@@ -262,7 +262,7 @@ impl<'a> Opened<'a> {
     }
 
     /// Opens a TIFF whose colours the crate `image` does not know. `by_crate_image` passes such files on to here.
-    pub fn scanned_tiff(
+    pub(crate) fn scanned_tiff(
         bytes: &'a [u8],
         scanned: ScannedTiff,
         limits: &Limits,
@@ -298,7 +298,7 @@ impl<'a> Opened<'a> {
     }
 
     /// What [`Opened::decode`] would give, but for the pixels.
-    pub fn describe(self) -> Description {
+    pub(crate) fn describe(self) -> Description {
         let channels = self.channels();
         let Opened { probe, metadata, .. } = self;
         let samples = u64::from(probe.width) * u64::from(probe.height) * channels.count() as u64;
@@ -307,7 +307,7 @@ impl<'a> Opened<'a> {
     }
 
     /// Decodes the pixels and turns them upright.
-    pub fn decode(self) -> Result<Decoded, CodecError> {
+    pub(crate) fn decode(self) -> Result<Decoded, CodecError> {
         let Opened { probe, metadata, notes, reader } = self;
         // The size of the stored picture; that of the probe is upright.
         let (width, height) = orient::turn_size((probe.width, probe.height), probe.orientation);
@@ -371,7 +371,7 @@ pub(super) struct StoredHeader<'a> {
 
 impl StoredHeader<'_> {
     /// What it says about the upright picture, with the decoder for most files of this type.
-    pub fn probe(self) -> Probe {
+    pub(crate) fn probe(self) -> Probe {
         let exif = self.exif.and_then(Exif::new);
         let orientation = exif.map_or(1, |exif| exif.orientation());
         let (width, height) = orient::turn_size(self.size, orientation);

@@ -7,12 +7,12 @@ use crate::moment::Moment;
 pub(crate) struct DateField(u16, u16);
 
 impl DateField {
-    pub const TAKEN: DateField = DateField(0x9003, 0x9291);
-    pub const DIGITIZED: DateField = DateField(0x9004, 0x9292);
-    pub const CHANGED: DateField = DateField(0x0132, 0x9290);
+    pub(crate) const TAKEN: DateField = DateField(0x9003, 0x9291);
+    pub(crate) const DIGITIZED: DateField = DateField(0x9004, 0x9292);
+    pub(crate) const CHANGED: DateField = DateField(0x0132, 0x9290);
 
     /// The date in this field. Some writers put it in the first directory.
-    pub fn read(&self, exif: Exif<'_>) -> Option<Moment> {
+    pub(crate) fn read(&self, exif: Exif<'_>) -> Option<Moment> {
         let text = |tag| {
             let mut ifds = exif.exif_ifd().into_iter().chain([exif.first_ifd()]);
             ifds.find_map(|ifd| exif.text(&exif.find(ifd, tag)?))

@@ -28,7 +28,7 @@ pub(super) struct CodesOfLength {
 impl HuffmanTable {
     /// `counts` says how many codes there are of each length. `symbols` may go on behind those of this table. `None` if there
     /// are too few, or more codes of a length than its bits can tell apart.
-    pub fn new(counts: &[u8], symbols: &[u8]) -> Option<HuffmanTable> {
+    pub(crate) fn new(counts: &[u8], symbols: &[u8]) -> Option<HuffmanTable> {
         let mut codes = [CodesOfLength::default(); 17];
         let mut lookup = vec![0; 1 << LOOKUP_BITS];
         let (mut code, mut symbols_start) = (0_u32, 0_usize);

@@ -33,13 +33,13 @@ pub(super) struct ScanReader<'a> {
 }
 
 impl<'a> ScanReader<'a> {
-    pub fn new(bytes: &'a [u8], position: usize) -> ScanReader<'a> {
+    pub(crate) fn new(bytes: &'a [u8], position: usize) -> ScanReader<'a> {
         ScanReader { bytes, position, buffer: 0, buffered_bits: 0 }
     }
 
     /// Reads the data of a scan, and checks that it has all MCUs and nothing else, unless that is a film. `restart_interval` is the
     /// number of MCUs between restart markers.
-    pub fn check_scan(&mut self, scan: &Scan, restart_interval: u32) -> Result<(), &'static str> {
+    pub(crate) fn check_scan(&mut self, scan: &Scan, restart_interval: u32) -> Result<(), &'static str> {
         let mut mcus_until_restart = restart_interval;
         for _ in 0..scan.mcus {
             if restart_interval > 0 && mcus_until_restart == 0 {

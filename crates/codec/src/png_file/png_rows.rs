@@ -22,7 +22,7 @@ impl PngRows<'_> {
     /// `None` if the file is of another kind: interlaced, animated, with 16 bits, or damaged.
     ///
     /// No panic is caught here: `open_rows` has already had the same header read, and catches panics there.
-    pub fn new(bytes: &[u8]) -> Option<PngRows<'_>> {
+    pub(crate) fn new(bytes: &[u8]) -> Option<PngRows<'_>> {
         let limits = png::Limits { bytes: PNG_CHUNK_BYTES_MAX as usize };
         let mut decoder = png::Decoder::new_with_limits(Cursor::new(bytes), limits);
         // Palettes and samples of fewer than 8 bits become samples of 8 bits.
@@ -37,7 +37,7 @@ impl PngRows<'_> {
 
     /// Gives all samples to `take`. Returns `false` if the file turns out to be damaged; then the caller must discard what it
     /// got.
-    pub fn decode(mut self, mut take: impl FnMut(&[u8]) -> io::Result<()>) -> io::Result<bool> {
+    pub(crate) fn decode(mut self, mut take: impl FnMut(&[u8]) -> io::Result<()>) -> io::Result<bool> {
         let piece_rows = (PIECE_BYTES / self.row_bytes).max(1);
         let mut piece = vec![0; piece_rows * self.row_bytes];
         loop {

@@ -23,7 +23,7 @@ pub(super) struct Crw {
 }
 
 impl Crw {
-    pub fn read(bytes: &[u8]) -> Crw {
+    pub(crate) fn read(bytes: &[u8]) -> Crw {
         let number = |kind, position| {
             // The header begins with the byte order and its own length.
             let file = Exif::without_header(bytes, bytes.get(..2)?)?;

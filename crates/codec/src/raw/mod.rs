@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     /// A TIFF with one directory, followed by the bytes `behind`. An entry has a tag, type, count and value.
-    pub fn tiff(entries: &[(u16, u16, u32, u32)], behind: &[u8]) -> Vec<u8> {
+    pub(crate) fn tiff(entries: &[(u16, u16, u32, u32)], behind: &[u8]) -> Vec<u8> {
         let mut out = [&b"II*\0\x08\0\0\0"[..], &(entries.len() as u16).to_le_bytes()].concat();
         for (tag, kind, count, value) in entries {
             out.extend(

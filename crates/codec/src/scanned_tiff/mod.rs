@@ -77,7 +77,7 @@ enum Zero {
 
 impl ScannedTiff {
     /// Reads the header of the first page; `None` if its colours are not of these kinds.
-    pub fn read(bytes: &[u8]) -> Option<ScannedTiff> {
+    pub(crate) fn read(bytes: &[u8]) -> Option<ScannedTiff> {
         let tiff = Directory::new(bytes)?;
         let side = |tag| u32::try_from(tiff.value(tag)?).ok().filter(|side| *side > 0);
         let size = (side(WIDTH)?, side(HEIGHT)?);
@@ -122,7 +122,7 @@ impl ScannedTiff {
     }
 
     /// Decodes the pixels. `bytes` is the file whose header this is.
-    pub fn pixels(&self, bytes: &[u8], limits: &Limits) -> Result<Samples, CodecError> {
+    pub(crate) fn pixels(&self, bytes: &[u8], limits: &Limits) -> Result<Samples, CodecError> {
         let tiff = Directory::new(bytes).ok_or_else(ends_early)?;
         // The copy says that its samples are gray, so that the crate unpacks them.
         let mut copy = bytes.to_vec();

@@ -9,7 +9,7 @@ use filters::{Channels, Raster, Samples};
 use image::{DynamicImage, ImageFormat};
 
 /// A picture whose four quarters differ, so that no turn or mirror of it is another.
-pub fn quarters(width: u32, height: u32) -> Raster {
+pub(crate) fn quarters(width: u32, height: u32) -> Raster {
     let mut samples = Vec::new();
     for y in 0..height {
         for x in 0..width {
@@ -25,7 +25,7 @@ pub fn quarters(width: u32, height: u32) -> Raster {
 }
 
 /// What [`codec::describe`] must say of the file from which this picture was decoded.
-pub fn description_of(decoded: &codec::Decoded) -> codec::Description {
+pub(crate) fn description_of(decoded: &codec::Decoded) -> codec::Description {
     codec::Description {
         probe: decoded.probe.clone(),
         channels: decoded.raster.channels,
@@ -35,7 +35,7 @@ pub fn description_of(decoded: &codec::Decoded) -> codec::Description {
 }
 
 /// The quarter that a pixel of [`quarters`] is from: the channel that is bright, or 3 for white.
-pub fn quarter(raster: &Raster, x: u32, y: u32) -> usize {
+pub(crate) fn quarter(raster: &Raster, x: u32, y: u32) -> usize {
     let Samples::U8(samples) = &raster.samples else { panic!("8 bits") };
     let at = (y * raster.width + x) as usize * 3;
     let pixel = &samples[at..at + 3];
@@ -44,13 +44,13 @@ pub fn quarter(raster: &Raster, x: u32, y: u32) -> usize {
 }
 
 /// What is in the upper left, upper right, lower left and lower right.
-pub fn corners(raster: &Raster) -> [usize; 4] {
+pub(crate) fn corners(raster: &Raster) -> [usize; 4] {
     let (right, bottom) = (raster.width - 2, raster.height - 2);
     [(1, 1), (right, 1), (1, bottom), (right, bottom)].map(|(x, y)| quarter(raster, x, y))
 }
 
 /// A file of `raster` by the crate `image`.
-pub fn file(raster: &Raster, format: ImageFormat) -> Vec<u8> {
+pub(crate) fn file(raster: &Raster, format: ImageFormat) -> Vec<u8> {
     let Samples::U8(samples) = &raster.samples else { panic!("8 bits") };
     let samples = samples.clone();
     let (width, height) = (raster.width, raster.height);
@@ -66,7 +66,7 @@ pub fn file(raster: &Raster, format: ImageFormat) -> Vec<u8> {
 }
 
 /// A JPEG by the crate's own encoder, with `exif` inserted as it is.
-pub fn jpeg_with_exif(raster: &Raster, exif: &[u8]) -> Vec<u8> {
+pub(crate) fn jpeg_with_exif(raster: &Raster, exif: &[u8]) -> Vec<u8> {
     let plain = encode_version(raster, Media::Jpeg, &Metadata::default()).unwrap().bytes;
     let body = [b"Exif\0\0", exif].concat();
     let len = u16::try_from(body.len() + 2).unwrap().to_be_bytes();
@@ -74,10 +74,10 @@ pub fn jpeg_with_exif(raster: &Raster, exif: &[u8]) -> Vec<u8> {
 }
 
 /// The bytes that stand for an embedded thumbnail.
-pub const THUMBNAIL: &[u8] = b"\xff\xd8 the unfiltered face \xff\xd9";
+pub(crate) const THUMBNAIL: &[u8] = b"\xff\xd8 the unfiltered face \xff\xd9";
 
 /// An EXIF block: orientation and a maker's name, date and pixel size in the sub-directory, a thumbnail.
-pub fn exif(little: bool, orientation: u16, taken: &str) -> Vec<u8> {
+pub(crate) fn exif(little: bool, orientation: u16, taken: &str) -> Vec<u8> {
     let u16s = |v: u16| if little { v.to_le_bytes() } else { v.to_be_bytes() };
     let u32s = |v: u32| if little { v.to_le_bytes() } else { v.to_be_bytes() };
     let entry = |tag: u16, kind: u16, count: u32, value: [u8; 4]| {
@@ -128,7 +128,7 @@ pub fn exif(little: bool, orientation: u16, taken: &str) -> Vec<u8> {
 }
 
 /// A PNG of nothing but a header, with a right checksum: what it claims costs 33 bytes.
-pub fn png_header(width: u32, height: u32, depth: u8, color: u8) -> Vec<u8> {
+pub(crate) fn png_header(width: u32, height: u32, depth: u8, color: u8) -> Vec<u8> {
     let mut body = b"IHDR".to_vec();
     body.extend(width.to_be_bytes());
     body.extend(height.to_be_bytes());
@@ -144,7 +144,7 @@ fn crc(bytes: &[u8]) -> u32 {
 }
 
 /// A little-endian TIFF of one strip; each entry has its tag and its values.
-pub fn tiff_of(entries: &[(u16, &[u16])], data: &[u8]) -> Vec<u8> {
+pub(crate) fn tiff_of(entries: &[(u16, &[u16])], data: &[u8]) -> Vec<u8> {
     let count = entries.len() + 2;
     let mut behind = Vec::new();
     let first = 8 + 2 + 12 * count + 4;
@@ -171,7 +171,7 @@ pub fn tiff_of(entries: &[(u16, &[u16])], data: &[u8]) -> Vec<u8> {
 }
 
 /// A gray JPEG of one colour, its blocks two bits each, however large.
-pub fn flat_jpeg(width: u16, height: u16) -> Vec<u8> {
+pub(crate) fn flat_jpeg(width: u16, height: u16) -> Vec<u8> {
     let blocks = usize::from(width).div_ceil(8) * usize::from(height).div_ceil(8);
     let mut out = vec![0xff, 0xd8, 0xff, 0xdb, 0, 67, 0];
     out.extend([1; 64]);
@@ -189,7 +189,7 @@ pub fn flat_jpeg(width: u16, height: u16) -> Vec<u8> {
 }
 
 /// A PNG with chunks between its pixels and its end.
-pub fn png_with_late(png: &[u8], chunks: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
+pub(crate) fn png_with_late(png: &[u8], chunks: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
     let (before, end) = png.split_at(png.len() - 12);
     let mut out = before.to_vec();
     for (kind, data) in chunks {
@@ -200,6 +200,6 @@ pub fn png_with_late(png: &[u8], chunks: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
 }
 
 /// A file of `tests/media`.
-pub fn sample(name: &str) -> Vec<u8> {
+pub(crate) fn sample(name: &str) -> Vec<u8> {
     std::fs::read(std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/media").join(name)).unwrap()
 }

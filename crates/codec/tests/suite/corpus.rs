@@ -70,7 +70,7 @@ fn folder(name: &str) -> Vec<PathBuf> {
 }
 
 /// The files of one folder of the photos from outside. If those are missing, there are none, and the test counts as skipped.
-pub fn outside_files(name: &str) -> Vec<PathBuf> {
+pub(crate) fn outside_files(name: &str) -> Vec<PathBuf> {
     let mut files = Vec::new();
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/photos");
     let root = std::env::var_os("CALOTYPE_CORPUS").map_or(beside, PathBuf::from);

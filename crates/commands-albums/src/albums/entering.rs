@@ -31,7 +31,7 @@ const READMISSION_WAIT: Duration = Duration::from_secs(2);
 /// invitation. The command goes on without those that do not answer soon.
 pub async fn refresh_album_list(node: &Handle) -> Result<()> {
     ask_central_for_albums(node).await?;
-    Box::pin(node::returning::offered::refresh(node)).await
+    Box::pin(node::account::returning::offered::refresh(node)).await
 }
 
 async fn ask_central_for_albums(node: &Handle) -> Result<()> {
@@ -130,7 +130,7 @@ pub async fn open_album(
         node::swarm::require_room_for_album(node, Some(id))?;
         // This machine now keeps the album, also after a restart. `enter_album` below also makes it the current one.
         node::keep_album(node, id);
-        node::returning::offered::expect_sources(node, id);
+        node::account::returning::offered::expect_sources(node, id);
         // The engine, which keeps the albums in sync, only queues its questions to the members. This sends them.
         node.carry_out();
         // The engine does not report a new album as a change of access, but the node has to subscribe to it.

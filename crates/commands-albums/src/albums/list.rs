@@ -3,7 +3,7 @@
 //!
 //! Effects of `list`: none.
 
-use node::view::{NamedAlbum, pick_album_here};
+use node::images::view::{NamedAlbum, pick_album_here};
 
 use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
@@ -114,7 +114,7 @@ pub fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
 
     // An offer must not make the album's plain name ambiguous for scripts and services.
     pick_album_here(node, label, albums).or_else(|failure| match failure.code {
-        Code::NotFound => node::view::pick_album(label, offered).map_err(|_| failure),
+        Code::NotFound => node::images::view::pick_album(label, offered).map_err(|_| failure),
         _ => Err(failure),
     })
 }
@@ -123,7 +123,7 @@ pub fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
 pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
     let listed =
         node.central.listed_albums.iter().filter(|listed| !node::albums::is_hidden(node, &listed.album));
-    let listed = node::returning::offered::albums(node).chain(listed).map(|listed| {
+    let listed = node::account::returning::offered::albums(node).chain(listed).map(|listed| {
         let entry = AlbumEntry {
             name: listed.name.clone(),
             album_id: listed.album.hex(),

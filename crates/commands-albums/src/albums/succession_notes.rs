@@ -39,7 +39,7 @@ pub fn open_offers(node: &Snapshot) -> Vec<(&Album, Offer)> {
 
 /// Whether an offer leaves the user out. The heir may have let them in since.
 pub fn leaves_me_out(node: &Snapshot, offer: &Offer) -> bool {
-    let mut listed = node::returning::offered::albums(node).chain(&node.central.listed_albums);
+    let mut listed = node::account::returning::offered::albums(node).chain(&node.central.listed_albums);
     let is_let_in = listed.any(|listed| listed.album == offer.next)
         || node.engine.album(&offer.next).is_some_and(|album| node.my_role(album) > Role::None);
 
@@ -155,7 +155,7 @@ fn of_namesakes(node: &Snapshot) -> Vec<SuccessionNote> {
         !node.entered_albums.contains(id) && !offered.contains(id) && !node::albums::is_hidden(node, id)
     };
 
-    let listed = node::returning::offered::albums(node).chain(&node.central.listed_albums);
+    let listed = node::account::returning::offered::albums(node).chain(&node.central.listed_albums);
     let invitations: BTreeMap<_, _> =
         listed.filter(|listed| is_invitation(&listed.album)).map(|listed| (listed.album, listed)).collect();
 

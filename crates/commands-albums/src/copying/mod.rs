@@ -14,9 +14,9 @@ use crdt::ImageView;
 use crdt::carry::Copies;
 use crdt::fact::Image;
 use messages::Progress;
-use node::blobs::discard_if_damaged;
 use node::find::photo::Photo;
 use node::stacks::Reach;
+use node::storage::blobs::discard_if_damaged;
 
 use self::transfer::{Transfer, WhoseComments};
 use crate::images::add_image::again;

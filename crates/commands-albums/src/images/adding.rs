@@ -114,7 +114,7 @@ pub async fn read_stacks(node: &Handle, id: AlbumId) -> Result<std::sync::Arc<no
 }
 
 /// Like [`add_images`], but does not wait until the entries are stored. The caller has to.
-pub fn start_adding_images(
+pub(crate) fn start_adding_images(
     node: &mut Node,
     album_id: AlbumId,
     images: Vec<(String, Image)>,
@@ -125,7 +125,7 @@ pub fn start_adding_images(
 }
 
 /// Like [`start_adding_images`], with further facts in the same command.
-pub fn start_adding_with_words(
+pub(crate) fn start_adding_with_words(
     node: &mut Node,
     album_id: AlbumId,
     images: Vec<(String, Image)>,
@@ -135,7 +135,7 @@ pub fn start_adding_with_words(
     start_adding_and_removing(node, album_id, images, if_known, words, Vec::new())
 }
 
-/// Like [`start_adding_with_words`], and the same command removes some entries.
+/// Like `start_adding_with_words`, and the same command removes some entries.
 pub fn start_adding_and_removing(
     node: &mut Node,
     album_id: AlbumId,

@@ -2,8 +2,8 @@
 
 use crdt::ImageView;
 use crdt::note::Field;
+use node::images::view::describe;
 use node::stacks::{self, Reach};
-use node::view::describe;
 
 use super::get_images::image_table;
 use commands_core::outsiders::{Grant, Outside};

@@ -174,7 +174,7 @@ pub struct Export {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ExportZip {
+pub(crate) struct ExportZip {
     pub album: Option<String>,
     pub zip: PathBuf,
     pub select: SelectFlags,

@@ -4,7 +4,7 @@
 
 use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
-use node::blobs::discard_if_damaged;
+use node::storage::blobs::discard_if_damaged;
 
 use super::cut_warning::{CutWarning, with_warnings};
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
@@ -26,7 +26,7 @@ use commands_core::selection::select::SelectFlags;
 const PICTURES_AT_ONCE: usize = 4;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ExportShown {
+pub(crate) struct ExportShown {
     album: Option<String>,
     path: PathBuf,
     is_archive: bool,

@@ -9,7 +9,7 @@ use crdt::id::BlobHash;
 use platform::names::Style;
 
 /// Longest name of a file, in bytes, that the usual file systems take.
-pub const FILE_NAME_BYTES_MAX: usize = 255;
+pub(crate) const FILE_NAME_BYTES_MAX: usize = 255;
 /// Longest file ending, with its dot, that is kept when a name has to be changed, in bytes.
 const ENDING_BYTES_MAX: usize = 16;
 /// Fewest digits of its hash that tell an image from others with the same name.
@@ -117,7 +117,7 @@ impl TakenNames {
 
 /// The file name of a single image. `shown_name` is the name that the album shows: that with which the image was added
 /// (`added_name`), and if others have the same, with digits behind it, as in `a.jpg~56ef31`.
-pub fn file_name_of_one(shown_name: &str, added_name: &str) -> String {
+pub(crate) fn file_name_of_one(shown_name: &str, added_name: &str) -> String {
     match shown_name.strip_prefix(added_name).and_then(|rest| rest.strip_prefix('~')) {
         Some(digits) => insert_digits(&make_portable(added_name), digits),
         None => make_portable(shown_name),
@@ -125,7 +125,7 @@ pub fn file_name_of_one(shown_name: &str, added_name: &str) -> String {
 }
 
 /// Changes a name so that all systems take it.
-pub fn make_portable(name: &str) -> String {
+pub(crate) fn make_portable(name: &str) -> String {
     let name = Style::Windows.file_name(name);
     if name.len() > FILE_NAME_BYTES_MAX { insert_before_ending(&name, "") } else { name }
 }

@@ -4,7 +4,7 @@
 use std::fs::File;
 use std::io::Read as _;
 
-use node::blobs::{discard_if_damaged, reporting_bytes};
+use node::storage::blobs::{discard_if_damaged, reporting_bytes};
 use platform::names::Style;
 use store::BlobError;
 

@@ -172,7 +172,7 @@ impl Show for Images {
 }
 
 /// A table of images with their ratings. `is_stacked`: what lies beneath a top has no line of its own.
-pub fn image_table<'a>(
+pub(crate) fn image_table<'a>(
     images: impl IntoIterator<Item = &'a ImageEntry>,
     is_stacked: bool,
     paint: Paint,
@@ -181,7 +181,7 @@ pub fn image_table<'a>(
     image_table_with(None, images.into_iter().map(|image| (image, None)), is_stacked, paint, columns)
 }
 
-/// As [`image_table`], with a further column before the remarks.
+/// As `image_table`, with a further column before the remarks.
 pub fn image_table_with<'a>(
     further_head: Option<&str>,
     images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,

@@ -2,7 +2,7 @@
 //!
 //! Effects of `get-metadata`: none.
 
-use node::view::describe;
+use node::images::view::describe;
 
 use crate::albums::about::AboutAlbum;
 use commands_core::prelude::*;

@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use decoder::AT_ONCE_MAX;
-use node::import::{self, FailedFile, GROUP_BYTES, GROUP_FILES, Import, ImportedFile, ReadFile};
+use node::images::import::{self, FailedFile, GROUP_BYTES, GROUP_FILES, Import, ImportedFile, ReadFile};
 use tokio_util::task::AbortOnDropHandle;
 
 use commands_core::prelude::*;
@@ -64,7 +64,7 @@ pub async fn import_all(
 }
 
 /// As [`import_all`], for some of the files of an import. `bar` is how many came before them, and how many there are in all.
-pub async fn import_part(
+pub(crate) async fn import_part(
     import: &Arc<Import>,
     files: Vec<PathBuf>,
     bar: (usize, usize),

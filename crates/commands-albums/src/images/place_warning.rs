@@ -44,7 +44,7 @@ pub(super) struct CheckingWriter<W> {
 
 impl<W> CheckingWriter<W> {
     /// The receiver gets the names for a [`PlaceWarning`].
-    pub fn around(writer: W) -> (Self, mpsc::Receiver<String>) {
+    pub(crate) fn around(writer: W) -> (Self, mpsc::Receiver<String>) {
         let (files_with_place, receiver) = mpsc::channel();
         (CheckingWriter { writer, files_with_place }, receiver)
     }

@@ -12,7 +12,7 @@ use crdt::fact::Image;
 use crdt::note::Field;
 use crdt::{FactId, ImageView};
 use node::stacks::Stacks;
-use node::verify_version::checkable_recipe;
+use node::verify::verify_version::checkable_recipe;
 
 use super::remove_image::require_right_to_remove;
 use commands_core::prelude::*;

@@ -5,8 +5,8 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use node::blobs::{discard_if_damaged, reporting_bytes};
 use node::stacks::{self, Reach};
+use node::storage::blobs::{discard_if_damaged, reporting_bytes};
 use store::BlobError;
 
 use crate::images::cut_warning::CutWarning;
@@ -89,7 +89,7 @@ fn ends_with_slash(path: &Path) -> bool {
 
 /// The request for a single image.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Save {
+pub(crate) struct Save {
     pub album: Option<String>,
     pub name: String,
     /// A file, or the folder to write into: an existing one, or a path that ends with a slash.
@@ -102,7 +102,7 @@ pub struct Save {
 
 /// The request for several images, which go into a folder.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct SaveImages {
+pub(crate) struct SaveImages {
     pub album: Option<String>,
     pub which: ImageChoice,
     pub dir: PathBuf,
@@ -259,7 +259,7 @@ impl Show for SavedFile {
 }
 
 /// A note that the files of so many turned images are not turned; empty if there are none.
-pub fn turned_note(count: u64) -> String {
+pub(crate) fn turned_note(count: u64) -> String {
     match count {
         0 => String::new(),
         _ => format!(

@@ -7,7 +7,7 @@
 use std::ffi::OsString;
 
 use decoder::DecodeError;
-use node::import::{self, FailedFile};
+use node::images::import::{self, FailedFile};
 
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
 use crate::images::adding::entries_of;

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use node::import::{self, FoundPath};
+use node::images::import::{self, FoundPath};
 
 use super::file_stamp::{Comparison, FileStamp};
 use super::grown_file::AddedBytes;
@@ -54,7 +54,7 @@ pub enum FileVerdict {
 
 impl FileVerdict {
     /// Judges a file by its first bytes, without any notes. It blocks.
-    pub fn without_notes(path: &Path) -> Self {
+    pub(crate) fn without_notes(path: &Path) -> Self {
         Self::of_found(import::judge_file(path.to_owned()).found)
     }
 

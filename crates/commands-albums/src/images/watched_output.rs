@@ -5,8 +5,8 @@
 
 use std::path::Path;
 
-use node::import::is_own_folder;
-use node::jobs::JobKind;
+use node::health::jobs::JobKind;
+use node::images::import::is_own_folder;
 
 use super::writing::FolderWriter;
 use commands_core::prelude::*;
@@ -16,7 +16,7 @@ pub(super) struct WatchedForOthers(Vec<PathBuf>);
 
 impl WatchedForOthers {
     /// `album` is the label of the album that is exported.
-    pub async fn find(node: &Handle, album: Option<String>) -> Result<Self> {
+    pub(crate) async fn find(node: &Handle, album: Option<String>) -> Result<Self> {
         let jobs = node.jobs().list();
         let of_others = move |node: &mut Node| {
             let exported = node.followed(node.album_id(album.as_deref())?);
@@ -32,7 +32,7 @@ impl WatchedForOthers {
     }
 
     /// Opens the folder of a plain export, unless a watcher would take its files. Blocks.
-    pub fn open_export(&self, dir: PathBuf) -> Result<FolderWriter> {
+    pub(crate) fn open_export(&self, dir: PathBuf) -> Result<FolderWriter> {
         let writer = FolderWriter::open_for_export(dir.clone())?;
         let Ok(true_dir) = dir.canonicalize() else { return Ok(writer) };
 
@@ -46,7 +46,7 @@ impl WatchedForOthers {
     }
 
     /// For `export --follow`, whose ledger marks any folder but the watched one itself. Blocks.
-    pub fn refuse_watched(&self, dir: &Path) -> Result<()> {
+    pub(crate) fn refuse_watched(&self, dir: &Path) -> Result<()> {
         match dir.canonicalize() {
             Ok(true_dir) if self.0.contains(&true_dir) => Err(refusal(&true_dir)),
             _ => Ok(()),

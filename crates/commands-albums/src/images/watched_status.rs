@@ -3,7 +3,7 @@
 //!
 //! Effects of `ReportNotAdded`: none.
 
-use node::jobs::{Job, JobKind, NotAdded};
+use node::health::jobs::{Job, JobKind, NotAdded};
 
 use commands_core::prelude::*;
 use commands_core::settings::{FolderBinding, Settings};

@@ -2,7 +2,7 @@
 //!
 //! Effects of `comments`: none.
 
-use node::view::{CommentEntry, comment_entries};
+use node::images::view::{CommentEntry, comment_entries};
 
 use commands_core::prelude::*;
 use commands_core::selection::entries::word_lines;

@@ -4,7 +4,7 @@
 
 use crdt::note::Field;
 use crdt::{Found, ImageView};
-use node::import::IMAGE_ENDINGS;
+use node::images::import::IMAGE_ENDINGS;
 use node::stacks::Reach;
 
 use super::writing::{NotedImages, write_notes};

@@ -10,7 +10,7 @@ use crdt::revoked_work::open_commands;
 use crdt::story::HistoryNames;
 use crdt::undo::Removals;
 use crdt::{FactId, Found};
-use node::view::ambiguous_name_failure;
+use node::images::view::ambiguous_name_failure;
 
 use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
 use crate::changes::notes::Notes;
@@ -308,7 +308,7 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             let removed_names = removed_images.into_iter().map(|view| view.name);
             let names: Vec<String> = present_names.chain(removed_names).collect();
             let list_hint = "\0/getImages lists what is here, \0/trash what was removed";
-            let hint = node::view::similar_image_hint(name, names, list_hint);
+            let hint = node::images::view::similar_image_hint(name, names, list_hint);
             let message = format!("{} never had an image {name:?}", album.name());
             Err(Failure::new(Code::NotFound, message, hint))
         }

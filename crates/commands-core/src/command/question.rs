@@ -55,7 +55,7 @@ impl Question {
     }
 
     /// The question as the node sends it.
-    pub fn to_sent(&self) -> Result<Question<super::SentRequest>> {
+    pub(crate) fn to_sent(&self) -> Result<Question<super::SentRequest>> {
         let otherwise = match &self.otherwise {
             Otherwise::Stop(sentence) => Otherwise::Stop(sentence.clone()),
             Otherwise::Fail => Otherwise::Fail,

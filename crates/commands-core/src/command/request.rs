@@ -77,7 +77,7 @@ impl Request {
     }
 
     /// Errors: `usage` if JSON cannot hold a field, such as a path that is not Unicode.
-    pub fn to_sent(&self) -> Result<SentRequest> {
+    pub(crate) fn to_sent(&self) -> Result<SentRequest> {
         let fields = self.fields().map_err(|error| {
             let message = format!("this cannot be sent to the calotype that runs here: {error}");
             Failure::new(Code::Usage, message, "use names that are plain text")
@@ -132,7 +132,7 @@ impl PartialEq for Request {
 }
 
 /// A command that runs, with its state on the heap.
-pub type RunningCommand<'a> = Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>>;
+pub(crate) type RunningCommand<'a> = Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>>;
 
 /// [`Command`] in a form that can stand behind `dyn`. Most methods give the constant or call the method of the same name there.
 pub trait AnyCommand: Any + Debug + Send + Sync {

@@ -43,7 +43,7 @@ impl Warnings {
     }
 
     /// Adds the keys to a line of `--json`.
-    pub fn add_to_json(&self, line: String) -> String {
+    pub(crate) fn add_to_json(&self, line: String) -> String {
         crate::printing::json_line::add_keys(line, &Warnings { feeders: String::new(), ..self.clone() })
     }
 }

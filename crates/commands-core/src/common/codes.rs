@@ -6,9 +6,9 @@
 
 use ::central::Client;
 use ::central::proto::{End, ExchangeId};
+use node::access::reach::Network;
 use node::code::answer::Mail;
 use node::code::invite_words::SpokenCode;
-use node::reach::Network;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;

@@ -1,7 +1,7 @@
 //! Which devices have a file, and what to tell a person for whom it is not here.
 
 use node::custody::{Custody, HomePlace, Location, is_in_any_vault, was_removed_from};
-use node::view::Losses;
+use node::images::view::Losses;
 
 use super::recoverable::Recoverable;
 use crate::prelude::*;

@@ -1,6 +1,6 @@
 //! What replies say about the other homes of a household.
 
-use node::fsck::HomeReport;
+use node::integrity::fsck::HomeReport;
 
 use super::absent_albums::AbsentAlbum;
 use super::further_copies::FurtherReport;
@@ -33,10 +33,10 @@ pub struct PersonsReport {
     pub checked: Option<HomeReport>,
     /// Of `fsck`: the originals that the home is to keep and does not have.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub missing_originals: Vec<node::missing::MissingOriginal>,
+    pub missing_originals: Vec<node::integrity::missing::MissingOriginal>,
     /// Of `fsck`: what was done about lost edits.
-    #[serde(skip_serializing_if = "node::rescue::Rescue::is_empty")]
-    pub rescue: node::rescue::Rescue,
+    #[serde(skip_serializing_if = "node::integrity::rescue::Rescue::is_empty")]
+    pub rescue: node::integrity::rescue::Rescue,
     /// Of `storage`: the room that the home takes beyond the first home and those before it in the list.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes: Option<u64>,

@@ -1,7 +1,7 @@
 //! The receipt of a removal or a revocation: on how many of the members' computers it has taken effect, and which have not heard.
 
+use node::access::shut_out::{Progress, Subject};
 use node::albums::{Gap, Inventory};
-use node::shut_out::{Progress, Subject};
 use tokio::time::{Instant, sleep};
 
 use crate::common::holders::device_name;

@@ -112,7 +112,7 @@ impl Transfers {
 
     fn note_unsent(&mut self, album: AlbumId, file: BlobHash) {
         let files = self.unsent_files.entry(album).or_default();
-        if files.len() == node::declined::FILES_MAX {
+        if files.len() == node::storage::declined::FILES_MAX {
             files.pop_front();
         }
         files.push_back(file);
@@ -124,7 +124,7 @@ pub async fn is_declined(node: &Handle, unsent_files: BTreeMap<AlbumId, VecDeque
     let has_unsent = !unsent_files.is_empty();
     let ask_all = async {
         for (album, files) in unsent_files {
-            if !node::declined::is_declined_by_all(node, album, &Vec::from(files)).await {
+            if !node::storage::declined::is_declined_by_all(node, album, &Vec::from(files)).await {
                 return false;
             }
         }

@@ -269,7 +269,7 @@ pub fn ended_before_reply() -> Failure {
         .caused_by(Cause::EndedBeforeReply)
 }
 
-pub fn unexpected_reply() -> Failure {
+pub(crate) fn unexpected_reply() -> Failure {
     let why = "the calotype that runs here gave an answer that does not fit the question";
     Failure::new(Code::Internal, why, "please report this")
 }

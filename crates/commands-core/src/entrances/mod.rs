@@ -78,7 +78,7 @@ pub fn lan_address(lan: Option<IpAddr>) -> Result<IpAddr> {
     }
     // The settings allow all addresses, so choose one that a home's network would have.
     // `own_addresses` begins with that of the default route, and leaves out loopback and the bridges of containers.
-    let addresses = node::reach::own_addresses();
+    let addresses = node::access::reach::own_addresses();
     let address = addresses.iter().find(|ip| ip.is_private()).or(addresses.first());
     address.map(|ip| (*ip).into()).ok_or_else(|| {
         let why = "this computer is in no network that a phone could be in";

@@ -124,7 +124,7 @@ pub(super) struct Places {
 
 impl Places {
     /// For these steps on an original of this size. `None` if a step is not known here, or does not fit the picture.
-    pub fn of(file: &crdt::fact::Shape, steps: &[String]) -> Option<Self> {
+    pub(crate) fn of(file: &crdt::fact::Shape, steps: &[String]) -> Option<Self> {
         let mut shape = shape_for_filters(file)?;
         let whole = Area::rectangle([0.0, 0.0], size_of_shape(shape));
         let mut places = Places { frames: vec![whole], boxes: Vec::new(), has_other_background: false };
@@ -152,7 +152,7 @@ impl Places {
     }
 
     /// Whether it shows nothing of what the boxes of `earlier` cover.
-    pub fn keeps_boxes_of(&self, earlier: &Places) -> bool {
+    pub(crate) fn keeps_boxes_of(&self, earlier: &Places) -> bool {
         earlier.boxes.iter().all(|hidden| {
             let is_covered = self.boxes.iter().any(|own| own.contains(hidden));
             is_covered || self.frames.iter().any(|frame| frame.excludes(hidden))
@@ -160,7 +160,7 @@ impl Places {
     }
 
     /// Whether it shows nothing of what `earlier` cuts off or replaces.
-    pub fn stays_within(&self, earlier: &Places) -> bool {
+    pub(crate) fn stays_within(&self, earlier: &Places) -> bool {
         let is_kept = |frame: &Area| self.frames.iter().any(|own| frame.contains(own));
         earlier.frames.iter().all(is_kept) && (self.has_other_background || !earlier.has_other_background)
     }

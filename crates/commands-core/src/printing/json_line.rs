@@ -15,7 +15,7 @@ pub fn to_line(content: &impl Serialize) -> String {
 }
 
 /// As [`to_line`], for the text of a JSON object.
-pub fn of_object(mut object: String) -> String {
+pub(crate) fn of_object(mut object: String) -> String {
     // The text may be long, so only its opening brace is replaced.
     let comma = if object == "{}" { "" } else { "," };
     object.replace_range(..object.len().min(1), &format!("{{\"schema\":{SCHEMA}{comma}"));

@@ -8,9 +8,9 @@ use crdt::note::Field;
 use crdt::{DatedFile, ImageView};
 use node::find::photo::Photo;
 use node::find::{Scope, scope};
+use node::images::view::HoldingAlbum;
 use node::stacks::{self, ShownVersion};
 use node::timeline::{self, Timeline};
-use node::view::HoldingAlbum;
 
 use crate::prelude::*;
 use crate::selection::select::placed_entries;

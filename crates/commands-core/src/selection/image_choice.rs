@@ -6,7 +6,7 @@ use std::cell::OnceCell;
 
 use crdt::story::{GoneView, gone_named};
 use crdt::{Found, ImageView};
-use node::pattern::Pattern;
+use node::images::pattern::Pattern;
 use terminal::reads_as;
 
 use crate::prelude::*;

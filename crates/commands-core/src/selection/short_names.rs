@@ -4,7 +4,7 @@
 //! has declared its names (`Command::typed_names`). That is never done for commands that delete images or files.
 
 use crdt::{Found, ImageView, ShownNames};
-use node::view::ambiguous_name_failure;
+use node::images::view::ambiguous_name_failure;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::arguments::spaced_names::{

@@ -3,7 +3,7 @@
 
 use messages::{Code, Failure};
 use node::EMBEDDED;
-use node::more_centrals::MORE_MAX;
+use node::discovery::more_centrals::MORE_MAX;
 use remote::ntfy::Topic;
 
 use super::Origin;

@@ -20,8 +20,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use decoder::Decoder;
-use node::internet::open_port::RouterSettings;
-use node::watchdog::Pace;
+use node::discovery::internet::open_port::RouterSettings;
+use node::run::watchdog::Pace;
 use node::{CentralChoice, EMBEDDED, StartChoices};
 use serde::Serialize;
 use terminal::Color;
@@ -233,7 +233,7 @@ fn watchdog_pace(test_value: Option<&str>) -> Pace {
 mod tests {
     use std::path::Path;
 
-    use node::more_centrals::MORE_MAX;
+    use node::discovery::more_centrals::MORE_MAX;
 
     use super::checks::DHT_NODES_MAX;
     use super::*;

@@ -28,7 +28,7 @@ use crate::editing::versions::{
 use commands_core::prelude::*;
 
 /// Largest number of images that are at the service or on their way at the same time: more than a few workers need.
-pub const IMAGES_AT_ONCE: usize = 16;
+pub(crate) const IMAGES_AT_ONCE: usize = 16;
 
 /// What a job service is to do with each image.
 #[derive(Clone)]
@@ -76,7 +76,7 @@ impl std::fmt::Display for Order {
 }
 
 /// Whether a typed recipe can only mean an algorithm, as it does not begin with the name of a filter.
-pub fn names_algorithm(text: &str) -> bool {
+pub(crate) fn names_algorithm(text: &str) -> bool {
     let first_name = text.split([':', '+']).next().unwrap_or_default();
     matches!(filters::vocabulary::outline(first_name), Err(RecipeError::UnknownFilter { .. }))
 }

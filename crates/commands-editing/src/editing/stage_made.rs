@@ -2,7 +2,7 @@
 //! the style that won. Members who lend their machines (the setting `share_work`) make its rows together.
 //!
 //! This file has three views of that work: [`StageMade`] says how far it is, [`StageRows`] gives the gallery's page the rows
-//! as they come, and [`store_shared_result`] waits for the whole, for `stage keep`.
+//! as they come, and `store_shared_result` waits for the whole, for `stage keep`.
 //!
 //! Effects of `StageRows`: none.
 
@@ -103,7 +103,7 @@ impl Show for StageStrip {
 
 /// Waits for the result that members who share work make together, and stores it. `None` if they make none by this
 /// recipe.
-pub async fn store_shared_result(
+pub(crate) async fn store_shared_result(
     node: &Handle,
     id: AlbumId,
     recipe: &str,

@@ -9,8 +9,8 @@ use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{FilterError, Recipe};
 use messages::Progress;
-use node::import::{Import, ImportedFile};
-use node::poster;
+use node::images::import::{Import, ImportedFile};
+use node::images::poster;
 use node::together::load_background;
 
 use crate::editing::versions::{open_clip, progress_reporter, read_image_bytes, store_version, video_kind};
@@ -24,7 +24,7 @@ pub fn is_video(image: &Image) -> bool {
 }
 
 /// Adds a clip of a video to the album, and returns the clip's hash and name. What the album has already is not added twice.
-pub async fn add_clip(
+pub(crate) async fn add_clip(
     node: &Handle,
     id: AlbumId,
     video: Image,

@@ -51,7 +51,7 @@ pub async fn make_version(
 }
 
 /// A line for each helper: `bob  lake.jpg 40 %, 12.0 MP done`.
-pub fn helper_lines(helpers: &[Helper]) -> Vec<String> {
+pub(crate) fn helper_lines(helpers: &[Helper]) -> Vec<String> {
     let line = |helper: &Helper| {
         let name = helper.name.as_deref().unwrap_or("this computer");
         let done_text = match helper.pixels {
@@ -64,7 +64,7 @@ pub fn helper_lines(helpers: &[Helper]) -> Vec<String> {
 }
 
 /// How much each machine did, the largest share first.
-pub fn list_shares(shared_work: &SharedWork) -> Vec<Share> {
+pub(crate) fn list_shares(shared_work: &SharedWork) -> Vec<Share> {
     let helpers = shared_work.helpers().into_iter().filter(|helper| helper.pixels > 0);
     let mut shares: Vec<Share> =
         helpers.map(|helper| Share { helper: helper.name, pixels: helper.pixels }).collect();
@@ -73,7 +73,7 @@ pub fn list_shares(shared_work: &SharedWork) -> Vec<Share> {
 }
 
 /// `made by bob (24.1 MP) and this computer (12.0 MP)`; empty if nobody else helped.
-pub fn shares_text(shares: &[Share]) -> String {
+pub(crate) fn shares_text(shares: &[Share]) -> String {
     if shares.iter().all(|share| share.helper.is_none()) {
         return String::new();
     }

@@ -8,8 +8,8 @@ use crdt::fact::Version;
 use decoder::explain::ExplainedError as _;
 use lab_client::AlgorithmCall;
 use messages::{Difference, Step};
-use node::verify_clip::check_clip;
-use node::verify_version::{CheckResult, check_version, checkable_recipe, recipe_with_background};
+use node::verify::verify_clip::check_clip;
+use node::verify::verify_version::{CheckResult, check_version, checkable_recipe, recipe_with_background};
 
 use crate::editing::versions::{
     VIDEO_CODER, blocking_decoder, open_clip, progress_reporter, read_image_bytes, video_kind,

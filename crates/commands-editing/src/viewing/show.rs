@@ -7,8 +7,8 @@ use crdt::ImageView;
 use decoder::Decoder;
 use decoder::explain::{self, ExplainedError as _};
 use filters::{Recipe, RecipeError};
-use node::blobs::discard_if_damaged;
 use node::find::index::renewed_preview;
+use node::storage::blobs::discard_if_damaged;
 
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::sizing::recipe_for;
@@ -193,7 +193,7 @@ fn find_source(album: &Album, view: &ImageView, is_for_compare: bool) -> Result<
 
 /// Which file of an image is wanted.
 #[derive(Clone, Copy)]
-pub struct FileChoice {
+pub(crate) struct FileChoice {
     /// Whether to prefer the image itself to its preview.
     pub whole: bool,
     /// Whether to make a read-only copy for another program.
@@ -201,7 +201,7 @@ pub struct FileChoice {
 }
 
 /// Finds the wanted file of an image, or if that is not here the other one: the preview, or the image itself.
-pub async fn picture_file(
+pub(crate) async fn picture_file(
     node: &Handle,
     view: &ImageView,
     turn: u16,

@@ -29,7 +29,7 @@ pub(super) struct Change {
 }
 
 impl Change {
-    pub async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
+    pub(crate) async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
         let result = runner.carry_out(self.request).await;
         let done = result.as_ref().map_or_else(|failure| failure.any_reply(), Some);
         let warnings = done.map(|reply| reply.warnings.clone()).unwrap_or_default();
@@ -137,7 +137,7 @@ pub(super) enum FilterPurpose {
 }
 
 impl FilterWish {
-    pub fn read(page: &mut Input<'_>) -> Result<Self> {
+    pub(crate) fn read(page: &mut Input<'_>) -> Result<Self> {
         let (images, recipe) = (page.images()?, page.required("recipe")?);
         let (separate, on_shown, show) = (page.get("separate")?, page.get("on_shown")?, page.get("show")?);
 

@@ -59,7 +59,7 @@ pub(super) fn refusal(why: String) -> Failure {
 }
 
 impl<'a> Input<'a> {
-    pub fn new(
+    pub(crate) fn new(
         node: &'a Snapshot,
         album: Option<String>,
         fields: PageFields,
@@ -69,11 +69,11 @@ impl<'a> Input<'a> {
         Self { node, album, fields, images, uploads, sender: Access::Guest }
     }
 
-    pub fn sent_by(self, sender: Access) -> Self {
+    pub(crate) fn sent_by(self, sender: Access) -> Self {
         Self { sender, ..self }
     }
 
-    pub fn sender(&self) -> Access {
+    pub(crate) fn sender(&self) -> Access {
         self.sender
     }
 
@@ -92,7 +92,7 @@ impl<'a> Input<'a> {
 
     /// A switch that would end a vault, delete its files or give its secret away. In a household the vault is the first home's, and has
     /// everybody's albums, so a person's phone may not turn it on.
-    pub fn power_over_vault(&mut self, name: &str) -> Result<bool> {
+    pub(crate) fn power_over_vault(&mut self, name: &str) -> Result<bool> {
         let is_on: bool = self.get(name)?;
         if is_on && node::household::Household::person_of(self.node.home.path()).is_some() {
             self.sender.require(Access::Local)?;
@@ -101,7 +101,7 @@ impl<'a> Input<'a> {
     }
 
     /// Errors: `usage` if the page has sent something that was not read.
-    pub fn finish(&self) -> Result<()> {
+    pub(crate) fn finish(&self) -> Result<()> {
         match self.fields.0.keys().next() {
             Some(name) => Err(refusal(format!("a page cannot set the field {:?}", shorten(name, 40)))),
             None if self.images.is_some() => Err(refusal("this command takes no images".to_owned())),
@@ -111,17 +111,17 @@ impl<'a> Input<'a> {
     }
 
     /// The album, as requests name it: never `None`.
-    pub fn album(&self) -> Result<Option<String>> {
+    pub(crate) fn album(&self) -> Result<Option<String>> {
         let no_album = || Failure::new(Code::NotFound, "no album is chosen", "open one under Albums");
         self.album.clone().map(Some).ok_or_else(no_album)
     }
 
-    pub fn get<T: DeserializeOwned + Default>(&mut self, name: &str) -> Result<T> {
+    pub(crate) fn get<T: DeserializeOwned + Default>(&mut self, name: &str) -> Result<T> {
         self.get_or(name, T::default())
     }
 
     /// `null` counts as left out.
-    pub fn get_or<T: DeserializeOwned>(&mut self, name: &str, default: T) -> Result<T> {
+    pub(crate) fn get_or<T: DeserializeOwned>(&mut self, name: &str, default: T) -> Result<T> {
         let Some(value) = self.fields.0.remove(name).filter(|value| !value.is_null()) else {
             return Ok(default);
         };
@@ -129,27 +129,27 @@ impl<'a> Input<'a> {
         serde_json::from_value(value).map_err(|_| refusal(format!("the field {name} cannot be read")))
     }
 
-    pub fn required<T: DeserializeOwned>(&mut self, name: &str) -> Result<T> {
+    pub(crate) fn required<T: DeserializeOwned>(&mut self, name: &str) -> Result<T> {
         self.get::<Option<T>>(name)?.ok_or_else(|| refusal(format!("the field {name} is needed")))
     }
 
     /// The fields within a field.
-    pub fn within(&mut self, name: &str) -> Result<Self> {
+    pub(crate) fn within(&mut self, name: &str) -> Result<Self> {
         Ok(Self::new(self.node, None, self.get(name)?, None, None).sent_by(self.sender))
     }
 
-    pub fn limit(&mut self, default: usize) -> Result<Option<usize>> {
+    pub(crate) fn limit(&mut self, default: usize) -> Result<Option<usize>> {
         Ok(Some(self.get_or("limit", default)?.min(LISTED_MAX)))
     }
 
     /// A caption or a comment as one word, so that no part of it is taken for the name of an image.
-    pub fn words(&mut self) -> Result<Vec<String>> {
+    pub(crate) fn words(&mut self) -> Result<Vec<String>> {
         let words: Vec<String> = self.get("words")?;
         Ok(if words.is_empty() { words } else { vec![words.join(" ")] })
     }
 
     /// For how many people a code is.
-    pub fn uses(&mut self) -> Result<u32> {
+    pub(crate) fn uses(&mut self) -> Result<u32> {
         const USES_MAX: u32 = ::central::limits::MAILBOX_USES_MAX;
         match self.get_or("uses", 1)? {
             uses @ 1..=USES_MAX => Ok(uses),
@@ -162,7 +162,7 @@ impl<'a> Input<'a> {
     }
 
     /// A vault's address and credentials. None of it comes from the node's environment, whose keys are not a page's to use.
-    pub fn vault_place(&mut self) -> Result<Place> {
+    pub(crate) fn vault_place(&mut self) -> Result<Place> {
         let (typed, endpoint): (String, Option<String>) = (self.get("place")?, self.get("endpoint")?);
         let address = vault_address(&typed, endpoint.as_deref(), self.get("region")?)?;
         let address = self.allowed(address)?;
@@ -181,7 +181,7 @@ impl<'a> Input<'a> {
     }
 
     /// As [`Input::vault_place`], with the certificate that the user has confirmed. A web space has none: browsers must trust it.
-    pub fn confirmed_place(&mut self) -> Result<Place> {
+    pub(crate) fn confirmed_place(&mut self) -> Result<Place> {
         let mut place = self.vault_place()?;
         if let Some(fingerprint) = self.get::<Option<String>>("fingerprint")? {
             commands_members::vaults::reaching::confirm(&mut place, &fingerprint)?;
@@ -190,14 +190,14 @@ impl<'a> Input<'a> {
     }
 
     /// A place, and the address at which browsers find it.
-    pub fn destination(&mut self) -> Result<Box<Destination>> {
+    pub(crate) fn destination(&mut self) -> Result<Box<Destination>> {
         let place = self.vault_place()?;
         let address = remote::web::secure_address(&self.get::<String>("url")?)?;
         Ok(Box::new(Destination { place, address }))
     }
 
     /// What a link is to take from its visitors.
-    pub fn answer_wish(&mut self) -> Result<AnswerWish> {
+    pub(crate) fn answer_wish(&mut self) -> Result<AnswerWish> {
         Ok(AnswerWish {
             add: self.get("add")?,
             up_to: self.get::<Option<std::num::NonZeroU64>>("up_to")?.map(u64::from),
@@ -208,7 +208,7 @@ impl<'a> Input<'a> {
     }
 
     /// Whether a web space is to be tried as a visitor who sends, and with which second key.
-    pub fn sending_test(&mut self) -> Result<Option<SendingTest>> {
+    pub(crate) fn sending_test(&mut self) -> Result<Option<SendingTest>> {
         if !self.has("sending") {
             return Ok(None);
         }
@@ -220,7 +220,7 @@ impl<'a> Input<'a> {
     }
 
     /// The second key of a bucket.
-    pub fn answer_key(&mut self) -> Result<Credentials> {
+    pub(crate) fn answer_key(&mut self) -> Result<Credentials> {
         let mut key = self.within("answer_key")?;
         let user: String = key.get("user")?;
         let secret: String = key.get("secret")?;
@@ -229,14 +229,14 @@ impl<'a> Input<'a> {
     }
 
     /// The chosen images, as all that a link may show.
-    pub fn chosen_photos(&mut self) -> Result<ChosenPhotos> {
+    pub(crate) fn chosen_photos(&mut self) -> Result<ChosenPhotos> {
         let entries = self.entries(false)?;
         ChosenPhotos::of_entries(self.node, self.node.album(self.album()?.as_deref())?, &entries)
     }
 
     /// An invitation: a code, or a link and where its vault is. The address of a central behind a code would make this home use that
     /// server from now on.
-    pub fn invitation(&mut self) -> Result<(String, Option<String>)> {
+    pub(crate) fn invitation(&mut self) -> Result<(String, Option<String>)> {
         let (code, vault): (String, String) = (self.get("code")?, self.get("vault")?);
         if vault::Link::is_meant(&code) {
             let address =
@@ -256,14 +256,14 @@ impl<'a> Input<'a> {
     }
 
     /// The name and the password of an account to make, which are all of its fields.
-    pub fn new_account(&mut self) -> Result<Register> {
+    pub(crate) fn new_account(&mut self) -> Result<Register> {
         let user = check::new_user_name(self.get::<String>("user")?.trim())?;
         let password = self.new_password("password")?;
         self.finish().map(|()| Register { user, password })
     }
 
     /// New passwords are in NFC.
-    pub fn new_password(&mut self, name: &str) -> Result<Secret> {
+    pub(crate) fn new_password(&mut self, name: &str) -> Result<Secret> {
         match self.get::<Secret>(name)?.0.as_str() {
             "" => Err(Failure::new(Code::Usage, "the password is empty", "type at least one character")),
             typed => Ok(Secret(typed.nfc().collect())),
@@ -271,30 +271,30 @@ impl<'a> Input<'a> {
     }
 
     /// The album of the page's address.
-    pub fn album_itself(&self) -> Result<&'a Album> {
+    pub(crate) fn album_itself(&self) -> Result<&'a Album> {
         self.node.album(self.album()?.as_deref())
     }
 
-    pub fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         self.fields.0.get(name).is_some_and(|value| !value.is_null())
     }
 
-    pub fn uploads(&mut self) -> Result<PageUploads> {
+    pub(crate) fn uploads(&mut self) -> Result<PageUploads> {
         self.uploads.take().ok_or_else(|| refusal("this command needs files".to_owned()))
     }
 
     /// The images as the page names them, for a request that reports those which are gone.
-    pub fn images(&mut self) -> Result<Vec<PageImage>> {
+    pub(crate) fn images(&mut self) -> Result<Vec<PageImage>> {
         self.images.take().ok_or_else(|| refusal("this command needs images".to_owned()))
     }
 
     /// Reads the images by `read`, if the page has chosen some.
-    pub fn if_chosen<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<Option<T>> {
+    pub(crate) fn if_chosen<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<Option<T>> {
         self.images.is_some().then(|| read(self)).transpose()
     }
 
     /// The name under which the album now shows the one chosen image.
-    pub fn one_image(&mut self) -> Result<String> {
+    pub(crate) fn one_image(&mut self) -> Result<String> {
         if self.images.as_ref().is_some_and(|images| images.len() > 1) {
             return Err(refusal("this command takes one image".to_owned()));
         }
@@ -302,21 +302,21 @@ impl<'a> Input<'a> {
     }
 
     /// Flags that select just the chosen images.
-    pub fn select(&mut self) -> Result<SelectFlags> {
+    pub(crate) fn select(&mut self) -> Result<SelectFlags> {
         self.entries(false).map(SelectFlags::of_entries)
     }
 
-    pub fn files(&mut self) -> Result<ImageChoice> {
+    pub(crate) fn files(&mut self) -> Result<ImageChoice> {
         Ok(ImageChoice { names: Vec::new(), select: self.select()? })
     }
 
     /// The chosen images with what lies beneath them.
-    pub fn stacks(&mut self) -> Result<ImageChoice> {
+    pub(crate) fn stacks(&mut self) -> Result<ImageChoice> {
         Ok(self.files()?.with_stacks(true))
     }
 
     /// As `stacks`; the images may also be in the trash.
-    pub fn stacks_or_trash(&mut self) -> Result<ImageChoice> {
+    pub(crate) fn stacks_or_trash(&mut self) -> Result<ImageChoice> {
         let select = SelectFlags::of_entries(self.entries(true)?);
         Ok(ImageChoice { names: Vec::new(), select }.with_stacks(true))
     }

@@ -24,7 +24,7 @@ impl<C: Command> From<C> for Work {
 
 impl Work {
     /// The least trusted browser that may ask for it.
-    pub fn access(&self) -> Access {
+    pub(crate) fn access(&self) -> Access {
         match self {
             Work::Request(request) => request.access(),
             // Some of their requests are for the terminal, since they take any path or any command. Here they take only images and
@@ -54,11 +54,11 @@ pub(super) fn anywhere<W: Into<Work> + 'static>(read: fn(&mut Input<'_>) -> Resu
 }
 
 impl Rule {
-    pub fn works_away(&self) -> bool {
+    pub(crate) fn works_away(&self) -> bool {
         self.works_away
     }
 
-    pub fn read_work(&self, page: &mut Input<'_>) -> Result<Work> {
+    pub(crate) fn read_work(&self, page: &mut Input<'_>) -> Result<Work> {
         (self.read_work)(page)
     }
 }

@@ -58,7 +58,7 @@ pub(super) fn uncovers(page: &mut Input<'_>) -> Result<Work> {
 }
 
 impl Uncovering {
-    pub async fn run(self, node: &Handle) -> Result<Reply> {
+    pub(crate) async fn run(self, node: &Handle) -> Result<Reply> {
         let uncovered = match self {
             Uncovering::Found(photos) => photos,
             Uncovering::ByFilter { album, wish } => by_editor(node, album, wish).await?,

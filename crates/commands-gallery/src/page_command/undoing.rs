@@ -29,7 +29,7 @@ pub(super) fn undo(page: &mut Input<'_>) -> Result<Work> {
 
 impl Undoing {
     /// Stops at the first command that cannot be undone.
-    pub async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
+    pub(crate) async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
         let mut report = ChangeReport::default();
         let mut warnings = Warnings::default();
 
@@ -65,7 +65,7 @@ impl Undoing {
     }
 
     /// What would be uncovered after the last of the undos.
-    pub fn uncovered(self, node: &Snapshot) -> Vec<UncoveredPhoto> {
+    pub(crate) fn uncovered(self, node: &Snapshot) -> Vec<UncoveredPhoto> {
         let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
         for undo in self.undos {
             by_album.entry(undo.album.clone()).or_default().push(undo);

@@ -2,8 +2,8 @@
 //!
 //! Effects of `AddUploads`: adds a file.
 
-use node::import::FailedFile;
-use node::library::SentFolders;
+use node::images::import::FailedFile;
+use node::images::library::SentFolders;
 
 use commands_albums::images::add_image::{AddImage, FoundBy};
 use commands_core::prelude::*;

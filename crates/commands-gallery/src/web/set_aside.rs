@@ -17,14 +17,14 @@ use commands_members::keep::delete_set_aside::SetAsideFolder;
 const NAMES_MAX: usize = 5;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct ListSetAside {
+pub(crate) struct ListSetAside {
     /// Whether the folders of people who have left the household are included. No phone may learn of another person's photos.
     pub with_other_people: bool,
 }
 
 /// Adds the files of one folder to an album. They stay set aside too, as after `add-image`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct RestoreSetAside {
+pub(crate) struct RestoreSetAside {
     /// The whole id of the album that the user has chosen. There is no default, because its members get the files.
     pub album: Option<String>,
     pub folder: String,

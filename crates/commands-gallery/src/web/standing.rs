@@ -2,7 +2,7 @@
 //!
 //! Effects of `Standing`: none.
 
-use node::called::NamesToShow;
+use node::account::called::NamesToShow;
 
 use commands_core::prelude::*;
 

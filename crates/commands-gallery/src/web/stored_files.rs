@@ -180,7 +180,9 @@ impl Command for ReadRange {
             if hasher.count() == len || next - first == RANGE_CHUNKS_MAX {
                 break;
             }
-            let Ok(Some((bytes, _))) = node::blobs::read_chunk(node, blob, next).await else { break };
+            let Ok(Some((bytes, _))) = node::storage::blobs::read_chunk(node, blob, next).await else {
+                break;
+            };
             chunk = bytes;
         }
         let (len, checksum) = (hasher.count(), hasher.finalize().to_hex().to_string());
@@ -203,7 +205,7 @@ async fn wait_for_chunk(
     name: String,
 ) -> Result<(Vec<u8>, PathBuf)> {
     if node.with(move |node| node.engine.is_here(&blob)).await? && !node.blobs.has(&blob.0) {
-        node::blobs::discard_if_damaged(node, blob).await;
+        node::storage::blobs::discard_if_damaged(node, blob).await;
     }
     let is_unwanted = move |node: &mut Node| {
         // Before the download begins, which would else begin anywhere.
@@ -226,7 +228,7 @@ async fn wait_for_chunk(
     loop {
         let missing = node.with(hurry).await?;
         if let Some(chunk) =
-            node::blobs::read_chunk(node, blob, index).await.map_err(|error| error.failure())?
+            node::storage::blobs::read_chunk(node, blob, index).await.map_err(|error| error.failure())?
         {
             return Ok(chunk);
         }

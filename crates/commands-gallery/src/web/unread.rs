@@ -18,7 +18,7 @@ const RECENT_MS: u64 = 14 * 24 * 60 * 60 * 1000;
 
 /// Asks what is unread in each album.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct ListUnread {
+pub(crate) struct ListUnread {
     /// The browser's marks, by the ids of the albums.
     pub seen: BTreeMap<String, u64>,
 }

@@ -19,7 +19,7 @@ const EDIT_CHAIN_MAX: usize = 16;
 const COMMANDS_AFTER_DELETION_MAX: usize = 64;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct WholeTrash {
+pub(crate) struct WholeTrash {
     /// The id of the only album whose photos are wanted. `None` means all albums here.
     pub only: Option<String>,
     /// Lists the photos that were moved to another album, instead of the deleted ones.

@@ -11,9 +11,9 @@
 
 use ::central::proto::{Bytes, MailboxKind, SealedBox};
 use crdt::id::Digest;
+use node::access::reach::{self, Network};
 use node::code::device::{self, ApprovalOutcome};
 use node::code::invite_words::{self, SpokenCode};
-use node::reach::{self, Network};
 use rand::RngCore as _;
 use tokio::sync::oneshot;
 

@@ -15,8 +15,8 @@ use ::central::Client;
 use ::central::limits::PASSWORD_BYTES_MAX;
 use crdt::keys::KeyPair;
 use messages::ELSEWHERE;
+use node::account::recovery;
 use node::account::{Account, PasswordChange};
-use node::recovery;
 
 use crate::account::CENTRAL_WAIT;
 use crate::account::escrow::put_in_escrow;

@@ -3,8 +3,8 @@
 //! Effects of `confirm-words`: none.
 
 use crdt::keys::KeyPair;
+use node::account::recovery;
 use node::household::{FIRST_PASSWORD, Household};
-use node::recovery;
 
 use commands_core::arguments::context::RecoveryWordsSource;
 use commands_core::common::password::own_account;

@@ -10,7 +10,7 @@ use commands_core::common::password::own_account;
 use commands_core::prelude::*;
 
 /// How long to wait for the central. After that the answer has what is known here.
-pub const LIST_WAIT: Duration = Duration::from_millis(500);
+pub(crate) const LIST_WAIT: Duration = Duration::from_millis(500);
 
 /// List your account's devices, and which are online or revoked
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

@@ -27,7 +27,7 @@ use commands_core::prelude::*;
   calotype escrow status
   calotype escrow on --password-file pw
   /escrow off")]
-pub struct Escrow {
+pub(crate) struct Escrow {
     /// on, off or status
     #[arg(value_name = "on|off|status")]
     pub what: EscrowChoice,
@@ -37,7 +37,7 @@ pub struct Escrow {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
-pub enum EscrowChoice {
+pub(crate) enum EscrowChoice {
     /// Your name and password are enough on a new computer
     On,
     /// A new computer also needs the recovery words or a code

@@ -27,9 +27,9 @@ pub mod revoking_household;
 pub mod set_name;
 
 use ::central::{Client, ClientError};
+use node::access::reach::is_loopback;
 use node::account::{Account, EMBEDDED};
-use node::reach::is_loopback;
-use node::{recovery, sign_in};
+use node::{account::recovery, sign_in};
 
 use commands_core::common::password::unseal_root_key;
 use commands_core::prelude::*;
@@ -140,7 +140,11 @@ pub fn recovery_words_text(user: &str, words: &str, central: Option<&str>) -> St
 
 /// Keeps an account that the central has confirmed, and goes online. The reply has the recovery words whatever fails
 /// from here on.
-pub async fn keep_confirmed_account(node: &Handle, account: Account, password: Secret) -> Result<Session> {
+pub(crate) async fn keep_confirmed_account(
+    node: &Handle,
+    account: Account,
+    password: Secret,
+) -> Result<Session> {
     let root = unseal_root_key(&account, &password).await?;
     let words = recovery::words_of(&root.seed()).to_string();
     let signed_in = sign_in(node).await;
@@ -154,7 +158,7 @@ pub async fn keep_confirmed_account(node: &Handle, account: Account, password: S
 }
 
 /// The failure for a login that the central refused. Too many wrong passwords count as `auth`, like one wrong password.
-pub fn login_failure(error: ClientError) -> Failure {
+pub(crate) fn login_failure(error: ClientError) -> Failure {
     let failure = central::client_failure(error);
     match failure.retry_after_ms {
         Some(_) => Failure { code: Code::Auth, ..failure },
@@ -163,7 +167,7 @@ pub fn login_failure(error: ClientError) -> Failure {
 }
 
 /// The connection with the central, after opening a session on it. The node opens one too, but may not be done yet.
-pub async fn client_with_session(node: &Handle, account: &Account) -> Result<Client> {
+pub(crate) async fn client_with_session(node: &Handle, account: &Account) -> Result<Client> {
     let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
     client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;
     Ok(client)

@@ -1,5 +1,5 @@
 //! The last steps of `recover`, `link`, and `login` on a new machine. By then the central, the server that keeps the
-//! accounts, has accepted this machine as a device of the account. [`adopt_account`] stores the account, and fetches its
+//! accounts, has accepted this machine as a device of the account. `adopt_account` stores the account, and fetches its
 //! albums from their members.
 
 use node::account::Account;
@@ -91,7 +91,7 @@ impl RecoveredAccount {
 
 /// Keeps the account, which the central has accepted with this device, goes online, and enters all albums that have its
 /// user as a member.
-pub async fn adopt_account(node: &Handle, account: Account) -> Result<RecoveredAccount> {
+pub(crate) async fn adopt_account(node: &Handle, account: Account) -> Result<RecoveredAccount> {
     let user = account.certificate.user();
     node.with(move |node| node.keep_account(account)).await??;
     sign_in(node).await?;

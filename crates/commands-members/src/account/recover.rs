@@ -8,8 +8,8 @@
 
 use crdt::keys::KeyPair;
 use node::account::Account;
+use node::account::recovery;
 use node::account::revoke_ops::record_revocations;
-use node::recovery;
 use node::vaults::Place;
 
 use crate::account::CENTRAL_WAIT;

@@ -61,7 +61,7 @@ pub(crate) struct FoundVaults {
 
 impl FoundVaults {
     /// Errors: `unreachable` if the place has no vault; `auth` if the words open none. In a household, one may have no album yet.
-    pub async fn search(
+    pub(crate) async fn search(
         place: Place,
         root: &KeyPair,
         is_person: bool,
@@ -107,7 +107,7 @@ impl FoundVaults {
     }
 
     /// Fails if the albums know the owner of these words only by other names. A typing error would make a second account.
-    pub async fn require_name(&self, user: &str, root: &KeyPair) -> Result<()> {
+    pub(crate) async fn require_name(&self, user: &str, root: &KeyPair) -> Result<()> {
         let mut other_names = BTreeSet::new();
         for site in self.sites.iter().take(ASKED_FOR_NAME) {
             let names = Box::pin(patiently(|| site.names_of(root, user))).await?;
@@ -126,7 +126,7 @@ impl FoundVaults {
     }
 
     /// Fetches all albums with all their files, once the account is here.
-    pub async fn bring_here(
+    pub(crate) async fn bring_here(
         self,
         node: &Handle,
         root: KeyPair,
@@ -241,7 +241,7 @@ impl FoundVaults {
 
         let blobs = node.blobs.clone();
         let room = blocking(move || blobs.room()).await;
-        if node.with(move |node| node::disk_room::no_room_for(node, room)).await?.is_some() {
+        if node.with(move |node| node::storage::disk_room::no_room_for(node, room)).await?.is_some() {
             cause = Some("this computer's disk is full; the rest comes once you free some space".to_owned());
         }
 

@@ -148,7 +148,7 @@ fn bring<'a>(
         let home = person.path.clone();
         let request = Recover {
             user: person.name.clone(),
-            words: Secret(node::recovery::words_of(&root.seed()).to_string()),
+            words: Secret(node::account::recovery::words_of(&root.seed()).to_string()),
             password: blocking(move || first_password(&home)).await.map_err(|error| disk_failure(&error))?,
             anew: true,
             vault: Some(Box::new(place.clone())),

@@ -3,7 +3,7 @@
 //!
 //! Effects of `recovery-words`: none.
 
-use node::recovery;
+use node::account::recovery;
 
 use crate::account::recovery_words_text;
 use commands_core::common::password::{own_account, unlock_account, with_password};

@@ -157,6 +157,6 @@ impl Command for Register {
 }
 
 /// The failure if the user stopped the command before there was an account.
-pub fn stopped_before_account() -> Failure {
+pub(crate) fn stopped_before_account() -> Failure {
     Failure::new(Code::Unreachable, "stopped before an account was made", "")
 }

@@ -1,8 +1,8 @@
-//! Has the node search for this user's albums at their members (`node::returning`), waits a while for them, and says what the
+//! Has the node search for this user's albums at their members (`node::account::returning`), waits a while for them, and says what the
 //! user can do if none came. `recover` ends with this, and so does `join` with a code that gives albums back.
 
 use messages::Progress;
-use node::{reach, returning};
+use node::{access::reach, account::returning};
 use tokio::time::{Instant, sleep};
 
 use crate::account::new_device::RecoveredAccount;
@@ -31,7 +31,7 @@ pub struct AlbumSearch {
 }
 
 /// Starts the search, and adds what came back to `account`.
-pub async fn search_albums(
+pub(crate) async fn search_albums(
     node: &Handle,
     account: &mut RecoveredAccount,
     progress_sender: &ProgressSender,

@@ -8,8 +8,8 @@
 
 use crdt::keys::Revocation;
 use messages::ELSEWHERE;
+use node::access::shut_out::Subject;
 use node::account::revoke_ops::record_revocations;
-use node::shut_out::Subject;
 
 use super::revoking_household::OtherAccounts;
 use crate::account::CENTRAL_WAIT;

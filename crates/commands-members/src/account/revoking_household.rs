@@ -95,7 +95,7 @@ impl LostComputer {
         let label = known.and_then(|known| known.label.clone());
 
         // If the revoked home is on this very computer, its neighbours are not lost with it.
-        let is_here = known.is_some_and(node::computers::is_on_this_computer);
+        let is_here = known.is_some_and(node::health::computers::is_on_this_computer);
         let tag = known.and_then(|known| known.computer.as_ref()).filter(|_| !is_here);
 
         let compared = node

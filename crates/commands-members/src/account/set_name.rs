@@ -4,7 +4,7 @@
 
 use crdt::name::NameError;
 use decoder::explain::ExplainedError as _;
-use node::called::{self, NamesToShow, OwnName};
+use node::account::called::{self, NamesToShow, OwnName};
 
 use commands_core::prelude::*;
 

@@ -4,7 +4,7 @@
 
 use node::custody::further::{CopyKind, FurtherCopies};
 use node::custody::{Archives, Custody};
-use node::view::Losses;
+use node::images::view::Losses;
 
 use commands_core::common::holders::{GoneOn, Holder, holders_in, list};
 use commands_core::common::recoverable::Recoverable;

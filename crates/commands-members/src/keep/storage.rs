@@ -233,7 +233,7 @@ impl Command for Storage {
         let reply = self.run_for_this_home(node).await?;
         let household = super::household_room::measure(node).await?;
         let kept_for = node::purge::keepers::kept_for_others(node).await?;
-        let unlisted_files = Some(node::unlisted::count(node).await?).filter(|count| *count > 0);
+        let unlisted_files = Some(node::storage::unlisted::count(node).await?).filter(|count| *count > 0);
         let set_aside_from = SetAsideFolder::albums_of(node, &SetAsideFolder::all(node).await).await?;
 
         Ok(StorageUse { household, kept_for, unlisted_files, set_aside_from, ..reply })

@@ -1,13 +1,13 @@
 //! Changes who may do what: the shared part of `add-user`, `set-role` and `remove-user`.
 //!
-//! [`RoleChange::write`] writes the new role into the album, as an element (a fact) like any other. [`RoleChange::announce`]
+//! `RoleChange::write` writes the new role into the album, as an element (a fact) like any other. `RoleChange::announce`
 //! waits for the disk, and tells the central server, which keeps a list of each album's members.
 
 use std::cmp::Ordering;
 
 use clap::ValueEnum;
 use messages::ELSEWHERE;
-use node::shut_out::Subject;
+use node::access::shut_out::Subject;
 
 use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::people::remove_user::OtherAlbums;
@@ -66,7 +66,7 @@ pub struct Membership {
 }
 
 /// A change of somebody's role that was written into the album.
-pub struct RoleChange {
+pub(crate) struct RoleChange {
     pub album: AlbumId,
     pub user: UserId,
     /// The role before.
@@ -81,7 +81,13 @@ pub struct RoleChange {
 impl RoleChange {
     /// Gives a user a role, or takes it away (`Role::None`), if this user may do that. `name` is the user's name from
     /// then on, if they are let in or get a higher role.
-    pub fn write(node: &mut Node, album_id: AlbumId, user: UserId, name: String, role: Role) -> Result<Self> {
+    pub(crate) fn write(
+        node: &mut Node,
+        album_id: AlbumId,
+        user: UserId,
+        name: String,
+        role: Role,
+    ) -> Result<Self> {
         let was = album_here(node, album_id)?.role_of(&user);
         Self::write_over(node, album_id, user, name, (was, role), clock_ms())
     }
@@ -164,7 +170,7 @@ impl RoleChange {
 }
 
 /// Gives a member another role; `Role::None` removes the member.
-pub async fn change_role(
+pub(crate) async fn change_role(
     node: &Handle,
     album_label: Option<String>,
     name: String,

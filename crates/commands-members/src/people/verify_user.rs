@@ -7,8 +7,8 @@
 //! Effects of `verify-user`: none.
 
 use messages::ELSEWHERE;
-use node::name_keys::key_changed_failure;
-use node::safety_words;
+use node::account::name_keys::key_changed_failure;
+use node::account::safety_words;
 
 use commands_core::prelude::*;
 
@@ -27,7 +27,7 @@ const WORDS_PER_LINE: usize = 6;
 #[command(after_help = "Example:
   calotype verify-user bob
   /verifyUser bob --yes")]
-pub struct VerifyUser {
+pub(crate) struct VerifyUser {
     /// Account name
     pub user: String,
     /// The words were compared, and are the same (--yes).

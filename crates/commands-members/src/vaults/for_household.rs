@@ -3,8 +3,8 @@
 //!
 //! Effects of `PassOnVaults`: part of `household add`.
 
+use node::health::jobs::{Job, JobHealth, JobKind};
 use node::household::{CoveredPerson, PersonsHome};
-use node::jobs::{Job, JobHealth, JobKind};
 use node::vaults::Library;
 
 use super::add_library::AddLibrary;

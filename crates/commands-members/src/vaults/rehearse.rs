@@ -46,7 +46,7 @@ impl Typed for Arguments {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Rehearse {
+pub(crate) struct Rehearse {
     pub dir: Option<PathBuf>,
 }
 

@@ -13,7 +13,7 @@ pub(super) enum SecondPlace {
 
 impl SecondPlace {
     /// `is_old_there` says whether the old place still has the vault.
-    pub fn of(old: &Place, is_old_there: bool, new: &Place) -> SecondPlace {
+    pub(crate) fn of(old: &Place, is_old_there: bool, new: &Place) -> SecondPlace {
         match (&old.address, &new.address) {
             (Address::Folder(old), Address::Folder(new)) if is_same_folder(old, new) => SecondPlace::Moved,
             (Address::Folder(_), _) if is_old_there => SecondPlace::Copy,

@@ -20,7 +20,7 @@ const URL_BYTES_MAX: usize = 256;
 #[command(after_help = "Example:
   calotype guest-proxy https://photos.example.org --port 8490
   /guestProxy --off")]
-pub struct GuestProxy {
+pub(crate) struct GuestProxy {
     /// The proxy's public address
     pub url: Option<String>,
     /// The port that the proxy connects to (default: the last one, or a free one)

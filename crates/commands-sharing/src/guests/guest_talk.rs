@@ -98,7 +98,7 @@ pub(crate) struct Speaker {
 }
 
 impl Speaker {
-    pub fn lines(&self, album: &Album, file: BlobHash) -> Vec<(crdt::FactId, GuestLine)> {
+    pub(crate) fn lines(&self, album: &Album, file: BlobHash) -> Vec<(crdt::FactId, GuestLine)> {
         let line = |NoteView { id, user, note }| {
             let guest = album
                 .guest_behind(&file, note.at, user)
@@ -118,7 +118,7 @@ impl Speaker {
         album.comments(&file).into_iter().filter_map(line).collect()
     }
 
-    pub fn draft(
+    pub(crate) fn draft(
         &self,
         album: &Album,
         file: BlobHash,

@@ -5,7 +5,7 @@
 
 use crdt::note::{Field, Note};
 use dav::{Fate, StagedFile};
-use node::import::{FoundPath, OWN_FOLDER, find_files};
+use node::images::import::{FoundPath, OWN_FOLDER, find_files};
 
 use super::received::again;
 use super::received::warnings::WITHOUT_PLACE_MAX;

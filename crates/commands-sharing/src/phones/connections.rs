@@ -3,7 +3,7 @@
 //! Effects of `connections`: ends a place, ends a right.
 
 use node::custody::Custody;
-use node::jobs::JobKind;
+use node::health::jobs::JobKind;
 
 use super::received::warnings::Condition;
 use commands_core::entrances::{

@@ -83,7 +83,7 @@ pub(super) struct Usage {
 
 impl Usage {
     /// What the links of this machine have in a place.
-    pub async fn of_links(folder: &GalleryFolder, place: &Address) -> Self {
+    pub(crate) async fn of_links(folder: &GalleryFolder, place: &Address) -> Self {
         let mut usage = Usage::default();
         for files in LinkFiles::all(folder).await {
             if matches!(files.link().await, Ok(Some(link)) if link.place.address.is_same_folder(place)) {

@@ -164,7 +164,7 @@ pub(super) struct Trial {
 
 impl Trial {
     /// Writes, reads, lists and deletes a small file. With an `address` it is also fetched as a browser would.
-    pub async fn run(place: &Place, address: Option<&str>) -> Result<Self> {
+    pub(crate) async fn run(place: &Place, address: Option<&str>) -> Result<Self> {
         let options = Options { retry_for: RETRY_FOR, ..Options::default() };
         let store = Store::open(&place.address, &place.credentials, options)?;
         store.forget_refusal();

@@ -13,24 +13,24 @@ pub(super) struct Edition(pub u16);
 
 impl Edition {
     /// `name_changes` counts how often the link has begun or ceased to give names.
-    pub fn new(name_changes: u16, is_edit: bool, turn: u16) -> Self {
+    pub(crate) fn new(name_changes: u16, is_edit: bool, turn: u16) -> Self {
         let edit_bit = if is_edit { EDIT_BIT } else { 0 };
         let quarters = turn / 90 % 4;
         Edition(edit_bit | (quarters << TURN_SHIFT) | (name_changes & NAME_CHANGES_MASK))
     }
 
     /// The same edition with people's names overwritten.
-    pub fn without_names(self) -> Self {
+    pub(crate) fn without_names(self) -> Self {
         Edition(self.0 ^ MASKS_AUTHORS_BIT)
     }
 
     /// An edit goes out without second pictures.
-    pub fn is_edit(self) -> bool {
+    pub(crate) fn is_edit(self) -> bool {
         self.0 & EDIT_BIT != 0
     }
 
     /// Degrees by which the file is turned before it goes out.
-    pub fn turn(self) -> u16 {
+    pub(crate) fn turn(self) -> u16 {
         (self.0 >> TURN_SHIFT) % 4 * 90
     }
 }

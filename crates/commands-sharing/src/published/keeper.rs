@@ -1,7 +1,7 @@
 //! Keeps the links of a home current while its node runs. `publish::Schedule` decides when each is updated.
 
 use node::BackgroundTask;
-use node::jobs::{Job, JobHealth, JobKind};
+use node::health::jobs::{Job, JobHealth, JobKind};
 use node::run::rest::sleep_or_rest_if;
 use node::run::sleep_to_beat;
 use publish::{AlbumState, KeeperStep, LOOK_INTERVAL_MS, Look, ProbeSchedule, Schedule};

@@ -82,22 +82,22 @@ pub(super) struct Changes {
 
 impl Link {
     /// It names the page's file where it can, as a bucket has no page for a folder.
-    pub fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         let page = if self.opens_by_folder { "" } else { "index.html" };
         format!("{}#{}", self.url_of(page), self.keys.fragment())
     }
 
     /// Its folder on the web space, as people would look for it.
-    pub fn folder_text(&self) -> String {
+    pub(crate) fn folder_text(&self) -> String {
         format!("the folder {} in {}", self.folder, self.place.address)
     }
 
     /// Whether it chooses a part of its album.
-    pub fn is_selection(&self) -> bool {
+    pub(crate) fn is_selection(&self) -> bool {
         self.select.narrows() || self.chosen.is_some()
     }
 
-    pub fn extent(&self) -> Extent {
+    pub(crate) fn extent(&self) -> Extent {
         match self.chosen {
             Some(_) => Extent::ChosenPhotos,
             None if self.select.narrows() => Extent::Selection,
@@ -105,14 +105,14 @@ impl Link {
         }
     }
 
-    pub fn announcement(&self) -> Announcement {
+    pub(crate) fn announcement(&self) -> Announcement {
         let host = self.address.split('/').nth(2).map(str::to_owned);
         let terms = Terms::Published { host, extent: self.extent() };
         Announcement { album: self.album.clone(), id: self.id.clone(), made: self.made, terms }
     }
 
     /// Takes what the user has changed in a copy of this link, and keeps what other work may have noted since the copy was made.
-    pub fn take_terms(&mut self, changed: Link) {
+    pub(crate) fn take_terms(&mut self, changed: Link) {
         let changes = Changes {
             made: self.changes.made + 1,
             shown: self.changes.shown,
@@ -132,33 +132,33 @@ impl Link {
     }
 
     /// Whether visitors still see it as it was before a change.
-    pub fn has_unshown_change(&self) -> bool {
+    pub(crate) fn has_unshown_change(&self) -> bool {
         self.changes.shown < self.changes.made
     }
 
-    pub fn grant(&self) -> Grant {
+    pub(crate) fn grant(&self) -> Grant {
         Grant { originals: self.originals, names: self.names, chosen: self.chosen.clone() }
     }
 
     /// Its problem, if its address has answered wrongly. Without any answer the fault may be this machine's: many routers do not
     /// let a computer reach its own public address.
-    pub fn certain_problem(&self) -> Option<&Failure> {
+    pub(crate) fn certain_problem(&self) -> Option<&Failure> {
         self.problem.as_ref().filter(|problem| problem.code != Code::Unreachable)
     }
 
-    pub fn url_of(&self, name: &str) -> String {
+    pub(crate) fn url_of(&self, name: &str) -> String {
         format!("{}{}/{name}", self.address, self.folder)
     }
 
-    pub fn lifetime(&self) -> Lifetime {
+    pub(crate) fn lifetime(&self) -> Lifetime {
         Lifetime { until: self.until, is_ended: self.is_ended }
     }
 
-    pub fn age_seconds(&self) -> u64 {
+    pub(crate) fn age_seconds(&self) -> u64 {
         clock_ms().saturating_sub(self.made) / 1000
     }
 
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.lifetime().is_over(clock_ms())
     }
 }
@@ -175,7 +175,7 @@ pub(super) struct Turn {
 }
 
 impl LinkFiles {
-    pub async fn all(folder: &GalleryFolder) -> Vec<LinkFiles> {
+    pub(crate) async fn all(folder: &GalleryFolder) -> Vec<LinkFiles> {
         let folder = folder.clone();
         blocking(move || {
             let of_entry = |entry: fs::DirEntry| {
@@ -191,7 +191,7 @@ impl LinkFiles {
     }
 
     /// The link of this computer that a person has named. Errors: `not_found`, also if it is over.
-    pub async fn find_live(node: &Handle, typed_id: &str) -> Result<(LinkFiles, Link)> {
+    pub(crate) async fn find_live(node: &Handle, typed_id: &str) -> Result<(LinkFiles, Link)> {
         let id = typed_id.trim().to_lowercase();
         let all = LinkFiles::all(&folder_of(node).await?).await;
 
@@ -205,16 +205,16 @@ impl LinkFiles {
     }
 
     /// `None` if it is gone.
-    pub async fn link(&self) -> Result<Option<Link>> {
+    pub(crate) async fn link(&self) -> Result<Option<Link>> {
         self.with(Self::read_link).await
     }
 
-    pub async fn create(&self, link: Link) -> Result<()> {
+    pub(crate) async fn create(&self, link: Link) -> Result<()> {
         self.with(move |files| files.write_link(&link)).await
     }
 
     /// Needs no turn, so that it reaches an update that is running.
-    pub async fn change(&self, change: impl FnOnce(&mut Link) + Send + 'static) -> Result<()> {
+    pub(crate) async fn change(&self, change: impl FnOnce(&mut Link) + Send + 'static) -> Result<()> {
         self.with(move |files| {
             let _lock = files.folder.lock()?;
             let Some(mut link) = files.read_link()? else { return Ok(()) };
@@ -224,16 +224,16 @@ impl LinkFiles {
         .await
     }
 
-    pub async fn status(&self) -> LinkStatus {
+    pub(crate) async fn status(&self) -> LinkStatus {
         self.with(|files| files.read("status").ok().flatten().unwrap_or_default()).await
     }
 
-    pub async fn keep_status(&self, status: &LinkStatus) -> Result<()> {
+    pub(crate) async fn keep_status(&self, status: &LinkStatus) -> Result<()> {
         let json = to_json(status);
         self.with(move |files| files.write("status", &json)).await
     }
 
-    pub async fn ledger(&self) -> Result<Ledger> {
+    pub(crate) async fn ledger(&self) -> Result<Ledger> {
         // Not parsed among the blocking threads, for each of which glibc would keep that much memory.
         match tokio::fs::read(self.folder.path(&self.name("ledger"))).await {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(self.folder.failure(&error)),
@@ -241,15 +241,15 @@ impl LinkFiles {
         }
     }
 
-    pub async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {
+    pub(crate) async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {
         self.with(move |files| files.write("ledger", &json)).await
     }
 
-    pub async fn wait_for_turn(&self) -> Result<Turn> {
+    pub(crate) async fn wait_for_turn(&self) -> Result<Turn> {
         self.wait_for_lock("lock").await
     }
 
-    pub async fn wait_for_lock(&self, kind: &'static str) -> Result<Turn> {
+    pub(crate) async fn wait_for_lock(&self, kind: &'static str) -> Result<Turn> {
         let lock = self.with(move |files| files.folder.open_lock(&files.name(kind))).await;
         let lock = lock.map_err(|error| self.folder.failure(&error))?;
         loop {
@@ -261,7 +261,7 @@ impl LinkFiles {
         }
     }
 
-    pub async fn remove(&self, _turn: &Turn) -> Result<()> {
+    pub(crate) async fn remove(&self, _turn: &Turn) -> Result<()> {
         self.with(|files| {
             let _lock = files.folder.lock()?;
             let own_kinds = [super::restored::KIND, "ledger", "status", "link", "chosen", "lock"];
@@ -273,12 +273,12 @@ impl LinkFiles {
         .await
     }
 
-    pub async fn with<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> T + Send + 'static) -> T {
+    pub(crate) async fn with<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> T + Send + 'static) -> T {
         let files = self.clone();
         blocking(move || work(&files)).await
     }
 
-    pub fn name(&self, kind: &str) -> String {
+    pub(crate) fn name(&self, kind: &str) -> String {
         format!("published-{}.{kind}", self.id)
     }
 
@@ -298,11 +298,11 @@ impl LinkFiles {
         Ok(())
     }
 
-    pub fn write(&self, kind: &str, bytes: &[u8]) -> Result<()> {
+    pub(crate) fn write(&self, kind: &str, bytes: &[u8]) -> Result<()> {
         self.folder.write(&self.name(kind), bytes)
     }
 
-    pub fn read<T: DeserializeOwned>(&self, kind: &str) -> Result<Option<T>> {
+    pub(crate) fn read<T: DeserializeOwned>(&self, kind: &str) -> Result<Option<T>> {
         let path = self.folder.path(&self.name(kind));
         match fs::read(&path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),

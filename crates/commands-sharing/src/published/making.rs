@@ -38,13 +38,13 @@ pub(super) struct Maker {
 }
 
 impl Maker {
-    pub fn new(node: &Handle, space: WebSpace, keys: Keys, running: ProgressSender) -> Self {
+    pub(crate) fn new(node: &Handle, space: WebSpace, keys: Keys, running: ProgressSender) -> Self {
         let (fetcher, decoders) = (Fetcher::new(node.clone(), running.clone()), node.decoder.series());
         Maker { node: node.clone(), fetcher, decoders, space, keys, running }
     }
 
     /// Leaves out the steps that cannot be taken now. Errors: only those that all further items would meet too.
-    pub async fn make(&self, name: &str, steps: &[Step]) -> Result<Vec<(Source, Made)>> {
+    pub(crate) async fn make(&self, name: &str, steps: &[Step]) -> Result<Vec<(Source, Made)>> {
         let (mut results, mut has_pictures) = (Vec::new(), false);
         for step in steps {
             if has_pictures && matches!(step, Step::Preview { .. }) {
@@ -192,7 +192,7 @@ impl Maker {
         let read = |node: &mut Node| (node.home.path().join("tmp"), node::timeline::film_lengths(node));
         let (folder, lengths) = self.node.with(read).await?;
         let (blobs, running) = (self.node.blobs.clone(), self.running.clone());
-        let _turn = node::poster::Turn::wait().await;
+        let _turn = node::images::poster::Turn::wait().await;
         blocking(move || {
             let copy = platform::disk::temp_file(&folder).map_err(disk_failure)?;
             let bytes_max =
@@ -232,7 +232,8 @@ impl Maker {
         let head = blocking(move || explain::read_head(&file).unwrap_or_default()).await;
         if let Some(kind) = codec::UndecodedMedia::sniff(&head).filter(|kind| !kind.is_film()) {
             let picture =
-                Box::pin(node::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE)).await?;
+                Box::pin(node::images::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE))
+                    .await?;
             return Ok((picture.decoded.raster, picture.decoded.metadata.icc));
         }
 

@@ -12,7 +12,7 @@ pub(super) struct SameDisk(Arc<OnceLock<u64>>);
 
 impl SameDisk {
     /// Errors: `unreachable` if the folder has gone since, or is on another disk. Blocks.
-    pub fn require(&self, folder: &Path) -> Result<()> {
+    pub(crate) fn require(&self, folder: &Path) -> Result<()> {
         let disk = platform::disk::disk_number(folder);
 
         let first_disk = match disk {

@@ -44,7 +44,12 @@ pub(super) struct Selection {
 
 impl Selection {
     /// `looked_up` has the link's flags after the look-up of their place.
-    pub fn find(node: &Snapshot, album: &Album, link: &Link, looked_up: Result<SelectFlags>) -> Result<Self> {
+    pub(crate) fn find(
+        node: &Snapshot,
+        album: &Album,
+        link: &Link,
+        looked_up: Result<SelectFlags>,
+    ) -> Result<Self> {
         let select = match looked_up {
             // The last photo of the place has left the album, so it is right that there is none.
             Err(failure) if failure.code == Code::NotFound => return Ok(Selection::default()),

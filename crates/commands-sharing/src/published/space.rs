@@ -26,7 +26,7 @@ pub(super) struct WebSpace {
 }
 
 impl WebSpace {
-    pub fn open(link: &Link, files: &LinkFiles) -> Result<Self> {
+    pub(crate) fn open(link: &Link, files: &LinkFiles) -> Result<Self> {
         let options = Options { retry_for: RETRY_FOR, ..Options::default() };
         let store = Store::open(&link.place.address, &link.place.credentials, options)?;
         Ok(WebSpace {
@@ -37,13 +37,13 @@ impl WebSpace {
         })
     }
 
-    pub async fn create(&self) -> Result<()> {
+    pub(crate) async fn create(&self) -> Result<()> {
         self.store.create().await
     }
 
     /// Asks a bucket by deleting a file in it, which needs no further right. The file is named like a piece, so that it is
     /// cleared away with the others if this is cut off.
-    pub async fn has_versioning(&self) -> Result<bool> {
+    pub(crate) async fn has_versioning(&self) -> Result<bool> {
         if !matches!(self.store.address(), Address::Bucket { .. }) {
             return Ok(false);
         }
@@ -56,7 +56,7 @@ impl WebSpace {
     }
 
     /// Not in a share, where deleting a folder deletes what others have put into it.
-    pub async fn remove_empty_folders(&self) {
+    pub(crate) async fn remove_empty_folders(&self) {
         if let Address::Folder(top) = self.store.address() {
             let path = top.join(&self.folder);
             blocking(move || remove_empty_folders(path)).await;

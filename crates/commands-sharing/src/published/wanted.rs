@@ -59,7 +59,7 @@ pub(super) async fn standing(node: &Handle, link: &Link) -> Result<Option<(Album
 
 impl Wanted {
     /// `None` as for [`standing`].
-    pub async fn read(
+    pub(crate) async fn read(
         node: &Handle,
         link: &Arc<Link>,
         progress_sender: &ProgressSender,
@@ -98,7 +98,7 @@ pub(super) struct Sifted {
 
 impl Sifted {
     /// `looked_up` has the link's flags after the look-up of their place.
-    pub fn find(
+    pub(crate) fn find(
         node: &Snapshot,
         album: &Album,
         link: Option<&Link>,
@@ -130,7 +130,7 @@ pub(super) struct Outgoing {
 impl Outgoing {
     /// Calls `take` with each photo that a link shows, the newest first. Updates, changes and the view as a visitor all read a link
     /// by this, so they cannot disagree. No link stands for one to the whole album that grants nothing.
-    pub async fn read(
+    pub(crate) async fn read(
         node: &Handle,
         id: AlbumId,
         link: Option<&Arc<Link>>,

@@ -136,7 +136,7 @@ impl Command for Backup {
         };
         if !backup.report.stopped {
             node::custody::further::remember_backup(node, &dir).await;
-            backup.unlisted_files = node::unlisted::count_after_loss(node).await?;
+            backup.unlisted_files = node::storage::unlisted::count_after_loss(node).await?;
         }
 
         for person in people {

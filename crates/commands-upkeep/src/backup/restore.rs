@@ -7,8 +7,8 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::Path;
 
+use node::access::shut_out::Recipients;
 use node::backup::{RestoreReport, SETTINGS_IN_HOME};
-use node::shut_out::Recipients;
 use platform::disk::{self, Readers, Synced};
 use store::backup::{DATABASE, SPARE_DATABASE};
 

@@ -4,8 +4,8 @@
 use crdt::purge::Purge;
 use crdt::story::GoneView;
 use crdt::{Found, Revision};
+use node::images::view::ambiguous_name_failure;
 use node::run::LastCheck;
-use node::view::ambiguous_name_failure;
 
 use crate::purge::restore::Returning;
 use commands_core::changes::purged::{purged_images, purged_named};
@@ -50,7 +50,7 @@ pub(crate) fn named_purges(
 }
 
 /// The files of the images that come back, and what calls these purges back.
-pub fn plan(node: &Snapshot, album: &Album, purges: &[Purge]) -> Result<(Returning, AlbumId, Wish)> {
+pub(crate) fn plan(node: &Snapshot, album: &Album, purges: &[Purge]) -> Result<(Returning, AlbumId, Wish)> {
     require_right_and_time(node, album, purges)?;
     let files = album.purged_by(purges).iter().map(|entry| entry.image.hash).collect();
     let nothing = || Failure::new(Code::NotFound, "no purge is named", "\0/purges lists them");

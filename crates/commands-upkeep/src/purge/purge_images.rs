@@ -393,7 +393,10 @@ fn plan_chosen(
         (Ok(live), Found::Ambiguous(removed)) => refuse_namesakes(name, live, &removed),
         (Err(failure), Found::One(view)) if failure.code == Code::NotFound => Ok(view_of_removed(view)),
         (Err(failure), Found::Ambiguous(views)) if failure.code == Code::NotFound => {
-            Err(node::view::ambiguous_name_failure(name, views.iter().map(|it| it.name.clone()).collect()))
+            Err(node::images::view::ambiguous_name_failure(
+                name,
+                views.iter().map(|it| it.name.clone()).collect(),
+            ))
         }
         (Err(failure), _) if failure.code == Code::NotFound => {
             match commands_core::changes::purged::purged_named(
@@ -466,7 +469,7 @@ fn refuse_namesakes(name: &str, live: ImageView, removed: &[&GoneView]) -> Resul
         return Ok(live);
     }
     choices.push(choice(&live.image, "album"));
-    Err(node::view::ambiguous_name_failure(name, choices))
+    Err(node::images::view::ambiguous_name_failure(name, choices))
 }
 
 /// A purge takes a file under all its names. Errors: `ambiguous` if a file of the album is chosen only by a name in the trash.

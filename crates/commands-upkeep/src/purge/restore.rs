@@ -4,9 +4,9 @@
 
 use crdt::story::GoneView;
 use crdt::{FactId, Found, ImageView};
+use node::images::view::ambiguous_name_failure;
 use node::run::LastCheck;
 use node::stacks::{Reach, Stacks};
-use node::view::ambiguous_name_failure;
 
 use crate::purge::call_back;
 use commands_core::changes::removers::is_inherited_removal;
@@ -258,7 +258,7 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
         return Failure::new(Code::Exists, message, hint);
     }
     let names: Vec<String> = gone.iter().map(|view| view.name.clone()).collect();
-    let hint = node::view::similar_image_hint(name, names, "\0/trash lists what can be restored");
+    let hint = node::images::view::similar_image_hint(name, names, "\0/trash lists what can be restored");
     let message = format!("no image {name:?} in the trash of {}", album.name());
     Failure::new(Code::NotFound, message, hint)
 }

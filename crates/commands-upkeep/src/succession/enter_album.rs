@@ -5,7 +5,7 @@
 //! Effects of `enter-album`: adds a place.
 
 use messages::ELSEWHERE;
-use node::view::{NamedAlbum, pick_album};
+use node::images::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
 
 use super::follow_albums::{FollowAlbums, FollowConsent, FollowQuestion};

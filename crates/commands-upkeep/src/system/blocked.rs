@@ -10,12 +10,12 @@ use commands_core::prelude::*;
 
 /// Blocks the user with this name, also on devices that they add later. If nobody has the name, blocks the known devices
 /// whose keys begin with these digits.
-pub async fn block(node: &Handle, name_or_digits: &str) -> Result<()> {
+pub(crate) async fn block(node: &Handle, name_or_digits: &str) -> Result<()> {
     set_blocked(node, name_or_digits.to_owned(), true).await
 }
 
 /// Ends what [`block`] did. If one device of a blocked user is unblocked, their other known devices stay blocked.
-pub async fn unblock(node: &Handle, name_or_digits: &str) -> Result<()> {
+pub(crate) async fn unblock(node: &Handle, name_or_digits: &str) -> Result<()> {
     set_blocked(node, name_or_digits.to_owned(), false).await
 }
 

@@ -3,7 +3,7 @@
 //!
 //! The rest is about the server's key. A node remembers (pins) that key, and refuses a server with another one. If the server
 //! has a new key for a good reason, `central words` shows it there as six words, and `central trust WORDS` pins it here
-//! ([`TrustCentral`]).
+//! (`TrustCentral`).
 //!
 //! Effects of `central`, `central accounts`, `central backup`, `central health`, `central trust`, `central words`, `TrustCentral`: none.
 
@@ -115,7 +115,7 @@ impl Show for CentralKey {
 
 /// Trusts the key that the central has now, if it has these words.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct TrustCentral {
+pub(crate) struct TrustCentral {
     pub words: String,
 }
 

@@ -66,7 +66,7 @@ impl Typed for Config {
 
 /// The answer to `config show`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct SettingList {
+pub(crate) struct SettingList {
     pub settings: Vec<ListedSetting>,
     /// Whether the page shows where each value comes from. The JSON always does.
     #[serde(skip)]
@@ -74,7 +74,7 @@ pub struct SettingList {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ListedSetting {
+pub(crate) struct ListedSetting {
     pub key: String,
     pub value: String,
     pub origin: String,

@@ -4,9 +4,9 @@
 //! Effects of `fsck`: moves a file.
 //! Effects of `CheckHome`: part of `fsck`.
 
-use node::fsck::HomeReport;
-use node::missing::MissingOriginal;
-use node::rescue::Rescue;
+use node::integrity::fsck::HomeReport;
+use node::integrity::missing::MissingOriginal;
+use node::integrity::rescue::Rescue;
 
 use commands_core::common::persons_report::PersonsReport;
 use commands_core::prelude::*;
@@ -64,9 +64,9 @@ impl Command for CheckHome {
     type Reply = CheckedHome;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let missing = node::missing::in_running_home(node).await;
-        let rescue = Box::pin(node::rescue::in_running_home(node)).await;
-        let report = node::fsck::check_running(node, progress_sender).await?;
+        let missing = node::integrity::missing::in_running_home(node).await;
+        let rescue = Box::pin(node::integrity::rescue::in_running_home(node)).await;
+        let report = node::integrity::fsck::check_running(node, progress_sender).await?;
 
         // If the albums cannot be read because the database is damaged, the report says so better.
         let is_database_sound =

@@ -100,7 +100,7 @@ impl Command for Peers {
         }
         let peers = node.with(|node| peer_entries(node)).await?;
 
-        let versions = node.read_snapshot(node::program_versions::of_devices).await?;
+        let versions = node.read_snapshot(node::account::program_versions::of_devices).await?;
         let version_of = |peer: &PeerEntry| {
             let version = versions.get(&PublicKey::from_hex(&peer.device)?)?;
             Some((peer.device.clone(), version.clone()))
@@ -156,7 +156,7 @@ fn peer_entries(node: &Node) -> Vec<PeerEntry> {
             label: node.label_of(device),
             address: address.map(|address| address.to_string()),
             way: link.map(|link| {
-                let way = if link.relayed { "relayed" } else { node::reach::way_name(link.address) };
+                let way = if link.relayed { "relayed" } else { node::access::reach::way_name(link.address) };
                 way.to_owned()
             }),
             state: state.into(),

@@ -8,11 +8,11 @@
 use engine::Standing;
 use messages::Progress;
 use node::custody::Custody;
-use node::delivery::{self, Arrived, Delivery, ImageFilter};
-use node::jobs::JobKind;
+use node::health::jobs::JobKind;
+use node::images::view::Losses;
 use node::loading::{AlbumUse, OneAlbum};
+use node::storage::delivery::{self, Arrived, Delivery, ImageFilter};
 use node::vaults::{VaultState, VaultStatus};
-use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
 use crate::system::health::{JobStatus, jobs};
@@ -193,12 +193,12 @@ impl Command for Sync {
             node.jobs()
                 .list()
                 .iter()
-                .any(|(_, health)| health.state(clock_ms()) != node::jobs::JobState::Fine)
+                .any(|(_, health)| health.state(clock_ms()) != node::health::jobs::JobState::Fine)
         };
         if !node.is_partly_loaded() || is_any_job_troubled() {
             report.jobs = jobs::statuses(node).await?;
         }
-        report.jobs.retain(|job| job.state != node::jobs::JobState::Fine);
+        report.jobs.retain(|job| job.state != node::health::jobs::JobState::Fine);
 
         // Waiting longer does not bring files that the vault does not have.
         let failure = failure.map(|failure| match report.fix_for_stuck_vault() {

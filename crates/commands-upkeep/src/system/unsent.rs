@@ -4,7 +4,7 @@
 //! Effects of `Unsent`: none.
 
 use crdt::ImageView;
-use node::delivery::{Delivery, ImageFilter, is_new};
+use node::storage::delivery::{Delivery, ImageFilter, is_new};
 use tokio::time::{Instant, sleep};
 
 use commands_core::prelude::*;

@@ -20,7 +20,7 @@ const INTERVAL_MIN: Duration = Duration::from_millis(100);
   calotype watch --json
   /watch
   /watch 2s /status")]
-pub struct Arguments {
+pub(crate) struct Arguments {
     /// Time between two runs of the command, as in 2s or 500ms
     #[arg(value_name = "TIME", requires = "command", value_parser = commands_core::arguments::when::parse_duration)]
     pub every: Option<Duration>,

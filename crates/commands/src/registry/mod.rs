@@ -7,7 +7,7 @@
 mod in_node;
 mod table;
 mod typed_extension;
-pub mod types;
+pub(crate) mod types;
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use codec::Media;
 use crdt::ShownNames;
-use node::import::IMAGE_ENDINGS;
+use node::images::import::IMAGE_ENDINGS;
 
 use commands_albums::images::save::SavedFile;
 use commands_core::arguments::offered_line::{flag_with_value, offered_line};

@@ -106,7 +106,7 @@ impl ServiceFolder {
     }
 
     /// `None` removes it.
-    pub fn write_launch(&self, launch: Option<&Launch>) -> io::Result<()> {
+    pub(crate) fn write_launch(&self, launch: Option<&Launch>) -> io::Result<()> {
         self.write_launch_to(LAUNCH_FILE, launch)
     }
 
@@ -134,7 +134,7 @@ impl ServiceFolder {
     }
 
     /// Leaves an empty file of this name. Returns whether that is the first time.
-    pub fn note_once(&self, mark: &str) -> bool {
+    pub(crate) fn note_once(&self, mark: &str) -> bool {
         self.create().is_ok() && File::create_new(self.0.join(mark)).is_ok()
     }
 

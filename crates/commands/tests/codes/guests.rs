@@ -5,7 +5,7 @@ use net::GUEST_FIRST_BYTE;
 use node::code::hosting;
 use node::code::own_codes::{self, OwnCode};
 use node::code::visiting::{self, JoinError};
-use node::internet::meeting_points::CodeTag;
+use node::discovery::internet::meeting_points::CodeTag;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 

@@ -40,7 +40,7 @@ pub(super) enum Condition {
 
 impl Field {
     /// The field that the `d:prop` in this element names.
-    pub fn named_in(element: &Element) -> Result<Field> {
+    pub(crate) fn named_in(element: &Element) -> Result<Field> {
         Ok(match element.require(&["d:prop"])?.only_child()?.name.as_str() {
             "d:displayname" => Field::Name,
             "d:getcontenttype" => Field::ContentType,
@@ -51,7 +51,7 @@ impl Field {
         })
     }
 
-    pub fn of(self, resource: &Resource) -> Option<Value<'_>> {
+    pub(crate) fn of(self, resource: &Resource) -> Option<Value<'_>> {
         let number = |number: u64| Some(Value::Number(i64::try_from(number).unwrap_or(i64::MAX)));
         match self {
             Field::Name => Some(Value::Text(&resource.name)),
@@ -66,7 +66,7 @@ impl Field {
 
 impl Condition {
     /// `count` is the number of conditions that were read so far.
-    pub fn parse(element: &Element, count: &mut usize) -> Result<Condition> {
+    pub(crate) fn parse(element: &Element, count: &mut usize) -> Result<Condition> {
         *count += 1;
         if *count > SEARCH_CONDITIONS_MAX {
             return Err(Refusal::bad(format!("a search has at most {SEARCH_CONDITIONS_MAX} conditions")));
@@ -96,7 +96,7 @@ impl Condition {
         parent.children.iter().map(|child| Condition::parse(child, count)).collect()
     }
 
-    pub fn holds_for(&self, resource: &Resource) -> bool {
+    pub(crate) fn holds_for(&self, resource: &Resource) -> bool {
         let stands = |field: &Field, orders: &[Ordering], other: Value<'_>| {
             field.of(resource).is_some_and(|value| orders.contains(&value.cmp(&other)))
         };

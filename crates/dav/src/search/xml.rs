@@ -18,7 +18,7 @@ pub(super) struct Element {
 
 impl Element {
     /// Returns an element without a name, which has the whole document in it.
-    pub fn parse(body: &[u8]) -> Result<Element> {
+    pub(crate) fn parse(body: &[u8]) -> Result<Element> {
         let mut reader = NsReader::from_str(std::str::from_utf8(body).map_err(|_| malformed())?);
         reader.config_mut().expand_empty_elements = true;
 
@@ -63,16 +63,16 @@ impl Element {
     }
 
     /// The first element that this path of names leads to.
-    pub fn find(&self, path: &[&str]) -> Option<&Element> {
+    pub(crate) fn find(&self, path: &[&str]) -> Option<&Element> {
         path.iter().try_fold(self, |parent, name| parent.children.iter().find(|child| child.name == *name))
     }
 
     /// As [`Element::find`], for what a search cannot do without.
-    pub fn require(&self, path: &[&str]) -> Result<&Element> {
+    pub(crate) fn require(&self, path: &[&str]) -> Result<&Element> {
         self.find(path).ok_or_else(|| Refusal::bad(format!("the search lacks {}", path.join("/"))))
     }
 
-    pub fn only_child(&self) -> Result<&Element> {
+    pub(crate) fn only_child(&self) -> Result<&Element> {
         match &self.children[..] {
             [child] => Ok(child),
             _ => Err(Refusal::bad(format!("{} must have one element in it", self.name))),

@@ -64,13 +64,13 @@ pub(super) fn is_copy(folder: &Path) -> io::Result<bool> {
 }
 
 impl Ledger {
-    pub fn create(folder: &Path, state: &State) -> io::Result<Ledger> {
+    pub(crate) fn create(folder: &Path, state: &State) -> io::Result<Ledger> {
         let mut ledger = Ledger { folder: folder.to_owned(), file: None, len: 0, change_count: 0 };
         ledger.rewrite(state).map(|()| ledger)
     }
 
     /// The state is marked as lost if the file is missing, damaged, a copy, or ends before `known_serial`.
-    pub fn open(folder: &Path, known_serial: u64) -> io::Result<(Ledger, State)> {
+    pub(crate) fn open(folder: &Path, known_serial: u64) -> io::Result<(Ledger, State)> {
         let file = open_file(folder)?;
         let (mut reader, mut line) = (BufReader::new(&file), Vec::new());
         let (mut len, mut change_count) = (reader.read_until(b'\n', &mut line)? as u64, 0);
@@ -98,7 +98,7 @@ impl Ledger {
     }
 
     /// Writes a change of `state` durably.
-    pub fn append(&mut self, state: &State, change: &Change) -> io::Result<()> {
+    pub(crate) fn append(&mut self, state: &State, change: &Change) -> io::Result<()> {
         if self.file.is_none() || self.change_count > 2 * state.entry_count + SPARE_CHANGES_MAX {
             self.rewrite(state)?;
         }

@@ -157,22 +157,22 @@ impl Upload {
 }
 
 impl State {
-    pub fn get(&self, path: &[String]) -> Option<&Entry> {
+    pub(crate) fn get(&self, path: &[String]) -> Option<&Entry> {
         path.iter().try_fold(&self.root, |entry, name| entry.children.get(name))
     }
 
-    pub fn on_disk(&self) -> impl Iterator<Item = (u64, &Upload)> {
+    pub(crate) fn on_disk(&self) -> impl Iterator<Item = (u64, &Upload)> {
         self.on_disk.iter().filter_map(|number| Some((*number, self.uploads.get(number)?)))
     }
 
-    pub fn check_file(&self, path: &[String]) -> Result<()> {
+    pub(crate) fn check_file(&self, path: &[String]) -> Result<()> {
         match self.get(path) {
             Some(Entry { upload: None, .. }) => Err(Refusal::not_allowed("a folder has this name")),
             old => self.check_place(path, u64::from(old.is_none()), 0),
         }
     }
 
-    pub fn check(&self, change: &Change) -> Result<()> {
+    pub(crate) fn check(&self, change: &Change) -> Result<()> {
         let existing = |path: &[String]| match path {
             [] => Err(Refusal::forbidden("the top folder stays as it is")),
             _ => self.get(path).ok_or_else(Refusal::not_found),
@@ -211,7 +211,7 @@ impl State {
     }
 
     /// Makes a change that was checked. Returns the names of the files that are no longer needed.
-    pub fn apply(&mut self, change: Change) -> Vec<(String, Permit)> {
+    pub(crate) fn apply(&mut self, change: Change) -> Vec<(String, Permit)> {
         self.serial += 1;
         let mut touched = Vec::new();
         match change {

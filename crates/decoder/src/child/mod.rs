@@ -11,7 +11,6 @@ mod clip;
 mod confine;
 mod picture;
 mod shot;
-mod sidecar;
 
 use std::ffi::OsString;
 use std::io::{self, ErrorKind, Read, Write};
@@ -20,7 +19,7 @@ use std::process::ExitCode;
 use codec::CodecError;
 
 use crate::limits::Limits;
-use crate::wire::{self, ARGUMENT, ARGUMENT_SERIES, GO, Question, SentMoment, SentUndecodedFile};
+use crate::wire::{self, ARGUMENT, ARGUMENT_SERIES, GO, Question, SentUndecodedFile};
 use confine::{confine, limit_memory};
 pub use platform::process::Memory;
 use platform::process::unbuffered_stdout;
@@ -85,10 +84,6 @@ fn answer_question(
         Question::Clip => clip::send_clip(&file, limits, stdin, stdout),
         Question::Shot => shot::send_shot(&file, stdin, stdout),
         Question::UndecodedFile => send_undecoded_file(&file, stdout),
-        Question::CaptureTime => {
-            let time = sidecar::capture_time(&file).map(SentMoment::from);
-            stdout.write_all(&wire::encode_frame(&Ok(time)))
-        }
     }
 }
 

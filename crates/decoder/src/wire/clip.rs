@@ -17,7 +17,7 @@ use super::SentHeader;
 /// What the decoder says about the clip before the first frame. `frames`, `length_ms` and `plays` are those of
 /// [`codec::clip::ClipInfo`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct ClipHeader {
+pub(crate) struct ClipHeader {
     pub head: SentHeader,
     pub frames: u64,
     pub length_ms: u64,
@@ -28,7 +28,7 @@ pub struct ClipHeader {
 
 /// What the decoder says before the pixels of each frame, and after the last one.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub enum FrameHeader {
+pub(crate) enum FrameHeader {
     /// How long the frame is shown in milliseconds, and the rows that changed, whose pixels follow.
     Frame { ms: u32, rows: Range<u32> },
     /// There are no more frames. `damaged` says how many are missing, if some are.
@@ -36,11 +36,11 @@ pub enum FrameHeader {
 }
 
 /// Where some rows are in the pixels of a frame of this width.
-pub fn bytes_of_rows(rows: &Range<u32>, width: u32) -> Range<usize> {
+pub(crate) fn bytes_of_rows(rows: &Range<u32>, width: u32) -> Range<usize> {
     let row_len = width as usize * RGBA;
     rows.start as usize * row_len..rows.end as usize * row_len
 }
 
-pub fn frame_bytes(probe: &Probe) -> u64 {
+pub(crate) fn frame_bytes(probe: &Probe) -> u64 {
     u64::from(probe.width) * u64::from(probe.height) * RGBA as u64
 }

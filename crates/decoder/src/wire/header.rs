@@ -14,7 +14,7 @@ use crate::limits::Limits;
 
 /// A [`Probe`], as it is sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct SentHeader {
+pub(crate) struct SentHeader {
     media: String,
     width: u32,
     height: u32,
@@ -27,7 +27,7 @@ pub struct SentHeader {
 }
 
 impl SentHeader {
-    pub fn new(probe: &Probe) -> SentHeader {
+    pub(crate) fn new(probe: &Probe) -> SentHeader {
         let Probe { media, width, height, decoded_bytes, orientation, frames_ignored, .. } = *probe;
         let taken = probe.taken.clone().map(|second| SentMoment { second, micros: probe.taken_micros });
         let (media, decoder) = (media.mime().to_owned(), probe.decoder.to_owned());
@@ -46,7 +46,7 @@ impl SentHeader {
     }
 
     /// Returns the header if a picture within `limits` can have it. `question` is what the decoder was asked.
-    pub fn check(self, limits: &Limits, question: Question) -> Result<Probe, &'static str> {
+    pub(crate) fn check(self, limits: &Limits, question: Question) -> Result<Probe, &'static str> {
         let SentHeader { width, height, decoded_bytes, orientation, frames_ignored, only_small, .. } = self;
         let media = Media::from_mime(&self.media).ok_or("a kind of file that is not read")?;
         let decoder = codec::DECODERS.iter().find(|decoder| **decoder == self.decoder);
@@ -89,7 +89,7 @@ impl SentHeader {
 
 /// An [`UndecodedHeader`], as it is sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct SentUndecodedFile {
+pub(crate) struct SentUndecodedFile {
     media: String,
     width: u32,
     height: u32,
@@ -100,7 +100,7 @@ pub struct SentUndecodedFile {
 }
 
 impl SentUndecodedFile {
-    pub fn new(header: &UndecodedHeader) -> SentUndecodedFile {
+    pub(crate) fn new(header: &UndecodedHeader) -> SentUndecodedFile {
         let UndecodedFile { kind, width, height, taken, damaged } = header.file.clone();
         SentUndecodedFile {
             media: kind.mime().to_owned(),
@@ -113,7 +113,7 @@ impl SentUndecodedFile {
         }
     }
 
-    pub fn check(self) -> Result<UndecodedHeader, &'static str> {
+    pub(crate) fn check(self) -> Result<UndecodedHeader, &'static str> {
         let SentUndecodedFile { media, width, height, taken, damaged, is_utc, stated_bytes } = self;
         let kind = UndecodedMedia::from_mime(&media).ok_or("a kind of file that is not kept")?;
         if (width == 0 || height == 0) && !kind.is_stream() {
@@ -127,7 +127,7 @@ impl SentUndecodedFile {
 
 /// A [`Moment`], as it is sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct SentMoment {
+struct SentMoment {
     second: String,
     micros: u32,
 }
@@ -140,7 +140,7 @@ impl From<Moment> for SentMoment {
 
 impl SentMoment {
     /// The moment, if its text has the form of one.
-    pub fn check(self) -> Option<Moment> {
+    fn check(self) -> Option<Moment> {
         let SentMoment { second, micros } = self;
         (has_form_of_time(&second) && micros < 1_000_000).then_some(Moment { second, micros })
     }
@@ -161,7 +161,7 @@ fn has_form_of_time(text: &str) -> bool {
 pub(super) mod tests {
     use super::*;
 
-    pub fn head(width: u32, height: u32, decoded_bytes: u64) -> SentHeader {
+    pub(crate) fn head(width: u32, height: u32, decoded_bytes: u64) -> SentHeader {
         SentHeader {
             media: "image/png".into(),
             width,

@@ -27,25 +27,26 @@ mod summary;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{ANSWER_BYTES_MAX, Limits, TEXT_MAX};
-pub use clip::{ClipHeader, FrameHeader, bytes_of_rows, frame_bytes};
-pub use error::SentError;
-pub use header::{SentHeader, SentMoment, SentUndecodedFile};
-pub use shot::ShotAnswer;
-pub use summary::{PictureSummary, RowsEnd, SampleLayout, chunk_ranges};
+pub(crate) use clip::{ClipHeader, FrameHeader, bytes_of_rows, frame_bytes};
+pub(crate) use error::SentError;
+pub(crate) use header::SentHeader;
+pub(crate) use header::SentUndecodedFile;
+pub(crate) use shot::ShotAnswer;
+pub(crate) use summary::{PictureSummary, RowsEnd, SampleLayout, chunk_ranges};
 
 /// The first argument of the program that makes it a decoder. It is no command and no help shows it.
-pub const ARGUMENT: &str = "__decode";
+pub(crate) const ARGUMENT: &str = "__decode";
 /// The same for a decoder that stays for many files.
-pub const ARGUMENT_SERIES: &str = "__decode-series";
+pub(crate) const ARGUMENT_SERIES: &str = "__decode-series";
 /// Tells the decoder that there is memory for the picture.
-pub const GO: u8 = b'!';
+pub(crate) const GO: u8 = b'!';
 
 /// Ends the samples that come row by row: it is the length of an empty piece.
-pub const NO_MORE_ROWS: [u8; 4] = [0; 4];
+pub(crate) const NO_MORE_ROWS: [u8; 4] = [0; 4];
 
 /// What the parent wants to know about a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Question {
+pub(crate) enum Question {
     /// The pixels, and the metadata that a filtered picture takes over: EXIF, colour profile, XMP and IPTC.
     Pixels,
     /// The same answer, but it ends before the first sample. So nothing is decoded.
@@ -58,8 +59,6 @@ pub enum Question {
     Preview,
     /// Size and date of a file that is stored without being decoded, such as a film: a [`SentUndecodedFile`].
     UndecodedFile,
-    /// When a photo was taken, according to a sidecar (a file beside it): a [`SentMoment`], if it says so.
-    CaptureTime,
     /// All pictures of an animation, one after the other: see [`clip`].
     Clip,
     /// Where and with which camera it was taken. In place of the file goes only its length: see [`shot`].
@@ -68,7 +67,7 @@ pub enum Question {
 
 impl Question {
     /// Whether it is about the picture in its full size, as filters need it, and not about a preview.
-    pub fn is_for_filters(self) -> bool {
+    pub(crate) fn is_for_filters(self) -> bool {
         matches!(self, Question::Pixels | Question::Description)
     }
 
@@ -81,7 +80,6 @@ impl Question {
             Question::Check => b'c',
             Question::Preview => b'g',
             Question::UndecodedFile => b'o',
-            Question::CaptureTime => b'd',
             Question::Clip => b'm',
             Question::Shot => b's',
         }
@@ -96,7 +94,6 @@ impl Question {
             Question::Check,
             Question::Preview,
             Question::UndecodedFile,
-            Question::CaptureTime,
             Question::Clip,
             Question::Shot,
         ];
@@ -105,14 +102,14 @@ impl Question {
 }
 
 /// The limits as arguments of the decoder.
-pub fn arguments(limits: &Limits) -> [String; 5] {
+pub(crate) fn arguments(limits: &Limits) -> [String; 5] {
     let codec = &limits.codec;
     [codec.pixels_max, codec.decoded_bytes_max, codec.file_bytes_max, limits.base_bytes, limits.cpu_seconds]
         .map(|number| number.to_string())
 }
 
 /// Reads the limits from the arguments. [`Limits::patience`] is not among them: only the parent needs it.
-pub fn limits(arguments: &[String]) -> Option<Limits> {
+pub(crate) fn limits(arguments: &[String]) -> Option<Limits> {
     let numbers: Option<Vec<u64>> = arguments.iter().map(|text| text.parse().ok()).collect();
     let [pixels_max, decoded_bytes_max, file_bytes_max, base_bytes, cpu_seconds] = numbers?[..] else {
         return None;
@@ -126,17 +123,17 @@ pub fn limits(arguments: &[String]) -> Option<Limits> {
 }
 
 /// The content of a frame: an answer, or why there is none.
-pub type Answer<T> = Result<T, SentError>;
+pub(crate) type Answer<T> = Result<T, SentError>;
 
 /// The bytes of a frame: the length of the JSON as a little-endian number of four bytes, then the JSON.
-pub fn encode_frame<T: Serialize>(answer: &Answer<T>) -> Vec<u8> {
+pub(crate) fn encode_frame<T: Serialize>(answer: &Answer<T>) -> Vec<u8> {
     let json = serde_json::to_vec(answer).expect("plain data has a JSON text");
     let len = u32::try_from(json.len()).expect("answers are short");
     [&len.to_le_bytes()[..], &json].concat()
 }
 
 /// The length of the JSON, from the first four bytes of a frame.
-pub fn frame_len(head: [u8; 4]) -> Result<usize, &'static str> {
+pub(crate) fn frame_len(head: [u8; 4]) -> Result<usize, &'static str> {
     match u32::from_le_bytes(head) as usize {
         len if len <= ANSWER_BYTES_MAX => Ok(len),
         _ => Err("an answer that is too long"),
@@ -144,7 +141,7 @@ pub fn frame_len(head: [u8; 4]) -> Result<usize, &'static str> {
 }
 
 /// Reads the JSON of a frame.
-pub fn parse_answer<'a, T: Deserialize<'a>>(json: &'a [u8]) -> Result<Answer<T>, &'static str> {
+pub(crate) fn parse_answer<'a, T: Deserialize<'a>>(json: &'a [u8]) -> Result<Answer<T>, &'static str> {
     serde_json::from_slice(json).map_err(|_| "an answer in other words")
 }
 

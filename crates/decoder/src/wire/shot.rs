@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
-pub enum ShotAnswer {
+pub(crate) enum ShotAnswer {
     /// The decoder needs these bytes of the file.
     Piece { start: u64, len: usize },
     /// The fields of a [`codec::ShotDetails`]. This ends the answer.

@@ -14,7 +14,7 @@ use crate::limits::{CHUNK_BYTES, METADATA_BYTES_MAX, NOTES_MAX, PREVIEW_BYTES_MA
 
 /// What the decoder says once the picture is decoded: notes for people, and the length in bytes of each block that follows.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct PictureSummary {
+pub(crate) struct PictureSummary {
     /// Why some of the pixels may be wrong, if so.
     pub damaged: Option<String>,
     pub notes: Vec<String>,
@@ -36,7 +36,7 @@ pub struct PictureSummary {
 
 /// What the decoder says behind samples that were sent while it was decoding.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct RowsEnd {
+pub(crate) struct RowsEnd {
     /// Whether the file was right, so that the samples count.
     pub is_whole: bool,
     pub peak_bytes: Option<u64>,
@@ -44,7 +44,7 @@ pub struct RowsEnd {
 
 /// The form of the samples that follow, checked against the header. Only then memory is allocated for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SampleLayout {
+pub(crate) struct SampleLayout {
     pub channels: Channels,
     /// Whether samples have 16 bits instead of 8.
     pub has_16_bits: bool,
@@ -54,7 +54,7 @@ pub struct SampleLayout {
 
 impl PictureSummary {
     /// Checks the lengths against their limits, and makes the texts harmless.
-    pub fn check(mut self, question: Question) -> Result<PictureSummary, &'static str> {
+    pub(crate) fn check(mut self, question: Question) -> Result<PictureSummary, &'static str> {
         let metadata = [self.exif, self.icc, self.xmp, self.iptc];
         if metadata.into_iter().flatten().any(|len| len > METADATA_BYTES_MAX) {
             return Err("metadata beyond the limit");
@@ -78,7 +78,7 @@ impl PictureSummary {
     }
 
     /// The form of the samples, if it agrees with the size in the header. So no memory is allocated for any other size.
-    pub fn layout(&self, probe: &Probe) -> Result<Option<SampleLayout>, &'static str> {
+    pub(crate) fn layout(&self, probe: &Probe) -> Result<Option<SampleLayout>, &'static str> {
         let Some((channels, bits)) = self.pixels else {
             return Ok(None);
         };
@@ -99,7 +99,7 @@ impl PictureSummary {
 
 /// The chunks in which `len` bytes are sent. They go from the last to the first, so that the decoder can shorten its buffer
 /// after each. All have [`CHUNK_BYTES`] but the one that is sent first.
-pub fn chunk_ranges(len: usize) -> impl Iterator<Item = std::ops::Range<usize>> {
+pub(crate) fn chunk_ranges(len: usize) -> impl Iterator<Item = std::ops::Range<usize>> {
     (0..len).step_by(CHUNK_BYTES).rev().map(move |start| start..(start + CHUNK_BYTES).min(len))
 }
 

@@ -36,7 +36,7 @@ const CANDIDATES_MAX: usize = 128;
 
 /// A node near a target, with the token that it requires for storing a value there.
 #[derive(Clone)]
-pub struct StorageNode {
+pub(crate) struct StorageNode {
     pub contact: Contact,
     pub token: Vec<u8>,
 }
@@ -51,7 +51,7 @@ struct Candidate {
 }
 
 /// The nodes that one search has heard of.
-pub struct Candidates {
+pub(crate) struct Candidates {
     target: Id,
     /// By distance to the target. Those that did not answer, or gave no token, are removed.
     nodes: BTreeMap<(Id, SocketAddr), Candidate>,
@@ -64,7 +64,7 @@ pub struct Candidates {
 }
 
 impl Candidates {
-    pub fn new(target: Id) -> Self {
+    pub(crate) fn new(target: Id) -> Self {
         Self {
             target,
             nodes: BTreeMap::new(),
@@ -75,7 +75,7 @@ impl Candidates {
     }
 
     /// Adds a node that another one has named.
-    pub fn add(&mut self, contact: Contact) {
+    pub(crate) fn add(&mut self, contact: Contact) {
         if !self.asked.contains_key(&contact.address)
             && !self.taken_ips.contains(&machine_of(contact.address))
         {
@@ -84,7 +84,7 @@ impl Candidates {
     }
 
     /// The node to ask now, if any: the nearest that would have a place if the slow nodes never answered.
-    pub fn next_to_ask(&self, now: Instant) -> Option<Contact> {
+    pub(crate) fn next_to_ask(&self, now: Instant) -> Option<Contact> {
         let is_slow = |asked_at: &Instant| now >= *asked_at + SLOW_AFTER;
         let quick_queries = self.awaited.values().filter(|asked_at| !is_slow(asked_at)).count();
         if quick_queries >= QUERIES_AT_ONCE_MAX || self.awaited.len() >= AWAITED_NODES_MAX {
@@ -96,16 +96,16 @@ impl Candidates {
     }
 
     /// When the next awaited node becomes slow, so that another one may be asked.
-    pub fn next_slow(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_slow(&self, now: Instant) -> Option<Instant> {
         self.awaited.values().map(|asked_at| *asked_at + SLOW_AFTER).filter(|slow_at| *slow_at > now).min()
     }
 
     /// Whether all nodes that have a place have answered.
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         places(self.hopeful()).all(|node| node.token.is_some())
     }
 
-    pub fn on_asked(&mut self, node: Contact, now: Instant) {
+    pub(crate) fn on_asked(&mut self, node: Contact, now: Instant) {
         self.asked.insert(node.address, id_fits_address(&node));
         self.awaited.insert(node.address, now);
         // A private DHT may have all its nodes on one machine.
@@ -121,21 +121,21 @@ impl Candidates {
     }
 
     /// `node` has the id that its answer gives.
-    pub fn on_answer(&mut self, node: Contact, token: Option<Vec<u8>>) {
+    pub(crate) fn on_answer(&mut self, node: Contact, token: Option<Vec<u8>>) {
         self.remove(node.address);
         if token.is_some() {
             self.insert(node, token);
         }
     }
 
-    pub fn on_silence(&mut self, node: Contact) {
+    pub(crate) fn on_silence(&mut self, node: Contact) {
         self.remove(node.address);
         // It may have been named with a wrong port.
         self.taken_ips.remove(&machine_of(node.address));
     }
 
     /// Those of the nodes that gave a token which are to store the item, the nearest first.
-    pub fn storage_nodes(&self) -> Vec<StorageNode> {
+    pub(crate) fn storage_nodes(&self) -> Vec<StorageNode> {
         let answered = places(self.nodes.values().filter(|node| node.token.is_some()));
         answered
             .filter_map(|node| Some(StorageNode { contact: node.contact, token: node.token.clone()? }))

@@ -184,7 +184,7 @@ pub mod encode_answer {
     }
 
     /// As [`have`], and for each blob whether this device does not mean to fetch it.
-    pub fn have_and_declined(are_here: &[bool], declined: &[bool]) -> Vec<u8> {
+    pub(crate) fn have_and_declined(are_here: &[bool], declined: &[bool]) -> Vec<u8> {
         match declined.contains(&true) {
             true => text(&SentFrame::Declined { have: are_here, declined }),
             false => have(are_here),

@@ -93,17 +93,17 @@ pub enum Call {
     Stock {
         /// The album.
         album: AlbumId,
-        /// A checksum of each bucket of the asker's list of blobs; 1 to [`BUCKETS_MAX`].
+        /// A checksum of each bucket of the asker's list of blobs; 1 to `BUCKETS_MAX`.
         buckets: Vec<u32>,
     },
     /// Tells a peer that has asked for the stock what has changed.
     Tell {
         /// The album.
         album: AlbumId,
-        /// At most [`TELL_BLOBS_MAX`].
+        /// At most `TELL_BLOBS_MAX`.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         blobs: Vec<Holding>,
-        /// At most [`TELL_MARKS_MAX`].
+        /// At most `TELL_MARKS_MAX`.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         marks: Vec<MarkNews>,
     },

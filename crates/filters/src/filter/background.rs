@@ -59,7 +59,7 @@ pub(crate) struct PictureId {
 
 impl PictureId {
     /// Whether these can be the pixels of the picture.
-    pub fn fits(&self, picture: &Raster) -> bool {
+    pub(crate) fn fits(&self, picture: &Raster) -> bool {
         self.pixels.is_none_or(|pixels| pixels == golden::head(&picture.pixel_hash()))
     }
 }

@@ -124,7 +124,7 @@ impl Mapping {
     }
 
     /// Makes the result rows `rows`.
-    pub fn apply<T: Sample>(&self, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
+    pub(crate) fn apply<T: Sample>(&self, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
         let len = source.shape.row_len();
         for (y, out) in rows.zip(out.chunks_exact_mut(len)) {
             let row = &self.rows[y as usize];

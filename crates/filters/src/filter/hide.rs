@@ -84,17 +84,17 @@ pub(crate) struct Patches(Vec<Patch>);
 
 impl Patches {
     /// Takes over the boxes of the next step.
-    pub fn append(&mut self, next: &Patches) {
+    pub(crate) fn append(&mut self, next: &Patches) {
         self.0.extend_from_slice(&next.0);
     }
 
     /// The same boxes with nothing measured yet.
-    pub fn emptied(&self) -> Patches {
+    pub(crate) fn emptied(&self) -> Patches {
         Patches(self.0.iter().map(|patch| Patch { sum: PixelSum::default(), ..patch.clone() }).collect())
     }
 
     /// Surveys the source rows `rows`: each box sums up its pixels, except those that an earlier one covers.
-    pub fn add<T: Sample>(&mut self, source: &View<T>, rows: Range<u32>) {
+    pub(crate) fn add<T: Sample>(&mut self, source: &View<T>, rows: Range<u32>) {
         for index in 0..self.0.len() {
             let (earlier, rest) = self.0.split_at_mut(index);
             let patch = &mut rest[0];
@@ -110,7 +110,7 @@ impl Patches {
     }
 
     /// Adds a survey of other rows.
-    pub fn merge(&mut self, other: &Patches) {
+    pub(crate) fn merge(&mut self, other: &Patches) {
         for (patch, other) in self.0.iter_mut().zip(&other.0) {
             patch.sum.merge(&other.sum);
         }

@@ -176,7 +176,7 @@ pub(crate) struct Picture {
 
 impl Picture {
     /// The largest sample: 255 or 65,535.
-    pub fn sample_max(&self) -> u32 {
+    pub(crate) fn sample_max(&self) -> u32 {
         (1 << self.bits) - 1
     }
 }

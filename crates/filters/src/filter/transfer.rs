@@ -109,7 +109,7 @@ impl Mapping {
 
     /// Turns pixels of `channels` into pixels of `channels.to_rgb()`.
     #[inline(always)]
-    pub fn apply<T: Sample>(&self, channels: Channels, source: &[T], out: &mut [T]) {
+    pub(crate) fn apply<T: Sample>(&self, channels: Channels, source: &[T], out: &mut [T]) {
         let space = Space::of::<T>();
         let pixels = source.chunks_exact(channels.count());
         for (to, from) in out.chunks_exact_mut(channels.to_rgb().count()).zip(pixels) {

@@ -48,7 +48,7 @@ pub(crate) struct Tiles {
 }
 
 impl Tiles {
-    pub fn new(source: Shape, bits: u8, tiles: u32) -> Tiles {
+    pub(crate) fn new(source: Shape, bits: u8, tiles: u32) -> Tiles {
         Tiles {
             grid: Grid::new(source, tiles),
             bits,
@@ -57,7 +57,7 @@ impl Tiles {
     }
 
     /// Counts the source rows `rows`, and their mirror images beyond the picture's edges.
-    pub fn add<T: Sample>(&mut self, source: &View<T>, rows: Range<u32>) {
+    pub(crate) fn add<T: Sample>(&mut self, source: &View<T>, rows: Range<u32>) {
         let Grid { source: shape, tiles, width, height } = self.grid;
         // Rows of the grid, each with the source row that it shows.
         let mirrored_rows = (shape.height..tiles * height)
@@ -84,14 +84,14 @@ impl Tiles {
     }
 
     /// Adds the counts of other rows of the same picture.
-    pub fn merge(&mut self, other: &Tiles) {
+    pub(crate) fn merge(&mut self, other: &Tiles) {
         for (histogram, more) in self.histograms.iter_mut().zip(&other.histograms) {
             histogram.merge(more);
         }
     }
 
     /// The tables of all tiles, one after the other. Each has 2^`bits` entries. `clip` is the contrast limit in thousandths.
-    pub fn tables(&self, clip: u32) -> Vec<u16> {
+    pub(crate) fn tables(&self, clip: u32) -> Vec<u16> {
         let mut tables = Vec::with_capacity(self.histograms.len() << self.bits);
         self.histograms.iter().for_each(|histogram| tables.extend(tile_table(histogram, clip)));
         tables

@@ -35,7 +35,7 @@ impl Default for Kernel {
 
 impl Kernel {
     /// The kernel for `sigma`, in thousandths of a pixel, within `SIGMA_MIN..=SIGMA_MAX`.
-    pub fn new(sigma: u32) -> Kernel {
+    pub(crate) fn new(sigma: u32) -> Kernel {
         debug_assert!((SIGMA_MIN..=SIGMA_MAX).contains(&sigma), "the recipe parser lets no other through");
         if sigma <= SAMPLED_SIGMA_MAX {
             Kernel::Sampled(sampled_taps(sigma))
@@ -45,7 +45,7 @@ impl Kernel {
     }
 
     /// How far it reaches from the centre, in pixels.
-    pub fn radius(&self) -> u32 {
+    pub(crate) fn radius(&self) -> u32 {
         match self {
             Kernel::Sampled(taps) => taps.len() as u32 - 1,
             Kernel::Boxes(widths) => widths.iter().map(|w| w / 2).sum(),
@@ -54,7 +54,7 @@ impl Kernel {
 
     /// Sum of all weights.
     #[cfg(test)]
-    pub fn sum(&self) -> u64 {
+    pub(crate) fn sum(&self) -> u64 {
         match self {
             Kernel::Sampled(_) => u64::from(SUM),
             Kernel::Boxes(widths) => widths.iter().map(|w| u64::from(*w)).product(),

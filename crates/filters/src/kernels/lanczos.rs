@@ -24,7 +24,7 @@ impl Axis {
     ///
     /// Positions are compared on a common scale, on which the side is 2·from·to long. There the middles of all pixels are whole
     /// numbers: that of result pixel i is (2i + 1)·from, that of source pixel j is (2j + 1)·to.
-    pub fn new(from: u32, to: u32, bits: u32) -> Axis {
+    pub(crate) fn new(from: u32, to: u32, bits: u32) -> Axis {
         let mut axis = Axis { bits, taps: Vec::with_capacity(to as usize), weights: Vec::new() };
         let (from, to) = (i64::from(from), i64::from(to));
         // What the kernel counts as a distance of 1: the length of the larger of the two kinds of pixel.
@@ -61,18 +61,18 @@ impl Axis {
     }
 
     /// Number of result positions.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.taps.len()
     }
 
     /// The first source position that a result position depends on, and the weights from there on.
-    pub fn taps(&self, position: u32) -> (u32, &[i32]) {
+    pub(crate) fn taps(&self, position: u32) -> (u32, &[i32]) {
         let (first, weights) = &self.taps[position as usize];
         (*first, &self.weights[weights.clone()])
     }
 
     /// The source positions that the result positions `range` depend on.
-    pub fn source_range(&self, range: Range<u32>) -> Range<u32> {
+    pub(crate) fn source_range(&self, range: Range<u32>) -> Range<u32> {
         let (first, _) = self.taps(range.start);
         let (first_of_last, weights) = self.taps(range.end - 1);
         first..first_of_last + weights.len() as u32

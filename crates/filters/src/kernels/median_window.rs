@@ -22,7 +22,7 @@ pub(crate) struct Window<'a, T> {
 impl<T: Sample> Window<'_, T> {
     /// Value and weight of the sample at `x` of a row.
     #[inline]
-    pub fn value_and_weight(&self, row: &[T], x: u32) -> (usize, u32) {
+    pub(crate) fn value_and_weight(&self, row: &[T], x: u32) -> (usize, u32) {
         let pixel = &row[x as usize * self.source.shape.channels.count()..];
         let value: u32 = pixel[self.channel].into();
         (value as usize, self.weight_channel.map_or(1, |alpha| pixel[alpha].into()))
@@ -30,20 +30,20 @@ impl<T: Sample> Window<'_, T> {
 
     /// Row `y`, or its mirror image if it is outside of the picture.
     #[inline]
-    pub fn row(&self, y: i64) -> &[T] {
+    pub(crate) fn row(&self, y: i64) -> &[T] {
         self.source.row(reflect(y, self.source.shape.height))
     }
 
     /// The rows in the window of result row `y`.
     #[inline]
-    pub fn window_rows(&self, y: u32) -> Range<i64> {
+    pub(crate) fn window_rows(&self, y: u32) -> Range<i64> {
         i64::from(y) - i64::from(self.radius)..i64::from(y) + i64::from(self.radius) + 1
     }
 
     /// Source columns that the windows of the result columns `columns` reach, from the left: R more at either end,
     /// mirrored where they are outside of the picture.
     #[inline]
-    pub fn source_columns(&self, columns: &Range<u32>) -> Vec<u32> {
+    pub(crate) fn source_columns(&self, columns: &Range<u32>) -> Vec<u32> {
         (i64::from(columns.start) - i64::from(self.radius)..i64::from(columns.end) + i64::from(self.radius))
             .map(|x| reflect(x, self.source.shape.width))
             .collect()

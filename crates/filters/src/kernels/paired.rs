@@ -50,7 +50,7 @@ mod avx2 {
     const BLOCK: usize = 64;
 
     #[target_feature(enable = "avx2")]
-    pub fn weigh<'a, S: Pod + 'a, O, const N: usize>(
+    pub(crate) fn weigh<'a, S: Pod + 'a, O, const N: usize>(
         mut terms: impl Iterator<Item = Term<'a, S, N>>,
         rounding: Rounding,
         narrow: impl Fn(i16) -> O,

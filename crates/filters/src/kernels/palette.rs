@@ -79,7 +79,7 @@ pub(crate) struct Moments {
 
 impl Moments {
     /// Adds pixels. Wholly transparent ones do not count.
-    pub fn add<T: Sample>(&mut self, channels: Channels, samples: &[T]) {
+    pub(crate) fn add<T: Sample>(&mut self, channels: Channels, samples: &[T]) {
         let space = Space::of::<T>();
         for pixel in samples.chunks_exact(channels.count()) {
             if channels.has_alpha() && Into::<u32>::into(pixel[channels.colors()]) == 0 {
@@ -94,7 +94,7 @@ impl Moments {
     }
 
     /// Adds the sums of another part.
-    pub fn merge(&mut self, other: &Moments) {
+    pub(crate) fn merge(&mut self, other: &Moments) {
         self.count += other.count;
         for i in 0..3 {
             self.sums[i] += other.sums[i];
@@ -103,13 +103,13 @@ impl Moments {
     }
 
     /// The means of L, a and b.
-    pub fn mean(&self) -> Lab {
+    pub(crate) fn mean(&self) -> Lab {
         let count = self.count.max(1) as i64;
         self.sums.map(|sum| divide_rounded(sum, count) as i32)
     }
 
     /// The standard deviations, with [`DEVIATION_BITS`] bits after the point, rounded down: √(n·Σx² − (Σx)²) / n.
-    pub fn deviation(&self) -> [i64; 3] {
+    pub(crate) fn deviation(&self) -> [i64; 3] {
         let count = u128::from(self.count.max(1));
         std::array::from_fn(|i| {
             let squared_sum = u128::from(self.sums[i].unsigned_abs()).pow(2);

@@ -31,7 +31,7 @@ pub(crate) struct PixelSum {
 impl PixelSum {
     /// Adds pixels that have `channels` samples each.
     #[inline(always)]
-    pub fn add<T: Sample>(&mut self, channels: usize, samples: &[T]) {
+    pub(crate) fn add<T: Sample>(&mut self, channels: usize, samples: &[T]) {
         match channels {
             1 => self.add_pixels::<T, 1>(samples),
             2 => self.add_pixels::<T, 2>(samples),
@@ -57,7 +57,7 @@ impl PixelSum {
     }
 
     #[inline(always)]
-    pub fn merge(&mut self, other: &PixelSum) {
+    pub(crate) fn merge(&mut self, other: &PixelSum) {
         for (sum, more) in self.colors.iter_mut().zip(other.colors) {
             *sum += more;
         }
@@ -65,7 +65,7 @@ impl PixelSum {
     }
 
     /// `None` if no pixel was visible.
-    pub fn mean(&self) -> Option<Color> {
+    pub(crate) fn mean(&self) -> Option<Color> {
         (self.weight > 0).then(|| self.colors.map(|sum| ((sum + self.weight / 2) / self.weight) as u16))
     }
 }
@@ -78,7 +78,7 @@ pub(crate) struct Thumbnail {
 }
 
 impl Thumbnail {
-    pub fn new(source: Shape) -> Thumbnail {
+    pub(crate) fn new(source: Shape) -> Thumbnail {
         let longest = source.width.max(source.height).max(SIDE_MAX);
         let width = (source.width * SIDE_MAX).div_ceil(longest) as usize;
         let height = (source.height * SIDE_MAX).div_ceil(longest) as usize;
@@ -86,7 +86,7 @@ impl Thumbnail {
     }
 
     /// Adds the source rows `rows`.
-    pub fn add<T: Sample>(&mut self, source: &View<T>, rows: Range<u32>) {
+    pub(crate) fn add<T: Sample>(&mut self, source: &View<T>, rows: Range<u32>) {
         let channels = source.shape.channels.count();
         let first_sample = |x: usize| x * source.shape.width as usize / self.width * channels;
         let borders: Vec<usize> = (0..=self.width).map(first_sample).collect();
@@ -101,14 +101,14 @@ impl Thumbnail {
     }
 
     /// Adds a thumbnail that has other rows of the same picture.
-    pub fn merge(&mut self, other: &Thumbnail) {
+    pub(crate) fn merge(&mut self, other: &Thumbnail) {
         for (pixel, more) in self.pixels.iter_mut().zip(&other.pixels) {
             pixel.merge(more);
         }
     }
 
     /// `None` outside of the copy, and where it is transparent.
-    pub fn color(&self, x: usize, y: usize) -> Option<Color> {
+    pub(crate) fn color(&self, x: usize, y: usize) -> Option<Color> {
         if x >= self.width || y >= self.height {
             return None;
         }
@@ -117,7 +117,7 @@ impl Thumbnail {
 
     /// The visible colours, without a margin of so many percent at each side. `None` if they are all about the same: then nothing
     /// tells what is wrong with the picture.
-    pub fn varied_colors(&self, margin_percent: usize) -> Option<Vec<Color>> {
+    pub(crate) fn varied_colors(&self, margin_percent: usize) -> Option<Vec<Color>> {
         let inner = |side: usize| side * margin_percent / 100..side - side * margin_percent / 100;
         let mut colors = Vec::new();
         for y in inner(self.height) {

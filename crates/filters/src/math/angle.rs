@@ -79,7 +79,7 @@ pub(crate) struct Rotation {
 
 impl Rotation {
     /// Rotates a picture of shape `source`. `result` is what [`Angle::shape`] gives for it.
-    pub fn new(angle: Angle, source: Shape, result: Shape) -> Rotation {
+    pub(crate) fn new(angle: Angle, source: Shape, result: Shape) -> Rotation {
         let (sine, cosine) = sine_cosine(angle.thousandths);
         Rotation { sine, cosine, source, result }
     }
@@ -103,7 +103,7 @@ impl Rotation {
 
     /// Source rows that the result rows `rows` come from. A result row is a slanted line in the source, so the rows at
     /// its two ends enclose all others.
-    pub fn source_rows(&self, rows: Range<u32>) -> Range<u32> {
+    pub(crate) fn source_rows(&self, rows: Range<u32>) -> Range<u32> {
         let ends =
             [rows.start, rows.end - 1].map(|y| [0, self.result.width - 1].map(|x| self.position(x, y).1));
         let all = ends.iter().flatten().map(|row| row >> POSITION_BITS);
@@ -115,7 +115,7 @@ impl Rotation {
     }
 
     /// Makes the result rows `rows`.
-    pub fn apply<T: Sample>(&self, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
+    pub(crate) fn apply<T: Sample>(&self, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
         if self.cosine == UNIT {
             // An angle of 0 copies the picture, invisible colours included.
             return out.copy_from_slice(source.rows(rows));

@@ -18,7 +18,7 @@ const MANTISSA_BITS: i32 = 24;
 
 impl Binary32 {
     /// `numerator as f32 / denominator as f32`, for numbers of at least 1.
-    pub fn quotient(numerator: u32, denominator: u32) -> Binary32 {
+    pub(crate) fn quotient(numerator: u32, denominator: u32) -> Binary32 {
         let (a, b) = (Binary32::nearest(numerator.into(), 0), Binary32::nearest(denominator.into(), 0));
         // 24 + 40 bits fill a u64, and give a quotient of at least 40 bits. With the bit that is appended below, it is 2⁴¹ times
         // too large.
@@ -30,7 +30,7 @@ impl Binary32 {
     }
 
     /// `(number as f32 * self).round_ties_even()`.
-    pub fn times(self, number: u32) -> u64 {
+    pub(crate) fn times(self, number: u32) -> u64 {
         if number == 0 {
             return 0;
         }

@@ -17,13 +17,13 @@ pub(crate) struct Reciprocal {
 
 impl Reciprocal {
     /// For a divisor of at least 2.
-    pub fn new(divisor: u32) -> Reciprocal {
+    pub(crate) fn new(divisor: u32) -> Reciprocal {
         let shift = 31 + (u32::BITS - (divisor - 1).leading_zeros());
         Reciprocal { factor: (1_u64 << shift).div_ceil(u64::from(divisor)) as u32, shift: shift - 32 }
     }
 
     #[inline(always)]
-    pub fn divide(self, value: u32) -> u32 {
+    pub(crate) fn divide(self, value: u32) -> u32 {
         // Taking the high half of a product is cheaper than shifting it by a variable number of bits.
         ((u64::from(value) * u64::from(self.factor)) >> 32) as u32 >> self.shift
     }
@@ -37,7 +37,7 @@ pub(crate) struct Divisor {
 }
 
 impl Divisor {
-    pub fn new(n: u64) -> Divisor {
+    pub(crate) fn new(n: u64) -> Divisor {
         Divisor { n, inverse: (1_u128 << 64) / u128::from(n) + 1 }
     }
 
@@ -45,7 +45,7 @@ impl Divisor {
     ///
     /// The inverse is too large by at most 1, so the quotient is too large by at most sum / 2⁶⁴. That could change the result
     /// only from 1/n on. But sums stay below 2³⁷ and n below 2²⁰, so it is far less.
-    pub fn mean(&self, sum: u64) -> u64 {
+    pub(crate) fn mean(&self, sum: u64) -> u64 {
         ((u128::from(sum + self.n / 2) * self.inverse) >> 64) as u64
     }
 }

@@ -48,7 +48,7 @@ pub(crate) struct Space {
 
 impl Space {
     /// The tables for samples of type `T`. They are made once.
-    pub fn of<T: Sample>() -> &'static Space {
+    pub(crate) fn of<T: Sample>() -> &'static Space {
         static EIGHT: LazyLock<Space> = LazyLock::new(|| Space::new(255));
         static SIXTEEN: LazyLock<Space> = LazyLock::new(|| Space::new(65_535));
         if T::MAX == 255 { &EIGHT } else { &SIXTEEN }
@@ -61,7 +61,7 @@ impl Space {
 
     /// Converts red, green and blue to L, a and b.
     #[inline(always)]
-    pub fn lab<T: Sample>(&self, rgb: [T; 3]) -> Lab {
+    pub(crate) fn lab<T: Sample>(&self, rgb: [T; 3]) -> Lab {
         let light = rgb.map(|sample| i64::from(self.linear[Into::<u32>::into(sample) as usize]));
         let roots = multiply(&RGB_TO_CONES, light).map(|cone| i64::from(self.root[cone as usize]));
         multiply(&ROOTS_TO_LAB, roots).map(|value| value as i32)
@@ -69,7 +69,7 @@ impl Space {
 
     /// Converts L, a and b to red, green and blue. Colours outside of sRGB are clipped.
     #[inline(always)]
-    pub fn rgb<T: Sample>(&self, lab: Lab) -> [T; 3] {
+    pub(crate) fn rgb<T: Sample>(&self, lab: Lab) -> [T; 3] {
         let one = i64::from(ONE);
         // For colours within sRGB no root exceeds full scale. The clamp keeps the cubes of others small; they are
         // clipped below.

@@ -49,7 +49,7 @@ pub(crate) struct BufferedStep<'a, T: Depth> {
 }
 
 impl<'a, T: Depth> BufferedStep<'a, T> {
-    pub fn new(plan: &'a Plan) -> BufferedStep<'a, T> {
+    pub(crate) fn new(plan: &'a Plan) -> BufferedStep<'a, T> {
         BufferedStep { plan, held_rows: 0..0, samples: Vec::new(), memory: Memory::default() }
     }
 

@@ -31,21 +31,21 @@ pub(crate) struct Plan {
 
 impl Plan {
     /// Prepares `step` for a picture of shape `source` with samples of `bits` (8 or 16). Fails as [`Step::shape`] does.
-    pub fn new(step: Step, source: Shape, bits: u8) -> Result<Plan, FilterError> {
+    pub(crate) fn new(step: Step, source: Shape, bits: u8) -> Result<Plan, FilterError> {
         let result = step.shape(source)?;
         let picture = Picture { source, result, bits };
         Ok(Plan { step, picture, prepared_step: PreparedStep::new(&step, &picture) })
     }
 
     /// Scales to exactly this width and height, which a step of a recipe does only if the proportions allow it.
-    pub fn resize_to(source: Shape, [width, height]: [u32; 2], bits: u8) -> Plan {
+    pub(crate) fn resize_to(source: Shape, [width, height]: [u32; 2], bits: u8) -> Plan {
         let step = Step::Resize(Fit { width, height });
         let picture = Picture { source, result: Shape { width, height, ..source }, bits };
         Plan { step, picture, prepared_step: PreparedStep::new(&step, &picture) }
     }
 
     /// Gives the recipe's background to a step that names a picture as one. Other steps ignore it.
-    pub fn set_background(&mut self, picture: &Arc<Raster>) {
+    pub(crate) fn set_background(&mut self, picture: &Arc<Raster>) {
         if let PreparedStep::Background(background, tables) = &mut self.prepared_step
             && background.picture_id().is_some()
         {
@@ -54,7 +54,7 @@ impl Plan {
     }
 
     /// Takes over the work of the next step, if both are `hide`. Returns whether it did.
-    pub fn join(&mut self, next: &Plan) -> bool {
+    pub(crate) fn join(&mut self, next: &Plan) -> bool {
         match (&mut self.prepared_step, &next.prepared_step) {
             (PreparedStep::Hide(_, patches), PreparedStep::Hide(_, more)) => {
                 patches.append(more);
@@ -65,7 +65,7 @@ impl Plan {
     }
 
     /// An empty survey, if the step needs one of the whole picture before its first band.
-    pub fn new_survey(&self) -> Option<Survey> {
+    pub(crate) fn new_survey(&self) -> Option<Survey> {
         match &self.prepared_step {
             PreparedStep::Hide(_, patches) => Some(Survey::Patches(patches.emptied(), self.picture)),
             step => step.new_survey(&self.picture),
@@ -73,33 +73,33 @@ impl Plan {
     }
 
     /// Completes the tables from a survey that has seen every row once.
-    pub fn complete_tables(&mut self, survey: &Survey) {
+    pub(crate) fn complete_tables(&mut self, survey: &Survey) {
         self.prepared_step.complete_tables(survey);
     }
 
     /// Like `complete_tables`, for each frame of a clip in their order. Returns whether the tables may have changed.
-    pub fn update_tables(&mut self, survey: &Survey) -> bool {
+    pub(crate) fn update_tables(&mut self, survey: &Survey) -> bool {
         self.prepared_step.update_tables(survey)
     }
 
     /// The look that it paints with, if it paints.
-    pub fn look(&mut self) -> Option<&mut crate::style::CurrentLook> {
+    pub(crate) fn look(&mut self) -> Option<&mut crate::style::CurrentLook> {
         self.prepared_step.look()
     }
 
     /// The shape of the picture that it takes.
-    pub fn source_shape(&self) -> Shape {
+    pub(crate) fn source_shape(&self) -> Shape {
         self.picture.source
     }
 
     /// How far from its own position a result pixel looks, in pixels.
-    pub fn radius(&self) -> u32 {
+    pub(crate) fn radius(&self) -> u32 {
         self.step.radius()
     }
 
     /// Whether its source can be made band by band, from the top down. A rotation by a quarter, for example, and any
     /// step with a survey need the whole source first.
-    pub fn can_stream(&self) -> bool {
+    pub(crate) fn can_stream(&self) -> bool {
         if self.new_survey().is_some() {
             return false;
         }
@@ -110,18 +110,18 @@ impl Plan {
     }
 
     /// The shape of the result.
-    pub fn result_shape(&self) -> Shape {
+    pub(crate) fn result_shape(&self) -> Shape {
         self.picture.result
     }
 
     /// The source rows that the result rows `rows` need.
-    pub fn source_rows(&self, rows: Range<u32>) -> Range<u32> {
+    pub(crate) fn source_rows(&self, rows: Range<u32>) -> Range<u32> {
         self.prepared_step.source_rows(self.picture.source, rows)
     }
 
     /// The result rows `rows`, from a view that holds at least [`Plan::source_rows`]. `memory` is empty or what
     /// another band of this plan and picture left.
-    pub fn make_band<T: Depth>(
+    pub(crate) fn make_band<T: Depth>(
         &self,
         source: &View<T>,
         rows: Range<u32>,
@@ -133,7 +133,7 @@ impl Plan {
 
     /// [`Plan::make_band`], by the code that runs on any processor.
     #[cfg(test)]
-    pub fn make_band_on_any_processor<T: Depth>(
+    pub(crate) fn make_band_on_any_processor<T: Depth>(
         &self,
         source: &View<T>,
         rows: Range<u32>,

@@ -93,7 +93,7 @@ impl Recipe {
 
 impl RowFilter {
     /// The height of all pieces but the last is a multiple of this. JPEG codes so many rows together.
-    pub const ROWS_MULTIPLE: u32 = 8;
+    pub(crate) const ROWS_MULTIPLE: u32 = 8;
 
     /// Size and channels of the result.
     pub fn result_shape(&self) -> Shape {

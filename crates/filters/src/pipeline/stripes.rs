@@ -39,7 +39,7 @@ pub(crate) struct Cut {
 
 impl Cut {
     /// A cut of `height` rows for `threads` threads. If `band_rows` is `None`, bands are as high as suits the caches.
-    pub fn new(plans: &[Plan], height: u32, threads: usize, band_rows: Option<u32>) -> Cut {
+    pub(crate) fn new(plans: &[Plan], height: u32, threads: usize, band_rows: Option<u32>) -> Cut {
         let (halo, band_rows) = (halo(plans), self::band_rows(plans, band_rows));
         // Several stripes per thread let quick threads take over work from slow ones. But the rows in the halo of each
         // stripe are computed twice, so a stripe is at least four halos high.

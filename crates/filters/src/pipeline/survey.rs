@@ -39,7 +39,7 @@ pub(crate) enum Survey {
 impl Survey {
     /// Adds the source rows `rows`, which the view must hold. Each row must be added exactly once.
     #[inline(always)]
-    pub fn add<T: Depth>(&mut self, source: &View<T>, rows: Range<u32>) {
+    pub(crate) fn add<T: Depth>(&mut self, source: &View<T>, rows: Range<u32>) {
         match self {
             Survey::Histogram(histogram) => histogram.add(source.shape.channels, source.rows(rows)),
             Survey::Tiles(tiles) => tiles.add(source, rows),
@@ -57,7 +57,7 @@ impl Survey {
     }
 
     /// Adds a survey of other rows, made for the same step and picture.
-    pub fn merge(&mut self, other: &Survey) {
+    pub(crate) fn merge(&mut self, other: &Survey) {
         match (self, other) {
             (Survey::Histogram(sum), Survey::Histogram(more)) => sum.merge(more),
             (Survey::Tiles(sum), Survey::Tiles(more)) => sum.merge(more),

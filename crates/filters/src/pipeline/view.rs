@@ -18,19 +18,19 @@ pub(crate) struct View<'a, T> {
 
 impl<'a, T> View<'a, T> {
     /// The rows of `samples`, the first of which is row `first` of a picture of `shape`.
-    pub fn new(shape: Shape, first: u32, samples: &'a [T]) -> View<'a, T> {
+    pub(crate) fn new(shape: Shape, first: u32, samples: &'a [T]) -> View<'a, T> {
         debug_assert_eq!(samples.len() % shape.row_len(), 0, "whole rows");
         View { shape, first, samples }
     }
 
     /// Row `y` of the picture. The view has the rows that the step asked for in `source_rows`.
-    pub fn row(&self, y: u32) -> &'a [T] {
+    pub(crate) fn row(&self, y: u32) -> &'a [T] {
         let len = self.shape.row_len();
         &self.samples[(y - self.first) as usize * len..][..len]
     }
 
     /// The rows `rows` of the picture, one after the other in memory.
-    pub fn rows(&self, rows: Range<u32>) -> &'a [T] {
+    pub(crate) fn rows(&self, rows: Range<u32>) -> &'a [T] {
         let len = self.shape.row_len();
         &self.samples[(rows.start - self.first) as usize * len..(rows.end - self.first) as usize * len]
     }

@@ -12,9 +12,6 @@ use super::parts::Part;
 use super::words::Qualifier;
 use crate::step::Step;
 
-/// The filters to which words lead.
-pub const GENTLE_FILTERS: [&str; 3] = ["look", "curve", "lightness"];
-
 /// A recipe that keeps light and dark shades, in place of one that clips them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Gentler {

@@ -5,7 +5,7 @@ use crate::decimal::{self, Thousandths};
 use crate::limits::{PAINT_RADIUS_MAX, SIGMA_MAX, SIGMA_MIN};
 
 /// Stands for a length that suits the photo, as in `blur:auto`.
-pub const AUTO: &str = "auto";
+pub(crate) const AUTO: &str = "auto";
 /// The long side of a photo for which the lengths of the examples look good, in pixels.
 pub const EXAMPLE_SIDE: u32 = 1000;
 /// The long side to which a photo is reduced for a style, in pixels. Strokes have a fixed size, and are lost in a larger picture.

@@ -31,9 +31,9 @@ mod tokens;
 mod words;
 
 pub use self::edit::{Replacing, Role, changes_nothing, is_placed};
-pub use self::gentle::{GENTLE_FILTERS, Gentler, gentler};
+pub use self::gentle::{Gentler, gentler};
 pub use self::labels::{CHOICE_LABELS, FILTER_LABELS, LOOKS, Look};
-pub use self::lengths::{AUTO, EXAMPLE_SIDE, LENGTHS, Length, STYLE_SIDE};
+pub use self::lengths::{EXAMPLE_SIDE, LENGTHS, Length, STYLE_SIDE};
 pub use self::merge::EditValues;
 pub use self::open::{OpenRecipe, PhotoSize, Stronger, complete, is_open, stronger, with_stand_ins};
 pub use self::sides::read_for_editor;

@@ -254,7 +254,8 @@ fn every_name_of_the_editor_can_be_typed() {
 
         let label = label.and_then(|label| label.split('|').next()).unwrap_or(filter.name);
         let values = filter.example.split_once(':').map_or("", |(_, values)| values);
-        let lengths = if GENTLE_FILTERS.contains(&filter.name) { Lengths::Growing } else { Lengths::Fixed };
+        let is_gentle = ["look", "curve", "lightness"].contains(&filter.name);
+        let lengths = if is_gentle { Lengths::Growing } else { Lengths::Fixed };
         assert_eq!(stored(format!("{label} {values}").trim(), lengths, PHONE), filter.example);
 
         for choice in filter.choices().iter().filter(|choice| choice.name != "none" && filter.name != "look")

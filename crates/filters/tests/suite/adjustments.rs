@@ -4,11 +4,11 @@ use std::ops::ControlFlow;
 
 use filters::{Channels, Raster, Recipe, Samples, golden};
 
-pub fn filtered(recipe: &str, source: &Raster) -> Raster {
+pub(crate) fn filtered(recipe: &str, source: &Raster) -> Raster {
     recipe.parse::<Recipe>().unwrap().apply(source, &mut |_| ControlFlow::Continue(())).unwrap()
 }
 
-pub fn row(recipe: &str, channels: Channels, samples: impl IntoIterator<Item = u8>) -> Vec<u8> {
+pub(crate) fn row(recipe: &str, channels: Channels, samples: impl IntoIterator<Item = u8>) -> Vec<u8> {
     let samples = Vec::from_iter(samples);
     let width = (samples.len() / channels.count()) as u32;
     match filtered(recipe, &Raster::new(width, 1, channels, Samples::U8(samples)).unwrap()).samples {

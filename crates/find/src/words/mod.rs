@@ -21,5 +21,5 @@ pub use catalog::{Catalog, Texts};
 pub use field::{Field, Fields};
 pub use fold::fold;
 pub use meaning::Quality;
-pub use query::{CHARACTERS_MAX, Query, QueryError, WORDS_MAX};
+pub use query::{Query, QueryError};
 pub use search::{Answer, Explanation, Found, Hit, Reading};

@@ -9,9 +9,9 @@ use super::vocabulary::is_among;
 use super::{calendar, chinese, fold};
 
 /// Most words of a query.
-pub const WORDS_MAX: usize = 64;
+pub(crate) const WORDS_MAX: usize = 64;
 /// Most characters of a query.
-pub const CHARACTERS_MAX: usize = 2000;
+pub(crate) const CHARACTERS_MAX: usize = 2000;
 
 /// Words that people put between those that they mean: "photos of Rome in 2019".
 const FILLERS: &str = "a|an|and|at|by|from|in|of|on|the|to|with|photo|photos|picture|pictures|\
@@ -30,7 +30,7 @@ pub enum QueryError {
     /// It has no letter, digit or emoji.
     #[error("there is no word to search for")]
     Empty,
-    /// It is past [`WORDS_MAX`] or [`CHARACTERS_MAX`].
+    /// It is past `WORDS_MAX` or `CHARACTERS_MAX`.
     #[error("a search has at most {WORDS_MAX} words and {CHARACTERS_MAX} characters")]
     TooLong,
 }
@@ -138,7 +138,7 @@ impl Query {
         Self { today: YEARS.contains(&calendar::parts(today).0).then_some(today), ..self }
     }
 
-    /// What [`super::Catalog::search_with`] will ask about.
+    /// What `super::Catalog::search_with` will ask about.
     pub fn qualities(&self) -> BTreeSet<Quality> {
         let quality = |words| self.meaning(words)?.quality();
         self.runs(quality).into_iter().map(|(_, quality)| quality).collect()

@@ -191,12 +191,16 @@ impl Catalog {
     }
 
     /// Searches for a query. `has` tells whether a picture has a quality.
-    pub fn search_with(&self, query: &Query, has: &dyn Fn(u32, Quality) -> bool) -> (Found, Explanation) {
+    pub(crate) fn search_with(
+        &self,
+        query: &Query,
+        has: &dyn Fn(u32, Quality) -> bool,
+    ) -> (Found, Explanation) {
         let Answer { found, explanation, .. } = self.answer(query, has);
         (found, explanation)
     }
 
-    /// As [`Catalog::search_with`], with what a search by content needs to follow `or` and negations too.
+    /// As `Catalog::search_with`, with what a search by content needs to follow `or` and negations too.
     pub fn answer(&self, query: &Query, has: &dyn Fn(u32, Quality) -> bool) -> Answer {
         let terms = self.terms(query);
         let clauses = clauses(query, &terms);

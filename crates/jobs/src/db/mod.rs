@@ -18,12 +18,12 @@ pub use postgres::Postgres;
 pub use sqlite::Sqlite;
 
 /// Topic of a wake-up for everybody, because some wake-ups may have been missed.
-pub const ALL_TOPICS: &str = "";
+pub(crate) const ALL_TOPICS: &str = "";
 
 /// A clock, in milliseconds since 1970.
 pub type Clock = Arc<dyn Fn() -> i64 + Send + Sync>;
 
-/// Called with the topic of each [`Db::wake`], and sometimes with [`ALL_TOPICS`]. Whoever waits for that topic must
+/// Called with the topic of each [`Db::wake`], and sometimes with `ALL_TOPICS`. Whoever waits for that topic must
 /// then look for work. It runs on a thread of the database, so it must return at once.
 pub type Bell = Arc<dyn Fn(&str) + Send + Sync>;
 

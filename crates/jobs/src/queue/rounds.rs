@@ -117,7 +117,7 @@ pub(super) struct Round {
 
 impl Round {
     /// The rounds of all jobs that have failed and not ended. Usually there are none.
-    pub fn list(sql: &mut dyn Sql) -> Result<Vec<Round>, DbError> {
+    pub(crate) fn list(sql: &mut dyn Sql) -> Result<Vec<Round>, DbError> {
         let select = "SELECT DISTINCT failed_by, lane FROM job WHERE state = 0 AND failed_by IS NOT NULL
             ORDER BY failed_by, lane";
         let rows = sql.query(select, &[])?;
@@ -125,7 +125,7 @@ impl Round {
     }
 
     /// Whether this worker may still get the jobs in this round.
-    pub fn is_open_to(&self, worker: &Worker) -> bool {
+    pub(crate) fn is_open_to(&self, worker: &Worker) -> bool {
         let names = [worker.name.as_str(), name_without_id(&worker.name)];
         let has_failed = self.failed_by.lines().any(|line| names.contains(&line));
         let is_full = self.failed_by.lines().count() >= WORKERS_PER_ROUND_MAX;
@@ -133,12 +133,12 @@ impl Round {
         can_run(worker, &self.lane) && !has_failed && !is_full
     }
 
-    pub fn is_over(&self, connected: &[Worker]) -> bool {
+    pub(crate) fn is_over(&self, connected: &[Worker]) -> bool {
         !connected.iter().any(|worker| self.is_open_to(worker))
     }
 
     /// Lets all workers have a job again. The round that ends counts only if a pause followed it.
-    pub fn begin_next(sql: &mut dyn Sql, job: &str) -> Result<(), DbError> {
+    pub(crate) fn begin_next(sql: &mut dyn Sql, job: &str) -> Result<(), DbError> {
         let update = "UPDATE job SET failed_by = NULL, retry_at = NULL,
             rounds_done = rounds_done + CASE WHEN retry_at IS NULL THEN 0 ELSE 1 END WHERE id = $1";
         sql.execute(update, &[job.into()]).map(drop)

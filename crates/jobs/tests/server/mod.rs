@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 const NOBODY: u32 = 65_534;
 
 /// A running server. It is killed and its folder removed when this is dropped.
-pub struct Server {
+pub(crate) struct Server {
     programs: PathBuf,
     folder: tempfile::TempDir,
     process: Child,
@@ -21,7 +21,7 @@ pub struct Server {
 
 impl Server {
     /// Starts a server. Returns `None` and prints why if PostgreSQL is not installed; the test is then skipped.
-    pub fn start() -> Option<Server> {
+    pub(crate) fn start() -> Option<Server> {
         let Some(programs) = programs() else {
             crate::skip::skip("PostgreSQL is not installed (no initdb in PATH or /usr/lib/postgresql)");
             return None;
@@ -46,7 +46,7 @@ impl Server {
     }
 
     /// Creates an empty database, and returns its address.
-    pub fn database(&self, name: &str) -> String {
+    pub(crate) fn database(&self, name: &str) -> String {
         let mut client = postgres::Client::connect(&self.url("postgres"), postgres::NoTls).unwrap();
         client.batch_execute(&format!("CREATE DATABASE {name}")).unwrap();
         self.url(name)
@@ -58,17 +58,17 @@ impl Server {
     }
 
     /// The folder with its settings. Relative paths in them begin here.
-    pub fn data(&self) -> PathBuf {
+    pub(crate) fn data(&self) -> PathBuf {
         self.folder.path().join("data")
     }
 
     /// The path of its socket.
-    pub fn socket(&self) -> PathBuf {
+    pub(crate) fn socket(&self) -> PathBuf {
         self.folder.path().join(format!(".s.PGSQL.{}", self.port))
     }
 
     /// Starts it again with TCP at this address, with these lines in `postgresql.auto.conf` and in `pg_hba.conf`.
-    pub fn listen(&mut self, address: std::net::SocketAddr, settings: &str, access: &str) {
+    pub(crate) fn listen(&mut self, address: std::net::SocketAddr, settings: &str, access: &str) {
         self.port = address.port();
         let settings = format!("listen_addresses = '{}'\nport = {}\n{settings}", address.ip(), self.port);
         std::fs::write(self.data().join("postgresql.auto.conf"), settings).unwrap();
@@ -81,7 +81,7 @@ impl Server {
     }
 
     /// Ends the server at once, as a crash would, and starts it again.
-    pub fn crash(&mut self) {
+    pub(crate) fn crash(&mut self) {
         self.signal("QUIT");
         self.process.wait().unwrap();
         self.process = run(&self.programs, self.folder.path());

@@ -6,7 +6,7 @@ use jobs::queue::{self, FailureOutcome, Lease, Retry, TakeRules, Worker};
 use crate::TestDatabase;
 use crate::rules::{Rule, add_tasks, worker};
 
-pub const ALL: &[(&str, Rule)] = &[
+pub(crate) const ALL: &[(&str, Rule)] = &[
     ("a_job_waits_for_the_one_sound_worker", a_job_waits_for_the_one_sound_worker),
     ("three_rounds_take_a_minute", three_rounds_take_a_minute),
     ("a_job_waits_only_for_workers_that_can_run_it", a_job_waits_only_for_workers_that_can_run_it),

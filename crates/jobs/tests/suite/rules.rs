@@ -9,9 +9,9 @@ use jobs::{Db, DbError};
 
 use crate::TestDatabase;
 
-pub type Rule = fn(&TestDatabase);
+pub(crate) type Rule = fn(&TestDatabase);
 
-pub const ALL: &[(&str, Rule)] = &[
+pub(crate) const ALL: &[(&str, Rule)] = &[
     ("first_come_first_served", first_come_first_served),
     ("a_newcomer_does_not_wait_for_a_large_order", a_newcomer_does_not_wait_for_a_large_order),
     ("watched_tasks_come_first", watched_tasks_come_first),
@@ -47,7 +47,7 @@ fn job(id: &str, needs: Needs) -> Job {
 }
 
 /// Adds `count` tasks with one job each. Tasks and jobs are called OWNER-NUMBER.
-pub fn add_tasks(db: &dyn Db, owner: &str, workload: &str, count: usize) {
+pub(crate) fn add_tasks(db: &dyn Db, owner: &str, workload: &str, count: usize) {
     run(db, |sql| {
         for number in 0..count {
             let task = format!("{owner}-{number}");
@@ -58,7 +58,7 @@ pub fn add_tasks(db: &dyn Db, owner: &str, workload: &str, count: usize) {
     });
 }
 
-pub fn worker(name: &str) -> Worker {
+pub(crate) fn worker(name: &str) -> Worker {
     Worker { name: name.into(), memory: 1 << 30, tags: Vec::new(), machine: format!("machine of {name}") }
 }
 
@@ -83,7 +83,7 @@ fn is_late<T>(done: Result<T, LeaseError>) -> bool {
 }
 
 /// Takes and finishes jobs, and stores their results, until there are `all` results.
-pub fn work_until_all_done(db: &dyn Db, name: &str, all: usize, amid_transaction: impl Fn()) {
+pub(crate) fn work_until_all_done(db: &dyn Db, name: &str, all: usize, amid_transaction: impl Fn()) {
     loop {
         let taken = run(db, |sql| queue::take_jobs(sql, &worker(name), 1));
         assert_eq!(taken.dead_tasks, []);

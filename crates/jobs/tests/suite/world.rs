@@ -94,7 +94,7 @@ fn record_end(sql: &mut dyn Sql, task: &str, outcome: &str) -> Result<(), DbErro
     sql.execute("INSERT INTO ended VALUES ($1, $2)", &[task.into(), outcome.into()]).map(drop)
 }
 
-pub fn simulate(seed: u64, test_db: &TestDatabase) {
+pub(crate) fn simulate(seed: u64, test_db: &TestDatabase) {
     let mut draw = ChaCha8Rng::seed_from_u64(seed);
     let db = FlakyDatabase { db: &*test_db.db, draw: RefCell::new(ChaCha8Rng::seed_from_u64(!seed)) };
     let started = test_db.now.load(std::sync::atomic::Ordering::Relaxed);

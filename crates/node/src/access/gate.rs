@@ -60,7 +60,7 @@ impl Gate {
     }
 
     /// Replaces the albums' rules. The caller then makes the guard check its connections again.
-    pub fn set_access(&self, access: Access) {
+    pub(crate) fn set_access(&self, access: Access) {
         self.rules().access = access;
     }
 

@@ -45,7 +45,7 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let hello = Hello {
         label: Some(label.to_owned()),
         shares_work,
-        computer: crate::computers::own_tag().map(str::to_owned),
+        computer: crate::health::computers::own_tag().map(str::to_owned),
         version: Some(program_versions::OWN.to_owned()),
     };
 
@@ -105,7 +105,7 @@ impl Node {
     }
 
     /// Remembers what a device calls itself, if that is a valid name, also over a restart.
-    pub fn learn_label(&mut self, device: PublicKey, label: &str) {
+    pub(crate) fn learn_label(&mut self, device: PublicKey, label: &str) {
         // Labels follow the same rules as the names of albums.
         let label = crdt::name::album_name(label).ok();
         let Some(known) = self.known_devices.get_mut(&device).filter(|known| known.label != label) else {
@@ -127,7 +127,7 @@ impl Node {
 
     /// Notes that the central refuses this device and shows the root key's signature: nobody accepts what the device
     /// writes from now on.
-    pub fn learn_own_revocation(&mut self, revocation: &Revocation) {
+    pub(crate) fn learn_own_revocation(&mut self, revocation: &Revocation) {
         if Some(revocation.device) == self.device() {
             self.take_revocations(vec![revocation.clone()]);
         }

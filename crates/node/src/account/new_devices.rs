@@ -9,7 +9,7 @@ use messages::News;
 use serde::{Deserialize, Serialize};
 use store::Db;
 
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 use crate::news;
 use crate::run::{Node, Snapshot, clock_ms};
 

@@ -6,7 +6,7 @@ use crdt::id::UserId;
 
 /// Number of words for two people. Somebody between them can choose both keys that they show, so only half of the bits
 /// protect: 66 of 132.
-pub const SAFETY_WORDS: usize = 12;
+pub(crate) const SAFETY_WORDS: usize = 12;
 /// Bytes of the hash that the words need: each word stands for 11 bits.
 const SAFETY_BYTES: usize = (SAFETY_WORDS * 11).div_ceil(8);
 

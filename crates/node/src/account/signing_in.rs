@@ -10,11 +10,11 @@ use engine::Me;
 use messages::{Code, Failure};
 use net::{Net, StartError};
 
+use crate::access::shut_out::exchange::GateWithFarewells;
 use crate::account::Account;
 use crate::code::hosting;
 use crate::run::{Handle, Node};
-use crate::shut_out::exchange::GateWithFarewells;
-use crate::{ANY_PORT, devices};
+use crate::{ANY_PORT, account::devices};
 
 /// Logs the home's account in. Does nothing if there is no account.
 pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
@@ -137,7 +137,7 @@ impl Node {
     }
 
     /// The account with a note that it is at the central in use, so that the next start goes there.
-    pub fn confirmed_here(&self, mut account: Account) -> Account {
+    pub(crate) fn confirmed_here(&self, mut account: Account) -> Account {
         account.confirmed = true;
         account.central = Some(self.config.central.name().to_owned());
         if self.config.keeps_device_name {

@@ -35,7 +35,9 @@ pub async fn clear_store(handle: &Handle, progress: &ProgressSender) -> Result<(
         let aside = blobs.aside();
         for (hash, _) in blobs.list().map_err(|error| file_failure(&error))? {
             let name = crdt::id::BlobHash(hash).hex();
-            aside.move_in(&hash, crate::unlisted::FOLDER, &name).map_err(|error| file_failure(&error))?;
+            aside
+                .move_in(&hash, crate::storage::unlisted::FOLDER, &name)
+                .map_err(|error| file_failure(&error))?;
         }
         aside.sync().map_err(|error| file_failure(&error))
     };

@@ -34,14 +34,15 @@ pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
 pub use inventory::{Gap, Inventory};
 pub use quit_lines::confirms_quit;
-pub use quitting::{Quit, files_only_of, is_hidden, quit, quit_with_progress, unheard_quits};
+pub(crate) use quitting::files_only_of;
+pub use quitting::{Quit, is_hidden, quit, quit_with_progress, unheard_quits};
 pub(crate) use quitting::{has_given_up_files, has_stored_quit, was_ever_quit};
 pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on_entering};
 
 /// The database's space for what large commands did. Its keys begin with the album's id, and are deleted with the album.
 pub const SUMMARIES_SPACE: &str = "summaries";
 /// The same for the labs whose algorithms this computer has proposed on a stage. Only earlier releases write to it.
-pub const STAGE_LABS_SPACE: &str = "stage-labs";
+pub(crate) const STAGE_LABS_SPACE: &str = "stage-labs";
 /// The database's space that has, for each name that an album has had before, the album's id.
 const FORMER_NAMES: &str = "former-names";
 /// Time between two turns of the task while it waits for something.
@@ -110,7 +111,7 @@ pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me
         |me: &_| changes.iter().any(|it| matches!(it, Change::Role { user, .. } if user == me));
     if let Some(me) = node.user().filter(|me| !node.album_states.told.contains_key(&id) || has_new_role(me)) {
         let now = node.now();
-        crate::called::OwnName::read(me, node.db(), &node.engine).tell(&mut node.engine, now, id);
+        crate::account::called::OwnName::read(me, node.db(), &node.engine).tell(&mut node.engine, now, id);
     }
     let Some(album) = node.engine.album(&id) else { return };
     let Some(owner) = album.owner() else { return };

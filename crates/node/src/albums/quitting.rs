@@ -380,7 +380,11 @@ fn take_lines_back(node: &mut Node, id: AlbumId) {
 }
 
 /// Of these files, those that the album names, also in its trash or on hold, and that no other album does.
-pub fn files_only_of(node: &Snapshot, album: &Album, files: &BTreeSet<BlobHash>) -> BTreeSet<BlobHash> {
+pub(crate) fn files_only_of(
+    node: &Snapshot,
+    album: &Album,
+    files: &BTreeSet<BlobHash>,
+) -> BTreeSet<BlobHash> {
     let mut unnamed = files.clone();
     album.keep_named(&mut unnamed, &[]);
     let mut named: BTreeSet<BlobHash> = files.difference(&unnamed).copied().collect();

@@ -12,11 +12,11 @@ use store::{Blobs, Hash, Home};
 use super::giving_back::{DAMAGED_IN_BACKUP, give_back, missed_files};
 use super::other_files::OtherFiles;
 use super::{ACCOUNT, HISTORY, SETTINGS, central_files, disk, explain, lost_edits, people};
-use crate::blobs::discard_if_damaged;
 use crate::common::blocking;
 use crate::custody::further::FurtherCopies;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, Household, other_homes};
 use crate::run::{Handle, Node, Snapshot, clock_ms};
+use crate::storage::blobs::discard_if_damaged;
 use crate::{CentralChoice, ProgressSender};
 
 /// Digits of the device's key by which a backup says whose it is.

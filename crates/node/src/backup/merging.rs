@@ -18,12 +18,12 @@ use super::giving_back::{DAMAGED_IN_BACKUP, give_back, missed_files};
 use super::restore::{RestoreReport, not_empty, open_backup};
 use super::{ACCOUNT, LackingImage, SETTINGS, history, lost_edits, other_files, people};
 use crate::ProgressSender;
+use crate::access::shut_out::OWN_REVOCATIONS_SPACE;
 use crate::account::Account;
 use crate::albums::own::{self, Note};
 use crate::common::{blocking, quitters};
 use crate::custody::further::remember_merged_backup;
 use crate::run::{Handle, Node, Snapshot, rfc3339};
-use crate::shut_out::OWN_REVOCATIONS_SPACE;
 
 /// A backup of this home's account, opened for a merge.
 pub struct Merge {

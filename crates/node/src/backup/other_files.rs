@@ -55,7 +55,7 @@ pub(super) struct OtherFiles {
 }
 
 impl OtherFiles {
-    pub fn new(backup: &NewBackup, home: &Home, verify: bool) -> Self {
+    pub(crate) fn new(backup: &NewBackup, home: &Home, verify: bool) -> Self {
         let earlier =
             backup.read_earlier(LIST).and_then(|json| serde_json::from_slice::<Vec<ListedFile>>(&json).ok());
 
@@ -71,7 +71,7 @@ impl OtherFiles {
     }
 
     /// Comes before the database is copied. Files move from here into albums, so one that moves meanwhile is in either place.
-    pub fn add_gallery(
+    pub(crate) fn add_gallery(
         &mut self,
         backup: &mut NewBackup,
         progress: OnProgress<'_>,
@@ -80,7 +80,11 @@ impl OtherFiles {
     }
 
     /// Comes after the images, since files move from albums to where they are set aside. It also writes the list.
-    pub fn add_rest(&mut self, backup: &mut NewBackup, progress: OnProgress<'_>) -> Result<(), BackupError> {
+    pub(crate) fn add_rest(
+        &mut self,
+        backup: &mut NewBackup,
+        progress: OnProgress<'_>,
+    ) -> Result<(), BackupError> {
         let mut paths =
             self.paths_in("").map_err(|source| BackupError::Io { path: self.home.clone(), source })?;
         paths.retain(|path| path != GALLERY);

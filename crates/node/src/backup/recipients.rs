@@ -6,10 +6,10 @@ use std::time::Duration;
 use crdt::id::{AlbumId, PublicKey};
 use store::{Db, Home};
 
+use crate::access::shut_out::{Recipients, ShutOut};
 use crate::account::Account;
 use crate::common::KnownDevice;
 use crate::household::Household;
-use crate::shut_out::{Recipients, ShutOut};
 
 /// The members and computers that the backup names, for this home and for those of its household. A home that cannot be read is
 /// left out, since the restore reports that itself. Blocks.
@@ -38,7 +38,7 @@ fn add_recipients(path: &Path, recipients: &mut Recipients) -> Option<()> {
     computers.retain(|known| known.certificate != own && !shut_out.has_revocation(&known.certificate));
 
     for id in db.albums().ok()? {
-        let album = crate::missing::read_album(&db, AlbumId(id)).ok()?;
+        let album = crate::integrity::missing::read_album(&db, AlbumId(id)).ok()?;
         recipients.add_members(&album, |user| user != own.user());
 
         let is_revoked = |device: &PublicKey| album.device_revoked(&own.user(), device);

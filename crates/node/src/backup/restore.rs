@@ -16,13 +16,13 @@ use store::{Blobs, Db, Home, PrivateError, Write};
 
 use super::central_files::{self, Outcome};
 use super::{ACCOUNT, HISTORY, LackingImage, SETTINGS, explain, other_files, people};
+use crate::access::shut_out::note_restore;
 use crate::account::Account;
 use crate::custody::further::remember_restored_backup;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, siblings_of};
 use crate::integrity::albums_in_use;
 use crate::run::rfc3339;
-use crate::shut_out::note_restore;
-use crate::{explain_home_error, explain_read_error, fsck, incarnation};
+use crate::{explain_home_error, explain_read_error, integrity::fsck, integrity::incarnation};
 
 /// The file that marks an unfinished restore. It holds the backup's mark.
 const UNFINISHED: &str = "restoring";
@@ -186,7 +186,7 @@ fn lacking_images(home: &Home, damaged: &[String]) -> Result<Vec<LackingImage>, 
     let user = Account::load(home).ok().flatten().map(|account| account.certificate.user());
     let (blobs, damaged, mut lacking) = (Blobs::open(home), BTreeSet::from_iter(damaged), Vec::new());
     for id in db.albums().map_err(explain_read_error)? {
-        let album = crate::missing::read_album(&db, AlbumId(id))?;
+        let album = crate::integrity::missing::read_album(&db, AlbumId(id))?;
         if user.is_some_and(|user| crate::common::quitters(&album).contains(&user)) {
             continue;
         }

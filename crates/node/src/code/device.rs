@@ -157,7 +157,7 @@ pub async fn answer_claim(handle: Handle, client: Client, exchange: ExchangeId, 
 }
 
 /// Handles the central's message that nobody can use the code any more.
-pub fn note_code_ended(node: &mut Node, number: u32) {
+pub(crate) fn note_code_ended(node: &mut Node, number: u32) {
     if node.codes.device_approval.as_ref().is_some_and(|approval| approval.number() == number) {
         let why = "somebody knew its number and did not finish with its words";
         end_approval(node, ApprovalOutcome::Burnt(why));

@@ -13,7 +13,7 @@ use super::exchange::{AlbumOffer, CodeTarget, Person, Responder};
 use super::invite::Invite;
 use super::own_codes::OwnCode;
 use super::{MessageError, seats};
-use crate::returning::NO_ALBUM;
+use crate::account::returning::NO_ALBUM;
 use crate::run::Node;
 
 /// The responder's side of an exchange, and its second message.

@@ -1,6 +1,6 @@
 //! Invites into albums. The device that invites signs an invite and seals it in a box for each device that may answer.
 //! A device that is to answer a joiner opens its box, and checks the invite against its own copy of the album
-//! ([`check_may_answer`]).
+//! (`check_may_answer`).
 //!
 //! Device keys are public, so anybody can seal a box. Only the signature inside and the album decide.
 
@@ -41,12 +41,12 @@ pub struct Invite {
 }
 
 /// The default number of people that a code is for.
-pub fn one_person() -> u32 {
+pub(crate) fn one_person() -> u32 {
     1
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
-pub fn is_one_person(uses: &u32) -> bool {
+pub(crate) fn is_one_person(uses: &u32) -> bool {
     *uses == 1
 }
 
@@ -61,7 +61,7 @@ pub struct SignedInvite {
 
 /// Why a device does not answer for an invite.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum CannotAnswer {
+pub(crate) enum CannotAnswer {
     #[error("an invite into another album")]
     OtherAlbum,
     #[error("an invite whose time is over")]
@@ -128,7 +128,7 @@ pub fn role_needed_to_give(role: Role) -> Role {
 
 /// Checks against this device's copy of the album whether its user (`own_user`) may answer for an invite, which the
 /// device `inviter` has signed. `now` is in milliseconds since 1970.
-pub fn check_may_answer(
+pub(crate) fn check_may_answer(
     invite: &Invite,
     inviter: &Certificate,
     album: &Album,

@@ -25,9 +25,9 @@ use super::hosting::HOSTED_CODES_MAX;
 use super::own_codes::OwnCode;
 use super::visiting::{InviterHost, JoinError, join_over};
 use super::{locate, own_codes};
+use crate::access::reach;
 use crate::common::is_nearby;
-use crate::internet::meeting_points::CodeTag;
-use crate::reach;
+use crate::discovery::internet::meeting_points::CodeTag;
 use crate::run::{Handle, Node};
 
 /// Longest time to listen for the host's announcement.

@@ -3,7 +3,7 @@
 //!
 //! The command `invite` calls [`store()`]. At the central server each code has a *mailbox*, whose state says whether the code is
 //! open, was used, or was *burnt* by a wrong guess. [`update_states`] asks for these states regularly. A guest from across the
-//! internet bypasses the central, so [`note_exchange_end`] notes that result instead. News are told only while somebody
+//! internet bypasses the central, so `note_exchange_end` notes that result instead. News are told only while somebody
 //! watches.
 
 use central::Client;
@@ -99,7 +99,7 @@ pub async fn update_states(handle: &Handle, client: &Client) -> Result<Vec<OwnCo
     if codes.iter().all(|code| code.is_end_reported || code.is_direct) {
         return Ok(codes);
     }
-    let mailboxes = client.mailboxes().await.map_err(crate::central::client_failure)?;
+    let mailboxes = client.mailboxes().await.map_err(crate::discovery::central::client_failure)?;
     let update = move |node: &mut Node| {
         for code in codes {
             let mailbox = mailboxes
@@ -140,7 +140,7 @@ fn newest_state(noted: MailboxState, reported: MailboxState) -> MailboxState {
 
 /// Notes the end of an exchange across the internet, which the central does not know about. If the code has no place left
 /// for another person, it ends, and the central is told to close it.
-pub async fn note_exchange_end(handle: &Handle, code: &OwnCode, state: MailboxState) {
+pub(crate) async fn note_exchange_end(handle: &Handle, code: &OwnCode, state: MailboxState) {
     let (mut code, number) = (code.clone(), code.number);
     let note_end = move |node: &mut Node| {
         if code.uses > 1 {

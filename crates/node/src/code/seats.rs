@@ -1,8 +1,8 @@
 //! An invitation code for several people has one *seat* for each of them (docs/internals/protocol.md §11 and the central server call it a
 //! place). A seat allows one guess at the code's words, and lets one person in. Seats are tracked in two places:
 //!
-//! * Guesses: this node keeps a [`SeatNote`] for each seat at which it has answered a guess ([`take_seat`]).
-//! * People: each membership in the album names the id of the seat that it used ([`find_free_seat`]).
+//! * Guesses: this node keeps a [`SeatNote`] for each seat at which it has answered a guess (`take_seat`).
+//! * People: each membership in the album names the id of the seat that it used (`find_free_seat`).
 //!
 //! `uses` is the number of people that a code is for.
 
@@ -21,7 +21,7 @@ use messages::News;
 const ID_CONTEXT: &str = "calotype 1 invite place";
 
 /// The ids of an invite's seats. If there is only one, it has the invite's id.
-pub fn seat_ids(invite: &InviteId, uses: u32) -> Vec<InviteId> {
+pub(crate) fn seat_ids(invite: &InviteId, uses: u32) -> Vec<InviteId> {
     let derive_id = |index: u32| {
         let hash = blake3::derive_key(ID_CONTEXT, &[&invite.0[..], &index.to_le_bytes()].concat());
         let mut id = [0; 16];
@@ -34,7 +34,7 @@ pub fn seat_ids(invite: &InviteId, uses: u32) -> Vec<InviteId> {
 /// Takes a seat for a joiner's first message, of which `message_hash` is the hash: the one that this message has already,
 /// or a free one. Returns `None` if there is none, or if the code has ended. The seat is taken at once, so that two
 /// people who knock at the same moment get two.
-pub fn take_seat(
+pub(crate) fn take_seat(
     node: &mut Node,
     invite: &Invite,
     message_hash: Digest,
@@ -60,7 +60,7 @@ pub fn take_seat(
 }
 
 /// How many seats of an invite are free, as far as this home knows.
-pub fn count_free(node: &Node, invite: &InviteId, uses: u32) -> u32 {
+pub(crate) fn count_free(node: &Node, invite: &InviteId, uses: u32) -> u32 {
     let is_free = |id: &InviteId| matches!(read_note(node, id), Ok(None));
     seat_ids(invite, uses).iter().filter(|id| is_free(id)).count() as u32
 }
@@ -82,7 +82,7 @@ pub fn joined_users(album: &Album, invite: &InviteId, uses: u32) -> Vec<UserId> 
 
 /// The seat by which to let a user in: one that no membership in this album has taken. The search starts at a seat that
 /// depends on the user, so that two devices without a connection seldom choose the same one for two people.
-pub fn find_free_seat(album: &Album, invite: &Invite, user: &UserId) -> Option<InviteId> {
+pub(crate) fn find_free_seat(album: &Album, invite: &Invite, user: &UserId) -> Option<InviteId> {
     let (users_by_seat, mut seats) = (album.invited_by(), seat_ids(&invite.id, invite.uses));
     let first = usize::from(user.0[0]) % seats.len();
     seats.rotate_left(first);
@@ -91,7 +91,7 @@ pub fn find_free_seat(album: &Album, invite: &Invite, user: &UserId) -> Option<I
 
 /// Tells the user once about each person who joined by a code for several people, and about each wrong guess. Returns
 /// whether nothing is left to tell.
-pub fn report_joined(node: &Node, code: &mut OwnCode, mailbox: &MailboxEntry) -> bool {
+pub(crate) fn report_joined(node: &Node, code: &mut OwnCode, mailbox: &MailboxEntry) -> bool {
     let (Some(album), Some(seats)) = (node.engine.album(&code.album), mailbox.places) else {
         return false;
     };

@@ -26,8 +26,8 @@ use super::exchange::{AlbumOffer, CodeTarget, Joiner, OpenedOffer, Refusal};
 use super::hosting::{EXCHANGE_WAIT, INTERNET_NUMBERS, read_message, write_message};
 use super::nearby::{self, CodeHost};
 use crate::common::blocking;
-use crate::internet::meeting_points::{CodeMeetingPoints, CodeTag, Whereabouts};
-use crate::internet::{addresses_for_others, dht_silence};
+use crate::discovery::internet::meeting_points::{CodeMeetingPoints, CodeTag, Whereabouts};
+use crate::discovery::internet::{addresses_for_others, dht_silence};
 use crate::run::{Handle, Node, clock_ms};
 use messages::{Code, Failure};
 

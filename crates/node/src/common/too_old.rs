@@ -48,7 +48,7 @@ mod tests {
 
     #[test]
     fn only_a_program_that_takes_ops_about_members_is_accepted() {
-        assert!(!is_too_old(&crate::devices::encode_hello("desk", false)));
+        assert!(!is_too_old(&crate::account::devices::encode_hello("desk", false)));
         assert!(!is_too_old(br#"{"member-ops":true,"version":"0.1.3","a later key":[]}"#));
 
         assert!(is_too_old(br#"{"label":"desk","swarm":true,"shut-out":true,"version":"0.1.2"}"#));

@@ -149,7 +149,7 @@ pub(crate) fn write_record(home: &Path, folders: &[PathBuf]) -> io::Result<()> {
 
 /// Makes a private folder. Refuses one that belongs to somebody else or is open to others, since whoever
 /// owns it controls the node.
-pub fn make_private_folder(folder: &Path) -> io::Result<()> {
+pub(crate) fn make_private_folder(folder: &Path) -> io::Result<()> {
     match private::folder().create(folder) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(error),
         _ if is_private_folder(folder, private::own_user())? => Ok(()),

@@ -16,7 +16,7 @@ use platform::wakeups::Changes;
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::socket_folders;
+use crate::control::socket_folders;
 
 /// The control sockets of a running node, usually only one. Clones share them.
 #[derive(Clone, Debug, Default)]

@@ -11,7 +11,7 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash};
 
 use super::{Custody, HomePlace, Place, Verdict};
-use crate::program_versions;
+use crate::account::program_versions;
 use crate::run::Snapshot;
 
 /// The places in one album's archives, at one moment.

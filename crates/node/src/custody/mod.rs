@@ -37,7 +37,7 @@ pub use lost::Losses;
 pub use sources::{is_holder_near, is_in_any_vault, is_starting};
 pub use verdict::{Contact, HomePlace, Level, Location, Place, SILENT_DAYS, VaultPlace, Verdict, judge};
 
-use crate::computers;
+use crate::health::computers;
 use crate::run::{Snapshot, clock_ms};
 
 /// The places of one album's files, at one moment. Make it once for an album; asking it about a file allocates nothing.

@@ -2,7 +2,7 @@
 
 use crdt::id::{PublicKey, UserId, VaultId};
 
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 
 /// A place that has been silent for this many days no longer counts.
 pub const SILENT_DAYS: u64 = 180;

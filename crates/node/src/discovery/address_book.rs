@@ -68,7 +68,7 @@ impl Node {
 
     /// Remembers the devices that members write with, so that two members find each other even while whoever let them in
     /// is away. New ones are dialled: across the internet both sides have to look for each other.
-    pub fn learn_authors(&mut self, album: AlbumId, ops: &[Arc<Op>]) {
+    pub(crate) fn learn_authors(&mut self, album: AlbumId, ops: &[Arc<Op>]) {
         let mut has_new_device = false;
         // Ops are the signed changes to an album. A device's first one has an `intro`: its key, and its user's certificate for it.
         for intro in ops.iter().filter_map(|op| op.header.intro).filter(|intro| !intro.is_root()) {
@@ -108,7 +108,7 @@ impl Node {
             Room::InPlaceOf(device) => {
                 self.known_devices.remove(&device);
                 self.delete("devices", &device.0);
-                self.delete(crate::program_versions::SPACE, &device.0);
+                self.delete(crate::account::program_versions::SPACE, &device.0);
                 crate::account::too_old::forget(self, &device);
                 // `unblock` does not find a forgotten device. As long as its user is blocked, the gate refuses it.
                 if let Some(net) = &self.net {
@@ -126,7 +126,7 @@ impl Node {
     }
 
     /// Notes that a link is up, or was up until now. `address` is where the device was found, if this node dialled.
-    pub fn note_link(&mut self, device: PublicKey, address: Option<SocketAddr>) {
+    pub(crate) fn note_link(&mut self, device: PublicKey, address: Option<SocketAddr>) {
         if let Some(mut known) = self.known_devices.get(&device).cloned() {
             known.last_seen_ms = Some(clock_ms());
             known.last_address = address.or(known.last_address);

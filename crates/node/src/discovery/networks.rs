@@ -41,7 +41,7 @@ enum Change {
 }
 
 /// Checks for changes until the node ends.
-pub async fn watch(handle: Handle) {
+pub(crate) async fn watch(handle: Handle) {
     let mut before = read_state();
     let mut lookout = Lookout::default();
     let mut ticks = Ticks::every(rest::STEP);

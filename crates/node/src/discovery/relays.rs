@@ -2,7 +2,7 @@
 //! This node uses those at which it is logged in (has a *session*).
 //!
 //! To reach a peer, the network layer *calls* it: it asks a relay, which gives both devices the same *ticket*. The called
-//! device gets its ticket in [`Node::answer_relay_call`]. Both then connect to the relay, which joins the two connections with
+//! device gets its ticket in `Node::answer_relay_call`. Both then connect to the relay, which joins the two connections with
 //! that ticket.
 
 use std::pin::Pin;
@@ -81,7 +81,7 @@ fn meeting(client: &Client, ticket: Ticket) -> Meeting {
 
 impl Node {
     /// Called when a session at a central has begun. If the central is a relay, peers without a link are called there.
-    pub fn use_if_relay(&self, client: Client) {
+    pub(crate) fn use_if_relay(&self, client: Client) {
         if client.relays() {
             self.central.relays.add(client);
             self.use_relays();
@@ -89,14 +89,14 @@ impl Node {
     }
 
     /// Makes the net call peers to the connected relays, if there are any.
-    pub fn use_relays(&self) {
+    pub(crate) fn use_relays(&self) {
         if let Some(net) = self.net.as_ref().filter(|_| !self.central.relays.connected().is_empty()) {
             net.use_relays(self.central.relays.clone());
         }
     }
 
     /// Answers a device that asks for a connection through a relay. Ignores it if it may not connect with this node.
-    pub fn answer_relay_call(&self, client: &Client, caller: &Certificate, ticket: Ticket) {
+    pub(crate) fn answer_relay_call(&self, client: &Client, caller: &Certificate, ticket: Ticket) {
         let is_blocked = self.blocked_devices.contains(&caller.device);
         let may_connect = caller.is_valid() && self.gate.may_link(&caller.device, caller) && !is_blocked;
         if let Some(net) = self.net.as_ref().filter(|_| may_connect) {

@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 use store::BlobError;
 
 use super::{SPACE, stored};
-use crate::blobs::discard_if_damaged;
 use crate::news;
 use crate::run::{Handle, Node, Snapshot};
+use crate::storage::blobs::discard_if_damaged;
 
 const UNTOLD_KEY: &[u8] = b"untold";
 

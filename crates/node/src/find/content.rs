@@ -52,7 +52,7 @@ pub fn has_model(handle: &Handle) -> bool {
     model(handle).is_installed()
 }
 
-pub fn model_name(handle: &Handle) -> &str {
+pub(crate) fn model_name(handle: &Handle) -> &str {
     model(handle).id()
 }
 

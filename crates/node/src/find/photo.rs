@@ -37,7 +37,7 @@ impl<'a> Photo<'a> {
     }
 
     /// The album whose date counts: the one in which it was corrected last, or else the one that had the photo first.
-    pub fn album_of_date(self) -> Option<&'a Album> {
+    pub(crate) fn album_of_date(self) -> Option<&'a Album> {
         let first_album = || entries_of(self.albums, &self.file).first().map(|(at, _)| self.albums[*at]);
         self.noted_last_in(Field::Taken).or_else(first_album)
     }

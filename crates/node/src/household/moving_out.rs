@@ -35,7 +35,7 @@ pub(super) fn has_somebody_moved_out(household: &Household) -> bool {
 
 /// Has this home accept other computers from its next start on, wherever that is and as far as the settings there allow it.
 pub async fn open_to_family(handle: &Handle) -> Result<(), Failure> {
-    handle.keep_json("node", crate::reach::HAS_INVITED_KEY, &true).await
+    handle.keep_json("node", crate::access::reach::HAS_INVITED_KEY, &true).await
 }
 
 /// Opens this node now, unless it is open or the settings forbid it.
@@ -43,7 +43,7 @@ pub(super) async fn open_now(handle: &Handle) -> Result<(), Failure> {
     let is_due =
         handle.with(|node| node.lan_address_if_allowed().is_some() && node.lan_address_if_opened().is_none());
     if is_due.await? {
-        Box::pin(crate::reach::open_to_guests(handle, Duration::ZERO)).await?;
+        Box::pin(crate::access::reach::open_to_guests(handle, Duration::ZERO)).await?;
         open_to_family(handle).await?;
         handle.with(|node| node.allow_internet_search()).await?;
     }

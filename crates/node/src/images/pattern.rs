@@ -4,7 +4,7 @@
 use unicode_normalization::UnicodeNormalization as _;
 
 /// Largest number of characters in a pattern: no name is that long.
-pub const PATTERN_CHARS_MAX: usize = 512;
+pub(crate) const PATTERN_CHARS_MAX: usize = 512;
 
 #[derive(Debug, Clone)]
 pub struct Pattern {

@@ -14,11 +14,13 @@ use store::{BlobError, Blobs, CheckPlace, Db, FsckProgress, Home};
 
 use super::albums_in_use;
 use super::rescue::{self, Rescue};
-use crate::blobs::discard_if_damaged;
-use crate::checkpoint::rescue as checkpoints;
 use crate::common::blocking;
 use crate::run::Handle;
-use crate::{ProgressSender, albums, explain_home_error, file_check, incarnation, unlisted};
+use crate::storage::blobs::discard_if_damaged;
+use crate::storage::checkpoint::rescue as checkpoints;
+use crate::{
+    ProgressSender, albums, explain_home_error, file_check, integrity::incarnation, storage::unlisted,
+};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure, Progress};
 

@@ -16,7 +16,7 @@ use super::fsck::images_failure;
 use crate::common::blocking;
 use crate::keep::aside;
 use crate::run::{Handle, Snapshot, StoredAlbum};
-use crate::{explain_read_error, unlisted};
+use crate::{explain_read_error, storage::unlisted};
 
 /// The folder of set-aside files for those that look like previews, so that they are not added again with the originals.
 const PREVIEWS_FOLDER: &str = "previews without a name";

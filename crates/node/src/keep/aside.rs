@@ -11,8 +11,8 @@ use platform::deleting::{Permit, Reason};
 use store::AsideFile;
 
 use crate::common::blocking;
+use crate::health::jobs::Channel;
 use crate::household::Household;
-use crate::jobs::Channel;
 use crate::news;
 use crate::run::{Handle, Node, Snapshot};
 

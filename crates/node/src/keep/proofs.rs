@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 
 use super::Keep;
-use crate::blobs::discard_if_damaged;
 use crate::common::blocking;
 use crate::random_bytes;
 use crate::run::{Handle, Node};
+use crate::storage::blobs::discard_if_damaged;
 
 /// Most files in one request.
 pub(super) const BLOBS_MAX: usize = 64;
@@ -167,7 +167,7 @@ pub(crate) async fn gather(
 
 /// The tag of a device's computer, if that is known and is not this one.
 fn other_computer_of(node: &Node, device: &PublicKey) -> Option<String> {
-    node.known_devices.get(device)?.computer.clone().filter(|tag| !crate::computers::is_own_tag(tag))
+    node.known_devices.get(device)?.computer.clone().filter(|tag| !crate::health::computers::is_own_tag(tag))
 }
 
 /// Returns the files for which a proof came, each with whether it is right. `None` if nothing came in time.

@@ -19,7 +19,7 @@ use super::{Keep, Limits, aside};
 use crate::common::blocking;
 use crate::run::rest::{is_resting, sleep_or_rest_if};
 use crate::run::{BEAT, Handle, Node, Snapshot};
-use crate::{disk_room, news, random_bytes};
+use crate::{news, random_bytes, storage::disk_room};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long the start of a node waits for set-aside files to go back into the store.

@@ -11,9 +11,9 @@ use engine::NewsRecord;
 use messages::Failure;
 use store::{Db, ReadError, Write};
 
-use crate::central::UNANNOUNCED_SPACE;
+use crate::access::shut_out::{Removal, member_news_write};
+use crate::discovery::central::UNANNOUNCED_SPACE;
 use crate::explain_read_error;
-use crate::shut_out::{Removal, member_news_write};
 
 /// The space in which version 0.1.2 keeps the removals that their albums lack.
 const TOLD_REMOVALS: &str = "told-removals";

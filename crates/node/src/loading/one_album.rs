@@ -13,8 +13,8 @@ use super::Stubs;
 use crate::code::own_codes::{self, OwnCode};
 use crate::common::Stage;
 use crate::custody::Custody;
+use crate::images::view::{NamedAlbum, pick_album};
 use crate::run::{Node, Snapshot, StoredAlbum};
-use crate::view::{NamedAlbum, pick_album};
 
 /// Albums with fewer ops and facts than this in all are loaded in a few milliseconds, so they are not left out.
 const LEFT_OUT_HISTORY_MIN: usize = 4096;
@@ -142,7 +142,7 @@ impl Node {
         let has_unfinished_work = self.entered_albums.iter().any(|id| !stubs.contains(id))
             || crate::albums::is_any_quit_unfinished(self.db())
             || self.engine.has_suspended_receipts()
-            || crate::returning::is_searching(self)
+            || crate::account::returning::is_searching(self)
             || own_codes::all(self).iter().any(OwnCode::is_open);
         if has_unfinished_work {
             return None;

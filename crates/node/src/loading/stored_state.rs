@@ -83,7 +83,7 @@ impl Node {
         });
         self.known_devices = known_devices.collect();
 
-        self.shut_out = crate::shut_out::ShutOut::load(self.db()).map_err(explain_read_error)?;
+        self.shut_out = crate::access::shut_out::ShutOut::load(self.db()).map_err(explain_read_error)?;
         self.load_member_news().map_err(explain_read_error)?;
         self.load_unannounced_changes().map_err(explain_read_error)?;
         self.list_own_revocations();
@@ -102,7 +102,7 @@ impl Node {
         self.read_all_receipts()?;
         let blobs = list_image_files(&self.handle.blobs)?;
         if blobs.is_empty() {
-            crate::unlisted::note_all_listed(self);
+            crate::storage::unlisted::note_all_listed(self);
         }
         self.feed(Event::BlobsHere { blobs });
         self.drop_other_checkpoints()?;
@@ -127,7 +127,7 @@ impl Node {
         let db = self.db();
         let albums = db.albums().map_err(explain_read_error)?;
 
-        crate::checkpoint::rescue::sort_out(&self.home, db, &albums, |id| {
+        crate::storage::checkpoint::rescue::sort_out(&self.home, db, &albums, |id| {
             crate::albums::has_stored_quit(db, id)
         });
         Ok(())

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use versions::finishing::has_hide;
 
 use super::one_album::left_out_history_min;
-use crate::jobs::DAY_MS;
-use crate::returning::NO_ALBUM;
+use crate::account::returning::NO_ALBUM;
+use crate::health::jobs::DAY_MS;
 use crate::run::{Node, Snapshot, clock_ms};
 use crate::stacks::{self, Reach};
 

@@ -52,7 +52,7 @@ impl Flood {
 }
 
 /// Reports changes to an album that are durable. `by_me` tells whether a command on this device made them.
-pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: bool) {
+pub(crate) fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: bool) {
     if changes.iter().any(|change| matches!(change, Change::Role { .. })) {
         // The central server gets the new member list.
         node.central.request_update();

@@ -16,7 +16,7 @@ const SERIES_GAP_MAX_MS: u64 = 10 * 60 * 1000;
 
 /// What the end of a link means to people.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LinkEnd {
+pub(crate) enum LinkEnd {
     /// The device went offline.
     PeerLeft,
     /// The device is still here, with a newer link.
@@ -29,7 +29,7 @@ pub enum LinkEnd {
 
 /// For each device, the links that were replaced lately.
 #[derive(Debug, Default)]
-pub struct CopiedHomes(BTreeMap<PublicKey, Series>);
+pub(crate) struct CopiedHomes(BTreeMap<PublicKey, Series>);
 
 /// A series of links with one device, of which each replaced the one before.
 #[derive(Debug, Default)]
@@ -43,14 +43,14 @@ struct Series {
 
 impl CopiedHomes {
     /// Called when a link has begun. Returns whether the device was offline before, so that the link is news.
-    pub fn is_link_news(&mut self, peer: &PublicKey) -> bool {
+    pub(crate) fn is_link_news(&mut self, peer: &PublicKey) -> bool {
         let series = self.0.get_mut(peer);
         let is_successor = series.is_some_and(|series| std::mem::take(&mut series.expects_successor));
         !is_successor
     }
 
     /// Called when a link has ended. A copied home is reported once in each series.
-    pub fn note_link_end(&mut self, peer: PublicKey, reason: &str, now_ms: u64) -> LinkEnd {
+    pub(crate) fn note_link_end(&mut self, peer: PublicKey, reason: &str, now_ms: u64) -> LinkEnd {
         if !reason.ends_with(REPLACED) {
             return LinkEnd::PeerLeft;
         }

@@ -16,11 +16,11 @@ use crdt::id::{AlbumId, BlobHash, PublicKey};
 use crdt::keys::Certificate;
 use messages::{News, Notice};
 
-use crate::copied_home::LinkEnd;
+use crate::news::copied_home::LinkEnd;
 use crate::run::{Node, clock_ms, rfc3339};
 
 pub(crate) use album_changes::Flood;
-pub use album_changes::report_changes;
+pub(crate) use album_changes::report_changes;
 pub use edits::{EditNews, is_note_of_edit};
 pub use held::why_held;
 pub use roles::ToldMembership;
@@ -36,13 +36,13 @@ pub fn warn(node: &Node, text: String) {
     report(node, None, News::Warning { text });
 }
 
-pub fn report_link_up(node: &Node, device: PublicKey, certificate: &Certificate) {
+pub(crate) fn report_link_up(node: &Node, device: PublicKey, certificate: &Certificate) {
     let (user, label) = (node.name_of(&certificate.user()), node.label_of(&device));
     report(node, None, News::PeerJoined { user, device: device.hex(), label });
 }
 
 /// Reports that a link went down, if that is news.
-pub fn report_link_end(node: &Node, peer: PublicKey, end: LinkEnd, reason: String) {
+pub(crate) fn report_link_end(node: &Node, peer: PublicKey, end: LinkEnd, reason: String) {
     let Some(user) = node.known_devices.get(&peer).map(|known| known.certificate.user()) else {
         return;
     };
@@ -73,14 +73,14 @@ pub fn report_link_end(node: &Node, peer: PublicKey, end: LinkEnd, reason: Strin
 
 /// How an image's bytes came here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum BytesOrigin {
+pub(crate) enum BytesOrigin {
     Downloaded,
     /// A version was made again from its source.
     MadeHere,
 }
 
 /// Reports that an image's bytes are here.
-pub fn report_bytes_ready(node: &Node, id: AlbumId, blob: BlobHash, origin: BytesOrigin) {
+pub(crate) fn report_bytes_ready(node: &Node, id: AlbumId, blob: BlobHash, origin: BytesOrigin) {
     let Some(album) = node.engine.album(&id) else {
         return;
     };

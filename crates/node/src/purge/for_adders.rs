@@ -20,9 +20,9 @@ use messages::Failure;
 use store::Write;
 
 use super::own_photos::KeptPhoto;
+use crate::account::program_versions;
 use crate::common::blocking;
 use crate::custody::Custody;
-use crate::program_versions;
 use crate::run::{Handle, Snapshot};
 
 /// The database's space with a key for each file that this computer has proved to another.

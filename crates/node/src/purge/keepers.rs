@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{ask_members, report_of};
 use crate::common::blocking;
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 use crate::keep::aside;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 

@@ -16,10 +16,10 @@ use messages::{Code, Failure};
 use store::{Db, Write};
 use terminal::human;
 
-use crate::blobs::discard_if_damaged;
 use crate::common::blocking;
 use crate::keep::aside;
 use crate::run::{Handle, Node, Snapshot};
+use crate::storage::blobs::discard_if_damaged;
 
 /// The database's space with a key for each file and purge for which a copy was set aside. So one that the user has deleted there
 /// does not come back. The value is the name of its folder, or empty.
@@ -118,7 +118,7 @@ async fn copy_aside(
     let (file, name) = (image.hash, image.name.clone());
     let describe = move |node: &Snapshot| {
         let album = node.engine.album(&album)?;
-        let mut words = crate::library::album_words(node, album, &image);
+        let mut words = crate::images::library::album_words(node, album, &image);
 
         // The boxes are those of the upright picture, and a sidecar would need those of the stored one.
         words.people.iter_mut().for_each(|person| person.area = None);

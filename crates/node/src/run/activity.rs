@@ -17,7 +17,7 @@ pub struct RunningCommands(watch::Sender<usize>);
 pub struct RunningCommand(watch::Sender<usize>);
 
 impl RunningCommands {
-    pub fn begin_command(&self) -> RunningCommand {
+    pub(crate) fn begin_command(&self) -> RunningCommand {
         self.0.send_modify(|count| *count += 1);
         RunningCommand(self.0.clone())
     }
@@ -28,7 +28,7 @@ impl RunningCommands {
 
     /// Waits until no command is running and none has run for a while, or until the first short pause if they follow
     /// each other without end.
-    pub async fn wait_for_pause(&self) {
+    pub(crate) async fn wait_for_pause(&self) {
         if super::rest::is_resting() && !self.has_any() {
             return;
         }

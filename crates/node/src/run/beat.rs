@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Such tasks wake only at multiples of this time.
-pub const BEAT: Duration = Duration::from_millis(250);
+pub(crate) const BEAT: Duration = Duration::from_millis(250);
 
 /// Sleeps for `pause`, give or take half of it and half a second at most. In a loop it keeps the period.
 pub async fn sleep_to_beat(pause: Duration) {

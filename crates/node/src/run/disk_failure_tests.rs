@@ -8,13 +8,13 @@ use engine::Me;
 use store::{Blobs, Db, Home};
 
 use crate::account::Account;
-use crate::incarnation::load_incarnation;
+use crate::integrity::incarnation::load_incarnation;
 use crate::run::{Durable, Handle, Node, NodeParts, Snapshot};
 use crate::{CentralChoice, Config};
 use messages::{Code, Failure};
 
 /// A node with a home of its own and a running loop, without any peers.
-pub fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<Result<(), Failure>>) {
+pub(crate) fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<Result<(), Failure>>) {
     let home = Home::open(&dir.join("home"), Duration::from_secs(10)).unwrap();
     let (db, _) = Db::open(&home).unwrap();
     let account = Account::load(&home).unwrap().unwrap_or_else(|| {
@@ -40,7 +40,7 @@ pub fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<Result<(
         verify: true,
         share_work: false,
         strip_gps: crate::StripGps::default(),
-        watchdog: crate::watchdog::Pace::default(),
+        watchdog: crate::run::watchdog::Pace::default(),
     };
     let (mut node, input_queues) = Node::new(NodeParts {
         blobs: Blobs::open(&home),
@@ -57,14 +57,14 @@ pub fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<Result<(
 }
 
 /// Writes a chat line that repeats a word of three letters. It is long enough to need new pages in the database.
-pub fn say(node: &mut Node, album: AlbumId, word: &str) -> Durable {
+pub(crate) fn say(node: &mut Node, album: AlbumId, word: &str) -> Durable {
     let now = node.now();
     let token = node.engine.say(now, album, word.repeat(1900 / word.len()), 1).unwrap();
     node.durable(token)
 }
 
 /// The words of the album's chat lines, each once a line.
-pub fn words(node: &Snapshot, album: AlbumId) -> Vec<String> {
+pub(crate) fn words(node: &Snapshot, album: AlbumId) -> Vec<String> {
     let lines = node.engine.album(&album).unwrap().chat();
     lines.map(|line| line.text.chars().take(3).collect()).collect()
 }

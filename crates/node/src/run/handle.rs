@@ -10,10 +10,10 @@ use store::{Blobs, Write};
 use tokio::sync::{broadcast, mpsc, oneshot};
 
 use super::Node;
-use crate::activity::RunningCommands;
 use crate::common::{AnyResult, blocking};
 use crate::find::Finding;
-use crate::traffic_counters::BlobTraffic;
+use crate::health::traffic_counters::BlobTraffic;
+use crate::run::activity::RunningCommands;
 
 /// What the loop calls with the node.
 type Closure = Box<dyn FnOnce(&mut Node) + Send>;
@@ -34,7 +34,7 @@ pub struct Handle {
     pub(super) notices: broadcast::Sender<Notice>,
     /// The store of images' bytes.
     pub blobs: Blobs,
-    pub(crate) parts: crate::blobs::OpenParts,
+    pub(crate) parts: crate::storage::blobs::OpenParts,
     pub decoder: Decoder,
     pub strip_gps: crate::strip_gps::StripGps,
     /// Counts the bytes of images that were sent and received.
@@ -42,8 +42,8 @@ pub struct Handle {
     pub running_commands: RunningCommands,
     pub(crate) finding: Arc<Finding>,
     pub vaults: crate::vaults::Vaults,
-    pub(crate) job_records: crate::jobs::JobRecords,
-    pub(crate) watched_folders: std::sync::Arc<parking_lot::Mutex<crate::jobs::WatchedFolders>>,
+    pub(crate) job_records: crate::health::jobs::JobRecords,
+    pub(crate) watched_folders: std::sync::Arc<parking_lot::Mutex<crate::health::jobs::WatchedFolders>>,
     pub(crate) further: crate::custody::further::FurtherState,
     pub(crate) offline: crate::access::offline::OfflineSwitch,
     pub(crate) loading: crate::common::Loading,
@@ -100,11 +100,11 @@ impl Handle {
     }
 
     /// Whether a prompt or `watch` shows notices to a person now.
-    pub fn has_watchers(&self) -> bool {
+    pub(crate) fn has_watchers(&self) -> bool {
         self.notices.receiver_count() > 0
     }
 
-    pub fn notify(&self, notice: Notice) {
+    pub(crate) fn notify(&self, notice: Notice) {
         super::rest::wake();
 
         // It can fail only if nobody watches.

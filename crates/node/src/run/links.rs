@@ -17,13 +17,13 @@ use net::Policy as _;
 use tokio::sync::mpsc;
 
 use super::{Awaited, Node};
+use crate::access::shut_out::exchange;
 use crate::albums::telling;
-use crate::copied_home::LinkEnd;
 use crate::custody::further::told_vaults;
 use crate::find::sharing;
-use crate::shut_out::exchange;
+use crate::news::copied_home::LinkEnd;
 use crate::stage::Stages;
-use crate::{computers, devices, news, purge, returning, version_audit};
+use crate::{account::devices, account::returning, health::computers, news, purge, verify::version_audit};
 
 /// How many live messages may wait to be sent. Further ones are dropped; comparing albums (anti-entropy) brings what
 /// they said.
@@ -31,7 +31,7 @@ const UNSENT_MESSAGES_MAX: usize = 4096;
 
 impl Node {
     /// Called at a login, when `net` listens: from now on the node uses it, and sends the engine's live messages.
-    pub fn connect_bus(&mut self, net: Net) {
+    pub(crate) fn connect_bus(&mut self, net: Net) {
         let (publisher, mut unsent_messages) = mpsc::channel::<(AlbumId, Vec<u8>)>(UNSENT_MESSAGES_MAX);
         let bus = net.clone();
         let mut awaited = self.holding_back.subscribe();
@@ -211,7 +211,7 @@ impl Node {
 
     /// Called at a logout: stops sending live messages, forgets all links, and returns `net` for the caller to shut down. If `net`
     /// has just reported the end of a link, this node hears of that once more.
-    pub fn disconnect_bus(&mut self) -> Option<Net> {
+    pub(crate) fn disconnect_bus(&mut self) -> Option<Net> {
         self.publisher = None;
         self.stages = Stages::default();
         self.swarm = Default::default();
@@ -227,7 +227,7 @@ impl Node {
     }
 
     /// The channel to which `net` sends its events.
-    pub fn net_events(&self) -> mpsc::Sender<net::Event> {
+    pub(crate) fn net_events(&self) -> mpsc::Sender<net::Event> {
         self.net_events.clone()
     }
 }

@@ -36,12 +36,13 @@ use engine::wire::{Call, decode_call};
 use engine::{Action, Event, Outcome};
 use messages::Failure;
 
-use crate::blobs::{BlobPart, ChunkOrder};
 use crate::news::BytesOrigin;
-use crate::small_blobs::SmallBlob;
-use crate::{albums, blobs, disk_room, news, swarm, version_audit};
+use crate::storage::blobs::{BlobPart, ChunkOrder};
+use crate::storage::small_blobs::SmallBlob;
+use crate::{albums, news, storage::blobs, storage::disk_room, swarm, verify::version_audit};
 
-pub use beat::{BEAT, sleep_to_beat};
+pub(crate) use beat::BEAT;
+pub use beat::sleep_to_beat;
 pub use clock::{clock_ms, rfc3339, started_ms};
 pub use handle::{Handle, Input};
 pub(crate) use holding_back::Awaited;

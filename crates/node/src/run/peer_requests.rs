@@ -10,8 +10,8 @@ use crdt::id::{BlobHash, PublicKey};
 use engine::{AskId, CallId, Event};
 
 use super::{Input, Node};
-use crate::blobs::BlobPart;
-use crate::{blobs, small_blobs};
+use crate::storage::blobs::BlobPart;
+use crate::{storage::blobs, storage::small_blobs};
 
 /// How many of a peer's last response times are kept.
 const RESPONSE_TIMES_KEPT: usize = 8;

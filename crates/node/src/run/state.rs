@@ -22,38 +22,38 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 use super::holding_back::HoldingBack;
 use super::standstill::Standstill;
 use super::{Handle, Input};
+use crate::access::gate::Gate;
+use crate::access::refused::Refusals;
+use crate::access::shut_out::ShutOut;
 use crate::account::Account;
+use crate::account::display_names::NameOwners;
 use crate::account::new_devices::NewDevices;
-use crate::activity::RunningCommands;
+use crate::account::returning::AlbumSources;
 use crate::albums::AlbumStates;
-use crate::blobs::OpenParts;
-use crate::central::CentralState;
-use crate::checkpoint::Checkpoints;
 use crate::code::answer::Codes;
 use crate::common::{KnownDevice, Loading};
-use crate::copied_home::CopiedHomes;
 use crate::custody::Housemates;
-use crate::disk_room::DiskRoom;
-use crate::display_names::NameOwners;
+use crate::discovery::central::CentralState;
+use crate::discovery::internet::Internet;
 use crate::find::Finding;
-use crate::gate::Gate;
-use crate::internet::Internet;
+use crate::health::traffic_counters::{BlobTraffic, CounterBaseline};
 use crate::keep::Keep;
 use crate::loading::Stubs;
 use crate::news::ToldMembership;
+use crate::news::copied_home::CopiedHomes;
 use crate::purge::Purging;
-use crate::refused::Refusals;
-use crate::returning::AlbumSources;
-use crate::shut_out::ShutOut;
-use crate::small_blobs::SmallBlobs;
+use crate::run::activity::RunningCommands;
 use crate::stacks::LastStacks;
 use crate::stage::Stages;
+use crate::storage::blobs::OpenParts;
+use crate::storage::checkpoint::Checkpoints;
+use crate::storage::disk_room::DiskRoom;
+use crate::storage::small_blobs::SmallBlobs;
 use crate::swarm::Swarm;
 use crate::timeline::Timelines;
 use crate::together::{HelperService, KnownHelpers, StageResults};
-use crate::traffic_counters::{BlobTraffic, CounterBaseline};
-use crate::verify_version::Findings;
-use crate::version_audit::Audit;
+use crate::verify::verify_version::Findings;
+use crate::verify::version_audit::Audit;
 use crate::{Config, Sockets};
 
 /// How many messages from peers may wait for the loop. When the queue is full, the tasks that read them wait.
@@ -139,7 +139,7 @@ pub struct Node {
     pub(crate) standstill: Standstill,
     /// Makes peers wait until this computer has asked who was shut out while it was away.
     pub(crate) holding_back: HoldingBack,
-    pub(crate) shut_out_partners: crate::shut_out::exchange::Partners,
+    pub(crate) shut_out_partners: crate::access::shut_out::exchange::Partners,
     /// Notified when members or links may have changed.
     pub(crate) access_changes: Arc<tokio::sync::Notify>,
     pub(crate) own_computers: crate::albums::telling::OwnComputers,
@@ -246,7 +246,7 @@ impl Node {
             running_commands: RunningCommands::default(),
             finding: Arc::new(Finding::new(&home)),
             vaults: crate::vaults::Vaults::load(&db),
-            job_records: crate::jobs::JobRecords::load(&db),
+            job_records: crate::health::jobs::JobRecords::load(&db),
             watched_folders: Default::default(),
             further: Default::default(),
             offline: crate::access::offline::OfflineSwitch::load(&db),

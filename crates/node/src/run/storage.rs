@@ -21,8 +21,8 @@ use tokio::sync::oneshot;
 
 use super::Node;
 use super::clock::clock_ms;
-use crate::checkpoint::{self, Coverage};
-use crate::{disk_room, news, random_bytes};
+use crate::storage::checkpoint::{self, Coverage};
+use crate::{news, random_bytes, storage::disk_room};
 
 /// The result of a write that is under way. Await it before anything is acknowledged.
 pub type Durable = oneshot::Receiver<Result<(), Failure>>;
@@ -103,7 +103,7 @@ impl Node {
         let op_writes = ops.iter().map(|op| write_of(album, op));
         let mut batch: Vec<Write> =
             incarnation_write.into_iter().chain(op_writes).chain(arrival_time_writes(album, ops)).collect();
-        batch.extend(crate::shut_out::member_news_writes(news));
+        batch.extend(crate::access::shut_out::member_news_writes(news));
         // The user must be able to remove and purge images on a full disk, so such ops of this device may use the store's
         // reserve.
         let own_actor = self.engine.me().map(|me| me.author.actor());
@@ -192,7 +192,7 @@ impl Node {
     }
 
     /// Reads an album from the database into the engine: its checkpoint, if there is a good one, and the ops after that.
-    pub fn load_album(&mut self, album: AlbumId) -> Result<(), Failure> {
+    pub(crate) fn load_album(&mut self, album: AlbumId) -> Result<(), Failure> {
         let stored = StoredAlbum::read(&self.home, &self.db, album)?;
         self.adopt_album(stored);
         Ok(())

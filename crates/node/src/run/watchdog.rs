@@ -34,13 +34,13 @@ impl Default for Pace {
 
 /// Gives signs of life for one thing that is watched. Clones stand for the same thing.
 #[derive(Debug, Clone, Default)]
-pub struct Heartbeat(Arc<AtomicU64>);
+pub(crate) struct Heartbeat(Arc<AtomicU64>);
 
 impl Heartbeat {
     /// The count that says that the thing is not watched any more.
     const ENDED: u64 = u64::MAX;
 
-    pub fn beat(&self) {
+    pub(crate) fn beat(&self) {
         let count = self.0.load(Ordering::Relaxed);
         if count != Self::ENDED {
             // If another thread has changed the count just now, that was a beat too, or the end.
@@ -48,7 +48,7 @@ impl Heartbeat {
         }
     }
 
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         self.0.store(Self::ENDED, Ordering::Relaxed);
     }
 }
@@ -75,7 +75,7 @@ impl Silence {
 
 /// A running watchdog. It ends when this is dropped.
 #[derive(Debug)]
-pub struct Watchdog {
+pub(crate) struct Watchdog {
     must_end: Arc<AtomicBool>,
     thread: Thread,
 }
@@ -83,7 +83,7 @@ pub struct Watchdog {
 impl Watchdog {
     /// Watches these things, which are given with their names. Calls `on_hang` once, with the name of the first one that
     /// hangs.
-    pub fn start(
+    pub(crate) fn start(
         pace: Pace,
         watched: Vec<(&'static str, Heartbeat)>,
         on_hang: impl FnOnce(&'static str) + Send + 'static,
@@ -121,7 +121,7 @@ impl Drop for Watchdog {
 }
 
 /// Says what hung and ends the process, whatever else is going on.
-pub fn end_process(name: &'static str) {
+pub(crate) fn end_process(name: &'static str) {
     let (written_sender, written) = std::sync::mpsc::channel();
     let write_message = move || {
         tracing::error!("{name} hangs; this process ends");

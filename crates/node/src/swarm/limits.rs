@@ -81,7 +81,8 @@ mod tests {
             }
             assert_eq!(album.members().count(), expected);
             assert!(
-                crate::central::sign_list(&album, &Default::default(), &device).text.len() <= LIST_BYTES_MAX
+                crate::discovery::central::sign_list(&album, &Default::default(), &device).text.len()
+                    <= LIST_BYTES_MAX
             );
             let refusal = require_room_for_member(&album, Some((users.next().unwrap(), &name))).unwrap_err();
             assert!(refusal.code == Code::TooLarge && refusal.message.contains(&expected.to_string()));

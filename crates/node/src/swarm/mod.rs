@@ -19,9 +19,9 @@ use engine::Standing;
 use engine::limits::PLAN_MS;
 use net::Policy as _;
 
-use crate::copied_home::LinkEnd;
+use crate::news::copied_home::LinkEnd;
 use crate::run::{Node, clock_ms};
-use crate::{central, news};
+use crate::{discovery::central, news};
 use on_demand::Demand;
 
 pub use limits::{require_room_for_album, require_room_for_member};

@@ -10,7 +10,7 @@ use versions::VersionError;
 
 use super::result_rows::ResultForm;
 
-pub struct PreparedPicture {
+pub(crate) struct PreparedPicture {
     pub source: Picture,
     pub recipe: Recipe,
     pub result: ResultForm,
@@ -20,7 +20,7 @@ pub struct PreparedPicture {
 
 impl PreparedPicture {
     /// Fails and blocks as [`ResultForm::new`] does.
-    pub fn new(source: Picture, recipe: Recipe) -> Result<Self, VersionError> {
+    pub(crate) fn new(source: Picture, recipe: Recipe) -> Result<Self, VersionError> {
         let codec::Decoded { probe, raster, .. } = &source.decoded;
         let result = ResultForm::new(&recipe, probe, raster.shape(), raster.samples.bits())?;
         Ok(PreparedPicture { source, recipe, result, prepared_recipe: Mutex::default() })
@@ -28,7 +28,7 @@ impl PreparedPicture {
 
     /// Makes some rows of the filtered picture. `report_progress` is called with the number of rows that are made, and can stop the
     /// work.
-    pub fn make_rows(
+    pub(crate) fn make_rows(
         &self,
         rows: Range<u32>,
         report_progress: &mut dyn FnMut(u32) -> ControlFlow<()>,

@@ -8,7 +8,7 @@ use versions::VersionError;
 
 /// What is known of a filtered picture before any of its pixels is made.
 #[derive(Clone, Copy)]
-pub struct ResultForm {
+pub(crate) struct ResultForm {
     pub outline: Outline,
     /// Bits of a sample, as in the source: 8 or 16.
     bits: u8,
@@ -17,23 +17,23 @@ pub struct ResultForm {
 impl ResultForm {
     /// The result of a recipe for a source with this header, shape and bits. Fails if the recipe does not fit the source, or if the
     /// filters have not passed their self-test on this machine. That test may run now, so this blocks.
-    pub fn new(recipe: &Recipe, probe: &Probe, shape: Shape, bits: u8) -> Result<Self, VersionError> {
+    pub(crate) fn new(recipe: &Recipe, probe: &Probe, shape: Shape, bits: u8) -> Result<Self, VersionError> {
         codec::selftest::here().check_recipe(&probe.pixel_engine(), recipe)?;
         Ok(ResultForm { outline: recipe.outline(shape, bits)?, bits })
     }
 
     /// Size and channels.
-    pub fn shape(&self) -> Shape {
+    pub(crate) fn shape(&self) -> Shape {
         self.outline.shape
     }
 
     /// How many bytes these rows have.
-    pub fn count_bytes(&self, rows: &Range<u32>) -> u64 {
+    pub(crate) fn count_bytes(&self, rows: &Range<u32>) -> u64 {
         rows.len() as u64 * self.shape().row_len() as u64 * u64::from(self.bits / 8)
     }
 
     /// The raster of rows that came as bytes. The caller has checked that there are [`ResultForm::count_bytes`] of them.
-    pub fn read_rows(&self, rows: &Range<u32>, bytes: Vec<u8>) -> Result<Raster, FilterError> {
+    pub(crate) fn read_rows(&self, rows: &Range<u32>, bytes: Vec<u8>) -> Result<Raster, FilterError> {
         let samples = match self.bits {
             8 => Samples::U8(bytes),
             _ => {
@@ -45,7 +45,7 @@ impl ResultForm {
 }
 
 /// Samples as bytes, as they are sent: those of 16 bits with the low byte first.
-pub fn to_bytes(samples: Samples) -> Vec<u8> {
+pub(crate) fn to_bytes(samples: Samples) -> Vec<u8> {
     match samples {
         Samples::U8(samples) => samples,
         Samples::U16(samples) => samples.into_iter().flat_map(u16::to_le_bytes).collect(),
@@ -53,7 +53,7 @@ pub fn to_bytes(samples: Samples) -> Vec<u8> {
 }
 
 /// The samples of some rows of a raster.
-pub fn copy_rows(raster: &Raster, rows: Range<u32>) -> Samples {
+pub(crate) fn copy_rows(raster: &Raster, rows: Range<u32>) -> Samples {
     let row_len = raster.shape().row_len();
     let range = rows.start as usize * row_len..rows.end as usize * row_len;
     match &raster.samples {

@@ -191,7 +191,7 @@ impl KeptAccount {
             .find(|file| !node.is_device_revoked(&file.by.user(), &file.by.device));
         let Some(file) = best.filter(|_| node.config.more_centrals.is_empty()) else { return Ok(()) };
 
-        let count = file.more_centrals.len().min(crate::more_centrals::MORE_MAX);
+        let count = file.more_centrals.len().min(crate::discovery::more_centrals::MORE_MAX);
         crate::discovery::central_choice::keep_more_centrals(node.db(), &file.more_centrals[..count])
     }
 

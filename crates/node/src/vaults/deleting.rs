@@ -291,7 +291,7 @@ impl Vault {
 
         // This has them fetched again.
         for file in &unproved {
-            crate::blobs::discard_if_damaged(&self.handle, *file).await;
+            crate::storage::blobs::discard_if_damaged(&self.handle, *file).await;
         }
 
         let count = human::count(unproved.len() as u64, "original", "originals");

@@ -15,9 +15,9 @@ use super::files::{PAUSES_MAX, asked_pause};
 use super::sending::ROUND_PACKS;
 use super::visiting::{ROUND, Work, move_packs};
 use super::{Result, TICK, Vault};
-use crate::blobs::chunks_here;
 use crate::common::blocking;
 use crate::run::rest;
+use crate::storage::blobs::chunks_here;
 
 /// Blobs that are stored with one sync. Each takes a file descriptor until then.
 const STORED_AT_ONCE: usize = 48;

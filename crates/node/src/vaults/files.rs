@@ -30,7 +30,7 @@ impl Default for Folders {
 
 impl Folders {
     /// The proper folders, and their variants among `names`.
-    pub fn among(names: &[String]) -> Folders {
+    pub(crate) fn among(names: &[String]) -> Folders {
         let with_variants = |proper: &str| {
             let variants =
                 names.iter().filter(|name| *name != proper && Listing::is_variant_of(name, proper));
@@ -41,7 +41,7 @@ impl Folders {
     }
 
     /// Asks the storage. If it does not answer, the listing that follows reports that.
-    pub async fn find(store: &Store) -> Folders {
+    pub(crate) async fn find(store: &Store) -> Folders {
         Folders::among(&store.list_folders("").await.unwrap_or_default())
     }
 }
@@ -84,7 +84,7 @@ pub(super) struct Found {
 
 impl Found {
     /// Tries paths until one has the bytes of this name. Fails only if the whole storage does.
-    pub async fn search(
+    pub(crate) async fn search(
         &mut self,
         store: &Store,
         name: Name,
@@ -126,7 +126,7 @@ impl Found {
     }
 
     /// Looks for a log file.
-    pub async fn log_file(store: &Store, name: Name, paths: Vec<String>) -> Result<Found> {
+    pub(crate) async fn log_file(store: &Store, name: Name, paths: Vec<String>) -> Result<Found> {
         let mut found = Found::default();
         found.search(store, name, paths, vault::LOG_BYTES_MAX).await?;
         Ok(found)

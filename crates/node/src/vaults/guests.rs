@@ -103,7 +103,7 @@ impl Vaults {
 
 impl State {
     /// `None` if the user is no guest; an error if they wait in vain.
-    pub fn awaited_link(&self, album: &Album, user: &UserId) -> Option<Result<InviteLink>> {
+    pub(crate) fn awaited_link(&self, album: &Album, user: &UserId) -> Option<Result<InviteLink>> {
         let seed = self.settings.link.filter(|_| album.members().all(|member| member.user != *user))?;
         let key = crdt::keys::KeyPair::from_seed(&seed.0).public();
         let why = match links_of(album).into_iter().rfind(|link| link.stated.fact.key == key) {

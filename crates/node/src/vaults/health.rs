@@ -64,22 +64,22 @@ pub(super) struct Record {
 }
 
 impl Record {
-    pub fn has_error(&self) -> bool {
+    pub(crate) fn has_error(&self) -> bool {
         self.error.is_some()
     }
 
     /// Whether a visit has left nothing to send since the vault was made, or was found empty.
-    pub fn has_succeeded(&self) -> bool {
+    pub(crate) fn has_succeeded(&self) -> bool {
         self.last_success.is_some()
     }
 
     /// Call this when the vault was found empty.
-    pub fn forget_success(&mut self) {
+    pub(crate) fn forget_success(&mut self) {
         self.last_success = None;
     }
 
     /// Has the log files that are incomplete now called damaged at once, as a person has asked for a check.
-    pub fn stop_waiting_for_arrival(&mut self) {
+    pub(crate) fn stop_waiting_for_arrival(&mut self) {
         self.incomplete_since = Some(0);
     }
 
@@ -257,7 +257,7 @@ impl Vault {
     }
 
     /// Whether it was on a server or on another disk than the home when it was last seen. This asks no storage.
-    pub fn is_separate_copy(&self) -> bool {
+    pub(crate) fn is_separate_copy(&self) -> bool {
         !self.place().is_folder() || self.handle.vaults.record_of((self.album, self.id)).is_separate
     }
 

@@ -31,7 +31,7 @@ pub(super) struct Passage {
 }
 
 impl Passage {
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.pieces.iter().map(|piece| piece.bytes() as u64).sum()
     }
 }
@@ -43,16 +43,16 @@ impl Source {
 }
 
 impl Sources {
-    pub fn have(&self, blob: BlobHash) -> bool {
+    pub(crate) fn have(&self, blob: BlobHash) -> bool {
         self.0.iter().any(|source| source.locate(blob).is_some())
     }
 
-    pub fn mark(&self) -> SourcesMark {
+    pub(crate) fn mark(&self) -> SourcesMark {
         self.0.iter().map(|source| (Arc::as_ptr(&source.survey).addr(), source.faults.clone())).collect()
     }
 
     /// Plans the pieces of these files that `target` lacks.
-    pub fn plan(&self, files: &[AlbumFile], target: &Survey) -> Vec<Passage> {
+    pub(crate) fn plan(&self, files: &[AlbumFile], target: &Survey) -> Vec<Passage> {
         let mut passages = BTreeMap::new();
 
         for file in files {

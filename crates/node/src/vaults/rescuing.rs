@@ -27,26 +27,26 @@ pub(super) struct PackFaults {
 }
 
 impl PackFaults {
-    pub fn is_damaged_in(&self, pack: &Name, blob: &BlobHash) -> bool {
+    pub(crate) fn is_damaged_in(&self, pack: &Name, blob: &BlobHash) -> bool {
         self.damaged.get(pack).is_some_and(|blobs| blobs.contains(blob))
     }
 
     /// Whether it is worth asking a pack for a blob.
-    pub fn allows(&self, pack: &Name, blob: &BlobHash) -> bool {
+    pub(crate) fn allows(&self, pack: &Name, blob: &BlobHash) -> bool {
         let is_cut_off = self.cut.get(pack).is_some_and(|blobs| blobs.contains(blob));
 
         !self.missing.contains(pack) && !is_cut_off && !self.is_damaged_in(pack, blob)
     }
 
     /// Forgets the faults that may pass by themselves. Returns whether there were any.
-    pub fn forget_passing(&mut self) -> bool {
+    pub(crate) fn forget_passing(&mut self) -> bool {
         let had_any = !self.missing.is_empty() || !self.cut.is_empty();
         self.missing.clear();
         self.cut.clear();
         had_any
     }
 
-    pub fn concerns(&self, pack: &Name) -> bool {
+    pub(crate) fn concerns(&self, pack: &Name) -> bool {
         self.missing.contains(pack) || self.damaged.contains_key(pack)
     }
 }

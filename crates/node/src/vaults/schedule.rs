@@ -33,12 +33,12 @@ pub(super) enum Pace {
 
 impl Pace {
     /// The pace of the vault at `rank`, among the `count` vaults of a storage with the most recently used one first.
-    pub fn of_rank(rank: usize, count: usize) -> Pace {
+    pub(crate) fn of_rank(rank: usize, count: usize) -> Pace {
         if rank < ACTIVE_MAX { Pace::Active } else { Pace::Dormant { count: (count - ACTIVE_MAX) as u64 } }
     }
 
     /// Whether the weekly check is due. `storage_checked_at` is the last check of any vault of the same storage.
-    pub fn is_check_due(self, now: u64, checked_at: Option<u64>, storage_checked_at: u64) -> bool {
+    pub(crate) fn is_check_due(self, now: u64, checked_at: Option<u64>, storage_checked_at: u64) -> bool {
         let has_turn = self == Pace::Active || now.abs_diff(storage_checked_at) >= DORMANT_CHECK_PAUSE_MS;
 
         has_turn && is_a_week_ago(now, checked_at)
@@ -76,7 +76,7 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    pub fn is_visit_due(&self, now: u64) -> bool {
+    pub(crate) fn is_visit_due(&self, now: u64) -> bool {
         if self.has_work && self.last_visit == LastVisit::Worked {
             return true;
         }

@@ -7,9 +7,9 @@ use vault::{AlbumFile, Pack, Piece};
 use super::passing::Passage;
 use super::visiting::{Work, move_packs};
 use super::{Result, Vault};
-use crate::blobs::discard_if_damaged;
 use crate::common::blocking;
 use crate::run::clock_ms;
+use crate::storage::blobs::discard_if_damaged;
 
 /// Most packs that one round plans.
 pub(super) const ROUND_PACKS: usize = 256;

@@ -128,12 +128,12 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    pub fn is_offered(&self) -> bool {
+    pub(crate) fn is_offered(&self) -> bool {
         matches!(self.shelf, Some(Shelf::Offered { .. }))
     }
 
     /// The vaults of an album that this machine is to use.
-    pub fn all(
+    pub(crate) fn all(
         album: &Album,
         me: &UserId,
         choices: &BTreeMap<Key, Choices>,

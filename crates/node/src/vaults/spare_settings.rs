@@ -81,7 +81,8 @@ pub(super) async fn update(handle: &Handle, removed_library: Option<VaultId>) {
         old.libraries.retain(|library| Some(library.id) != removed_library);
 
         // A database that may have lost values must not empty the copy. A sound one replaces it.
-        let base = if crate::unlisted::may_have_lost_edits(&db) { old } else { SpareSettings::default() };
+        let base =
+            if crate::storage::unlisted::may_have_lost_edits(&db) { old } else { SpareSettings::default() };
         let Some(new_json) = base.updated_from(&db).map(|new| new.to_json()) else { return };
 
         if new_json != old_json

@@ -39,7 +39,7 @@ impl Default for Storage {
 
 impl Storage {
     /// The same text for all vaults on one server, and for all that are side by side in one folder.
-    pub fn key_of(address: &Address) -> String {
+    pub(crate) fn key_of(address: &Address) -> String {
         match address {
             Address::Folder(path) => path.parent().unwrap_or(path).display().to_string(),
             server => server.server_key().unwrap_or_default(),
@@ -47,7 +47,7 @@ impl Storage {
     }
 
     /// Whether to warn of a vault's failure. A wrong password fails in all albums at once, and one warning says it.
-    pub fn is_news(&self, failure: &Failure) -> bool {
+    pub(crate) fn is_news(&self, failure: &Failure) -> bool {
         let mut warned = self.warned.lock();
         if warned.is_some_and(|(code, at)| code == failure.code && at.elapsed() < WARNING_LASTS) {
             return false;
@@ -58,7 +58,7 @@ impl Storage {
     }
 
     /// Keeps the computer from sleeping until the last of these guards is dropped.
-    pub fn stay_awake(&self) -> Arc<StayAwake> {
+    pub(crate) fn stay_awake(&self) -> Arc<StayAwake> {
         let mut shared = self.awake.lock();
         if let Some(guard) = shared.upgrade() {
             return guard;

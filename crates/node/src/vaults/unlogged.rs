@@ -26,7 +26,7 @@ pub(super) struct Unlogged {
 
 impl Unlogged {
     /// Reads what an earlier run has left. Its packs may have been deleted since, so all of them are looked for first.
-    pub fn from_stored(json: &[u8]) -> Unlogged {
+    pub(crate) fn from_stored(json: &[u8]) -> Unlogged {
         let mut unlogged: Unlogged = serde_json::from_slice(json).unwrap_or_default();
         unlogged.doubtful_packs.append(&mut unlogged.news.added);
         unlogged

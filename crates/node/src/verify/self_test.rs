@@ -9,7 +9,7 @@ use crdt::Album;
 use serde::{Deserialize, Serialize};
 
 use crate::common::blocking;
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 use crate::run::{Handle, clock_ms, releasing_memory};
 
 const SPACE: &str = "node";
@@ -32,7 +32,7 @@ struct Passed {
 
 /// Tells this program file on this computer from all others, if that is possible.
 fn subject() -> Option<String> {
-    let computer = crate::computers::own_tag()?;
+    let computer = crate::health::computers::own_tag()?;
     let program = std::env::current_exe().ok()?.metadata().ok()?;
     let built = program.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
 

@@ -13,10 +13,10 @@ use messages::Difference;
 use versions::VersionError;
 use versions::clip::{OpenedClip, make};
 
-use crate::verify_version::{CheckResult, Mismatch, explain_undecodable_source};
+use crate::verify::verify_version::{CheckResult, Mismatch, explain_undecodable_source};
 
-/// Makes a clip again and compares it, as [`check_version`](crate::verify_version::check_version) does with a picture. `recipe` is
-/// what [`recipe_with_background`](crate::verify_version::recipe_with_background) gave. `source` is `None` if it is not animated.
+/// Makes a clip again and compares it, as [`check_version`](crate::verify::verify_version::check_version) does with a picture. `recipe` is
+/// what [`recipe_with_background`](crate::verify::verify_version::recipe_with_background) gave. `source` is `None` if it is not animated.
 /// Fails if the decoder cannot work or `report_progress` stops the check. Then nothing is known about the version.
 pub fn check_clip(
     self_test: &SelfTest,
@@ -81,7 +81,10 @@ fn explain_clip_error(error: VersionError) -> Result<CheckResult, VersionError> 
 }
 
 /// Refuses a clip with more than `pixels_max` pixels: checking it would take too long for work that nobody asked for.
-pub fn limit_clip(clip: Option<OpenedClip>, pixels_max: u64) -> Result<Option<OpenedClip>, VersionError> {
+pub(crate) fn limit_clip(
+    clip: Option<OpenedClip>,
+    pixels_max: u64,
+) -> Result<Option<OpenedClip>, VersionError> {
     let pixels = clip.as_ref().map_or(0, |clip| clip.pixels);
     if pixels <= pixels_max {
         return Ok(clip);

@@ -75,7 +75,7 @@ pub fn ordinary_temp_file(folder: &Path) -> io::Result<NamedTempFile> {
 }
 
 /// Whether anybody but the owner has a right to a file or folder.
-pub fn is_open_to_others(metadata: &Metadata) -> bool {
+pub(crate) fn is_open_to_others(metadata: &Metadata) -> bool {
     metadata.mode() & 0o077 != 0
 }
 

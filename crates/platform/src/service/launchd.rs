@@ -21,7 +21,7 @@ pub(super) struct Job {
 
 impl Job {
     /// `None` if there is no launchd. `home` is the user's.
-    pub fn new(system: System, label: &str, home: &Path) -> Option<Self> {
+    pub(crate) fn new(system: System, label: &str, home: &Path) -> Option<Self> {
         let (folder, domain) = match system.is_root() {
             true => (system.path("Library/LaunchDaemons"), "system".to_owned()),
             false => (home.join("Library/LaunchAgents"), format!("gui/{}", system.user)),

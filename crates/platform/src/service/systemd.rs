@@ -33,7 +33,7 @@ pub(super) struct Unit {
 
 impl Unit {
     /// `None` if systemd has not started this machine; sd_booted(3) names the folder that tells. `config` is the user's.
-    pub fn new(system: System, name: &str, config: &Path) -> Option<Self> {
+    pub(crate) fn new(system: System, name: &str, config: &Path) -> Option<Self> {
         let name = format!("{name}.service");
         let folder =
             if system.is_root() { system.path("etc/systemd/system") } else { config.join("systemd/user") };

@@ -16,16 +16,16 @@ pub(super) struct System {
 }
 
 impl System {
-    pub fn is_root(&self) -> bool {
+    pub(crate) fn is_root(&self) -> bool {
         self.user == 0
     }
 
     /// `path` is relative to `/`.
-    pub fn path(&self, path: &str) -> PathBuf {
+    pub(crate) fn path(&self, path: &str) -> PathBuf {
         self.test_root.as_deref().unwrap_or(Path::new("/")).join(path)
     }
 
-    pub fn program(&self, name: &str) -> Command {
+    pub(crate) fn program(&self, name: &str) -> Command {
         Command::new(self.test_root.as_ref().map_or(name.into(), |root| root.join("bin").join(name)))
     }
 }
@@ -84,7 +84,7 @@ pub(super) mod tests {
     use super::*;
 
     /// A system in a folder, with these shell scripts as its programs. Each call of one adds a line to the file `calls`.
-    pub fn system(root: &Path, user: u32, programs: &[(&str, &str)]) -> System {
+    pub(crate) fn system(root: &Path, user: u32, programs: &[(&str, &str)]) -> System {
         std::fs::create_dir_all(root.join("bin")).unwrap();
         for (name, body) in programs {
             let script = format!("#!/bin/sh\ncd '{}'\necho {name} \"$@\" >>calls\n{body}\n", root.display());
@@ -96,7 +96,7 @@ pub(super) mod tests {
     }
 
     /// The calls since the last look, with the folder of the system left out.
-    pub fn calls(root: &Path) -> Vec<String> {
+    pub(crate) fn calls(root: &Path) -> Vec<String> {
         let text = std::fs::read_to_string(root.join("calls")).unwrap();
         crate::scratch::remove_file(root.join("calls")).unwrap();
         text.lines().map(|line| line.replace(root.to_str().unwrap(), "")).collect()

@@ -108,7 +108,7 @@ impl Sid {
     }
 
     /// The owner of an open file or pipe.
-    pub fn owner_of_handle(handle: BorrowedHandle<'_>) -> io::Result<Sid> {
+    pub(crate) fn owner_of_handle(handle: BorrowedHandle<'_>) -> io::Result<Sid> {
         Ok(Rights::of(handle)?.owner)
     }
 }

@@ -35,7 +35,7 @@ struct Line<'a> {
 }
 
 impl<'a> Layout<'a> {
-    pub fn of(contents: &'a Contents, ledger: &Ledger) -> Self {
+    pub(crate) fn of(contents: &'a Contents, ledger: &Ledger) -> Self {
         let mut layout =
             Layout { parts: Vec::new(), items: BTreeMap::new(), sources: BTreeSet::new(), digest: 0 };
         let firsts: BTreeSet<&str> = ledger.parts.iter().skip(1).map(|part| &*part.first_id).collect();

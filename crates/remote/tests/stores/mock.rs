@@ -4,19 +4,19 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener};
 use std::sync::{Arc, Mutex};
 
-pub struct Mock {
+pub(crate) struct Mock {
     pub address: SocketAddr,
     heads: Arc<Mutex<Vec<String>>>,
 }
 
 /// `head` is the status, and further lines of headers.
-pub fn answer(head: &str, body: &str) -> String {
+pub(crate) fn answer(head: &str, body: &str) -> String {
     format!("HTTP/1.1 {head}\nconnection: close\ncontent-length: {}\n\n", body.len()).replace('\n', "\r\n")
         + body
 }
 
 impl Mock {
-    pub fn start(answers: &[String]) -> Mock {
+    pub(crate) fn start(answers: &[String]) -> Mock {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let mock = Mock { address: listener.local_addr().unwrap(), heads: Arc::default() };
         let (answers, heads) = (answers.to_vec(), mock.heads.clone());
@@ -36,15 +36,15 @@ impl Mock {
     }
 
     /// Those of the requests that were answered.
-    pub fn heads(&self) -> Vec<String> {
+    pub(crate) fn heads(&self) -> Vec<String> {
         self.heads.lock().unwrap().clone()
     }
 
-    pub fn share(&self) -> String {
+    pub(crate) fn share(&self) -> String {
         format!("http://{}/Me@home", self.address)
     }
 
-    pub fn bucket(&self) -> String {
+    pub(crate) fn bucket(&self) -> String {
         format!("s3://bucket/album?endpoint=http://{}", self.address)
     }
 }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 #[derive(Clone)]
-pub struct Request {
+pub(crate) struct Request {
     pub method: String,
     pub path: String,
     pub query: BTreeMap<String, String>,
@@ -23,22 +23,22 @@ struct Seen {
     closed: AtomicUsize,
 }
 
-pub struct Provider {
+pub(crate) struct Provider {
     pub address: SocketAddr,
     seen: Arc<Seen>,
 }
 
 /// `head` is the status, and further lines of headers.
-pub fn reply(head: &str, body: &str) -> String {
+pub(crate) fn reply(head: &str, body: &str) -> String {
     format!("HTTP/1.1 {head}\ncontent-length: {}\n\n", body.len()).replace('\n', "\r\n") + body
 }
 
-pub fn s3_error(head: &str, code: &str, message: &str) -> String {
+pub(crate) fn s3_error(head: &str, code: &str, message: &str) -> String {
     reply(head, &format!("<Error><Code>{code}</Code><Message>{message}</Message></Error>"))
 }
 
 /// A page of a listing. `rest` has further elements.
-pub fn s3_listing(keys: &[&str], rest: &str) -> String {
+pub(crate) fn s3_listing(keys: &[&str], rest: &str) -> String {
     let contents: Vec<String> =
         keys.iter().map(|key| format!("<Contents><Key>{key}</Key><Size>1</Size></Contents>")).collect();
     reply("200", &format!("<ListBucketResult>{}{rest}</ListBucketResult>", contents.concat()))
@@ -46,7 +46,7 @@ pub fn s3_listing(keys: &[&str], rest: &str) -> String {
 
 impl Provider {
     /// An empty answer leaves the client waiting.
-    pub fn start(answer: impl Fn(&Request) -> String + Send + Sync + 'static) -> Provider {
+    pub(crate) fn start(answer: impl Fn(&Request) -> String + Send + Sync + 'static) -> Provider {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let provider = Provider { address: listener.local_addr().unwrap(), seen: Arc::default() };
         let answer = Arc::new(answer);
@@ -71,28 +71,28 @@ impl Provider {
         provider
     }
 
-    pub fn requests(&self) -> Vec<Request> {
+    pub(crate) fn requests(&self) -> Vec<Request> {
         self.seen.requests.lock().unwrap().clone()
     }
 
-    pub fn methods(&self) -> Vec<String> {
+    pub(crate) fn methods(&self) -> Vec<String> {
         self.requests().into_iter().map(|request| request.method).collect()
     }
 
-    pub fn connections_accepted(&self) -> usize {
+    pub(crate) fn connections_accepted(&self) -> usize {
         self.seen.accepted.load(Ordering::SeqCst)
     }
 
-    pub fn connections_open(&self) -> usize {
+    pub(crate) fn connections_open(&self) -> usize {
         let closed = self.seen.closed.load(Ordering::SeqCst);
         self.connections_accepted() - closed
     }
 
-    pub fn share(&self, folder: &str) -> String {
+    pub(crate) fn share(&self, folder: &str) -> String {
         format!("http://{}/{folder}", self.address)
     }
 
-    pub fn bucket(&self, folder: &str) -> String {
+    pub(crate) fn bucket(&self, folder: &str) -> String {
         format!("s3://bucket/{folder}?endpoint=http://{}", self.address)
     }
 }

@@ -7,10 +7,10 @@ use std::process::Command;
 
 use sound::{Joiner, Result, STEMS, Separator, block_count, input_range};
 
-pub type Sound = Vec<[f32; 2]>;
+pub(crate) type Sound = Vec<[f32; 2]>;
 
 /// Reads the true stems of a song, by ffmpeg: a `.stem.mp4` as in MUSDB18, or a folder with `vocals.wav`, `drums.wav` and so on.
-pub fn read_stems(song: &Path) -> Result<Vec<Sound>> {
+pub(crate) fn read_stems(song: &Path) -> Result<Vec<Sound>> {
     let read_stem = |(stem, track): (&str, &str)| {
         let (file, track) =
             if song.is_dir() { (song.join(format!("{stem}.wav")), "0:0") } else { (song.into(), track) };
@@ -30,7 +30,7 @@ pub fn read_stems(song: &Path) -> Result<Vec<Sound>> {
 
 /// Adds the stems up, changes the level by `decibels`, and takes that mix apart. Returns for each stem how much better than the
 /// mix it scores.
-pub fn gains(stems: &[Sound], decibels: f32, separator: &Separator) -> Result<[f64; 4]> {
+pub(crate) fn gains(stems: &[Sound], decibels: f32, separator: &Separator) -> Result<[f64; 4]> {
     let length = stems.iter().map(Vec::len).min().unwrap_or(0);
     let sum_at = |frame: usize| [0, 1].map(|side| stems.iter().map(|stem| stem[frame][side]).sum::<f32>());
     let mut mix: Sound = (0..length).map(sum_at).collect();
@@ -53,7 +53,7 @@ pub fn gains(stems: &[Sound], decibels: f32, separator: &Separator) -> Result<[f
     }))
 }
 
-pub fn mean(gains: [f64; 4]) -> f64 {
+pub(crate) fn mean(gains: [f64; 4]) -> f64 {
     gains.iter().sum::<f64>() / 4.0
 }
 

@@ -19,7 +19,11 @@ use crate::show::{Refusal, Show};
 
 impl Log {
     /// Appends the next event. Nothing changes if it has a fault.
-    pub fn push(&mut self, entry: Entry, members: &BTreeSet<UserId>) -> Result<&StageEvent, EventFault> {
+    pub(crate) fn push(
+        &mut self,
+        entry: Entry,
+        members: &BTreeSet<UserId>,
+    ) -> Result<&StageEvent, EventFault> {
         let act = match &entry.what {
             EntryKind::Act(signed) => Some(signed.verify(self.album).ok_or(EventFault::Invalid)?),
             _ => None,
@@ -125,7 +129,7 @@ impl Log {
     }
 
     /// Whether this act would count now. Nothing changes. The coordinator asks this to learn why it must refuse an act.
-    pub fn check_act(&self, act: &VerifiedAct) -> Result<(), Refusal> {
+    pub(crate) fn check_act(&self, act: &VerifiedAct) -> Result<(), Refusal> {
         match &self.show {
             Some(show) if show.is_open => show.clone().apply_act(act),
             Some(show) if show.has_counted(act) => Err(Refusal::Repeated),

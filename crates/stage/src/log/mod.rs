@@ -46,7 +46,7 @@ pub(crate) struct Log {
 }
 
 impl Log {
-    pub fn new(album: AlbumId) -> Self {
+    pub(crate) fn new(album: AlbumId) -> Self {
         Self::begin(album, ListStart::default())
     }
 
@@ -56,32 +56,32 @@ impl Log {
         Self { album, start, events: Vec::new(), show: None, term, coordinator, last_lamport }
     }
 
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.show.as_ref().is_some_and(|show| show.is_open)
     }
 
     /// How many events there have been, those before the opening included.
-    pub fn len(&self) -> u64 {
+    pub(crate) fn len(&self) -> u64 {
         self.start.index + self.events.len() as u64
     }
 
     /// Hash over all events, those before the opening included.
-    pub fn chain(&self) -> Digest {
+    pub(crate) fn chain(&self) -> Digest {
         self.events.last().map_or(self.start.chain, |logged| logged.chain)
     }
 
-    pub fn events(&self) -> impl DoubleEndedIterator<Item = &StageEvent> {
+    pub(crate) fn events(&self) -> impl DoubleEndedIterator<Item = &StageEvent> {
         self.events.iter().map(|logged| &logged.event)
     }
 
     /// The first of two limits on the list: when it is full, the coordinator accepts only acts that close or open a stage.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.events.len() >= EVENTS_MAX
     }
 
     /// The second limit, which every device enforces. It is higher, to leave room for changes of the coordinator. Without room
     /// the list only takes what ends a turn, a vote or the stage, and the opening of the next stage.
-    pub fn has_room(&self) -> bool {
+    pub(crate) fn has_room(&self) -> bool {
         self.events.len() < 4 * EVENTS_MAX
     }
 }

@@ -50,7 +50,7 @@ pub(crate) struct MergeReport {
 impl Log {
     /// The events from number `from` on, as many as fit into one message. `after` is the asker's hash over the events before
     /// them; if ours is another, the page begins with the opening.
-    pub fn page(&self, from: u64, after: Digest) -> Page {
+    pub(crate) fn page(&self, from: u64, after: Digest) -> Page {
         let (start, from, after) = match self.chain_before(from) == Some(after) {
             true => (None, from, after),
             false => (Some(self.start.clone()), self.start.index, self.start.chain),
@@ -65,7 +65,7 @@ impl Log {
     }
 
     /// Takes over the events of another device. Where ours differ, they are replaced. `members` are the users whose acts count.
-    pub fn merge(&mut self, page: Page, members: &BTreeSet<UserId>) -> MergeReport {
+    pub(crate) fn merge(&mut self, page: Page, members: &BTreeSet<UserId>) -> MergeReport {
         let mut report = MergeReport::default();
         let mut known_count = 0;
         match page.start {

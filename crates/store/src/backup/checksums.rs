@@ -17,14 +17,14 @@ pub(super) struct Checksums {
 
 impl Checksums {
     /// `state` is the name of the state's folder.
-    pub fn text(&self, state: &str) -> String {
+    pub(crate) fn text(&self, state: &str) -> String {
         let blobs = self.blobs.iter().map(|hash| (hash, blob_path(hash)));
         let files = self.files.iter().map(|(name, hash)| (hash, format!("{state}/{name}")));
         blobs.chain(files).map(|(hash, path)| format!("{}  {path}\n", hex(hash))).collect()
     }
 
     /// `None` if the text is damaged. The database comes after all blobs, so a text that has lost some by a cut lacks it too.
-    pub fn parse(text: &str, state: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str, state: &str) -> Option<Self> {
         let mut checksums = Checksums::default();
         let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
         for line in lines.filter(|line| !line.is_empty()) {

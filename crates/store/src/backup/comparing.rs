@@ -25,7 +25,7 @@ pub(super) struct Comparison {
 
 impl Comparison {
     /// Reads the databases of both states.
-    pub fn read(earlier: &Path, new: &Path) -> Self {
+    pub(crate) fn read(earlier: &Path, new: &Path) -> Self {
         let mut new_ops = BTreeSet::new();
         let is_new_whole = snapshot::read_ops(new, &mut |album, hash, _| {
             new_ops.insert((album, hash));
@@ -54,7 +54,7 @@ impl Comparison {
     }
 
     /// The permit to delete the earlier state once the new one is durable. The user has `given_up` some albums by quitting them.
-    pub fn permit(&self, given_up: &BTreeSet<Hash>) -> Option<Permit> {
+    pub(crate) fn permit(&self, given_up: &BTreeSet<Hash>) -> Option<Permit> {
         let is_replaced = self.is_conclusive && self.albums_with_ops_left_out.is_subset(given_up);
         is_replaced.then_some(Permit::because(Reason::Proved))
     }

@@ -17,7 +17,7 @@ pub(super) struct EarlySync {
 
 impl EarlySync {
     /// Notes that bytes were written, and starts a sync if one is due. Fails if an earlier sync has failed.
-    pub fn note_written(&mut self, file: &File, bytes: usize) -> io::Result<()> {
+    pub(crate) fn note_written(&mut self, file: &File, bytes: usize) -> io::Result<()> {
         self.unsynced_bytes = self.unsynced_bytes.saturating_add(bytes);
         if self.unsynced_bytes >= STEP_BYTES && self.running.as_ref().is_none_or(JoinHandle::is_finished) {
             self.wait()?;
@@ -30,7 +30,7 @@ impl EarlySync {
     }
 
     /// Waits for the running sync. The system reports a failure only once, so the last sync would not show it.
-    pub fn wait(&mut self) -> io::Result<()> {
+    pub(crate) fn wait(&mut self) -> io::Result<()> {
         self.running.take().map_or(Ok(()), |sync| sync.join().expect("syncing does not panic"))
     }
 }

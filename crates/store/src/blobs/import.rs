@@ -36,21 +36,21 @@ pub(super) struct ImportGroup<'a> {
 }
 
 impl<'a> ImportGroup<'a> {
-    pub fn new(blobs: &'a Blobs, len: usize) -> ImportGroup<'a> {
+    pub(crate) fn new(blobs: &'a Blobs, len: usize) -> ImportGroup<'a> {
         ImportGroup { blobs, paths: &blobs.paths, states: Vec::with_capacity(len) }
     }
 
-    pub fn add(&mut self, staged: StagedBlob) {
+    pub(crate) fn add(&mut self, staged: StagedBlob) {
         self.states.push(ImportState::Written(staged));
     }
 
     /// Adds an image that is in memory to the group. `source` is the file from which it was read, if that may be cloned.
-    pub fn write(&mut self, bytes: &[u8], source: Option<&Path>) {
+    pub(crate) fn write(&mut self, bytes: &[u8], source: Option<&Path>) {
         self.states.push(self.try_write(bytes, source).unwrap_or_else(ImportState::Failed));
     }
 
     /// As [`ImportGroup::write`], for the bytes of a file.
-    pub fn copy(&mut self, path: &Path) {
+    pub(crate) fn copy(&mut self, path: &Path) {
         self.states.push(self.try_copy(path).unwrap_or_else(ImportState::Failed));
     }
 
@@ -120,7 +120,7 @@ impl<'a> ImportGroup<'a> {
     }
 
     /// Syncs the files, renames them and syncs the folders. Returns the results in the order in which the blobs came.
-    pub fn finish(mut self) -> Vec<Result<Blob, BlobError>> {
+    pub(crate) fn finish(mut self) -> Vec<Result<Blob, BlobError>> {
         self.sync_files();
         self.rename_files();
         let named_blobs = self.states.iter().filter_map(|state| match state {

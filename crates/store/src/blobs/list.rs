@@ -104,16 +104,16 @@ pub(crate) struct ListBuilder {
 }
 
 impl ListBuilder {
-    pub fn new() -> ListBuilder {
+    pub(crate) fn new() -> ListBuilder {
         ListBuilder { chunk_hasher: Hasher::new(), chunk_bytes: 0, list: Vec::new(), size: 0 }
     }
 
     /// Number of bytes so far.
-    pub fn size(&self) -> u64 {
+    pub(crate) fn size(&self) -> u64 {
         self.size
     }
 
-    pub fn update(&mut self, mut bytes: &[u8]) {
+    pub(crate) fn update(&mut self, mut bytes: &[u8]) {
         while !bytes.is_empty() {
             // A full chunk ends only when more bytes come. If none do, it may be the only one, whose hash is the id.
             if self.chunk_bytes == CHUNK_BYTES {
@@ -128,7 +128,7 @@ impl ListBuilder {
     }
 
     /// The id and the chunk list.
-    pub fn finish(mut self) -> (Hash, Vec<Hash>) {
+    pub(crate) fn finish(mut self) -> (Hash, Vec<Hash>) {
         if self.list.is_empty() {
             return (*self.chunk_hasher.finalize().as_bytes(), Vec::new());
         }

@@ -40,7 +40,7 @@ pub(super) struct OpenParts {
 impl OpenParts {
     /// Removes chunk lists whose download is gone. One is left if the process is killed between the last two steps of
     /// finishing a download.
-    pub fn remove_orphaned_lists(paths: &BlobPaths) {
+    pub(crate) fn remove_orphaned_lists(paths: &BlobPaths) {
         let lists = std::fs::read_dir(paths.parts()).into_iter().flatten().flatten();
         let is_list = |path: &PathBuf| path.extension().is_some_and(|ending| ending == "list");
         for list in lists.map(|entry| entry.path()).filter(is_list) {

@@ -35,92 +35,92 @@ pub(super) struct BlobPaths {
 }
 
 impl BlobPaths {
-    pub fn new(home: &Home) -> BlobPaths {
+    pub(crate) fn new(home: &Home) -> BlobPaths {
         BlobPaths { home: home.clone(), reserve_bytes: 0, folder_sizes: Arc::default(), siblings: None }
     }
 
-    pub fn blobs(&self) -> PathBuf {
+    pub(crate) fn blobs(&self) -> PathBuf {
         self.home.path().join("blobs")
     }
 
-    pub fn parts(&self) -> PathBuf {
+    pub(crate) fn parts(&self) -> PathBuf {
         self.home.path().join("parts")
     }
 
     /// The folder of copies for other programs.
-    pub fn opened(&self) -> PathBuf {
+    pub(crate) fn opened(&self) -> PathBuf {
         self.home.path().join("opened")
     }
 
     /// The folders in which the gallery receives files: the user's, and those of guests.
-    pub fn uploads(&self) -> [PathBuf; 2] {
+    pub(crate) fn uploads(&self) -> [PathBuf; 2] {
         [self.home.path().join("uploads"), self.home.path().join("gallery").join("uploads")]
     }
 
-    pub fn aside(&self) -> PathBuf {
+    pub(crate) fn aside(&self) -> PathBuf {
         self.home.path().join("set-aside")
     }
 
-    pub fn tmp(&self) -> PathBuf {
+    pub(crate) fn tmp(&self) -> PathBuf {
         self.home.tmp()
     }
 
     /// The folder of a blob: there is one for each first byte of a hash.
-    pub fn folder(&self, hash: &Hash) -> PathBuf {
+    pub(crate) fn folder(&self, hash: &Hash) -> PathBuf {
         self.blobs().join(&hex(hash)[..2])
     }
 
     /// The file of a blob, whether it is there or not.
-    pub fn blob(&self, hash: &Hash) -> PathBuf {
+    pub(crate) fn blob(&self, hash: &Hash) -> PathBuf {
         self.folder(hash).join(hex(hash))
     }
 
     /// The stored chunk list of a film.
-    pub fn list(&self, hash: &Hash) -> PathBuf {
+    pub(crate) fn list(&self, hash: &Hash) -> PathBuf {
         self.lists().join(hex(hash))
     }
 
     /// Makes a file the stored chunk list of a film. It is not synced, since a lost list is made again from the film.
-    pub fn move_to_list_path(&self, from: &Path, hash: &Hash) -> io::Result<()> {
+    pub(crate) fn move_to_list_path(&self, from: &Path, hash: &Hash) -> io::Result<()> {
         private_dir(&self.lists())?;
         disk::rename(from, self.list(hash))
     }
 
     /// Where a damaged blob is moved to.
-    pub fn bad(&self, hash: &Hash) -> PathBuf {
+    pub(crate) fn bad(&self, hash: &Hash) -> PathBuf {
         self.bad_folder().join(hex(hash))
     }
 
-    pub fn lists(&self) -> PathBuf {
+    pub(crate) fn lists(&self) -> PathBuf {
         self.home.path().join("lists")
     }
 
-    pub fn bad_folder(&self) -> PathBuf {
+    pub(crate) fn bad_folder(&self) -> PathBuf {
         self.home.path().join("bad")
     }
 
     /// The file of a download under way.
-    pub fn part(&self, hash: &Hash) -> PathBuf {
+    pub(crate) fn part(&self, hash: &Hash) -> PathBuf {
         self.parts().join(format!("{}.part", hex(hash)))
     }
 
     /// The file with the hashes by which a download under way verifies each chunk that arrives.
-    pub fn part_list(&self, hash: &Hash) -> PathBuf {
+    pub(crate) fn part_list(&self, hash: &Hash) -> PathBuf {
         self.parts().join(format!("{}.list", hex(hash)))
     }
 
     /// Size of a blob that is here.
-    pub fn size(&self, hash: &Hash) -> Option<u64> {
+    pub(crate) fn size(&self, hash: &Hash) -> Option<u64> {
         fs::metadata(self.blob(hash)).ok().filter(fs::Metadata::is_file).map(|m| m.len())
     }
 
     /// Makes a file in `tmp/` with mode 0600. It is removed again unless it is renamed.
-    pub fn temp(&self) -> io::Result<NamedTempFile> {
+    pub(crate) fn temp(&self) -> io::Result<NamedTempFile> {
         disk::temp_file(&self.tmp())
     }
 
     /// Writes bytes to a new file in `tmp/`, without a sync.
-    pub fn temp_with(&self, bytes: &[u8]) -> io::Result<NamedTempFile> {
+    pub(crate) fn temp_with(&self, bytes: &[u8]) -> io::Result<NamedTempFile> {
         let mut temp = self.temp()?;
         temp.write_all(bytes)?;
         Ok(temp)
@@ -128,7 +128,7 @@ impl BlobPaths {
 
     /// Removes a file that may be open; false if there was none. On some disks of Windows such a file keeps its name until it is
     /// closed. So it is moved to `tmp/` first, if there is room for that.
-    pub fn remove_open_file(&self, path: &Path) -> io::Result<bool> {
+    pub(crate) fn remove_open_file(&self, path: &Path) -> io::Result<bool> {
         let move_away = |temp: NamedTempFile| disk::rename(path, temp.into_temp_path());
         if path.is_file() && self.temp().and_then(move_away).is_ok() {
             return Ok(true);
@@ -138,7 +138,7 @@ impl BlobPaths {
 
     /// Moves a synced file to where its blob is stored, or removes it in favour of a sibling's. This is durable only after
     /// [`BlobPaths::sync_folders`].
-    pub fn move_to_blob_path(&self, from: &Path, hash: &Hash, source: Source) -> io::Result<()> {
+    pub(crate) fn move_to_blob_path(&self, from: &Path, hash: &Hash, source: Source) -> io::Result<()> {
         match &source {
             Source::Own { .. } => self.rename_to_blob(from, hash),
             Source::Link(link) => {
@@ -151,7 +151,7 @@ impl BlobPaths {
         }
     }
 
-    pub fn rename_to_blob(&self, from: &Path, hash: &Hash) -> io::Result<()> {
+    pub(crate) fn rename_to_blob(&self, from: &Path, hash: &Hash) -> io::Result<()> {
         let folder = self.folder(hash);
         if !folder.exists() {
             private_dir(&folder)?;
@@ -160,7 +160,7 @@ impl BlobPaths {
     }
 
     /// Makes the names of these blobs durable, and also those of their folders, which may be new.
-    pub fn sync_folders<'a>(&self, hashes: impl Iterator<Item = &'a Hash>) -> io::Result<()> {
+    pub(crate) fn sync_folders<'a>(&self, hashes: impl Iterator<Item = &'a Hash>) -> io::Result<()> {
         let folders: BTreeSet<PathBuf> = hashes.map(|hash| self.folder(hash)).collect();
         if folders.is_empty() {
             return Ok(());

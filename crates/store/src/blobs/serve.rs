@@ -113,7 +113,7 @@ struct CachedLists {
 
 impl ListCache {
     /// The chunk list of a blob, from memory or from the blob's bytes. Reading them verifies the blob.
-    pub fn get_or_read(&self, paths: &BlobPaths, hash: &Hash) -> Result<Arc<[Hash]>, BlobError> {
+    pub(crate) fn get_or_read(&self, paths: &BlobPaths, hash: &Hash) -> Result<Arc<[Hash]>, BlobError> {
         if let Some(list) = self.lock().lists.get(hash) {
             return Ok(Arc::clone(list));
         }
@@ -124,7 +124,7 @@ impl ListCache {
 
     /// Forgets the list of a blob whose file is removed, or moved aside because it is damaged. Otherwise `get_or_read`
     /// would go on answering from memory.
-    pub fn forget(&self, hash: &Hash) {
+    pub(crate) fn forget(&self, hash: &Hash) {
         let mut cached = self.lock();
         if let Some(list) = cached.lists.remove(hash) {
             cached.hash_count -= list.len();

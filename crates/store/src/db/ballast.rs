@@ -22,7 +22,7 @@ pub(super) struct Ballast {
 
 impl Ballast {
     /// Finds or makes the reserve. It is no error if there is none.
-    pub fn open(path: PathBuf) -> Ballast {
+    pub(crate) fn open(path: PathBuf) -> Ballast {
         let is_held = fs::metadata(&path).is_ok_and(|m| m.len() == BALLAST_BYTES);
         let mut ballast = Ballast { path, is_held };
         ballast.restore();
@@ -30,7 +30,7 @@ impl Ballast {
     }
 
     /// Deletes the reserve, so that its space is free. Returns false if there was none.
-    pub fn release(&mut self) -> bool {
+    pub(crate) fn release(&mut self) -> bool {
         let was_removed = self.is_held && files::remove_if_there(&self.path).unwrap_or(false);
         self.is_held = false;
         if was_removed {
@@ -40,7 +40,7 @@ impl Ballast {
     }
 
     /// Makes the reserve again if there is plenty of room.
-    pub fn restore(&mut self) {
+    pub(crate) fn restore(&mut self) {
         if self.is_held || !self.has_room() {
             return;
         }

@@ -67,7 +67,7 @@ impl Task {
     }
 
     /// The albums that it deletes.
-    pub fn dropped_albums(&self) -> impl Iterator<Item = &Hash> {
+    pub(crate) fn dropped_albums(&self) -> impl Iterator<Item = &Hash> {
         self.writes().iter().filter_map(|write| match write {
             Write::DropAlbum { album } => Some(album),
             _ => None,
@@ -148,7 +148,7 @@ pub(super) struct Queue {
 impl Queue {
     /// Appends a task. Waits for room if `may_wait`, which is false for callbacks on the writer's thread: they would
     /// wait for themselves.
-    pub fn push(&self, task: Task, may_wait: bool) -> Result<(), PushError> {
+    pub(crate) fn push(&self, task: Task, may_wait: bool) -> Result<(), PushError> {
         let mut state = self.state.lock();
         while may_wait && !state.has_writer_ended && !state.has_room_for(task.bytes) {
             self.room_made.wait(&mut state);
@@ -174,7 +174,7 @@ impl Queue {
 
     /// Notes that tasks failed. Takes out all tasks that wait, since they may build on the failed ones. From now on ops
     /// of all their albums are refused, until [`Queue::readmit`].
-    pub fn fail(&self, failed: &[Task], trouble: Trouble) -> Vec<Task> {
+    pub(crate) fn fail(&self, failed: &[Task], trouble: Trouble) -> Vec<Task> {
         let mut state = self.state.lock();
         let waiting_tasks: Vec<Task> = std::iter::from_fn(|| state.pop()).collect();
         failed.iter().chain(&waiting_tasks).for_each(|task| state.note_failure(task, trouble));
@@ -185,19 +185,19 @@ impl Queue {
 
     /// Notes that a task failed which never came into the queue, since it was beyond a limit. Later ops of its albums are
     /// then refused as on a full disk, until the caller has read the album again ([`Queue::readmit`]).
-    pub fn fail_untried(&self, task: &Task) {
+    pub(crate) fn fail_untried(&self, task: &Task) {
         self.state.lock().note_failure(task, Trouble::NoRoom);
     }
 
     /// Accepts ops of an album again.
-    pub fn readmit(&self, album: &Hash) {
+    pub(crate) fn readmit(&self, album: &Hash) {
         self.state.lock().failed_albums.remove(album);
     }
 
     /// Takes the next group. Waits for a first task, and then up to [`GATHER_MAX`] until `expected` tasks are there. With
     /// `expected` ≤ 1 there is no such second wait, so a lone caller is never delayed. Returns `None` once the queue is
     /// closed and empty.
-    pub fn take_group(&self, expected: usize) -> Option<Vec<Task>> {
+    pub(crate) fn take_group(&self, expected: usize) -> Option<Vec<Task>> {
         let mut state = self.state.lock();
         while state.tasks.is_empty() {
             if state.is_closed {
@@ -222,7 +222,7 @@ impl Queue {
     }
 
     /// Waits up to `pause` for a task. Returns whether none came. Returns `false` at once if the queue is closed.
-    pub fn is_idle_for(&self, pause: Duration) -> bool {
+    pub(crate) fn is_idle_for(&self, pause: Duration) -> bool {
         let mut state = self.state.lock();
         let is_idle = |state: &mut State| state.tasks.is_empty() && !state.is_closed;
         self.task_added.wait_while_for(&mut state, is_idle, pause);
@@ -230,13 +230,13 @@ impl Queue {
     }
 
     /// The writer calls this when it has ended. Takes out all tasks that wait, and refuses every other one from now on.
-    pub fn end(&self) -> Vec<Task> {
+    pub(crate) fn end(&self) -> Vec<Task> {
         self.state.lock().has_writer_ended = true;
         self.fail(&[], Trouble::Other)
     }
 
     /// Lets the writer end once it has done the tasks that wait.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.state.lock().is_closed = true;
         self.task_added.notify_all();
     }

@@ -60,7 +60,7 @@ pub(super) struct FileMarks {
 }
 
 impl FileMarks {
-    pub fn read(db: &Connection) -> rusqlite::Result<FileMarks> {
+    pub(crate) fn read(db: &Connection) -> rusqlite::Result<FileMarks> {
         Ok(FileMarks {
             application_id: db.pragma_query_value(None, "application_id", |row| row.get(0))?,
             schema: db.pragma_query_value(None, "user_version", |row| row.get(0))?,
@@ -70,7 +70,7 @@ impl FileMarks {
 
     /// Returns the schema version of the file. Refuses another program's file, and one of a newer calotype. `created` says
     /// that the file was missing or empty until now.
-    pub fn check(&self, path: &Path, created: bool) -> Result<u32, OpenError> {
+    pub(crate) fn check(&self, path: &Path, created: bool) -> Result<u32, OpenError> {
         let known = NEWEST_SCHEMA;
         // A process that was killed before its first migration leaves an empty database.
         let is_blank = self.application_id == 0 && self.schema == 0 && self.object_count == 0;

@@ -13,55 +13,55 @@ use platform::deleting::{Permit, Reason};
 use store::{Hash, Home};
 
 /// Tests delete only the blobs that they have made.
-pub const PERMIT: Permit = Permit::because(Reason::Chosen);
+pub(crate) const PERMIT: Permit = Permit::because(Reason::Chosen);
 /// How long to wait for the lock of a process that was just killed.
-pub const LOCK_WAIT: Duration = Duration::from_secs(10);
+pub(crate) const LOCK_WAIT: Duration = Duration::from_secs(10);
 /// Environment variable with the home that a child process works on. A test that is meant as a child returns at once
 /// if it is not set.
 const CHILD_HOME: &str = "STORE_TEST_CHILD_HOME";
 
 /// Makes a temporary folder and a home in it.
-pub fn new_home() -> (tempfile::TempDir, Home) {
+pub(crate) fn new_home() -> (tempfile::TempDir, Home) {
     let dir = tempfile::tempdir().unwrap();
     let home = reopen(&dir.path().join("home"));
     (dir, home)
 }
 
-pub fn reopen(path: &Path) -> Home {
+pub(crate) fn reopen(path: &Path) -> Home {
     Home::open(path, LOCK_WAIT).unwrap()
 }
 
 /// The rights to a file or folder. Windows has no such number.
 #[cfg(unix)]
-pub fn mode(path: &Path) -> u32 {
+pub(crate) fn mode(path: &Path) -> u32 {
     std::os::unix::fs::PermissionsExt::mode(&path.metadata().unwrap().permissions()) & 0o777
 }
 
 #[cfg(unix)]
-pub fn set_mode(path: &Path, mode: u32) {
+pub(crate) fn set_mode(path: &Path, mode: u32) {
     std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(mode)).unwrap();
 }
 
 /// The hash of a number, used as an id in tests.
-pub fn test_hash(n: u64) -> Hash {
+pub(crate) fn test_hash(n: u64) -> Hash {
     *blake3::hash(&n.to_le_bytes()).as_bytes()
 }
 
 /// Bytes that look random but are the same each time.
-pub fn noise(seed: u64, len: usize) -> Vec<u8> {
+pub(crate) fn noise(seed: u64, len: usize) -> Vec<u8> {
     let mut bytes = vec![0; len];
     blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof().fill(&mut bytes);
     bytes
 }
 
 /// The home to work on, if this process was started as a child.
-pub fn child_home() -> Option<PathBuf> {
+pub(crate) fn child_home() -> Option<PathBuf> {
     std::env::var_os(CHILD_HOME).map(PathBuf::from)
 }
 
 /// A child process has the open files of all tests until it becomes its program, and deleted files take up space as long as anybody
 /// has them open. So a test of a full disk holds this all the time, and other tests while they start a child.
-pub fn run_alone() -> Option<Alone> {
+pub(crate) fn run_alone() -> Option<Alone> {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let has_it = IS_ALONE.replace(true);
     (!has_it).then(|| Alone { _lock: ONE_AT_A_TIME.lock() })
@@ -69,7 +69,7 @@ pub fn run_alone() -> Option<Alone> {
 
 thread_local!(static IS_ALONE: Cell<bool> = const { Cell::new(false) });
 
-pub struct Alone {
+pub(crate) struct Alone {
     _lock: MutexGuard<'static, ()>,
 }
 
@@ -80,14 +80,14 @@ impl Drop for Alone {
 }
 
 /// A process running one test of this binary as a child.
-pub struct ChildTest {
+pub(crate) struct ChildTest {
     pub child: Child,
     lines: BufReader<ChildStdout>,
 }
 
 impl ChildTest {
     /// Starts test `name` as a child process for a home. A `shell` that is not empty is run by a shell, which then becomes the child.
-    pub fn start(name: &str, home: &Path, shell: &str) -> ChildTest {
+    pub(crate) fn start(name: &str, home: &Path, shell: &str) -> ChildTest {
         let _alone = run_alone();
         let program = std::env::current_exe().unwrap();
         let mut command = Command::new(if shell.is_empty() { program.as_path() } else { Path::new("sh") });
@@ -107,7 +107,7 @@ impl ChildTest {
     }
 
     /// The next line that the child prints for the test (`@word ...`). Lines of the test harness are skipped.
-    pub fn next_line(&mut self) -> Option<String> {
+    pub(crate) fn next_line(&mut self) -> Option<String> {
         loop {
             let mut line = String::new();
             if self.lines.read_line(&mut line).unwrap() == 0 {
@@ -121,7 +121,7 @@ impl ChildTest {
     }
 
     /// Kills the child with SIGKILL, and returns once it is gone.
-    pub fn kill(&mut self) {
+    pub(crate) fn kill(&mut self) {
         self.child.kill().unwrap();
         self.child.wait().unwrap();
     }
@@ -137,12 +137,12 @@ impl Drop for ChildTest {
 
 impl ChildTest {
     /// Lets the child take `count` more steps.
-    pub fn send_lines(&mut self, count: usize) {
+    pub(crate) fn send_lines(&mut self, count: usize) {
         self.child.stdin.as_mut().unwrap().write_all("\n".repeat(count).as_bytes()).unwrap();
     }
 
     /// All further lines of the child, until it ends.
-    pub fn remaining_lines(&mut self) -> Vec<String> {
+    pub(crate) fn remaining_lines(&mut self) -> Vec<String> {
         std::iter::from_fn(|| self.next_line()).collect()
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::common::{new_home, noise, test_hash};
 use store::{CommitError, Db, Write};
 
-pub fn put(n: u64, len: usize) -> Vec<Write> {
+pub(crate) fn put(n: u64, len: usize) -> Vec<Write> {
     vec![Write::Put { space: "test", key: n.to_be_bytes().into(), value: noise(n, len) }]
 }
 

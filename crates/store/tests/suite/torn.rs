@@ -23,7 +23,7 @@ fn random(seed: u64, below: usize) -> usize {
     noise(seed, 4).iter().fold(0usize, |sum, &b| sum << 8 | usize::from(b)) % below.max(1)
 }
 
-pub fn batch_of(batch: u64) -> Vec<Write> {
+pub(crate) fn batch_of(batch: u64) -> Vec<Write> {
     let op = |i| {
         let n = batch * OPS_A_BATCH + i;
         Write::Op { album: test_hash(1), hash: test_hash(n), bytes: noise(n, 200 + random(n, 6000)) }
@@ -59,7 +59,7 @@ fn write_batches(home: &store::Home) -> Vec<Acknowledged> {
 }
 
 /// Opens an image and returns how many batches it holds. These must be the first ones, each of them whole.
-pub fn batches_in(path: &Path) -> u64 {
+pub(crate) fn batches_in(path: &Path) -> u64 {
     let home = reopen(path);
     let db = Db::open(&home).unwrap().0;
     let mut ops = Vec::new();

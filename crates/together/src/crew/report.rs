@@ -18,7 +18,7 @@ pub enum DeviceState {
     },
     /// It has no part: none is left for it, it is busy with other work, or it pauses after it fell silent or failed.
     Idle,
-    /// Its link ended, or it fell silent or failed [`LOSSES_MAX`] times.
+    /// Its link ended, or it fell silent or failed `LOSSES_MAX` times.
     Lost,
     /// It sent a wrong result, and gets no more parts.
     SentWrongResult,

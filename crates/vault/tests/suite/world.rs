@@ -11,15 +11,15 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use vault::*;
 
-pub type Folder = BTreeMap<String, Vec<u8>>;
+pub(crate) type Folder = BTreeMap<String, Vec<u8>>;
 /// A new file, or a deletion.
-pub type Change = (String, Option<Vec<u8>>);
+pub(crate) type Change = (String, Option<Vec<u8>>);
 
-pub fn root(user: u8) -> KeyPair {
+pub(crate) fn root(user: u8) -> KeyPair {
     KeyPair::from_seed(&[user; 32])
 }
 
-pub fn author(user: u8) -> Author {
+pub(crate) fn author(user: u8) -> Author {
     let device = KeyPair::from_seed(&[100 + user; 32]);
     Author {
         certificate: Certificate::issue(&root(user), &device.public()),
@@ -28,7 +28,7 @@ pub fn author(user: u8) -> Author {
     }
 }
 
-pub struct Device {
+pub(crate) struct Device {
     pub author: Author,
     pub reader: KeyPair,
     pub album: Album,
@@ -47,7 +47,7 @@ pub struct Device {
 }
 
 impl Device {
-    pub fn new(user: u8, album: AlbumId, folder: &Folder) -> Device {
+    pub(crate) fn new(user: u8, album: AlbumId, folder: &Folder) -> Device {
         Device {
             author: author(user),
             reader: author(user).device,
@@ -66,7 +66,7 @@ impl Device {
         }
     }
 
-    pub fn owner() -> Device {
+    pub(crate) fn owner() -> Device {
         let (album, _) =
             Album::create(&author(0), crdt::id::AlbumSeed([0; 16]), "holidays", "alice", 0).unwrap();
         let device = Device::new(0, album.id(), &Folder::new());
@@ -74,18 +74,18 @@ impl Device {
     }
 
     /// What the 24 words bring back.
-    pub fn recovered(user: u8, album: AlbumId, folder: &Folder) -> Device {
+    pub(crate) fn recovered(user: u8, album: AlbumId, folder: &Folder) -> Device {
         let mut device = Device { reader: root(user), ..Device::new(user, album, folder) };
         device.read();
         device
     }
 
-    pub fn edit(&mut self, fact: Fact) -> Option<HeaderHash> {
+    pub(crate) fn edit(&mut self, fact: Fact) -> Option<HeaderHash> {
         let ops = self.album.author(&self.author, Draft { facts: vec![fact], removes: Vec::new() }).ok()?;
         Some(ops.last()?.hash)
     }
 
-    pub fn add_photo(&mut self) -> Option<(HeaderHash, BlobHash)> {
+    pub(crate) fn add_photo(&mut self) -> Option<(HeaderHash, BlobHash)> {
         let bytes = self.rng.r#gen::<[u8; 32]>().to_vec();
         let (hash, name) = (BlobHash(blake3::hash(&bytes).into()), "sunset.jpg".to_owned());
         let image = Image {
@@ -104,11 +104,11 @@ impl Device {
         Some((op, hash))
     }
 
-    pub fn survey(&self) -> Survey {
+    pub(crate) fn survey(&self) -> Survey {
         Survey::new(&self.catalog, &self.album)
     }
 
-    pub fn read(&mut self) {
+    pub(crate) fn read(&mut self) {
         let logs = self.folder.iter().filter(|(path, _)| path.starts_with("log/"));
         self.catalog.note_listing(
             logs.filter_map(|(path, it)| Some((Name::from_path(path)?, Some(it.len() as u64)))).collect(),
@@ -126,7 +126,7 @@ impl Device {
         }
     }
 
-    pub fn fetch(&self, blob: BlobHash) -> Option<Vec<u8>> {
+    pub(crate) fn fetch(&self, blob: BlobHash) -> Option<Vec<u8>> {
         let (piece, pack) = self.survey().locate(blob, &|pack| self.is_whole(pack))?.pop()?;
         let range = pack.range_of(|it| *it == piece);
         let sealed = self.folder[&pack.name.pack_path()][range.start as usize..range.end as usize].to_vec();
@@ -166,7 +166,7 @@ impl Device {
         Some(())
     }
 
-    pub fn check(&mut self) {
+    pub(crate) fn check(&mut self) {
         self.catalog = Catalog::new(self.album.id(), []);
         self.read();
         let lost = self.survey().packs().map(|pack| pack.name).filter(|it| !self.is_whole(it)).collect();
@@ -174,7 +174,7 @@ impl Device {
     }
 
     /// `None` if it was cut off.
-    pub fn visit(&mut self) -> Option<()> {
+    pub(crate) fn visit(&mut self) -> Option<()> {
         self.read();
         let (files, mut news) = (album_files(&self.album), PackNews::default());
         let strays = self.survey().stray_packs(&files);
@@ -220,13 +220,13 @@ impl Device {
     }
 }
 
-pub fn apply(folder: &mut Folder, (path, bytes): Change) {
+pub(crate) fn apply(folder: &mut Folder, (path, bytes): Change) {
     folder.remove(&path);
     folder.extend(bytes.map(|bytes| (path, bytes)));
 }
 
 /// Takes a share of the changes out of a queue. Only those of one file keep their order.
-pub fn some_of(queue: &mut Vec<Change>, share: f64, rng: &mut ChaCha8Rng) -> Vec<Change> {
+pub(crate) fn some_of(queue: &mut Vec<Change>, share: f64, rng: &mut ChaCha8Rng) -> Vec<Change> {
     let mut held_back = BTreeSet::new();
     let goes = |(path, _): &mut Change| {
         if !rng.gen_bool(share) {

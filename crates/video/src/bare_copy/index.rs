@@ -32,7 +32,7 @@ pub(super) struct Sample {
 
 impl<'a> Index<'a> {
     /// `None` if the film is in fragments, or if browsers would not play its pictures or its sound.
-    pub fn read(moov: &'a [u8]) -> Option<Index<'a>> {
+    pub(crate) fn read(moov: &'a [u8]) -> Option<Index<'a>> {
         let first_track = |kind: &[u8]| {
             let handler = |trak| find_box_by_path(trak, &[b"mdia", b"hdlr"])?.get(8..12);
             boxes(moov).find(|it| it.kind == *b"trak" && handler(it.body) == Some(kind)).map(|it| it.body)
@@ -45,12 +45,12 @@ impl<'a> Index<'a> {
     }
 
     /// Each with the `length_bytes` of its track.
-    pub fn samples_mut(&mut self) -> impl Iterator<Item = (&mut Sample, Option<usize>)> {
+    pub(crate) fn samples_mut(&mut self) -> impl Iterator<Item = (&mut Sample, Option<usize>)> {
         let tracks = self.tracks.iter_mut();
         tracks.flat_map(|track| track.samples.iter_mut().zip(std::iter::repeat(track.length_bytes)))
     }
 
-    pub fn to_box(&self) -> Vec<u8> {
+    pub(crate) fn to_box(&self) -> Vec<u8> {
         let tracks: Vec<_> = self.tracks.iter().map(Track::to_box).collect();
         make_box(b"moov", &[make_box(b"mvhd", self.header), tracks.concat()].concat())
     }

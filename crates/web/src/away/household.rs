@@ -25,7 +25,7 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// Gives a person's home the proxy of the first home, or ends it with that one. A proxy that the person has named stays. If
 /// anything fails, it is tried again at the next call.
-pub async fn follow_first_home(home: &Path, records: &Records) {
+pub(crate) async fn follow_first_home(home: &Path, records: &Records) {
     let record = records.last_read();
     if record.proxy.as_ref().is_some_and(|proxy| !proxy.is_of_household) {
         return;
@@ -60,7 +60,7 @@ struct Passage {
 }
 
 /// Takes the requests for the homes of other people, before `own` gets them.
-pub fn before(own: Router, home: &Path, records: Arc<Records>) -> Router {
+pub(crate) fn before(own: Router, home: &Path, records: Arc<Records>) -> Router {
     let passage = Arc::new(Passage { home: home.to_owned(), records });
     Router::new().fallback_service(own).layer(from_fn_with_state(passage, divert))
 }

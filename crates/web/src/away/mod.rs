@@ -4,7 +4,7 @@
 //! Nobody is paired here. A browser that is paired asks for a ticket at home ([`make_ticket`]), and opens `/away/open?ticket=…` at
 //! the proxy's address, once and soon. That gives it a second cookie, which ends with its pairing.
 
-pub mod household;
+pub(crate) mod household;
 mod rights;
 
 use std::sync::Arc;
@@ -19,7 +19,8 @@ use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use serde_json::json;
 
-pub use self::rights::{PageRoutes, Works, only_at_home};
+pub(crate) use self::rights::only_at_home;
+pub(crate) use self::rights::{PageRoutes, Works};
 use crate::entrances::{Connection, Records, refuse_guesser};
 use crate::guard::{self, Guard, Site, text_response};
 use crate::guests::machine_of;
@@ -41,7 +42,7 @@ const OPEN: &str = "/away/open";
 const COOKIE: &str = "calotype-away";
 
 /// Adds the page for paired browsers to what the proxy's port serves. It has caches and limits of its own.
-pub fn beside(others: Router, node: &NodeConnection, records: &Arc<Records>) -> Router {
+pub(crate) fn beside(others: Router, node: &NodeConnection, records: &Arc<Records>) -> Router {
     let mut secrets = Record::default();
     secrets.path = PREFIX.trim_matches('/').to_owned();
     secrets.word = new_secret();
@@ -65,7 +66,10 @@ async fn divert(State(page): State<Router>, request: Request, others: Next) -> A
 }
 
 /// `POST api/browsers/away`, at home: the link by which this browser gets its cookie for the proxy's address.
-pub async fn make_ticket(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
+pub(crate) async fn make_ticket(
+    State(gallery): GalleryState,
+    Extension(browser): Extension<Browser>,
+) -> Answer {
     let answer = async {
         browser.access().require(Access::Paired)?;
 

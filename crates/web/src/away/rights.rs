@@ -11,20 +11,20 @@ use commands::api::{Code, Failure};
 
 /// Where a paired browser may use a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Works {
+pub(crate) enum Works {
     AtHome,
     Anywhere,
 }
 
 /// Routes of the user's page. The proxy gets a router of its own, which lacks those that work only at home.
 #[derive(Default)]
-pub struct PageRoutes {
+pub(crate) struct PageRoutes {
     all: Router<Arc<Gallery>>,
     away: Router<Arc<Gallery>>,
 }
 
 impl PageRoutes {
-    pub fn route(mut self, path: &str, works: Works, handler: MethodRouter<Arc<Gallery>>) -> Self {
+    pub(crate) fn route(mut self, path: &str, works: Works, handler: MethodRouter<Arc<Gallery>>) -> Self {
         if works == Works::Anywhere {
             self.away = self.away.route(path, handler.clone());
         }
@@ -32,26 +32,26 @@ impl PageRoutes {
         self
     }
 
-    pub fn nest(self, prefix: &str, inner: Self) -> Self {
+    pub(crate) fn nest(self, prefix: &str, inner: Self) -> Self {
         Self { all: self.all.nest(prefix, inner.all), away: self.away.nest(prefix, inner.away) }
     }
 
     /// Adds a group of routes of which none works away from home.
-    pub fn nest_at_home(self, prefix: &str, inner: Router<Arc<Gallery>>) -> Self {
+    pub(crate) fn nest_at_home(self, prefix: &str, inner: Router<Arc<Gallery>>) -> Self {
         Self { all: self.all.nest(prefix, inner), away: self.away }
     }
 
-    pub fn all(self) -> Router<Arc<Gallery>> {
+    pub(crate) fn all(self) -> Router<Arc<Gallery>> {
         self.all
     }
 
-    pub fn only_away(self) -> Router<Arc<Gallery>> {
+    pub(crate) fn only_away(self) -> Router<Arc<Gallery>> {
         self.away
     }
 }
 
 /// The answer to a route or a command that does not work away from home.
-pub fn only_at_home() -> Failure {
+pub(crate) fn only_at_home() -> Failure {
     Failure::new(Code::Denied, "away from home a phone only sees, adds and comments", "do it at home")
         .because(commands::api::Reason::OnlyAtHome)
 }

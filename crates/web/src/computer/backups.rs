@@ -46,7 +46,7 @@ impl Chosen {
 }
 
 /// The folders in a folder; for an empty path, the drives and the user's own folder.
-pub async fn list_folders(State(gallery): GalleryState, body: Body) -> Answer {
+pub(crate) async fn list_folders(State(gallery): GalleryState, body: Body) -> Answer {
     let home = gallery.node.settings().home.value.clone();
     let answer = async {
         let chosen: Chosen = read_json(body).await?;
@@ -89,12 +89,12 @@ fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(folders)
 }
 
-pub async fn show_last(State(gallery): GalleryState) -> Answer {
+pub(crate) async fn show_last(State(gallery): GalleryState) -> Answer {
     let text = tokio::fs::read(gallery.guard.records.folder.path(LAST_BACKUP)).await.unwrap_or_default();
     as_json(Ok(json!({"last": serde_json::from_slice::<Value>(&text).ok()})))
 }
 
-pub async fn make(State(gallery): GalleryState, body: Body) -> Answer {
+pub(crate) async fn make(State(gallery): GalleryState, body: Body) -> Answer {
     let work = |reporter: Reporter| async move {
         let dir = read_json::<Chosen>(body).await?.path()?;
         let backup =
@@ -112,7 +112,7 @@ pub async fn make(State(gallery): GalleryState, body: Body) -> Answer {
 }
 
 /// Goes on to the end if the browser leaves, since no node starts in a home that is half restored.
-pub async fn restore(State(gallery): GalleryState, body: Body) -> Answer {
+pub(crate) async fn restore(State(gallery): GalleryState, body: Body) -> Answer {
     let work = |reporter: Reporter| async move {
         let dir = read_json::<Chosen>(body).await?.path()?;
         let settings = gallery.node.settings().clone();

@@ -22,7 +22,7 @@ use commands::service::{HomeService, ServiceReport, switch_on};
 use commands::sharing::Browser;
 use commands::ui::json::to_line;
 
-pub fn routes() -> Router<Arc<Gallery>> {
+pub(crate) fn routes() -> Router<Arc<Gallery>> {
     Router::new()
         .route("/api/computer/words-kept", post(note_words_kept))
         .route("/api/computer/service", get(show_service).post(switch_service))

@@ -17,7 +17,7 @@ const FRESH_TIME: Duration = Duration::from_secs(5);
 const KEEP_TIME: Duration = Duration::from_secs(60);
 
 #[derive(Default)]
-pub struct AlbumFiles(Mutex<Option<List>>);
+pub(crate) struct AlbumFiles(Mutex<Option<List>>);
 
 struct List {
     maker: String,
@@ -25,7 +25,7 @@ struct List {
     files: Arc<[Found]>,
 }
 
-pub fn resource_of(entry: FolderEntry, album_id: &str) -> Resource {
+pub(crate) fn resource_of(entry: FolderEntry, album_id: &str) -> Resource {
     Resource {
         name: entry.name,
         size: entry.size,
@@ -40,11 +40,11 @@ pub fn resource_of(entry: FolderEntry, album_id: &str) -> Resource {
 }
 
 impl AlbumFiles {
-    pub async fn all(&self, node: &NodeConnection, maker: &str) -> Result<Arc<[Found]>> {
+    pub(crate) async fn all(&self, node: &NodeConnection, maker: &str) -> Result<Arc<[Found]>> {
         self.not_older_than(FRESH_TIME, node, maker).await
     }
 
-    pub async fn with_number(
+    pub(crate) async fn with_number(
         &self,
         node: &NodeConnection,
         maker: &str,
@@ -60,7 +60,7 @@ impl AlbumFiles {
     }
 
     /// Frees the memory of a list that is too old, until it is dropped.
-    pub async fn run(&self) {
+    pub(crate) async fn run(&self) {
         loop {
             node::run::rest::sleep_in_step(KEEP_TIME).await;
             self.0.lock().await.take_if(|list| list.made.elapsed() > KEEP_TIME);

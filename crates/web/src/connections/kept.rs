@@ -7,7 +7,7 @@ use dav::Tree;
 use crate::node_connection::NodeConnection;
 use commands::api::{ReceivedFates, ReviewKept};
 use commands::sharing::DavConnection;
-use node::blobs::blocking;
+use node::storage::blobs::blocking;
 
 /// Most files in one request.
 const FILES_MAX: usize = 500;

@@ -28,11 +28,11 @@ const LISTINGS_MAX: usize = 32;
 const PIECE_BYTES: u64 = 1 << 20;
 
 /// What stands for the node's `denied`.
-pub const ALBUM_CLOSED: &str = "its album was deleted or quit, or you may no longer add to it";
+pub(crate) const ALBUM_CLOSED: &str = "its album was deleted or quit, or you may no longer add to it";
 
 /// The newest first.
 #[derive(Default)]
-pub struct Listings(Mutex<VecDeque<Listing>>);
+pub(crate) struct Listings(Mutex<VecDeque<Listing>>);
 
 struct Listing {
     folder: AlbumFolder,
@@ -40,7 +40,7 @@ struct Listing {
     resources: Arc<[Resource]>,
 }
 
-pub struct Library<'a> {
+pub(crate) struct Library<'a> {
     pub node: &'a NodeConnection,
     pub listings: &'a Listings,
     pub album_files: &'a AlbumFiles,

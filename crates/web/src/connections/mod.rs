@@ -39,7 +39,7 @@ use node::run::clock_ms;
 /// How old the time of a connection's last request may get before it is written again, in milliseconds.
 const LAST_SEEN_MS: u64 = 5 * 60 * 1000;
 
-pub struct Connections {
+pub(crate) struct Connections {
     node: NodeConnection,
     records: Arc<Records>,
     guesses: Guesses,
@@ -107,7 +107,7 @@ async fn divert(
 }
 
 impl Connections {
-    pub fn new(node: &NodeConnection, records: Arc<Records>) -> Arc<Self> {
+    pub(crate) fn new(node: &NodeConnection, records: Arc<Records>) -> Arc<Self> {
         Arc::new(Connections {
             node: node.for_sender(Access::Guest),
             trees: Trees::new(node.for_sender(Access::Guest), records.clone()),
@@ -120,17 +120,17 @@ impl Connections {
         })
     }
 
-    pub fn router(self: &Arc<Self>) -> Router {
+    pub(crate) fn router(self: &Arc<Self>) -> Router {
         Router::new().fallback(admit).with_state(self.clone())
     }
 
     /// Takes the requests of phones that come through the proxy of guests.
-    pub fn before_guests(self: &Arc<Self>, guests: Router) -> Router {
+    pub(crate) fn before_guests(self: &Arc<Self>, guests: Router) -> Router {
         guests.layer(from_fn_with_state(self.clone(), divert))
     }
 
     /// Adds what arrives, until it is dropped.
-    pub async fn run(&self) {
+    pub(crate) async fn run(&self) {
         tokio::join!(self.trees.run(), self.album_files.run());
     }
 

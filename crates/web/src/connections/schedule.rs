@@ -42,7 +42,7 @@ struct Burst {
 
 impl Schedule {
     /// Takes note of how many files wait, and says whether a batch begins.
-    pub fn due(&mut self, waiting: u64, now: Instant) -> Option<Due> {
+    pub(crate) fn due(&mut self, waiting: u64, now: Instant) -> Option<Due> {
         if waiting == 0 {
             self.burst = None;
             return None;
@@ -66,7 +66,7 @@ impl Schedule {
     }
 
     /// Takes note of the end of a batch, and of how many files wait after it.
-    pub fn note_batch(&mut self, due: Due, has_failed: bool, waiting: u64, now: Instant) {
+    pub(crate) fn note_batch(&mut self, due: Due, has_failed: bool, waiting: u64, now: Instant) {
         self.failed_at = has_failed.then_some(now);
         let Some(burst) = self.burst.as_mut().filter(|_| !has_failed) else { return };
 
@@ -83,7 +83,7 @@ impl Schedule {
         }
     }
 
-    pub fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         self.failed_at.is_some()
     }
 }

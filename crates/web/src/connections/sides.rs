@@ -9,13 +9,13 @@ use dav::{Result, Tree};
 use super::library::refusal;
 use crate::node_connection::NodeConnection;
 use commands::api::{FindFiles, StoredFiles};
-use node::blobs::blocking;
+use node::storage::blobs::blocking;
 
 /// Most files that one request to the node names.
 const FILES_MAX: usize = 500;
 
 /// Does so for all files that lack them, also those of a ledger that an earlier release wrote.
-pub async fn note_missing(node: &NodeConnection, album: Option<&str>, tree: &Arc<Tree>) -> Result<()> {
+pub(crate) async fn note_missing(node: &NodeConnection, album: Option<&str>, tree: &Arc<Tree>) -> Result<()> {
     let Some(album) = album else { return Ok(()) };
     loop {
         let reader = tree.clone();

@@ -19,8 +19,8 @@ use crate::entrances::Records;
 use crate::node_connection::NodeConnection;
 use commands::api::{AddReceived, Code, Failure, ReceivedFates};
 use commands::sharing::{DavConnection, Ending, Record};
-use node::blobs::blocking;
-use node::import::IMAGE_ENDINGS;
+use node::images::import::IMAGE_ENDINGS;
+use node::storage::blobs::blocking;
 
 const TICK: Duration = Duration::from_secs(1);
 /// How often a closed tree is looked at.
@@ -31,7 +31,7 @@ const IDLE_MAX: Duration = Duration::from_secs(10 * 60);
 /// How often kept files are compared with the album although the tree has not changed. The album may get them another way.
 const REVIEW_PAUSE: Duration = Duration::from_secs(60 * 60);
 
-pub struct Trees {
+pub(crate) struct Trees {
     node: NodeConnection,
     records: Arc<Records>,
     /// By the id of their connection.
@@ -62,12 +62,12 @@ impl Watch {
 }
 
 impl Trees {
-    pub fn new(node: NodeConnection, records: Arc<Records>) -> Self {
+    pub(crate) fn new(node: NodeConnection, records: Arc<Records>) -> Self {
         Trees { node, records, open: Mutex::default(), closed: Mutex::default() }
     }
 
     /// `None` for a connection that only reads.
-    pub async fn for_request(&self, connection: &DavConnection) -> dav::Result<Option<Arc<Tree>>> {
+    pub(crate) async fn for_request(&self, connection: &DavConnection) -> dav::Result<Option<Arc<Tree>>> {
         match connection.album {
             Some(_) => {
                 let was_open = self.open.lock().await.contains_key(&connection.id);
@@ -106,7 +106,7 @@ impl Trees {
         Ok(tree)
     }
 
-    pub async fn run(&self) {
+    pub(crate) async fn run(&self) {
         let mut watches = BTreeMap::<String, Watch>::new();
         loop {
             let are_all_closed = self.open.lock().await.is_empty();

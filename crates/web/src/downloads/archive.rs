@@ -24,13 +24,13 @@ macro_rules! fields {
 }
 
 /// The header in front of a file.
-pub fn file_header(file: &OriginalFile, crc: u32) -> Vec<u8> {
+pub(crate) fn file_header(file: &OriginalFile, crc: u32) -> Vec<u8> {
     let extra = zip64_field(&[file.size, file.size]);
     [b"PK\x03\x04", &shared_fields(file, crc, &extra)[..], file.name.as_bytes(), &extra].concat()
 }
 
 /// A file's entry in the directory. `offset` is where its header begins.
-pub fn directory_entry(file: &OriginalFile, crc: u32, offset: u64) -> Vec<u8> {
+pub(crate) fn directory_entry(file: &OriginalFile, crc: u32, offset: u64) -> Vec<u8> {
     let extra = zip64_field(&[file.size, file.size, offset]);
     // No comment, the first disk, no internal attributes.
     let rest = fields![0_u16, 0_u16, 0_u16, ATTRIBUTES, unless_in(&extra, offset)];
@@ -40,7 +40,7 @@ pub fn directory_entry(file: &OriginalFile, crc: u32, offset: u64) -> Vec<u8> {
 }
 
 /// What follows a directory of `count` entries that begins at `offset` and has `len` bytes.
-pub fn ending(count: u64, offset: u64, len: u64) -> Vec<u8> {
+pub(crate) fn ending(count: u64, offset: u64, len: u64) -> Vec<u8> {
     let narrow_count = u16::try_from(count).unwrap_or(u16::MAX);
     let plain = fields![0_u16, 0_u16, narrow_count, narrow_count, narrow(len), narrow(offset), 0_u16];
     if narrow_count < u16::MAX && offset + len < IN_ZIP64 {

@@ -45,7 +45,7 @@ const FILE_BYTES_MAX: u64 = 1 << 40;
 
 /// The downloads that pages have prepared, by the number in their address; the one that was used last at the end.
 #[derive(Default)]
-pub struct Downloads(Mutex<VecDeque<(u64, Arc<Download>)>>);
+pub(crate) struct Downloads(Mutex<VecDeque<(u64, Arc<Download>)>>);
 
 struct Download {
     /// The album in its address.
@@ -97,7 +97,7 @@ struct PreparedDownload {
 }
 
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
-pub async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
+pub(crate) async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
     let answer = async {
         // Guests have no route to here.
         let wish = read_json(body).await?;
@@ -116,7 +116,7 @@ pub async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body
 }
 
 /// Sends a prepared download.
-pub async fn fetch(
+pub(crate) async fn fetch(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(number): Path<u64>,
@@ -130,7 +130,7 @@ pub async fn fetch(
     })
 }
 
-pub async fn send_original(
+pub(crate) async fn send_original(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,

@@ -11,7 +11,7 @@ use crate::limits::{GUESS_PAUSE, GUESSERS_MAX};
 use crate::refusal_page::refuse;
 use crate::responses::Answer;
 
-pub struct Guesses {
+pub(crate) struct Guesses {
     /// How many wrong tries a machine has at first.
     stock: u32,
     /// For each machine, when its stock will be full again.
@@ -21,23 +21,23 @@ pub struct Guesses {
 }
 
 impl Guesses {
-    pub fn new(stock: u32) -> Self {
+    pub(crate) fn new(stock: u32) -> Self {
         Guesses { stock, full_at: Mutex::default(), known: Mutex::default() }
     }
 
     /// Whether a machine has no try left. Then its secret must not even be looked at, or the answer would tell if it was right.
-    pub fn is_used_up(&self, machine: IpAddr) -> bool {
+    pub(crate) fn is_used_up(&self, machine: IpAddr) -> bool {
         let limit = Instant::now() + GUESS_PAUSE * (self.stock - 1);
         self.full_at.lock().get(&network_of(machine)).is_some_and(|full_at| *full_at > limit)
     }
 
     /// As [`Guesses::is_used_up`], but who has come in before under this id is not held up by a guesser behind the same address.
-    pub fn holds_up(&self, machine: IpAddr, id: Option<&String>) -> bool {
+    pub(crate) fn holds_up(&self, machine: IpAddr, id: Option<&String>) -> bool {
         let known = self.known.lock();
         self.is_used_up(machine) && !id.is_some_and(|id| known.contains(&(machine, id.clone())))
     }
 
-    pub fn note_right(&self, machine: IpAddr, id: &str) {
+    pub(crate) fn note_right(&self, machine: IpAddr, id: &str) {
         let mut known = self.known.lock();
         if known.len() >= GUESSERS_MAX {
             known.clear();
@@ -45,7 +45,7 @@ impl Guesses {
         known.insert((machine, id.to_owned()));
     }
 
-    pub fn note_wrong(&self, machine: IpAddr) {
+    pub(crate) fn note_wrong(&self, machine: IpAddr) {
         let (mut machines, now) = (self.full_at.lock(), Instant::now());
         let full_at = machines.entry(network_of(machine)).or_insert(now);
         *full_at = now.max(*full_at) + GUESS_PAUSE;
@@ -65,7 +65,7 @@ fn network_of(machine: IpAddr) -> IpAddr {
 }
 
 /// The answer to a machine that has no try left.
-pub fn refuse_guesser() -> Answer {
+pub(crate) fn refuse_guesser() -> Answer {
     let mut answer = refuse(StatusCode::TOO_MANY_REQUESTS, page::refusal::TOO_MANY_TRIES, &[]);
     answer.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(GUESS_PAUSE.as_secs()));
     answer

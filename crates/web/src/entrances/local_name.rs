@@ -16,7 +16,7 @@ use commands::sharing::Record;
 const LOOK_INTERVAL: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
-pub struct LocalName {
+pub(crate) struct LocalName {
     last_look: Option<Instant>,
     /// The addresses of entrances that this machine did not have then. A listener outlasts its address.
     left: Vec<IpAddr>,
@@ -38,7 +38,7 @@ fn successor(old: IpAddr, allowed: IpAddr) -> Option<IpAddr> {
 }
 
 impl LocalName {
-    pub async fn follow_address(&mut self, records: &Records, settings: &Settings) {
+    pub(crate) async fn follow_address(&mut self, records: &Records, settings: &Settings) {
         if self.last_look.is_some_and(|at| at.elapsed() < LOOK_INTERVAL) {
             return;
         }
@@ -59,12 +59,12 @@ impl LocalName {
         }
     }
 
-    pub fn has_left(&self, address: IpAddr) -> bool {
+    pub(crate) fn has_left(&self, address: IpAddr) -> bool {
         self.left.contains(&address)
     }
 
     /// Announces the name for just these servers.
-    pub fn announce(&mut self, name: Option<&str>, servers: impl Iterator<Item = SocketAddr>) {
+    pub(crate) fn announce(&mut self, name: Option<&str>, servers: impl Iterator<Item = SocketAddr>) {
         let servers = servers.filter(|server| !server.ip().is_loopback());
         let wanted: BTreeMap<_, _> =
             servers.filter_map(|server| Some(((name?.to_owned(), server.ip()), server))).collect();

@@ -20,10 +20,11 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_util::task::AbortOnDropHandle;
 
-pub use self::guesses::{Guesses, refuse_guesser};
+pub(crate) use self::guesses::Guesses;
+pub(crate) use self::guesses::refuse_guesser;
 use self::local_name::LocalName;
-pub use self::records::Records;
-pub use self::serve::Connection;
+pub(crate) use self::records::Records;
+pub(crate) use self::serve::Connection;
 use crate::connections::Connections;
 use crate::node_connection::NodeConnection;
 use crate::{Gallery, away, guests, routes, televisions};

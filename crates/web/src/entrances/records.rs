@@ -7,20 +7,20 @@ use commands::host::run_blocking;
 use commands::sharing::{GalleryFolder, Record};
 use parking_lot::Mutex;
 
-pub struct Records {
+pub(crate) struct Records {
     pub folder: GalleryFolder,
     /// The text that was read last, and what it says.
     last: Mutex<(Vec<u8>, Arc<Record>)>,
 }
 
 impl Records {
-    pub fn new(folder: GalleryFolder) -> Self {
+    pub(crate) fn new(folder: GalleryFolder) -> Self {
         Records { folder, last: Mutex::default() }
     }
 
     /// The record as it is now. Each request reads the small file again, so what another process has ended counts at once. A
     /// damaged record lets nobody in.
-    pub fn read(&self) -> Result<Arc<Record>> {
+    pub(crate) fn read(&self) -> Result<Arc<Record>> {
         let mut last = self.last.lock();
         let text = self.folder.read_text()?;
         if text != last.0 {
@@ -31,11 +31,11 @@ impl Records {
         Ok(last.1.clone())
     }
 
-    pub fn last_read(&self) -> Arc<Record> {
+    pub(crate) fn last_read(&self) -> Arc<Record> {
         self.last.lock().1.clone()
     }
 
-    pub async fn change<T: Send + 'static>(
+    pub(crate) async fn change<T: Send + 'static>(
         &self,
         change: impl FnOnce(&mut Record) -> Result<T> + Send + 'static,
     ) -> Result<T> {

@@ -31,7 +31,7 @@ use node::run::clock_ms;
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// An open connection. Each of its requests has it as an extension.
-pub struct Connection {
+pub(crate) struct Connection {
     pub entrance: Entrance,
     pub peer: IpAddr,
     /// Id of the browser or guest link whose request it carries or has carried last.
@@ -43,7 +43,7 @@ pub struct Connection {
 
 impl Connection {
     /// Notes whom the connection serves. When that pairing or link ends, the connection is cut, with any stream on it.
-    pub fn set_visitor(&self, id: Option<&str>) {
+    pub(crate) fn set_visitor(&self, id: Option<&str>) {
         *self.visitor.lock() = id.map(str::to_owned);
     }
 
@@ -59,7 +59,7 @@ impl Connection {
 }
 
 /// Serves browsers, by TLS if `tls` is given. Dropping it closes all its connections.
-pub async fn serve(
+pub(crate) async fn serve(
     listener: TcpListener,
     entrance: Entrance,
     tls: Option<TlsAcceptor>,

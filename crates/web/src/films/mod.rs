@@ -21,16 +21,16 @@ use super::stored_files::{RangeReader, film_kind, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{Code, Failure, Result, StoredFile};
 
-pub use copies::Copies;
+pub(crate) use copies::Copies;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FilmQuery {
+pub(crate) struct FilmQuery {
     #[serde(default)]
     copy: bool,
 }
 
-pub async fn send_film(
+pub(crate) async fn send_film(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
@@ -45,7 +45,7 @@ pub async fn send_film(
 }
 
 /// Sends the copy for playing, which has no metadata. While that is made, the answer is 202 and tells how far it is.
-pub async fn send_copy(
+pub(crate) async fn send_copy(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,

@@ -36,7 +36,7 @@ struct Gate {
 }
 
 /// A guest's routes, behind their gate.
-pub fn router(gallery: &Arc<Gallery>) -> Router {
+pub(crate) fn router(gallery: &Arc<Gallery>) -> Router {
     let gate = Arc::new(Gate { gallery: gallery.clone() });
     let routes = routes::routes(gallery).with_state(gallery.clone());
     Router::new().fallback_service(routes).layer(from_fn_with_state(gate, admit))
@@ -129,7 +129,7 @@ impl Gate {
 }
 
 /// Where a request comes from. A proxy says so in the last entry of `X-Forwarded-For`; the entries before are the sender's own.
-pub fn machine_of(request: &Request, connection: &Connection, record: &Record) -> IpAddr {
+pub(crate) fn machine_of(request: &Request, connection: &Connection, record: &Record) -> IpAddr {
     let is_proxied = record.proxy.is_some()
         && !connection.entrance.is_in_lan()
         && connection.entrance.audience == Audience::Guests;

@@ -25,7 +25,7 @@ use commands::sharing::Guest;
 use commands::ui::json::to_line;
 use node::run::rfc3339;
 
-pub fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
+pub(crate) fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
     Router::new()
         .route("/api/me", get(show_link))
         .route("/api/months", get(timeline::count_months))

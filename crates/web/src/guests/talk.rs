@@ -19,7 +19,7 @@ struct Sent {
     deed: Option<GuestDeed>,
 }
 
-pub async fn talk(
+pub(crate) async fn talk(
     State(gallery): GalleryState,
     Extension(guest): Extension<Guest>,
     Path(hash): Path<String>,

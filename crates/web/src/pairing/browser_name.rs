@@ -23,7 +23,7 @@ const SYSTEMS: [(&str, &str); 7] = [
 ];
 
 /// Such as `Safari on iPhone`.
-pub fn of_user_agent(user_agent: &str) -> String {
+pub(crate) fn of_user_agent(user_agent: &str) -> String {
     let find = |marks: &[(&str, &'static str)]| {
         marks.iter().find(|(mark, _)| user_agent.contains(mark)).map(|(_, name)| *name)
     };

@@ -19,7 +19,7 @@ use platform::process::{has_screen, start_showing_file};
 /// How long the link of `calotype gallery` waits for a browser of this machine, if the command runs that long.
 const COMMAND_LINK_LIFE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
-pub struct NewLink {
+pub(crate) struct NewLink {
     /// Also that of the pairing which it makes.
     pub id: String,
     pub url: String,
@@ -28,7 +28,7 @@ pub struct NewLink {
 }
 
 /// Makes a link. `album` is the id of the album that the page opens with. Blocks.
-pub fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Result<NewLink> {
+pub(crate) fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Result<NewLink> {
     let folder = GalleryFolder::of_home(&wish.home);
     let ip = if wish.phone { lan_address(wish.lan)? } else { THIS_MACHINE };
     let certificate = wish.phone.then(|| folder.certificate(ip)).transpose()?;
@@ -64,7 +64,7 @@ pub fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Resu
 }
 
 /// Prints a link to the album with this name, and starts a browser with it if a person sits at this machine's screen.
-pub fn show_link(link: &NewLink, wish: &LinkWish, album: String, ui: &Ui) -> std::io::Result<()> {
+pub(crate) fn show_link(link: &NewLink, wish: &LinkWish, album: String, ui: &Ui) -> std::io::Result<()> {
     ui.print_reply(&Reply::new(GalleryPage { album, url: link.url.clone(), phone: link.phone.clone() }))?;
     if let Some(port) = link.port.moved_from {
         ui.print_message(&format!(
@@ -84,7 +84,7 @@ pub fn show_link(link: &NewLink, wish: &LinkWish, album: String, ui: &Ui) -> std
 
 /// Every user of the machine can read a program's arguments. So the browser gets a private file that forwards to the link.
 /// Returns the path of that file.
-pub fn write_forwarding_page(folder: &GalleryFolder, url: &str) -> Result<PathBuf> {
+pub(crate) fn write_forwarding_page(folder: &GalleryFolder, url: &str) -> Result<PathBuf> {
     const FILE: &str = "open.html";
     let page = format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"0;url={url}\">\

@@ -17,8 +17,8 @@ use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 
-pub use self::link::{NewLink, make_link, show_link, write_forwarding_page};
-pub use self::routes::routes;
+pub(crate) use self::link::{NewLink, make_link, show_link, write_forwarding_page};
+pub(crate) use self::routes::routes;
 use crate::GalleryState;
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Guard, Site, single_value, text_response};
@@ -37,7 +37,7 @@ const LASTING_COOKIE: &str = "calotype-paired";
 const LAST_SEEN_MS: u64 = 5 * 60 * 1000;
 
 /// Checks each request to the user's page first, and adds the guard's headers to each response.
-pub async fn admit(
+pub(crate) async fn admit(
     State(gallery): GalleryState,
     Extension(connection): Extension<Arc<Connection>>,
     request: Request,
@@ -121,7 +121,7 @@ async fn refuse_stranger(guard: &Guard, connection: &Connection) -> Answer {
 }
 
 /// `former` is an older pairing of the same browser.
-pub async fn note_visit(guard: &Guard, browser: &Browser, former: Option<Browser>) {
+pub(crate) async fn note_visit(guard: &Guard, browser: &Browser, former: Option<Browser>) {
     let (id, now) = (browser.id.clone(), clock_ms());
     if former.is_none() && now.saturating_sub(browser.last_seen) < LAST_SEEN_MS {
         return;

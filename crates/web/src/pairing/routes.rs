@@ -36,7 +36,7 @@ use commands::ui::json::to_line;
 /// Width of the light margin around a QR code, in modules, as ISO/IEC 18004 asks for.
 const QR_MARGIN: usize = 4;
 
-pub fn routes() -> Router<Arc<Gallery>> {
+pub(crate) fn routes() -> Router<Arc<Gallery>> {
     Router::new()
         .route("/api/browsers", get(list_browsers))
         .route("/api/browsers/pair", post(pair_phone))

@@ -44,7 +44,7 @@ const PREVIEW_RATIO_MAX: u32 = 3;
 
 /// How large a picture is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Size {
+pub(crate) enum Size {
     /// For a tile. It is made from the image's preview if that is here, unless the picture is very long.
     Small,
     /// Fills the window.
@@ -74,13 +74,13 @@ impl Size {
     }
 }
 
-pub struct Jpeg {
+pub(crate) struct Jpeg {
     pub bytes: Bytes,
     /// Whether a preview stands in for an original that may arrive soon.
     pub is_stand_in: bool,
 }
 
-pub struct Pictures {
+pub(crate) struct Pictures {
     cache: Mutex<Cache>,
     decoder: Decoder,
     /// Has its own limits, and so never waits for the memory of large pictures.
@@ -95,7 +95,7 @@ pub struct Pictures {
 }
 
 impl Pictures {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Pictures {
             cache: Mutex::default(),
             decoder: Decoder::own(),
@@ -110,7 +110,7 @@ impl Pictures {
 
     /// Finds an image, which may be in the trash. The node is asked even if a picture is cached: the image may have been turned
     /// or purged since.
-    pub async fn find(&self, node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+    pub(crate) async fn find(&self, node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
         let image = stored_files::find(node, album, hash).await;
         if matches!(&image, Err(failure) if failure.code == Code::NotFound) {
             self.cache().forget(hash);
@@ -124,7 +124,7 @@ impl Pictures {
     /// A JPEG of an image of the album, from the cache or newly made.
     ///
     /// Fails with `not_found` if the image's bytes are not here, or with the decoder's failure.
-    pub async fn get(
+    pub(crate) async fn get(
         &self,
         node: &NodeConnection,
         album: &str,
@@ -177,7 +177,7 @@ impl Pictures {
         let permit = permits.clone().acquire_owned().await;
         let picture = if let Some(kind) = kind_for_ffmpeg {
             let path = Path::new(&file.path);
-            Box::pin(node::poster::decode_still(&self.decoder, path, kind, size.usual_side())).await?
+            Box::pin(node::images::poster::decode_still(&self.decoder, path, kind, size.usual_side())).await?
         } else if is_tile {
             let series = self.tile_series.get(album, || self.tile_decoder.series());
             series.decode(&self.read(file).await?).await.map_err(|error| error.failure())?
@@ -210,7 +210,7 @@ impl Pictures {
     /// A recipe as people type it, ready to be applied. It may name other images of the album.
     ///
     /// Fails with `usage` for an invalid recipe.
-    pub async fn read_recipe(
+    pub(crate) async fn read_recipe(
         &self,
         node: &NodeConnection,
         album: &str,
@@ -231,7 +231,7 @@ impl Pictures {
     /// is as large as a preview and exact: the recipe is applied to the image itself, unless all its steps change single pixels.
     ///
     /// Fails like [`Pictures::get`].
-    pub async fn filtered(
+    pub(crate) async fn filtered(
         &self,
         node: &NodeConnection,
         album: &str,
@@ -319,7 +319,11 @@ fn encode(raster: &Raster, turn: u16, side_max: u32, icc: Option<&[u8]>) -> Resu
 }
 
 /// The recipe in an answer of the node, ready to be applied.
-pub async fn final_recipe(node: &NodeConnection, shown: &ShownImage, decoder: &Decoder) -> Result<Recipe> {
+pub(crate) async fn final_recipe(
+    node: &NodeConnection,
+    shown: &ShownImage,
+    decoder: &Decoder,
+) -> Result<Recipe> {
     let ask_node = |request: PictureOf| async move { node.ask(request).await };
     commands::load_recipe(shown.recipe.as_deref().unwrap_or_default(), &shown.album, decoder, ask_node).await
 }

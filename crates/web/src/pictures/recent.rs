@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep_until};
 /// How long it is kept after its last use.
 const KEEP_TIME: Duration = Duration::from_secs(60);
 
-pub struct Recent<T>(Arc<Mutex<Option<Kept<T>>>>);
+pub(crate) struct Recent<T>(Arc<Mutex<Option<Kept<T>>>>);
 
 struct Kept<T> {
     key: String,
@@ -25,7 +25,7 @@ impl<T> Default for Recent<T> {
 
 impl<T: Send + Sync + 'static> Recent<T> {
     /// What is kept, if it has this key. Otherwise `make` makes what is kept from now on.
-    pub fn get(&self, key: &str, make: impl FnOnce() -> T) -> Arc<T> {
+    pub(crate) fn get(&self, key: &str, make: impl FnOnce() -> T) -> Arc<T> {
         let mut slot = self.0.lock();
         if slot.is_none() {
             platform::tasks::spawn(drop_when_unused(self.0.clone()));

@@ -21,7 +21,7 @@ const SCALED_SIDE_MAX: u32 = 512;
 
 type OnProgress<'a> = &'a mut dyn FnMut(Progress) -> ControlFlow<()>;
 
-pub struct ShrunkPhoto {
+pub(crate) struct ShrunkPhoto {
     /// The shape of the photo itself.
     shape: Shape,
     pub icc: Option<Vec<u8>>,
@@ -32,7 +32,7 @@ pub struct ShrunkPhoto {
 
 impl ShrunkPhoto {
     /// `size` is that of the photo, for which `raster` may be only a preview.
-    pub fn new(raster: Raster, size: Option<(u32, u32)>, icc: Option<Vec<u8>>) -> Result<ShrunkPhoto> {
+    pub(crate) fn new(raster: Raster, size: Option<(u32, u32)>, icc: Option<Vec<u8>>) -> Result<ShrunkPhoto> {
         let (width, height) =
             size.filter(|size| size.0 > 0 && size.1 > 0).unwrap_or((raster.width, raster.height));
         let shape = Shape { width, height, ..raster.shape() };
@@ -43,7 +43,7 @@ impl ShrunkPhoto {
     }
 
     /// The result of the recipe, with enough pixels for a picture whose long side has `side`.
-    pub fn filtered(&self, recipe: &Recipe, side: u32, on_progress: OnProgress<'_>) -> Result<Raster> {
+    pub(crate) fn filtered(&self, recipe: &Recipe, side: u32, on_progress: OnProgress<'_>) -> Result<Raster> {
         // The shape before each step and after the last, and how much the crops magnify.
         let (mut shapes, mut zoom) = (vec![self.shape], 1.0);
         for (index, step) in recipe.steps().iter().enumerate() {

@@ -23,7 +23,7 @@ use commands::sharing::{Record, Television};
 use node::run::clock_ms;
 
 /// A TV's routes, behind their gate.
-pub fn router(gallery: &Arc<Gallery>) -> Router {
+pub(crate) fn router(gallery: &Arc<Gallery>) -> Router {
     let routes = routes::routes().with_state(gallery.clone());
     Router::new().fallback_service(routes).layer(from_fn(check_request))
 }

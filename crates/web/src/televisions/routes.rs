@@ -31,7 +31,7 @@ const PAGE_PHOTOS: usize = 100;
 /// Header in which a TV that asks for digits sends the secret that it has. No browser sends it for another website unasked.
 const SECRET: HeaderName = HeaderName::from_static("calotype-tv");
 
-pub fn routes() -> Router<Arc<Gallery>> {
+pub(crate) fn routes() -> Router<Arc<Gallery>> {
     Router::new()
         .route("/api/code", post(give_code))
         .route("/album/{secret}/state", get(show_state))

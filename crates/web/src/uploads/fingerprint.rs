@@ -14,13 +14,13 @@ use ring::digest::{Context, SHA256, digest};
 /// Bytes of a block, and of each end of a sampled film.
 const BLOCK_BYTES: u64 = 1 << 20;
 /// Shortest film that is sampled, in bytes.
-pub const SAMPLED_BYTES_MIN: u64 = 32 << 20;
+pub(crate) const SAMPLED_BYTES_MIN: u64 = 32 << 20;
 /// Number of samples between the ends, and the bytes of each.
 const SAMPLES: u64 = 64;
 const SAMPLE_BYTES: u64 = 64 << 10;
 
 /// The fingerprint of a file's first `size` bytes, in hex.
-pub fn fingerprint(path: &Path, size: u64, is_sampled: bool) -> io::Result<String> {
+pub(crate) fn fingerprint(path: &Path, size: u64, is_sampled: bool) -> io::Result<String> {
     let (file, mut whole, mut bytes) = (File::open(path)?, Context::new(&SHA256), Vec::new());
     for block in blocks(size, is_sampled) {
         bytes.resize((block.end - block.start) as usize, 0);

@@ -38,14 +38,14 @@ use commands::api::{AddUploads, Code, FailedFile, Failure, FindFiles, Result, St
 use commands::host::run_blocking;
 use commands::sharing::{Audience, Guest};
 use commands::ui::json;
-use node::library::{SentFolders, Surroundings, WordsReader};
+use node::images::library::{SentFolders, Surroundings, WordsReader};
 use terminal::human;
 
 /// Bytes of the disk that an upload leaves free, for the database.
 const SPARE_BYTES: u64 = 64 << 20;
 
 /// All that a page needs to add files to the album of the request. It allows nothing else.
-pub fn routes() -> PageRoutes {
+pub(crate) fn routes() -> PageRoutes {
     PageRoutes::default()
         .route("/api/uploads/check", Anywhere, post(check))
         .route("/api/uploads/send", Anywhere, post(send))

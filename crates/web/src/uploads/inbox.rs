@@ -24,7 +24,7 @@ const ADDED_BYTES_MAX: u64 = 32 << 20;
 
 /// Clones share their permits. All methods block.
 #[derive(Clone)]
-pub struct Inbox {
+pub(crate) struct Inbox {
     folder: PathBuf,
     pub piece_permits: Arc<Semaphore>,
     /// Held while files are added, so that a request that is sent again waits for the first.
@@ -32,7 +32,7 @@ pub struct Inbox {
 }
 
 impl Inbox {
-    pub fn open(home: &Path) -> Inbox {
+    pub(crate) fn open(home: &Path) -> Inbox {
         let piece_permits = Arc::new(Semaphore::new(UPLOAD_PIECES_AT_ONCE_MAX));
         let inbox = Inbox { folder: home.join("uploads"), piece_permits, adding: Arc::default() };
         inbox.delete_old(UNFINISHED_UPLOADS_MAX);
@@ -40,21 +40,21 @@ impl Inbox {
     }
 
     /// Where a file for an album is received. `id` stands for its content, and `name` must come from `check_name`.
-    pub fn path(&self, album: &str, id: &str, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, album: &str, id: &str, name: &str) -> PathBuf {
         let key = blake3::hash(format!("{album} {id} {name}").as_bytes());
         self.folder.join(&key.to_hex()[..32]).join(name)
     }
 
-    pub fn received_bytes(path: &Path) -> u64 {
+    pub(crate) fn received_bytes(path: &Path) -> u64 {
         path.metadata().map_or(0, |about| about.len())
     }
 
-    pub fn free_bytes(&self) -> u64 {
+    pub(crate) fn free_bytes(&self) -> u64 {
         self.folder.parent().and_then(platform::disk::space).map_or(u64::MAX, |space| space.free_bytes)
     }
 
     /// Writes a piece durably. Two requests may write the same piece at once.
-    pub fn write(&self, path: &Path, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn write(&self, path: &Path, offset: u64, bytes: &[u8]) -> io::Result<()> {
         if let Some(folder) = path.parent().filter(|folder| !folder.exists()) {
             self.delete_old(UNFINISHED_UPLOADS_MAX - 1);
             platform::private::folder().recursive(true).create(folder)?;
@@ -64,7 +64,7 @@ impl Inbox {
         platform::disk::sync_data(&file)
     }
 
-    pub fn delete(path: &Path) {
+    pub(crate) fn delete(path: &Path) {
         let _ = path.parent().map(|folder| NOT_ACKNOWLEDGED.remove_folder(folder));
     }
 
@@ -86,7 +86,7 @@ impl Inbox {
     }
 
     /// The hashes under which files with these ids were added. One may have several: with its place and without.
-    pub fn added_hashes(&self, ids: &[String]) -> HashMap<String, Vec<String>> {
+    pub(crate) fn added_hashes(&self, ids: &[String]) -> HashMap<String, Vec<String>> {
         let mut hashes: HashMap<String, Vec<String>> =
             ids.iter().map(|id| (id.clone(), Vec::new())).collect();
         let text = fs::read_to_string(self.folder.join("added")).unwrap_or_default();
@@ -101,7 +101,7 @@ impl Inbox {
     }
 
     /// Notes pairs of id and hash. If the note is lost, the files are only sent once more.
-    pub fn note_added<'a>(&self, files: impl Iterator<Item = (String, &'a String)>) -> io::Result<()> {
+    pub(crate) fn note_added<'a>(&self, files: impl Iterator<Item = (String, &'a String)>) -> io::Result<()> {
         let path = self.folder.join("added");
         if Inbox::received_bytes(&path) > ADDED_BYTES_MAX {
             let bytes = fs::read(&path)?;

@@ -36,9 +36,9 @@ use commands::api::{Code, Failure, Result};
 use commands::ui::json;
 use inbox::Inbox;
 
-pub use in_pieces::routes;
+pub(crate) use in_pieces::routes;
 
-pub struct Uploads {
+pub(crate) struct Uploads {
     /// The files that come in pieces.
     inbox: Inbox,
     /// The folder `tmp` beside the user's albums. It is on the same disk as the images, and the peer empties it when it starts.
@@ -66,7 +66,7 @@ struct ReceivedFiles {
 }
 
 /// A received file. When this is dropped, the file and its folder are deleted.
-pub struct ReceivedFile {
+pub(crate) struct ReceivedFile {
     pub path: PathBuf,
     size: u64,
     received_at: Instant,
@@ -75,7 +75,7 @@ pub struct ReceivedFile {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct UploadQuery {
+pub(crate) struct UploadQuery {
     name: String,
 }
 
@@ -86,7 +86,7 @@ struct UploadAnswer {
     upload: u64,
 }
 
-pub async fn upload(
+pub(crate) async fn upload(
     State(gallery): State<Arc<Gallery>>,
     query: Result<Query<UploadQuery>, QueryRejection>,
     body: Body,
@@ -102,7 +102,7 @@ pub async fn upload(
 }
 
 impl Uploads {
-    pub fn new(home: &Path, file_bytes_max: u64) -> Self {
+    pub(crate) fn new(home: &Path, file_bytes_max: u64) -> Self {
         Uploads {
             inbox: Inbox::open(home),
             folder: home.join("tmp"),
@@ -164,7 +164,7 @@ impl Uploads {
     }
 
     /// Takes received files out. Fails with `not_found` if one of them is not here any more; then all others stay.
-    pub fn take(&self, numbers: &[u64]) -> Result<Vec<ReceivedFile>> {
+    pub(crate) fn take(&self, numbers: &[u64]) -> Result<Vec<ReceivedFile>> {
         let mut received = self.received();
         if numbers.is_empty() || !numbers.iter().all(|number| received.files.contains_key(number)) {
             let why = "what was sent is not here any more";

@@ -14,7 +14,7 @@ use crate::world::{AT, OpBuilder, dot, grant, image, rating, role, user};
 
 /// What an op does.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Act {
+pub(crate) enum Act {
     Add,
     Rate,
     /// Makes a contributor.
@@ -36,7 +36,7 @@ use Role::{Contributor, Curator, Viewer};
 /// A writer, what the writer does, and whether that may be in a fork: beside another op of the writer with the same
 /// `prev`.
 #[derive(Clone, Copy, Debug)]
-pub struct Part {
+pub(crate) struct Part {
     pub writer: char,
     pub act: Act,
     pub forks: bool,
@@ -54,7 +54,7 @@ const fn forked(writer: char, act: Act) -> Part {
 
 /// Four users, three of them with two devices and a root key. A's two devices have equal parts here and below, so
 /// that one can stand for the other.
-pub const PARTS: &[Part] = &[
+pub(crate) const PARTS: &[Part] = &[
     part('O', Limit('A', Role::None)),
     part('O', Limit('A', Viewer)),
     part('O', Limit('A', Curator)),
@@ -80,11 +80,11 @@ pub const PARTS: &[Part] = &[
 ];
 
 /// More parts for the same users.
-pub const MORE_PARTS: &[Part] =
+pub(crate) const MORE_PARTS: &[Part] =
     &[part('O', Limit('C', Contributor)), part('o', AcceptAll), part('R', Revoke('O')), part('B', Add)];
 
 /// Further parts, some for a fifth user.
-pub const MOST_PARTS: &[Part] = &[
+pub(crate) const MOST_PARTS: &[Part] = &[
     part('O', Grant('C')),
     part('O', Accept),
     part('C', Limit('A', Viewer)),
@@ -107,12 +107,12 @@ pub const MOST_PARTS: &[Part] = &[
 const DEVICES: &[u8] = b"OoRCcrAaqBE";
 
 /// Number of ops in the base: O1, O2, C1 and O3 are ops 0 to 3 of every history.
-pub const BASE: usize = 4;
+pub(crate) const BASE: usize = 4;
 
 /// All that tells one op from another. Other ops are named by their keys, so an op has the same key in every run and
 /// thread.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Spec {
+pub(crate) struct Spec {
     /// Place in the cast's parts.
     pub part: u8,
     /// The key of the dot to kill or of the one op to accept.
@@ -125,13 +125,13 @@ pub struct Spec {
 impl Spec {
     /// A number that differs from op to op: 64 bits of mixing after splitmix64 (Steele et al. 2014). [`Cast::write`]
     /// notices where two ops share one.
-    pub fn key(&self) -> u64 {
+    pub(crate) fn key(&self) -> u64 {
         let words = [u64::from(self.part) + 1, self.target, self.prev];
         words.into_iter().chain(self.deps).fold(0x5EED, mix)
     }
 }
 
-pub fn mix(state: u64, word: u64) -> u64 {
+pub(crate) fn mix(state: u64, word: u64) -> u64 {
     let mut z = (state ^ word).wrapping_add(0x9E37_79B9_7F4A_7C15);
     z = (z ^ z >> 30).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     z = (z ^ z >> 27).wrapping_mul(0x94D0_49BB_1331_11EB);
@@ -139,7 +139,7 @@ pub fn mix(state: u64, word: u64) -> u64 {
 }
 
 /// The people, the base and every op written so far.
-pub struct Cast {
+pub(crate) struct Cast {
     pub parts: Vec<Part>,
     /// For each part: the same part of A's other device.
     mirrored: Vec<u8>,
@@ -158,7 +158,7 @@ pub struct Cast {
 }
 
 impl Cast {
-    pub fn new(parts: impl IntoIterator<Item = Part>) -> Cast {
+    pub(crate) fn new(parts: impl IntoIterator<Item = Part>) -> Cast {
         let parts: Vec<Part> = parts.into_iter().collect();
         let story = Story::new("");
         let base_ops = ["O1", "O2", "C1", "O3"].map(|name| story.ops[name].clone());
@@ -202,17 +202,17 @@ impl Cast {
         }
     }
 
-    pub fn mirrored(&self, part: u8) -> u8 {
+    pub(crate) fn mirrored(&self, part: u8) -> u8 {
         self.mirrored[usize::from(part)]
     }
 
-    pub fn device(&self, part: u8) -> u8 {
+    pub(crate) fn device(&self, part: u8) -> u8 {
         self.devices[usize::from(part)]
     }
 
     /// The op of the base that a device's first free op follows, if the device wrote one, and the op of the base that
     /// its first free op sees.
-    pub fn start(&self, device: u8) -> (Option<usize>, usize) {
+    pub(crate) fn start(&self, device: u8) -> (Option<usize>, usize) {
         match DEVICES[usize::from(device)] {
             b'O' => (Some(3), 3),
             b'C' => (Some(2), 2),
@@ -224,7 +224,7 @@ impl Cast {
     }
 
     /// The deed of a part, without what depends on the history.
-    pub fn deed(&self, part: u8) -> Deed {
+    pub(crate) fn deed(&self, part: u8) -> Deed {
         let Part { writer, act, .. } = self.parts[usize::from(part)];
         let says = match act {
             Add => Says::Image,
@@ -247,7 +247,7 @@ impl Cast {
     }
 
     /// The op itself, unsigned. It is written anew unless it was kept before.
-    pub fn write(
+    pub(crate) fn write(
         &mut self,
         spec: &Spec,
         prev: Option<&Op>,
@@ -312,7 +312,7 @@ fn other(letter: char) -> char {
 }
 
 /// O, C, A, B and E are users 0 to 4.
-pub fn user_of(letter: char) -> u8 {
+pub(crate) fn user_of(letter: char) -> u8 {
     match letter {
         'O' | 'o' | 'R' => 0,
         'C' | 'c' | 'r' => 1,
@@ -323,4 +323,4 @@ pub fn user_of(letter: char) -> u8 {
 }
 
 /// The people's letters, by user.
-pub const PEOPLE: [u8; 5] = *b"OCABE";
+pub(crate) const PEOPLE: [u8; 5] = *b"OCABE";

@@ -15,12 +15,12 @@ fn has(ops: Ops, op: usize) -> bool {
 }
 
 impl Walk {
-    pub fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         judge(&self.deeds, self.all())
     }
 
     /// Checks that an album which received the whole history shows what the verdict says.
-    pub fn check_state(&self, album: &Album, verdict: &Verdict) -> Result<(), String> {
+    pub(crate) fn check_state(&self, album: &Album, verdict: &Verdict) -> Result<(), String> {
         let same = |what: &str, fits: bool| if fits { Ok(()) } else { Err(what.to_owned()) };
         same("received", album.op_count() == self.deeds.len() && album.waiting_count() == 0)?;
         let valid = |op: usize| album.is_valid(&self.op(op).hash) == Some(has(verdict.valid, op));
@@ -40,7 +40,7 @@ impl Walk {
     }
 
     /// Checks the plain verdict against the model, which reads the ops themselves.
-    pub fn check_model(&self, verdict: &Verdict) -> Result<(), String> {
+    pub(crate) fn check_model(&self, verdict: &Verdict) -> Result<(), String> {
         let model = Model::of((0..self.deeds.len()).map(|op| self.op(op)));
         let hashes = |ops: Ops| each(ops).map(|op| self.op(op).hash).collect();
         let live = each(verdict.live).map(|op| fact_id(self.op(op), 0)).collect();
@@ -51,7 +51,7 @@ impl Walk {
     }
 
     /// An album that received the base, and then the free ops in this order.
-    pub fn arrive(&self, order: &[usize]) -> Album {
+    pub(crate) fn arrive(&self, order: &[usize]) -> Album {
         let mut album = self.cast.base.clone();
         for place in order {
             album.receive(self.told[*place].op.clone(), Trust::Stored);
@@ -60,7 +60,7 @@ impl Walk {
     }
 
     /// Checks that a replica which got the needed ops only shows the same.
-    pub fn check_needed(&self, album: &Album) -> Result<(), String> {
+    pub(crate) fn check_needed(&self, album: &Album) -> Result<(), String> {
         let mut needed = Album::empty(album.id());
         for op in album.needed_ops() {
             if !matches!(needed.receive(op.clone(), Trust::Stored), Receipt::Received(_)) {
@@ -75,7 +75,7 @@ impl Walk {
 
     /// Checks the promises that [`super`] lists. What a newest op may change is seen by judging the history without
     /// it.
-    pub fn check_promises(&self, verdict: &Verdict) -> Result<(), String> {
+    pub(crate) fn check_promises(&self, verdict: &Verdict) -> Result<(), String> {
         let all = self.all();
         let needed = judge(&self.deeds, verdict.needed);
         if (needed.valid, needed.live, needed.heads, needed.roles)
@@ -189,7 +189,7 @@ impl Walk {
     }
 
     /// Fails with the history in the words of [`crate::story`].
-    pub fn expect(&self, found: Result<(), String>) {
+    pub(crate) fn expect(&self, found: Result<(), String>) {
         if let Err(difference) = found {
             panic!("{difference}: {}", self.story());
         }

@@ -21,7 +21,7 @@ use crate::plain::{Deed, Ops, Says, each};
 
 /// A free op of the history.
 #[derive(Clone)]
-pub struct Told {
+pub(crate) struct Told {
     pub part: u8,
     pub op: Arc<Op>,
     pub key: u64,
@@ -33,7 +33,7 @@ pub struct Told {
 /// An op that could be told next: its part, its `prev`, its deps, its past, and the op it is about. Ops are named by
 /// their places in `deeds`.
 #[derive(Clone, Copy, Debug)]
-pub struct Next {
+pub(crate) struct Next {
     part: u8,
     prev: Option<usize>,
     deps: Ops,
@@ -42,7 +42,7 @@ pub struct Next {
 }
 
 /// A history that is being told.
-pub struct Walk {
+pub(crate) struct Walk {
     pub cast: Cast,
     pub told: Vec<Told>,
     /// The deeds of the base and of the told ops.
@@ -57,18 +57,18 @@ fn bit(op: usize) -> Ops {
 }
 
 impl Walk {
-    pub fn new(cast: Cast, most: usize, mirror: bool) -> Walk {
+    pub(crate) fn new(cast: Cast, most: usize, mirror: bool) -> Walk {
         let deeds = cast.base_deeds.clone();
         let told = Vec::new();
         Walk { cast, told, deeds, most, mirror }
     }
 
     /// All ops of the history.
-    pub fn all(&self) -> Ops {
+    pub(crate) fn all(&self) -> Ops {
         bit(self.deeds.len()) - 1
     }
 
-    pub fn op(&self, place: usize) -> &Arc<Op> {
+    pub(crate) fn op(&self, place: usize) -> &Arc<Op> {
         match place.checked_sub(BASE) {
             Some(free) => &self.told[free].op,
             None => &self.cast.base_ops[place],
@@ -76,7 +76,7 @@ impl Walk {
     }
 
     /// Every op that may be told next. `tell` then says which of them come in order.
-    pub fn nexts(&self) -> Vec<Next> {
+    pub(crate) fn nexts(&self) -> Vec<Next> {
         let mut nexts = Vec::new();
         for part in 0..self.cast.parts.len() as u8 {
             for prev in self.prevs(part) {
@@ -89,7 +89,7 @@ impl Walk {
     }
 
     /// The ops after which a device could write: its last in the base, or none, and each of its free ones.
-    pub fn prevs(&self, part: u8) -> Vec<Option<usize>> {
+    pub(crate) fn prevs(&self, part: u8) -> Vec<Option<usize>> {
         let device = self.cast.device(part);
         let free = (BASE..self.deeds.len()).filter(|op| self.deeds[*op].device == device);
         let starts = [self.cast.start(device).0];
@@ -111,7 +111,7 @@ impl Walk {
     }
 
     /// The ops of a part with this `prev` and these free deps. There are none where other deps say the same.
-    pub fn next(&self, part: u8, prev: Option<usize>, deps: Ops) -> Vec<Next> {
+    pub(crate) fn next(&self, part: u8, prev: Option<usize>, deps: Ops) -> Vec<Next> {
         let before = prev.map_or(0, |prev| bit(prev) | self.deeds[prev].past);
         let seen = each(deps).fold(0, |seen, dep| seen | self.deeds[dep].past);
         // Only antichains: a dep in the past of another, or of prev, tells nothing new.
@@ -165,7 +165,7 @@ impl Walk {
     }
 
     /// Those of `ops` that neither another of them nor `prev` has in its past.
-    pub fn heads_of(&self, ops: Ops, prev: Option<usize>) -> Ops {
+    pub(crate) fn heads_of(&self, ops: Ops, prev: Option<usize>) -> Ops {
         let before = prev.map_or(0, |prev| bit(prev) | self.deeds[prev].past);
         let seen = each(ops).fold(before, |seen, op| seen | self.deeds[op].past);
         ops & !seen
@@ -173,7 +173,7 @@ impl Walk {
 
     /// Tells the op. Returns false if it was told already, or, with `in_order`, if it belongs at another place or to
     /// the mirror image.
-    pub fn tell(&mut self, next: &Next, in_order: bool) -> bool {
+    pub(crate) fn tell(&mut self, next: &Next, in_order: bool) -> bool {
         let size = (next.past >> BASE).count_ones();
         let last = self.told.last().map_or((0, 0), |last| (last.size, last.key));
         if in_order && size < last.0 {
@@ -207,7 +207,7 @@ impl Walk {
         true
     }
 
-    pub fn untell(&mut self) {
+    pub(crate) fn untell(&mut self) {
         self.told.pop();
         self.deeds.pop();
     }
@@ -265,7 +265,7 @@ impl Walk {
     }
 
     /// The names of the held ops, as in [`crate::story`].
-    pub fn held(&self) -> String {
+    pub(crate) fn held(&self) -> String {
         let verdict = crate::plain::judge(&self.deeds, self.all());
         let (_, names) = self.sentences();
         let held = (0..self.deeds.len()).filter(|op| verdict.valid & bit(*op) == 0);
@@ -275,7 +275,7 @@ impl Walk {
     }
 
     /// The history as [`crate::story`] reads it.
-    pub fn story(&self) -> String {
+    pub(crate) fn story(&self) -> String {
         self.sentences().0.join("; ")
     }
 

@@ -20,8 +20,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sound::STEMS;
 
-pub use self::song_download::listen;
-pub use self::song_upload::upload;
+pub(crate) use self::song_download::listen;
+pub(crate) use self::song_upload::upload;
 use super::AccountOrLocal;
 use super::upload::read_body;
 use crate::error::{self, Result};
@@ -33,7 +33,7 @@ use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS};
 const TEXT_BYTES_MAX: u64 = 64 << 10;
 
 #[derive(Serialize)]
-pub struct Music {
+pub(crate) struct Music {
     music_id: i64,
     name: String,
     band: String,
@@ -57,14 +57,14 @@ impl From<SongInfo> for Music {
 }
 
 #[derive(Deserialize)]
-pub struct ListQuery {
+pub(crate) struct ListQuery {
     /// Add to each song what `GET /music/{id}` says.
     #[serde(default)]
     progress: bool,
 }
 
 /// `GET /music`: the account's songs.
-pub async fn list(
+pub(crate) async fn list(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Query(query): Query<ListQuery>,
@@ -86,7 +86,7 @@ pub async fn list(
 
 /// The number of a song or a job in a path. Anything else becomes 0, which none has, so the answer is "Music not found." or
 /// "Job not found."
-pub struct SongNumber(pub i64);
+pub(crate) struct SongNumber(pub i64);
 
 impl<'de> Deserialize<'de> for SongNumber {
     fn deserialize<D: serde::Deserializer<'de>>(from: D) -> std::result::Result<SongNumber, D::Error> {
@@ -95,14 +95,14 @@ impl<'de> Deserialize<'de> for SongNumber {
 }
 
 #[derive(Deserialize)]
-pub struct StartQuery {
+pub(crate) struct StartQuery {
     /// The name of what is to take the song apart. Without it the service chooses.
     separator: Option<String>,
 }
 
 /// `POST /music/ID`: has a song taken apart. The body lists the tracks that the user wants to hear; without a list these
 /// are all.
-pub async fn start(
+pub(crate) async fn start(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Path(SongNumber(id)): Path<SongNumber>,
@@ -147,7 +147,7 @@ pub async fn start(
 }
 
 /// `GET /music/ID`.
-pub async fn show(
+pub(crate) async fn show(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Path(SongNumber(id)): Path<SongNumber>,
@@ -188,14 +188,14 @@ fn progress(song: &SongInfo, headers: &HeaderMap) -> Value {
 }
 
 #[derive(Deserialize)]
-pub struct ForgetQuery {
+pub(crate) struct ForgetQuery {
     /// Also remove the song and its stems.
     #[serde(default)]
     forget: bool,
 }
 
 /// `DELETE /music/ID`: cancels the work on a song.
-pub async fn cancel(
+pub(crate) async fn cancel(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Path(SongNumber(id)): Path<SongNumber>,
@@ -207,7 +207,7 @@ pub async fn cancel(
 }
 
 /// `POST /reset`: cancels the work on all songs of the account.
-pub async fn reset(
+pub(crate) async fn reset(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Query(ForgetQuery { forget }): Query<ForgetQuery>,
@@ -218,12 +218,15 @@ pub async fn reset(
 }
 
 /// `GET /job`: the numbers of the account's jobs.
-pub async fn jobs(State(lab): State<Lab>, AccountOrLocal(account): AccountOrLocal) -> Result<Json<Vec<i64>>> {
+pub(crate) async fn jobs(
+    State(lab): State<Lab>,
+    AccountOrLocal(account): AccountOrLocal,
+) -> Result<Json<Vec<i64>>> {
     lab.run(move |sql| songs::job_ids(sql, &account)).await.map(Json)
 }
 
 /// `GET /job/ID`.
-pub async fn job(
+pub(crate) async fn job(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Path(SongNumber(id)): Path<SongNumber>,

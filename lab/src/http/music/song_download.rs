@@ -27,7 +27,7 @@ const PIECES_AHEAD: usize = 2;
 const PERCENT_MAX: i32 = 200;
 
 /// Sends a stem or a mix, as WAV or FLAC. The query of a mix may set the loudness of each stem in percent: `?drums=100&bass=80`.
-pub async fn listen(
+pub(crate) async fn listen(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Path((SongNumber(id), file)): Path<(SongNumber, String)>,

@@ -27,7 +27,7 @@ const END_BYTES: usize = 1 << 20;
 /// Memory that an upload takes, in MiB: two pieces and the end.
 const MEMORY_MIB: u32 = 9;
 
-pub async fn upload(
+pub(crate) async fn upload(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     request: Request,

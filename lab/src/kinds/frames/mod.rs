@@ -29,7 +29,7 @@ use crate::error::{Result, explained, internal};
 use crate::needs::FFMPEG;
 use crate::state::blocking;
 
-pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
+pub(crate) const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
     name: "frames",
     stages: 3,
     can_do: |task| task.motion != Motion::None,
@@ -38,7 +38,7 @@ pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
 };
 
 /// The type of the result of a film.
-pub const MP4: &str = "video/mp4";
+pub(crate) const MP4: &str = "video/mp4";
 const CUT_STAGE: i64 = 0;
 const PAINT_STAGE: i64 = 1;
 /// Memory that ffmpeg is assumed to take before the size of the frames is known, in bytes.
@@ -93,14 +93,14 @@ struct Cut {
 }
 
 /// What the output of a job says about the progress of its task.
-pub enum FrameNews {
+pub(crate) enum FrameNews {
     /// The source has this many frames.
     Counted(i64),
     /// These frames are painted: the number and the hash of each.
     Painted(Vec<(i64, String)>),
 }
 
-pub fn news_in(stage: i64, output: &Value) -> Result<Option<FrameNews>> {
+pub(crate) fn news_in(stage: i64, output: &Value) -> Result<Option<FrameNews>> {
     Ok(match stage {
         CUT_STAGE if output.get("pieces").is_some() => {
             let Cut { pieces } = from_json(output)?;

@@ -29,13 +29,13 @@ const QUIET_BLOCK_POWER: f64 = 1e-6;
 type Sound = Vec<[f32; 2]>;
 
 #[derive(Clone, Debug)]
-pub struct Separator {
+pub(crate) struct Separator {
     program: Program,
 }
 
 impl Separator {
     /// Reads `NAME=COMMAND`.
-    pub fn parse(option: &str) -> std::result::Result<Separator, String> {
+    pub(crate) fn parse(option: &str) -> std::result::Result<Separator, String> {
         let (name, command) = option
             .split_once('=')
             .filter(|(name, _)| !name.contains([':', ' ']))
@@ -54,13 +54,13 @@ impl Separator {
         Ok(Separator { program })
     }
 
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.program.name
     }
 
     /// As [`Studio::separate`], for the blocks from `first_block` on, each with its sound. Returns the stems of each block. If this
     /// is dropped, the program is killed.
-    pub async fn separate(
+    pub(crate) async fn separate(
         &self,
         studio: &Studio,
         time_limit: TimeLimit,

@@ -29,7 +29,7 @@ pub(super) enum Fault {
 
 impl Fault {
     /// `last_message` is the program's last error message after a colon, or nothing.
-    pub fn into_error(self, program: &str, stem: &str, last_message: &str) -> Error {
+    pub(crate) fn into_error(self, program: &str, stem: &str, last_message: &str) -> Error {
         let seconds = |frames: usize| format!("{:.3} s", frames as f64 / f64::from(sound::RATE));
 
         let why = match self {

@@ -26,7 +26,7 @@ use decoder::explain::ExplainedError as _;
 
 /// A file type that can hold more than one frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ClipKind {
+pub(crate) enum ClipKind {
     Gif,
     Webp,
     Mp4,
@@ -34,7 +34,7 @@ pub enum ClipKind {
 
 impl ClipKind {
     /// The file type for the ending of a file's name; `None` for other endings.
-    pub fn of(path: &Path) -> Option<ClipKind> {
+    pub(crate) fn of(path: &Path) -> Option<ClipKind> {
         match path.extension()?.to_str()?.to_ascii_lowercase().as_str() {
             "gif" => Some(ClipKind::Gif),
             "webp" => Some(ClipKind::Webp),
@@ -54,7 +54,7 @@ impl ClipKind {
 }
 
 /// What to filter, and how.
-pub struct ClipOptions {
+pub(crate) struct ClipOptions {
     pub from: PathBuf,
     /// Whether the new file leaves out the location where the clip was taken.
     pub strip_gps: bool,
@@ -70,7 +70,7 @@ pub struct ClipOptions {
 }
 
 /// How [`apply`] ended.
-pub enum Outcome {
+pub(crate) enum Outcome {
     Done(Box<ApplyReport>),
     Stopped,
     /// Nothing was written: the source is a still picture and the new file a WebP, so the caller filters it as a picture.
@@ -78,7 +78,7 @@ pub enum Outcome {
 }
 
 /// Filters a clip and writes the new one.
-pub async fn apply(options: ClipOptions, ui: Ui, stop: &CancellationToken) -> Result<Outcome> {
+pub(crate) async fn apply(options: ClipOptions, ui: Ui, stop: &CancellationToken) -> Result<Outcome> {
     let start = Instant::now();
     let source = tokio::select! {
         source = open_source(&options.from, options.strip_gps, stop) => source?,

@@ -17,7 +17,7 @@ use decoder::Decoder;
 use decoder::explain::{ExplainedError as _, read_head};
 
 /// The opened source: its frames, and what its header says about them.
-pub struct Source {
+pub(crate) struct Source {
     pub frames: Box<dyn Frames + Send>,
     pub info: ClipInfo,
     pub metadata: Metadata,
@@ -33,7 +33,7 @@ pub struct Source {
 
 /// Opens the clip in the file `from`. With `strip_gps` its metadata has no location.
 /// `stop` ends the wait for a frame of a GIF or WebP.
-pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken) -> Result<Source> {
+pub(crate) async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken) -> Result<Source> {
     let head = read_head(from).unwrap_or_default();
     if let Some(format) = video::video_format(&head) {
         let path = from.to_owned();
@@ -61,13 +61,13 @@ pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken)
 }
 
 /// The date and the place that a new file takes over from a video.
-pub fn film_origin(video: &Path, adds_place: bool) -> FilmOrigin {
+pub(crate) fn film_origin(video: &Path, adds_place: bool) -> FilmOrigin {
     let origin = FilmOrigin::read(video);
     if adds_place { origin } else { origin.without_place() }
 }
 
 /// Whether a file has a type that can hold a clip, by its first bytes. It may still be a still picture.
-pub fn may_be_clip(path: &Path) -> bool {
+pub(crate) fn may_be_clip(path: &Path) -> bool {
     read_head(path).is_ok_and(|head| {
         video::video_format(&head).is_some() || matches!(Media::sniff(&head), Ok(Media::Gif | Media::Webp))
     })

@@ -34,7 +34,7 @@ const PIECES_AHEAD: usize = 32;
 /// Bytes that the filters get at a time of a picture that was decoded whole.
 const PIECE_BYTES: usize = 1 << 20;
 
-pub enum Outcome {
+pub(crate) enum Outcome {
     Done(Box<Written>),
     Stopped,
     /// This way is not open to the picture, the recipe or the new file.
@@ -49,7 +49,7 @@ struct Source<'a> {
 }
 
 /// Filters a picture that was decoded whole.
-pub fn filter_whole(job: &Job, picture: &Picture) -> Result<Outcome> {
+pub(crate) fn filter_whole(job: &Job, picture: &Picture) -> Result<Outcome> {
     let decoded = &picture.decoded;
     let Samples::U8(samples) = &decoded.raster.samples else { return Ok(Outcome::NotPossible) };
     let source = Source { probe: &decoded.probe, shape: decoded.raster.shape(), metadata: &decoded.metadata };
@@ -57,7 +57,7 @@ pub fn filter_whole(job: &Job, picture: &Picture) -> Result<Outcome> {
 }
 
 /// Filters a picture while it is being decoded. Also returns the most memory that the decoder had, in bytes.
-pub async fn filter_arriving(job: &Arc<Job>, mut rows: PictureRows) -> Result<(Outcome, Option<u64>)> {
+pub(crate) async fn filter_arriving(job: &Arc<Job>, mut rows: PictureRows) -> Result<(Outcome, Option<u64>)> {
     let (sender, mut pieces) = mpsc::channel(PIECES_AHEAD);
     let (probe, metadata) = (rows.probe.clone(), std::mem::take(&mut rows.metadata));
     let shape = Shape { width: probe.width, height: probe.height, channels: rows.channels };

@@ -53,7 +53,7 @@ struct Applied {
     found_nobody: bool,
 }
 
-pub fn run(invocation: &Invocation, flags: &Apply) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, flags: &Apply) -> Result<u8> {
     block_on(run_until_interrupt(invocation, flags, invocation.ui()))
 }
 

@@ -29,7 +29,7 @@ use decoder::explain::{ExplainedError as _, read_head};
 use decoder::{Decoder, Decoding, Picture};
 
 /// What is to be made of a still picture.
-pub struct Job {
+pub(crate) struct Job {
     pub from: PathBuf,
     pub to: PathBuf,
     /// The type of the new file.
@@ -47,7 +47,7 @@ pub struct Job {
 impl Job {
     /// Runs the self-test of the decoder, the filters and the encoder that this job uses, so that a machine which computes wrongly
     /// writes no file. Fails if the decoder or a filter is wrong. The caller checks the encoder's result, once it knows its id.
-    pub fn run_self_test(&self, source: &Probe) -> Result<SelfTest> {
+    pub(crate) fn run_self_test(&self, source: &Probe) -> Result<SelfTest> {
         let self_test = SelfTest::of(&self.recipe, &[source.media, self.media]);
         self_test
             .check_recipe(&codec::pixel_engine(source.media), &self.recipe)
@@ -57,7 +57,7 @@ impl Job {
 }
 
 /// The new file, which does not have its name yet, and what is in it.
-pub struct Written {
+pub(crate) struct Written {
     pub file: NewFile,
     pub shape: Shape,
     pub pixel_hash: [u8; 32],

@@ -21,12 +21,12 @@ fn former_modes() -> MutexGuard<'static, Option<SavedModes>> {
 }
 
 /// Whether this process has the terminal.
-pub fn is_entered() -> bool {
+pub(crate) fn is_entered() -> bool {
     former_modes().is_some()
 }
 
 /// The whole terminal, until this is dropped.
-pub struct FullScreen {
+pub(crate) struct FullScreen {
     // Fields are dropped from the first to the last, and each restores the modes that the one below it has set.
     _escape_sequences: EscapeSequences,
     _single_keys: Option<SingleKeys>,
@@ -35,7 +35,7 @@ pub struct FullScreen {
 }
 
 impl FullScreen {
-    pub fn enter() -> io::Result<Self> {
+    pub(crate) fn enter() -> io::Result<Self> {
         leave_before_panics();
         let crash_guard = CrashGuard::install(LEAVE);
         *former_modes() = Some(SavedModes::save());
@@ -54,7 +54,7 @@ impl FullScreen {
     }
 
     /// Fails if a panic has given the terminal back.
-    pub fn write(&self, text: &str) -> io::Result<()> {
+    pub(crate) fn write(&self, text: &str) -> io::Result<()> {
         if !is_entered() {
             return Err(io::Error::other("another part of calotype has failed"));
         }

@@ -16,7 +16,7 @@ use super::full_screen;
 const CLOSED_READ_MAX: Duration = Duration::from_millis(20);
 
 /// It has to be dropped before the terminal gets its modes back, in which a read would wait for a whole line.
-pub struct Keyboard {
+pub(crate) struct Keyboard {
     /// Each message has the thread read one key. The thread ends when this is dropped.
     requests: Option<Sender<()>>,
     inputs: UnboundedReceiver<Input>,
@@ -25,7 +25,7 @@ pub struct Keyboard {
 }
 
 impl Keyboard {
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let (requests, request_queue) = std::sync::mpsc::channel();
         let (input_sender, inputs) = unbounded_channel();
         let thread = std::thread::spawn(move || {
@@ -39,7 +39,7 @@ impl Keyboard {
     }
 
     /// `None` once the terminal is closed. No key is lost if the future is dropped.
-    pub async fn next(&mut self) -> Option<Input> {
+    pub(crate) async fn next(&mut self) -> Option<Input> {
         if !self.is_reading {
             self.requests.as_ref()?.send(()).ok()?;
             self.is_reading = true;

@@ -26,7 +26,7 @@ const PREVIEWS_AT_ONCE: usize = 4;
 /// How many originals are. Each takes tens of megabytes, and the one on the screen should not share the processor.
 const ORIGINALS_AT_ONCE: usize = 1;
 
-pub struct Loader {
+pub(crate) struct Loader {
     tools: Arc<Tools>,
     tasks: JoinSet<(PictureWish, Result<Sprite, NoPicture>)>,
     running: HashMap<PictureWish, AbortHandle>,
@@ -61,7 +61,7 @@ struct CloseUpSource {
 }
 
 impl Loader {
-    pub fn new(album: BrowsedAlbum) -> Self {
+    pub(crate) fn new(album: BrowsedAlbum) -> Self {
         let decoder = Decoder::own();
         let series = decoder.series();
         let threads = Arc::new(Semaphore::new(PREVIEWS_AT_ONCE));
@@ -77,7 +77,7 @@ impl Loader {
     }
 
     /// Stops the work that is no longer wanted, and starts what is missing.
-    pub fn work_on(&mut self, wanted: &[PictureWish], pictures: &Pictures, display: Display) {
+    pub(crate) fn work_on(&mut self, wanted: &[PictureWish], pictures: &Pictures, display: Display) {
         self.running.retain(|wish, task| {
             let is_wanted = wanted.contains(wish);
             if !is_wanted {
@@ -113,28 +113,31 @@ impl Loader {
     }
 
     /// The work that makes a close-up. Its original stays in memory for the next one.
-    pub fn close_up(&self, request: CloseUpRequest) -> impl Future<Output = Result<CloseUpPicture>> + use<> {
+    pub(crate) fn close_up(
+        &self,
+        request: CloseUpRequest,
+    ) -> impl Future<Output = Result<CloseUpPicture>> + use<> {
         let tools = self.tools.clone();
         async move { tools.make_close_up(request).await }
     }
 
     /// Frees the original of the last close-up.
-    pub fn end_close_up(&self) {
+    pub(crate) fn end_close_up(&self) {
         *self.tools.close_up_source() = None;
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.running.is_empty()
     }
 
     /// Stops all work, because the terminal draws in another way now.
-    pub fn stop_all(&mut self) {
+    pub(crate) fn stop_all(&mut self) {
         self.tasks = JoinSet::new();
         self.running.clear();
     }
 
     /// Waits until a picture is done. None is lost if the future is dropped.
-    pub async fn next(&mut self) -> (PictureWish, Result<Sprite, NoPicture>) {
+    pub(crate) async fn next(&mut self) -> (PictureWish, Result<Sprite, NoPicture>) {
         loop {
             match self.tasks.join_next().await {
                 Some(Ok((wish, sprite))) => {

@@ -65,7 +65,7 @@ enum Event {
 }
 
 /// Shows the images that `sheet` chooses, until the person leaves.
-pub async fn run(
+pub(crate) async fn run(
     sheet: ContactSheet,
     control: &Control,
     ui: &Ui,

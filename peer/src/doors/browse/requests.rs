@@ -24,7 +24,7 @@ const VIEWER_WAIT: Duration = Duration::from_secs(1);
 
 /// The album that is browsed, at its node.
 #[derive(Clone)]
-pub struct BrowsedAlbum {
+pub(crate) struct BrowsedAlbum {
     pub control: Control,
     /// The images that the command has chosen. After the first page its field `album` is the album's id.
     pub sheet: ContactSheet,
@@ -34,15 +34,15 @@ pub struct BrowsedAlbum {
 }
 
 impl BrowsedAlbum {
-    pub fn new(control: Control, sheet: ContactSheet) -> Self {
+    pub(crate) fn new(control: Control, sheet: ContactSheet) -> Self {
         BrowsedAlbum { control, sheet, changes: Arc::default() }
     }
 
-    pub fn label(&self) -> Option<String> {
+    pub(crate) fn label(&self) -> Option<String> {
         self.sheet.album.clone()
     }
 
-    pub fn page_request(&self, request: &PageRequest) -> Request {
+    pub(crate) fn page_request(&self, request: &PageRequest) -> Request {
         let mut sheet = ContactSheet {
             around: request.around.clone(),
             position: request.position,
@@ -57,20 +57,20 @@ impl BrowsedAlbum {
         sheet.into()
     }
 
-    pub async fn read_page(&self, request: &PageRequest) -> Result<Page> {
+    pub(crate) async fn read_page(&self, request: &PageRequest) -> Result<Page> {
         let reply = self.control.ask_at_once(self.page_request(request)).await?;
         let page: SheetPage = with_image_names_in_reply(reply, &self.control).await.take()?;
         Ok(self.to_page(page, &request.scope))
     }
 
-    pub fn to_page(&self, page: SheetPage, scope: &Scope) -> Page {
+    pub(crate) fn to_page(&self, page: SheetPage, scope: &Scope) -> Page {
         let is_stacked = self.sheet.which.select.stacks && !matches!(scope, Scope::Stack(_));
         let photos = page.images.into_iter().map(|entry| to_photo(entry, is_stacked)).collect();
         Page { album: page.album, total: page.total, offset: page.offset, photos }
     }
 
     /// The lines of `/info`.
-    pub async fn read_details(&self, target: &Target) -> Vec<Detail> {
+    pub(crate) async fn read_details(&self, target: &Target) -> Vec<Detail> {
         let request =
             |mut names: Vec<String>| Request::from(Info { album: self.label(), name: names.remove(0) });
         match self.ask_about(std::slice::from_ref(target), &request).await {
@@ -82,7 +82,7 @@ impl BrowsedAlbum {
         }
     }
 
-    pub async fn run(&self, action: &Action) -> Outcome {
+    pub(crate) async fn run(&self, action: &Action) -> Outcome {
         match action {
             Action::Say(text) => {
                 if let Some(why) = why_not_said(text) {
@@ -206,7 +206,7 @@ impl BrowsedAlbum {
 }
 
 /// Why a line does not go to the chat, if it is a command or may hold a secret.
-pub fn why_not_said(text: &str) -> Option<String> {
+pub(crate) fn why_not_said(text: &str) -> Option<String> {
     if text.trim_start().starts_with('/') {
         return Some("that is a command, so it was not sent; q leads back to the prompt".to_owned());
     }
@@ -221,7 +221,7 @@ pub fn why_not_said(text: &str) -> Option<String> {
         .then(|| "this may have a password in it, so it was not sent".to_owned())
 }
 
-pub fn failure_text(failure: &Failure) -> String {
+pub(crate) fn failure_text(failure: &Failure) -> String {
     match failure.hint.as_str() {
         "" => failure.message.clone(),
         hint => format!("{}; {hint}", failure.message),

@@ -17,11 +17,11 @@ use super::world::list;
 use commands::api::{BlockAccount, Code, Failure, Result};
 
 /// The name by which a story kills and restarts its central.
-pub const CENTRAL: &str = "central";
+pub(crate) const CENTRAL: &str = "central";
 /// In a larger album not every member connects with every other one, which [`settling`] counts on.
 const PEERS_MAX: usize = 12;
 
-pub struct Cast {
+pub(crate) struct Cast {
     /// The demo's temporary folder.
     dir: PathBuf,
     peers: Vec<Peer>,
@@ -39,7 +39,7 @@ struct Central {
 
 impl Cast {
     /// Prepares the demo's empty folder `dir`.
-    pub fn new(dir: &Path) -> Result<Self> {
+    pub(crate) fn new(dir: &Path) -> Result<Self> {
         let write_files = || {
             for name in ["homes", "user", "run", "central", "files", "files/samples"] {
                 platform::private::folder().create(dir.join(name))?;
@@ -62,24 +62,24 @@ impl Cast {
         })
     }
 
-    pub fn dir(&self) -> &Path {
+    pub(crate) fn dir(&self) -> &Path {
         &self.dir
     }
 
     /// The folder in which the peers' lines are typed. It has the sample photos in `samples`.
-    pub fn files_dir(&self) -> PathBuf {
+    pub(crate) fn files_dir(&self) -> PathBuf {
         self.dir.join("files")
     }
 
-    pub fn peers(&self) -> &[Peer] {
+    pub(crate) fn peers(&self) -> &[Peer] {
         &self.peers
     }
 
-    pub fn peer(&self, name: &str) -> Result<&Peer> {
+    pub(crate) fn peer(&self, name: &str) -> Result<&Peer> {
         Ok(&self.peers[self.position_of(name)?])
     }
 
-    pub fn peer_mut(&mut self, name: &str) -> Result<&mut Peer> {
+    pub(crate) fn peer_mut(&mut self, name: &str) -> Result<&mut Peer> {
         let position = self.position_of(name)?;
         Ok(&mut self.peers[position])
     }
@@ -97,7 +97,7 @@ impl Cast {
 
     /// Starts a central in a process of its own, which the peers that are added afterwards use. If it ran before, it gets its
     /// old address again.
-    pub async fn start_central(&mut self) -> Result<()> {
+    pub(crate) async fn start_central(&mut self) -> Result<()> {
         #[derive(Deserialize)]
         struct Ready {
             address: String,
@@ -116,7 +116,7 @@ impl Cast {
     }
 
     /// Starts a peer with a new account for each of these names that has none yet.
-    pub async fn add_peers(&mut self, names: &[&str]) -> Result<()> {
+    pub(crate) async fn add_peers(&mut self, names: &[&str]) -> Result<()> {
         let central = self.central.as_ref().map_or("embedded", |central| &central.address).to_owned();
         let old_count = self.peers.len();
 
@@ -141,7 +141,7 @@ impl Cast {
     }
 
     /// From now on peers reach only those in their own group. Without groups, all reach each other again.
-    pub async fn split(&mut self, groups: &[Vec<String>]) -> Result<()> {
+    pub(crate) async fn split(&mut self, groups: &[Vec<String>]) -> Result<()> {
         let mut peer_names = Vec::new();
         for group in groups {
             let names = group.iter().map(|name| self.peer(name).map(|peer| peer.name.clone()));
@@ -153,7 +153,7 @@ impl Cast {
     }
 
     /// The names of the peers in each group, with the group of those that the split has not named.
-    pub fn groups(&self) -> Vec<Vec<String>> {
+    pub(crate) fn groups(&self) -> Vec<Vec<String>> {
         let names = self.peers.iter().map(|peer| peer.name.clone());
         let others: Vec<String> = names.filter(|name| self.group_of(name).is_none()).collect();
 
@@ -189,7 +189,7 @@ impl Cast {
     }
 
     /// Kills a peer or the central without warning.
-    pub async fn kill(&mut self, name: &str) -> Result<()> {
+    pub(crate) async fn kill(&mut self, name: &str) -> Result<()> {
         let process = self.process_named(name)?;
         if !process.is_running() {
             return Err(not_running_failure(name));
@@ -200,7 +200,7 @@ impl Cast {
     }
 
     /// Starts a peer or the central again. If it runs, it is ended in good order first.
-    pub async fn restart(&mut self, name: &str) -> Result<()> {
+    pub(crate) async fn restart(&mut self, name: &str) -> Result<()> {
         self.process_named(name)?.stop().await;
         if name.eq_ignore_ascii_case(CENTRAL) {
             return self.start_central().await;
@@ -220,7 +220,7 @@ impl Cast {
     }
 
     /// Undoes all that has gone wrong: whatever was killed runs again, and all peers are online and may reach each other.
-    pub async fn reunite(&mut self) -> Result<()> {
+    pub(crate) async fn reunite(&mut self) -> Result<()> {
         if !self.has_central() {
             self.start_central().await?;
         }
@@ -254,7 +254,7 @@ impl Cast {
     }
 
     /// Waits until the peers that can reach each other have exchanged everything.
-    pub async fn settle(&mut self) -> Result<()> {
+    pub(crate) async fn settle(&mut self) -> Result<()> {
         let has_central = self.has_central();
 
         // The inner `Err` ends the wait with a failure, and the outer one means "not yet".
@@ -276,14 +276,14 @@ impl Cast {
     }
 
     /// Ends all peers in good order. Returns the names of those that did not exit with 0 in time.
-    pub async fn stop_peers(&mut self) -> Vec<String> {
+    pub(crate) async fn stop_peers(&mut self) -> Vec<String> {
         let exits = join_all(self.peers.iter_mut().map(|peer| peer.process.stop())).await;
         let failed = self.peers.iter().zip(exits).filter(|(_, has_succeeded)| !has_succeeded);
         failed.map(|(peer, _)| peer.name.clone()).collect()
     }
 
     /// Kills whatever still runs, so that the demo's folder can be removed.
-    pub async fn end(&mut self) {
+    pub(crate) async fn end(&mut self) {
         for peer in &mut self.peers {
             peer.process.kill().await;
             peer.remove_sockets();
@@ -294,7 +294,7 @@ impl Cast {
     }
 }
 
-pub fn not_running_failure(name: &str) -> Failure {
+pub(crate) fn not_running_failure(name: &str) -> Failure {
     Failure::new(
         Code::Usage,
         format!("{name} was killed, and is not running"),

@@ -19,7 +19,7 @@ use super::world::{World, short};
 use commands::api::{Code, Failure, RemoveUser, Result};
 
 /// Mallory, who has read all of the album, sends ops that she may not send.
-pub async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
+pub(crate) async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
     let raft = world.paint("raft.jpg", Seed(10))?;
     let mallory = world.mallory.take();
     let mut mallory = mallory.ok_or_else(|| Failure::new(Code::Internal, "mallory is not there", ""))?;

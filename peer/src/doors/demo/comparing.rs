@@ -12,7 +12,7 @@ use terminal::human;
 
 /// Compares the copies of the albums that `is_chosen` picks by their names. The peers must have settled. Returns a sentence
 /// about each album.
-pub async fn compare_albums(cast: &Cast, is_chosen: impl Fn(&str) -> bool) -> Result<Vec<String>> {
+pub(crate) async fn compare_albums(cast: &Cast, is_chosen: impl Fn(&str) -> bool) -> Result<Vec<String>> {
     let mut states = read_states(cast.peers()).await?;
     states.sort_by_key(|state| state.name);
 

@@ -18,7 +18,7 @@ use commands::api::Result;
 
 /// Two ops with valid signatures: one makes her a curator, the other removes the album's images, which others have added. She
 /// may do neither. Also returns how many images that would remove.
-pub fn forbidden_ops(album: &Album, author: &Author) -> Result<([Arc<Op>; 2], usize)> {
+pub(crate) fn forbidden_ops(album: &Album, author: &Author) -> Result<([Arc<Op>; 2], usize)> {
     // `at` is the time that people are shown, which does not matter here.
     let curator = Fact::Role { user: author.user(), role: Role::Curator, at: 0 };
     // Her actor is new in each run and has written nothing, so there is no previous op.
@@ -35,7 +35,7 @@ pub fn forbidden_ops(album: &Album, author: &Author) -> Result<([Arc<Op>; 2], us
 }
 
 /// A chat line in another member's name: it has that member's actor and next `seq`, but her signature.
-pub fn op_in_other_name(album: &Album, author: &Author) -> Result<Arc<Op>> {
+pub(crate) fn op_in_other_name(album: &Album, author: &Author) -> Result<Arc<Op>> {
     // Her copy has only ops that she fetched from the members, so the last one is another member's.
     let last_op = album.ops().filter(|op| !op.is_genesis()).last().cloned();
     let last_op = last_op.ok_or_else(|| failure("nobody wrote anything"))?;

@@ -31,7 +31,7 @@ const LEAVES: u16 = 64 * 64;
 /// How long her links may take to end.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
-pub struct Mallory {
+pub(crate) struct Mallory {
     /// Her keys.
     author: Author,
     album: Album,
@@ -59,14 +59,14 @@ impl net::Policy for AllowAll {
 }
 
 /// An ordinary new account at the central, before it is a member of an album.
-pub struct Newcomer {
+pub(crate) struct Newcomer {
     author: Author,
     client: Client,
 }
 
 impl Newcomer {
     /// Registers `name` at the central that is served from the folder `central_dir`.
-    pub async fn register(central_dir: &Path, name: &str) -> Result<Self> {
+    pub(crate) async fn register(central_dir: &Path, name: &str) -> Result<Self> {
         let server = central::embedded::join(central_dir).await.map_err(failure)?;
         let (client, _) =
             Client::connect(&server.address().to_string(), Pin::Key(server.key())).await.map_err(failure)?;
@@ -82,7 +82,7 @@ impl Newcomer {
     }
 
     /// Finds the only album that lists her, links with at least `links_min` devices of its members, and reads the whole album.
-    pub async fn enter_album(self, dir: &Path, links_min: usize) -> Result<Mallory> {
+    pub(crate) async fn enter_album(self, dir: &Path, links_min: usize) -> Result<Mallory> {
         let Newcomer { author, client } = self;
         let album = wait_until("mallory finds the album", async || {
             let albums = client.albums().await.map_err(|e| e.to_string())?;
@@ -95,7 +95,7 @@ impl Newcomer {
             ipc_dir: dir.join("run").join("mallory"),
             keys: author.device.clone(),
             certificate: author.certificate.clone(),
-            hello: node::devices::encode_hello("mallory", false),
+            hello: node::account::devices::encode_hello("mallory", false),
         };
         let net = Net::start(config, Arc::new(AllowAll), sender).await.map_err(failure)?;
         net.subscribe(album);
@@ -141,7 +141,7 @@ impl Mallory {
         while self.events.try_recv().is_ok() {}
     }
 
-    pub fn count_links(&mut self) -> usize {
+    pub(crate) fn count_links(&mut self) -> usize {
         self.drop_events();
         self.net.links().len()
     }
@@ -187,20 +187,20 @@ impl Mallory {
     }
 
     /// Sends two ops that her role does not allow. Returns how many images of others they would remove.
-    pub async fn send_forbidden_ops(&mut self) -> Result<usize> {
+    pub(crate) async fn send_forbidden_ops(&mut self) -> Result<usize> {
         let (ops, image_count) = forged_ops::forbidden_ops(&self.album, &self.author)?;
         self.send_ops(&ops).await?;
         Ok(image_count)
     }
 
     /// Sends an op in another member's name.
-    pub async fn send_forged_op(&mut self) -> Result<()> {
+    pub(crate) async fn send_forged_op(&mut self) -> Result<()> {
         let op = forged_ops::op_in_other_name(&self.album, &self.author)?;
         self.send_ops(&[op]).await
     }
 
     /// Votes for a recipe on the album's live stage, which is named by the Lamport time of its opening. Each call is one more vote.
-    pub async fn vote(&self, opening_time: u64, round: u64, recipe: &str) -> Result<()> {
+    pub(crate) async fn vote(&self, opening_time: u64, round: u64, recipe: &str) -> Result<()> {
         // A vote counts only if its number is higher than that of the device's last one.
         let number = 1 + self.votes_sent.fetch_add(1, Ordering::Relaxed);
         let act = stage::MemberAct::Vote { round, recipe: recipe.to_owned() };
@@ -211,7 +211,7 @@ impl Mallory {
     }
 
     /// Sends bytes that are no valid message.
-    pub async fn send_invalid_message(&mut self) -> Result<()> {
+    pub(crate) async fn send_invalid_message(&mut self) -> Result<()> {
         let payload = [b"{\"ops\":", "[".repeat(10_000).as_bytes()].concat();
         self.net.publish(self.album.id(), payload).await.map_err(failure)
     }
@@ -223,12 +223,12 @@ impl Mallory {
         self.net.publish(self.album.id(), payload).await.map_err(failure)
     }
 
-    pub async fn shut_down(self) {
+    pub(crate) async fn shut_down(self) {
         let _ = self.client.logout().await;
         let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, self.net.shutdown()).await;
     }
 }
 
-pub fn failure(error: impl std::fmt::Display) -> Failure {
+pub(crate) fn failure(error: impl std::fmt::Display) -> Failure {
     Failure::new(Code::Internal, format!("mallory: {error}"), "")
 }

@@ -92,7 +92,7 @@ const STEPS: [StepText; 11] = [
     },
 ];
 
-pub fn run(invocation: &Invocation, flags: Demo) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, flags: Demo) -> Result<u8> {
     let code = match Performance::prepare(invocation, &flags) {
         Ok(None) => return block_on(run_demo(invocation, &flags, invocation.ui())),
         Ok(Some(performance)) => {

@@ -23,7 +23,7 @@ const LOOPBACK_FLAGS: [&str; 3] = ["--no-lan", "--no-mdns", "--no-internet"];
 /// The gallery translates this name of a computer (`crates/page/assets/core/people.js`).
 const DEVICE_NAME: &str = "folder on this computer";
 
-pub struct Peer {
+pub(crate) struct Peer {
     /// Name of the account, and of the peer's folder and log.
     pub name: String,
     /// The id of the account. Empty until the peer has started.
@@ -41,7 +41,7 @@ pub struct Peer {
 }
 
 /// What a peer has answered to a typed line.
-pub struct Answer {
+pub(crate) struct Answer {
     /// All that was printed, errors included.
     pub text: String,
     pub is_error: bool,
@@ -49,7 +49,7 @@ pub struct Answer {
 
 impl Peer {
     /// A peer of this name in the demo's folder `dir`. Its process is not started yet.
-    pub fn new(name: &str, dir: &Path, central: &str) -> Self {
+    pub(crate) fn new(name: &str, dir: &Path, central: &str) -> Self {
         Peer {
             name: name.to_owned(),
             user_id: String::new(),
@@ -62,16 +62,16 @@ impl Peer {
         }
     }
 
-    pub fn home(&self) -> PathBuf {
+    pub(crate) fn home(&self) -> PathBuf {
         home(&self.dir, &self.name)
     }
 
-    pub fn control(&self) -> &Control {
+    pub(crate) fn control(&self) -> &Control {
         &self.control
     }
 
     /// Starts the process, and waits until it is ready. The first start makes the account.
-    pub async fn start(&mut self) -> Result<()> {
+    pub(crate) async fn start(&mut self) -> Result<()> {
         let is_first_start = self.user_id.is_empty();
 
         let mut command = self.command()?;
@@ -89,12 +89,12 @@ impl Peer {
     }
 
     /// Carries out a line as the prompt of this peer would. Relative paths in it start at `folder`.
-    pub async fn type_line(&self, line: &str, folder: &Path) -> Result<Answer> {
+    pub(crate) async fn type_line(&self, line: &str, folder: &Path) -> Result<Answer> {
         self.run_line(line, folder, "plain").await
     }
 
     /// As [`Self::type_line`], but a list has its heading, and shows a photo with its versions in one row.
-    pub async fn type_at_terminal(&self, line: &str, folder: &Path) -> Result<Answer> {
+    pub(crate) async fn type_at_terminal(&self, line: &str, folder: &Path) -> Result<Answer> {
         self.run_line(line, folder, AS_ON_TERMINAL).await
     }
 
@@ -145,14 +145,14 @@ impl Peer {
     }
 
     /// Removes the folder of the peer's sockets if that is outside the demo's folder.
-    pub fn remove_sockets(&self) {
+    pub(crate) fn remove_sockets(&self) {
         let sockets = node::control_socket_path(&self.home());
         if let Some(folder) = sockets.parent().filter(|folder| !folder.starts_with(&self.dir)) {
             let _ = platform::scratch::remove_folder(folder);
         }
     }
 
-    pub async fn ask(&self, request: impl Into<Request>) -> Result<Reply> {
+    pub(crate) async fn ask(&self, request: impl Into<Request>) -> Result<Reply> {
         self.control.ask_at_once(request.into()).await.map_err(|mut failure| {
             failure.message = format!("{}: {}", self.name, failure.message);
             failure.reply = None;
@@ -161,33 +161,33 @@ impl Peer {
     }
 
     /// Like [`Peer::ask`], for a request whose reply has a known type.
-    pub async fn get<C: commands::api::Command>(&self, request: C) -> Result<C::Reply> {
+    pub(crate) async fn get<C: commands::api::Command>(&self, request: C) -> Result<C::Reply> {
         self.ask(request).await?.take()
     }
 
     /// The inner state of the album (an OR-set, a kind of CRDT), with its digest: a hash that is equal on peers that agree.
-    pub async fn or_set(&self) -> Result<OrSet> {
+    pub(crate) async fn or_set(&self) -> Result<OrSet> {
         self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).await
     }
 
-    pub async fn images(&self) -> Result<Vec<ImageEntry>> {
+    pub(crate) async fn images(&self) -> Result<Vec<ImageEntry>> {
         Ok(self.get(GetImages::default()).await?.images)
     }
 
-    pub async fn image(&self, name: &str) -> Result<Option<ImageEntry>> {
+    pub(crate) async fn image(&self, name: &str) -> Result<Option<ImageEntry>> {
         Ok(self.images().await?.into_iter().find(|image| image.name == name))
     }
 
-    pub async fn status(&self) -> Result<NodeState> {
+    pub(crate) async fn status(&self) -> Result<NodeState> {
         self.get(commands::api::Status::default()).await
     }
 
-    pub async fn replicas(&self) -> Result<Replicas> {
+    pub(crate) async fn replicas(&self) -> Result<Replicas> {
         self.get(ReadReplicas {}).await
     }
 
     /// Adds files to the album. Files that cannot be added are left out; it fails only if none can be added.
-    pub async fn add_all(&self, paths: Vec<PathBuf>) -> Result<AddedImages> {
+    pub(crate) async fn add_all(&self, paths: Vec<PathBuf>) -> Result<AddedImages> {
         match self.control.ask_at_once(AddImage { paths, ..AddImage::default() }.into()).await {
             Err(failure) => match failure.reply::<AddedImages>() {
                 Some(images) if !images.added.is_empty() => Ok(images),
@@ -197,7 +197,7 @@ impl Peer {
         }
     }
 
-    pub async fn add(&self, path: &Path, name: &str) -> Result<ImageEntry> {
+    pub(crate) async fn add(&self, path: &Path, name: &str) -> Result<ImageEntry> {
         let (paths, name) = (vec![path.to_owned()], Some(name.to_owned()));
         let images: AddedImages = self.ask(AddImage { paths, name, ..AddImage::default() }).await?.take()?;
         let not_added = || Failure::new(Code::Internal, format!("{} did not add the file", self.name), "");

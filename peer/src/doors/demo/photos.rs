@@ -26,7 +26,7 @@ const PAINTED_NAMES: [&str; 10] = [
 ///
 /// Fails with `not_found` if the folder does not exist or has no image, with `exists` if all images have names of
 /// painted pictures, and with `too_large` if the first of the others is too large.
-pub fn photos_in(dir: &Path) -> Result<(Vec<PathBuf>, usize)> {
+pub(crate) fn photos_in(dir: &Path) -> Result<(Vec<PathBuf>, usize)> {
     let dir_name = dir.display();
     let mut images = Vec::new();
     let levels_above = 0;

@@ -41,11 +41,11 @@ struct Sun {
 
 /// A number below [`Seed::END`] that stands for one picture: it decides on the scene, and on the shapes of hills and water.
 #[derive(Clone, Copy)]
-pub struct Seed(pub u32);
+pub(crate) struct Seed(pub u32);
 
 impl Seed {
     /// The painting code multiplies seeds, so they must be far below the greatest `u32`.
-    pub const END: u32 = 1 << 26;
+    pub(crate) const END: u32 = 1 << 26;
 }
 
 const fn rgb(hex: u32) -> Rgb {
@@ -79,7 +79,7 @@ const fn scene(colors: [u32; 4], sun_center: [f32; 2], sun_radius: f32, sun_colo
 }
 
 /// Paints a picture, in the format that the path's extension names. Each `seed` gives a different one.
-pub fn paint_one(path: &Path, seed: Seed) -> Result<()> {
+pub(crate) fn paint_one(path: &Path, seed: Seed) -> Result<()> {
     let scene = &SCENES[seed.0 as usize % SCENES.len()];
     let format = format_of(path).unwrap_or(Media::Jpeg);
 
@@ -88,7 +88,7 @@ pub fn paint_one(path: &Path, seed: Seed) -> Result<()> {
 }
 
 /// The format for a picture with this path. `None` if no picture can be painted for its extension.
-pub fn format_of(path: &Path) -> Option<Media> {
+pub(crate) fn format_of(path: &Path) -> Option<Media> {
     match path.extension()?.to_str()?.to_ascii_lowercase().as_str() {
         "jpg" | "jpeg" => Some(Media::Jpeg),
         "png" => Some(Media::Png),
@@ -102,7 +102,7 @@ fn painting_failure(error: codec::EncodeError) -> Failure {
 }
 
 /// Writes into the demo's own temporary folder. If that fails, the disk is most likely full.
-pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
+pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     std::fs::write(path, bytes).map_err(|e| {
         let why = format!("cannot write {}: {e}", path.display());
         Failure::new(
@@ -116,7 +116,7 @@ pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     })
 }
 
-pub fn jpeg(raster: &Raster) -> Result<Vec<u8>> {
+pub(crate) fn jpeg(raster: &Raster) -> Result<Vec<u8>> {
     codec::encode_version(raster, Media::Jpeg, &Metadata::default())
         .map(|encoded| encoded.bytes)
         .map_err(painting_failure)

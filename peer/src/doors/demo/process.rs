@@ -20,7 +20,10 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Calls `check` again and again until it returns `Ok`. `what` names the condition. The last `Err` says what was seen instead;
 /// both are in the failure if the condition does not become true in time.
-pub async fn wait_until<T>(what: &str, mut check: impl AsyncFnMut() -> Result<T, String>) -> Result<T> {
+pub(crate) async fn wait_until<T>(
+    what: &str,
+    mut check: impl AsyncFnMut() -> Result<T, String>,
+) -> Result<T> {
     let deadline = Instant::now() + WAIT_TIMEOUT;
     loop {
         let last_seen = match check().await {
@@ -36,7 +39,7 @@ pub async fn wait_until<T>(what: &str, mut check: impl AsyncFnMut() -> Result<T,
 }
 
 /// A command that runs this program with none of the user's own settings or data. `dir` is the demo's folder.
-pub fn own_command(dir: &Path) -> Result<Command> {
+pub(crate) fn own_command(dir: &Path) -> Result<Command> {
     let program = std::env::current_exe().map_err(|e| io_failure("find this program", &e))?;
 
     let mut command = Command::new(program);
@@ -50,7 +53,7 @@ pub fn own_command(dir: &Path) -> Result<Command> {
 }
 
 /// A process that runs until the demo ends it, and can be started again.
-pub struct Process {
+pub(crate) struct Process {
     name: String,
     log: PathBuf,
     ready_file: PathBuf,
@@ -59,23 +62,23 @@ pub struct Process {
 
 impl Process {
     /// Starts nothing yet. `dir` is the demo's folder.
-    pub fn new(name: &str, dir: &Path) -> Self {
+    pub(crate) fn new(name: &str, dir: &Path) -> Self {
         let log = dir.join(format!("{name}.log"));
         let ready_file = dir.join(format!("{name}.json"));
         Process { name: name.to_owned(), log, ready_file, child: None }
     }
 
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.child.is_some()
     }
 
     /// 0 while the process does not run.
-    pub fn pid(&self) -> u32 {
+    pub(crate) fn pid(&self) -> u32 {
         self.child.as_ref().and_then(|child| child.id()).unwrap_or(0)
     }
 
     /// Starts `up` or `central`, and waits until it is ready. Returns what it has written into its ready file.
-    pub async fn start<T: DeserializeOwned>(&mut self, mut command: Command) -> Result<T> {
+    pub(crate) async fn start<T: DeserializeOwned>(&mut self, mut command: Command) -> Result<T> {
         let start_failure = |error| io_failure(&format!("start {}", self.name), &error);
         let log = std::fs::OpenOptions::new().create(true).append(true).open(&self.log);
 
@@ -101,7 +104,7 @@ impl Process {
     }
 
     /// Fails if the process has ended although the demo has not ended it.
-    pub fn check_alive(&mut self) -> Result<()> {
+    pub(crate) fn check_alive(&mut self) -> Result<()> {
         match self.child.as_mut().map(|child| child.try_wait()) {
             Some(Ok(Some(status))) => Err(self.note_exit(status)),
             _ => Ok(()),
@@ -120,7 +123,7 @@ impl Process {
     }
 
     /// Kills the process without warning, like a power cut, and waits until it is gone.
-    pub async fn kill(&mut self) {
+    pub(crate) async fn kill(&mut self) {
         if let Some(mut child) = self.child.take() {
             // This fails only if the process has ended already.
             let _ = child.kill().await;
@@ -128,7 +131,7 @@ impl Process {
     }
 
     /// Asks the process to exit, with SIGTERM, and kills it if it does not in time. Returns whether it exited with 0 in time.
-    pub async fn stop(&mut self) -> bool {
+    pub(crate) async fn stop(&mut self) -> bool {
         let Some(child) = &mut self.child else { return true };
         if let Some(id) = child.id() {
             let _ = platform::process::ask_to_end(id);
@@ -141,6 +144,6 @@ impl Process {
 }
 
 /// `action` is what could not be done: "start bob".
-pub fn io_failure(action: &str, error: &std::io::Error) -> Failure {
+pub(crate) fn io_failure(action: &str, error: &std::io::Error) -> Failure {
     Failure::new(Code::Internal, format!("cannot {action}: {error}"), "")
 }

@@ -70,7 +70,7 @@ struct ErrorInfo {
     hint: &'static str,
 }
 
-pub struct Report {
+pub(crate) struct Report {
     ui: Ui,
     start: Instant,
     /// Number of steps that the demo has.
@@ -83,12 +83,12 @@ pub struct Report {
 }
 
 impl Report {
-    pub fn new(ui: Ui, step_count: usize) -> Self {
+    pub(crate) fn new(ui: Ui, step_count: usize) -> Self {
         let now = Instant::now();
         Report { ui, start: now, step_count, steps: Vec::new(), step_start: now, has_general_failure: false }
     }
 
-    pub fn print_opening(&mut self, folder: &Path) {
+    pub(crate) fn print_opening(&mut self, folder: &Path) {
         let text = format!(
             "Three peers on this computer, with a central of their own, in\n{}\n",
             clean(&folder.display().to_string())
@@ -96,7 +96,7 @@ impl Report {
         self.print(&self.ui.out.dim(&text));
     }
 
-    pub fn begin_step(&mut self, title: &'static str, proves: &'static str) {
+    pub(crate) fn begin_step(&mut self, title: &'static str, proves: &'static str) {
         let number = self.steps.len() + 1;
         self.step_start = Instant::now();
         let (actions, checks) = (Vec::new(), Vec::new());
@@ -105,7 +105,7 @@ impl Report {
     }
 
     /// Reports something that the demo did.
-    pub fn action(&mut self, text: impl Into<String>) {
+    pub(crate) fn action(&mut self, text: impl Into<String>) {
         let text = text.into();
         self.print(&wrap("   · ", &text, |line| line.to_owned()));
         if let Some(step) = self.steps.last_mut() {
@@ -114,7 +114,7 @@ impl Report {
     }
 
     /// Reports a check. `text` says what is seen if it has passed.
-    pub fn check(&mut self, has_passed: bool, text: impl Into<String>) {
+    pub(crate) fn check(&mut self, has_passed: bool, text: impl Into<String>) {
         let (text, paint) = (text.into(), self.ui.out);
         let lines = if has_passed {
             wrap("   ✓ ", &text, |line| paint.good(line))
@@ -129,17 +129,17 @@ impl Report {
     }
 
     /// Reports what is known to be so, as the demo has waited for it.
-    pub fn check_passed(&mut self, text: impl Into<String>) {
+    pub(crate) fn check_passed(&mut self, text: impl Into<String>) {
         self.check(true, text);
     }
 
     /// Reports why a step could not go on.
-    pub fn check_failed(&mut self, text: impl Into<String>) {
+    pub(crate) fn check_failed(&mut self, text: impl Into<String>) {
         self.check(false, text);
     }
 
     /// Ends the current step. Returns whether all its checks have passed.
-    pub fn end_step(&mut self) -> bool {
+    pub(crate) fn end_step(&mut self) -> bool {
         let duration = self.step_start.elapsed();
         let Some(step) = self.steps.last_mut() else { return false };
         step.ms = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
@@ -151,21 +151,21 @@ impl Report {
     }
 
     /// Reports a failure that belongs to no step.
-    pub fn add_general_failure(&mut self, text: &str) {
+    pub(crate) fn add_general_failure(&mut self, text: &str) {
         self.has_general_failure = true;
         let paint = self.ui.out;
         self.print(&wrap("   ✗ ", text, |line| paint.bad(line)));
     }
 
     /// Whether every step has run and passed, and nothing else has failed.
-    pub fn all_passed(&self) -> bool {
+    pub(crate) fn all_passed(&self) -> bool {
         !self.has_general_failure
             && self.steps.len() == self.step_count
             && self.steps.iter().all(|step| step.has_passed)
     }
 
     /// Prints the result of the whole demo. `folder` is where the peers' homes and logs were kept, if they were.
-    pub fn print_summary(&mut self, folder: Option<&Path>) {
+    pub(crate) fn print_summary(&mut self, folder: Option<&Path>) {
         let passed_steps = self.steps.iter().filter(|step| step.has_passed).count();
         let seconds = self.start.elapsed().as_secs_f64();
         if self.ui.json {

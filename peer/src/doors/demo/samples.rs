@@ -22,12 +22,12 @@ static SAMPLES: [(&str, &[u8]); 17] = samples! {
 };
 
 /// The bytes of the sample with this file name.
-pub fn named(name: &str) -> Option<&'static [u8]> {
+pub(crate) fn named(name: &str) -> Option<&'static [u8]> {
     SAMPLES.iter().find(|(sample, _)| *sample == name).map(|(_, bytes)| *bytes)
 }
 
 /// Writes all samples into an existing folder.
-pub fn write_all(dir: &Path) -> Result<()> {
+pub(crate) fn write_all(dir: &Path) -> Result<()> {
     // `/addImage samples` mentions this file, and so replies as it does in a checkout.
     pictures::write(&dir.join("README.md"), b"The sample photos of calotype. Their licence is CC0.\n")?;
 

@@ -9,16 +9,16 @@ use super::peer::Peer;
 use commands::api::{Replica, Replicas, Result};
 
 /// Who has been connected with whom, as pairs of user ids. These find each other also while the central is down.
-pub type Meetings = BTreeSet<(String, String)>;
+pub(crate) type Meetings = BTreeSet<(String, String)>;
 
 /// What a running peer has said of itself.
-pub struct PeerState<'a> {
+pub(crate) struct PeerState<'a> {
     pub name: &'a str,
     pub replicas: Replicas,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Unsettled {
+pub(crate) enum Unsettled {
     /// Something is still to happen.
     NotYet(String),
     /// Two peers have received the same changes, and made different albums of them. No wait can help.
@@ -26,7 +26,7 @@ pub enum Unsettled {
 }
 
 /// Asks the peers that are running and logged in.
-pub async fn read_states(peers: &[Peer]) -> Result<Vec<PeerState<'_>>> {
+pub(crate) async fn read_states(peers: &[Peer]) -> Result<Vec<PeerState<'_>>> {
     let running: Vec<&Peer> = peers.iter().filter(|peer| peer.process.is_running()).collect();
     let answers = try_join_all(running.iter().map(|peer| peer.replicas())).await?;
 
@@ -36,7 +36,11 @@ pub async fn read_states(peers: &[Peer]) -> Result<Vec<PeerState<'_>>> {
 }
 
 /// Checks that nothing is left to happen between these peers, and notes which of them are connected.
-pub fn check(states: &[PeerState<'_>], has_central: bool, meetings: &mut Meetings) -> Result<(), Unsettled> {
+pub(crate) fn check(
+    states: &[PeerState<'_>],
+    has_central: bool,
+    meetings: &mut Meetings,
+) -> Result<(), Unsettled> {
     for PeerState { replicas, .. } in states {
         meetings.extend(replicas.linked.iter().map(|other| (replicas.user.clone(), other.clone())));
     }

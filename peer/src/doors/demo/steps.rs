@@ -16,7 +16,7 @@ use commands::ui::bytes;
 const ALBUM: &str = "holiday";
 
 /// Makes the accounts and the album, adds images and members, and checks that everybody has everything.
-pub async fn share_album(world: &mut World, report: &mut Report) -> Result<()> {
+pub(crate) async fn share_album(world: &mut World, report: &mut Report) -> Result<()> {
     world.start_peers().await?;
     let [alice, bob, carol] = world.all()?;
 
@@ -50,7 +50,7 @@ pub async fn share_album(world: &mut World, report: &mut Report) -> Result<()> {
 }
 
 /// Plays a built-in story with the demo's peers. Its lines are reported as actions, and its expected texts as checks.
-pub async fn play_story(name: &str, world: &mut World, report: &mut Report) -> Result<()> {
+pub(crate) async fn play_story(name: &str, world: &mut World, report: &mut Report) -> Result<()> {
     let no_story = || Failure::new(Code::Internal, format!("there is no story {name}"), "please report this");
     let story = built_in::named(name).ok_or_else(no_story)??;
 
@@ -76,7 +76,7 @@ pub async fn play_story(name: &str, world: &mut World, report: &mut Report) -> R
 }
 
 /// Plays the story in which bob is killed, and checks that the central has outlived him.
-pub async fn kill_central(world: &mut World, report: &mut Report) -> Result<()> {
+pub(crate) async fn kill_central(world: &mut World, report: &mut Report) -> Result<()> {
     let pid_of = |peer: &Peer| Some(peer.process.pid());
     report.check(world.central_pid() == pid_of(world.cast.peer("bob")?), "bob's process serves the central");
 
@@ -90,7 +90,7 @@ pub async fn kill_central(world: &mut World, report: &mut Report) -> Result<()> 
 }
 
 /// Compares all copies of the album that alice is in.
-pub async fn compare_current_album(world: &World, report: &mut Report) -> Result<()> {
+pub(crate) async fn compare_current_album(world: &World, report: &mut Report) -> Result<()> {
     let facts: PromptFacts = world.cast.peer("alice")?.get(commands::api::Prompt::default()).await?;
     for sentence in compare_albums(&world.cast, |album| facts.album.as_deref() == Some(album)).await? {
         report.check_passed(sentence);

@@ -13,7 +13,7 @@ use super::world::World;
 const SYNC_TIMEOUT_MS: u64 = 60_000;
 const NAME: &str = "postcard.jpg";
 
-pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()> {
+pub(crate) async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()> {
     let (usb_drive, postcard) = (Address::Folder(world.dir().join("usb")), world.paint(NAME, Seed(11))?);
     let mut have_others_ended = true;
     for name in ["bob", "carol"] {

@@ -25,7 +25,7 @@ const RECIPE_OF_MALLORY: &str = "sepia";
 const RECIPE_OF_OTHERS: &str = "invert";
 
 /// Mallory joins, all vote, the coordinator is killed, and the vote goes on.
-pub async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()> {
+pub(crate) async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()> {
     let name = "lake.jpg".to_owned();
     world.cast.peer("alice")?.add(&world.paint(&name, Seed(2))?, &name).await?;
     world.wait_for_agreement().await?;

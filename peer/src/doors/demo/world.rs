@@ -12,7 +12,7 @@ use super::peer::Peer;
 use super::pictures::{self, Seed};
 use commands::api::{Code, Failure, Result};
 
-pub struct World {
+pub(crate) struct World {
     pub cast: Cast,
     /// The member who cheats, once she has joined. She runs in the demo's own process.
     pub mallory: Option<Mallory>,
@@ -22,39 +22,39 @@ pub struct World {
 
 impl World {
     /// Starts the three peers. Bob is the first, because a peer that finds no central serves one itself.
-    pub async fn start_peers(&mut self) -> Result<()> {
+    pub(crate) async fn start_peers(&mut self) -> Result<()> {
         self.cast.add_peers(&["bob"]).await?;
         self.cast.add_peers(&["alice", "carol"]).await
     }
 
     /// Alice, bob and carol, once they have been started.
-    pub fn all(&self) -> Result<[&Peer; 3]> {
+    pub(crate) fn all(&self) -> Result<[&Peer; 3]> {
         Ok([self.cast.peer("alice")?, self.cast.peer("bob")?, self.cast.peer("carol")?])
     }
 
-    pub fn dir(&self) -> &Path {
+    pub(crate) fn dir(&self) -> &Path {
         self.cast.dir()
     }
 
     /// The folder of the embedded central server.
-    pub fn central_dir(&self) -> PathBuf {
+    pub(crate) fn central_dir(&self) -> PathBuf {
         self.dir().join("central")
     }
 
     /// Paints a picture and returns its path. Each `seed` gives a different picture.
-    pub fn paint(&self, name: &str, seed: Seed) -> Result<PathBuf> {
+    pub(crate) fn paint(&self, name: &str, seed: Seed) -> Result<PathBuf> {
         let path = self.cast.files_dir().join(name);
         pictures::paint_one(&path, seed)?;
         Ok(path)
     }
 
     /// Id of the process that serves the embedded central, or has served it last and was killed.
-    pub fn central_pid(&self) -> Option<u32> {
+    pub(crate) fn central_pid(&self) -> Option<u32> {
         central::folder::read_address(&self.central_dir()).map(|address| address.pid)
     }
 
     /// Waits until the three have exchanged everything. Returns the digest that all have for their current album.
-    pub async fn wait_for_agreement(&mut self) -> Result<String> {
+    pub(crate) async fn wait_for_agreement(&mut self) -> Result<String> {
         self.cast.settle().await?;
 
         let [alice, bob, carol] = self.all()?;
@@ -73,12 +73,12 @@ impl World {
 }
 
 /// The first characters of a hash.
-pub fn short(hex: &str) -> &str {
+pub(crate) fn short(hex: &str) -> &str {
     hex.get(..8).unwrap_or(hex)
 }
 
 /// Names as a phrase: "a, b and c".
-pub fn list<T: AsRef<str>>(names: &[T]) -> String {
+pub(crate) fn list<T: AsRef<str>>(names: &[T]) -> String {
     match names {
         [] => "nobody".to_owned(),
         [one] => one.as_ref().to_owned(),

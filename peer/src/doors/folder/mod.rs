@@ -30,14 +30,14 @@ use commands::control::Control;
 use commands::host::run_blocking;
 use commands::ui::Ui;
 use crdt::id::AlbumId;
-use node::import::count_left_out_pictures;
-use node::jobs::JobKind;
+use node::health::jobs::JobKind;
+use node::images::import::count_left_out_pictures;
 
 /// The time between two looks while pictures are arriving.
 const BUSY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Adds pictures until it is stopped. Fails if nothing can be added at all: without an album, for example.
-pub async fn run(
+pub(crate) async fn run(
     folder: &WatchedFolder,
     control: &Control,
     ui: &Ui,
@@ -69,7 +69,7 @@ pub(super) fn bind<'a>(
 }
 
 /// As [`run`], for a folder that has been through [`bind`]. The caller keeps the job in the list.
-pub async fn run_as_job(
+pub(crate) async fn run_as_job(
     folder: &WatchedFolder,
     job: &FolderJob<'_>,
     if_refused: IfRefused,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use node::jobs::NotAdded;
+use node::health::jobs::NotAdded;
 
 use crate::doors::folder_job::FolderJob;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use commands::api::Failure;
-use node::jobs::JobHealth;
+use node::health::jobs::JobHealth;
 
 /// The pause before another try doubles from the first of these to the second.
 pub(crate) const RETRY_MIN: Duration = Duration::from_secs(2);

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
 use commands::api::{Code, Failure};
-use node::import::{self, FolderEntry, FoundPath};
+use node::images::import::{self, FolderEntry, FoundPath};
 
 /// How many names one look lists in turn, on average. This limits the cost of a quiet folder, whatever its size.
 const NAMES_PER_LOOK: usize = 1_000;

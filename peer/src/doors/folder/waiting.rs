@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use node::library::{is_in_export, lacks_apple_list};
+use node::images::library::{is_in_export, lacks_apple_list};
 
 use super::tree::FileState;
 

@@ -34,7 +34,7 @@ const FILE_BYTES_MAX: u64 = 64 << 10;
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Why there is no password.
-pub enum NoPassword {
+pub(crate) enum NoPassword {
     Failure(Failure),
     /// The person pressed Ctrl-C or Ctrl-D.
     Cancelled,
@@ -48,7 +48,7 @@ impl From<Failure> for NoPassword {
 
 /// Completes a command that needs a password: reads the password, and whatever else only a person or a file can tell. Other
 /// commands stay as they are. It blocks while the person types.
-pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
+pub(crate) fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
     complete_task_from(task, &mut read_stdin)
 }
 
@@ -62,7 +62,7 @@ fn print_folded(text: &str) {
 }
 
 /// The name to check with the central server, before a person is asked for the password of an account that `home` lacks.
-pub fn new_name_of(task: &DoorTask, home: &Path) -> Option<String> {
+pub(crate) fn new_name_of(task: &DoorTask, home: &Path) -> Option<String> {
     let DoorTask::NeedsPassword { command, from: PasswordSource::Terminal } = task else { return None };
     let (PasswordCommand::Register(user) | PasswordCommand::Login(user)) = command else { return None };
 
@@ -71,7 +71,7 @@ pub fn new_name_of(task: &DoorTask, home: &Path) -> Option<String> {
 
 /// As [`complete_task`], for a command that a person may have typed. If it is a login and `home` has no account, they are first
 /// offered a new one. `name_check` is the central server's answer about the name of [`new_name_of`], if there is such a name.
-pub fn complete_typed_task(
+pub(crate) fn complete_typed_task(
     mut task: DoorTask,
     home: &Path,
     name_check: Result<()>,
@@ -109,7 +109,7 @@ pub fn complete_typed_task(
 }
 
 /// As [`complete_task`], in a script. `answers` are the lines that follow the command, and take the place of standard input.
-pub fn complete_task_with_answers(task: DoorTask, answers: &[Secret]) -> Result<DoorTask, NoPassword> {
+pub(crate) fn complete_task_with_answers(task: DoorTask, answers: &[Secret]) -> Result<DoorTask, NoPassword> {
     let mut answers = answers.iter();
     complete_task_from(task, &mut || {
         let answer = answers.next().map_or("", |answer| &answer.0);
@@ -221,7 +221,7 @@ fn ask_name() -> Result<String, NoPassword> {
 }
 
 /// Asks for another name, and says why the last one was refused. Returns `None` if the person gives up.
-pub fn ask_other_name(why: &str) -> Option<String> {
+pub(crate) fn ask_other_name(why: &str) -> Option<String> {
     print_line(why);
     ask_name().ok()
 }
@@ -244,7 +244,7 @@ fn ask_after(text: &str, question: &str) -> Option<String> {
 }
 
 /// Shows a text on the terminal, and asks a question that is answered with yes. Anything else is a no.
-pub fn is_confirmed(text: &str, question: &str) -> bool {
+pub(crate) fn is_confirmed(text: &str, question: &str) -> bool {
     ask_after(text, question).is_some_and(|answer| ["yes", "y"].contains(&&*answer))
 }
 

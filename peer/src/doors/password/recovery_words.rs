@@ -9,10 +9,10 @@ use super::{BYTES_MAX, NoPassword};
 use crate::doors::encoding;
 use commands::api::{Code, Failure, Secret};
 use commands::{RECOVERY_WORDS_HEADING, RecoveryWordsSource};
-use node::recovery;
+use node::account::recovery;
 
 /// Reads the 24 recovery words. They are checked here, so that a misspelt one is reported before anything else is asked.
-pub fn read_recovery_words(source: &RecoveryWordsSource) -> Result<Secret, NoPassword> {
+pub(crate) fn read_recovery_words(source: &RecoveryWordsSource) -> Result<Secret, NoPassword> {
     let words = match source {
         RecoveryWordsSource::File(path) => {
             let name = path.display().to_string();

@@ -11,13 +11,13 @@ use commands::api::{Code, Failure, Secret};
 
 /// Whether the terminal shows what is typed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Echo {
+pub(crate) enum Echo {
     On,
     Off,
 }
 
 /// Shows a line on the terminal, also if the program's output goes elsewhere.
-pub fn print_line(line: &str) {
+pub(crate) fn print_line(line: &str) {
     if let Ok(mut tty) = tty::open().as_ref() {
         let _ = tty.write_all(format!("{}\n", commands::ui::clean(line)).as_bytes());
     }
@@ -25,7 +25,7 @@ pub fn print_line(line: &str) {
 
 /// Reads one line from the terminal, also if standard input comes from elsewhere. Afterwards the terminal has its old settings,
 /// also after Ctrl-C.
-pub fn ask_line(prompt: &str, echo: Echo) -> Result<Secret, NoPassword> {
+pub(crate) fn ask_line(prompt: &str, echo: Echo) -> Result<Secret, NoPassword> {
     let mut tty = &tty::open().map_err(terminal_failure)?;
     // Switch off the echo before the question appears, as people may type at once.
     let question = Question::begin(tty, echo == Echo::On).map_err(terminal_failure)?;
@@ -44,7 +44,7 @@ pub fn ask_line(prompt: &str, echo: Echo) -> Result<Secret, NoPassword> {
 /// Asks for lines that may be pasted together, and shows what is typed. `converse` gets the function that asks for one line.
 ///
 /// [`ask_line`] throws away what waits before and after each line. Here that happens only before the first and after the last.
-pub fn ask_lines<T>(
+pub(crate) fn ask_lines<T>(
     converse: impl FnOnce(&dyn Fn(&str) -> Result<Secret, NoPassword>) -> Result<T, NoPassword>,
 ) -> Result<T, NoPassword> {
     let tty = &tty::open().map_err(terminal_failure)?;

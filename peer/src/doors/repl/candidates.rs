@@ -11,7 +11,7 @@ use platform::names::Style;
 
 /// A text that may be meant by what is typed.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Candidate {
+pub(crate) struct Candidate {
     /// The text in the list of candidates.
     pub shown: String,
     /// What takes the place of the typed word.
@@ -19,7 +19,7 @@ pub struct Candidate {
 }
 
 /// The names that begin with what is typed. They are inserted in quotes if needed.
-pub fn names_for(typed: &str, names: impl IntoIterator<Item = String>) -> Vec<Candidate> {
+pub(crate) fn names_for(typed: &str, names: impl IntoIterator<Item = String>) -> Vec<Candidate> {
     let typed_lowercase = typed.to_lowercase();
     let mut candidates: Vec<_> = names
         .into_iter()
@@ -35,7 +35,7 @@ pub fn names_for(typed: &str, names: impl IntoIterator<Item = String>) -> Vec<Ca
 }
 
 /// The commands that begin with what is typed. After a bare slash, only the everyday ones.
-pub fn commands_for(typed: &str) -> Vec<Candidate> {
+pub(crate) fn commands_for(typed: &str) -> Vec<Candidate> {
     let mut candidates = command_names_for(typed, "/");
 
     if typed.is_empty() {
@@ -47,7 +47,7 @@ pub fn commands_for(typed: &str) -> Vec<Candidate> {
 }
 
 /// The commands, groups and topics that begin with what is typed after `/help`, where they have no slash.
-pub fn topics_for(typed: &str) -> Vec<Candidate> {
+pub(crate) fn topics_for(typed: &str) -> Vec<Candidate> {
     let mut candidates = names_for(typed, commands::ui::help::topics().map(str::to_owned));
     candidates.extend(command_names_for(typed, ""));
     candidates
@@ -77,7 +77,7 @@ fn command_names_for(typed: &str, prefix: &str) -> Vec<Candidate> {
 }
 
 /// The flags of a command that begin with what is typed. `--help` comes last.
-pub fn flags_for(typed: &str, command: &str) -> Vec<Candidate> {
+pub(crate) fn flags_for(typed: &str, command: &str) -> Vec<Candidate> {
     let arguments = commands::prompt_command(command).map(clap::Command::get_arguments);
     arguments
         .into_iter()
@@ -96,7 +96,7 @@ pub fn flags_for(typed: &str, command: &str) -> Vec<Candidate> {
 
 /// Filters that fit the last step of a recipe; the steps before it stay as they are. Once a parameter is being typed, only the
 /// words that the filter takes are suggested, if it takes words.
-pub fn recipes_for(typed: &str) -> Vec<Candidate> {
+pub(crate) fn recipes_for(typed: &str) -> Vec<Candidate> {
     let (steps_before, step) = last_step(typed);
     if let Some(words) = parameter_words(typed, step) {
         return words;
@@ -134,7 +134,7 @@ fn parameter_words(typed: &str, step: &str) -> Option<Vec<Candidate>> {
 }
 
 /// The parameters that the last filter of a recipe takes, for a hint. `None` once one is being typed.
-pub fn parameter_hint(typed: &str) -> Option<String> {
+pub(crate) fn parameter_hint(typed: &str) -> Option<String> {
     let (_, step) = last_step(typed);
     let name = step.strip_suffix(':').unwrap_or(step);
     let filter = filters::catalog().iter().find(|filter| filter.name == name)?;
@@ -152,7 +152,12 @@ fn last_step(typed: &str) -> (&str, &str) {
 
 /// Files and folders that begin with what is typed; hidden ones only if its last part begins with a dot. `quote` is the quote that
 /// the word has opened. Relative paths start at `cwd`, and `~/` stands for `user_home`.
-pub fn paths_for(typed: &str, quote: Option<char>, cwd: &Path, user_home: Option<&Path>) -> Vec<Candidate> {
+pub(crate) fn paths_for(
+    typed: &str,
+    quote: Option<char>,
+    cwd: &Path,
+    user_home: Option<&Path>,
+) -> Vec<Candidate> {
     paths_in(Style::HERE, typed, quote, cwd, user_home)
 }
 

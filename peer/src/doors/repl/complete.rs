@@ -15,7 +15,7 @@ use commands::{self, names};
 
 /// What is expected at the cursor.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Expected {
+pub(crate) enum Expected {
     Command,
     /// A command's name after `/help`.
     Topic,
@@ -31,7 +31,7 @@ pub enum Expected {
 
 /// The word at the cursor, and what is known about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CurrentWord {
+pub(crate) struct CurrentWord {
     /// Where the word starts in the line, including its quote.
     pub start: usize,
     /// The part of the word that is typed already, without quotes.
@@ -49,7 +49,7 @@ pub struct CurrentWord {
 }
 
 /// Reads the line up to the cursor, which is at the byte `pos`. Returns `None` if the line has no leading `/`, and so is chat.
-pub fn current_word(line: &str, pos: usize) -> Option<CurrentWord> {
+pub(crate) fn current_word(line: &str, pos: usize) -> Option<CurrentWord> {
     let line = line.get(..pos)?;
     let slash = line.len() - line.trim_start().len();
     if !line[slash..].starts_with('/') {

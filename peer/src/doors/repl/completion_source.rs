@@ -13,7 +13,7 @@ use commands::control::Control;
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Asks the node and waits for the answer. Only for the readline thread, as it would block a thread of the runtime.
-pub struct CompletionSource {
+pub(crate) struct CompletionSource {
     runtime: tokio::runtime::Handle,
     control: Mutex<Control>,
     cwd: PathBuf,
@@ -23,7 +23,7 @@ pub struct CompletionSource {
 }
 
 impl CompletionSource {
-    pub fn new(control: Control, invocation: &Invocation) -> Self {
+    pub(crate) fn new(control: Control, invocation: &Invocation) -> Self {
         CompletionSource {
             runtime: tokio::runtime::Handle::current(),
             control: Mutex::new(control),
@@ -34,16 +34,16 @@ impl CompletionSource {
     }
 
     /// Asks another node from now on, because the old one has ended.
-    pub fn follow(&self, control: Control) {
+    pub(crate) fn follow(&self, control: Control) {
         *self.control.lock() = control;
     }
 
-    pub fn set_album(&self, album: Option<String>) {
+    pub(crate) fn set_album(&self, album: Option<String>) {
         *self.album.lock() = album;
     }
 
     /// Whether a word is the name of an album, or that of an image with or without its ending.
-    pub fn is_name(&self, word: &str) -> bool {
+    pub(crate) fn is_name(&self, word: &str) -> bool {
         let word = word.to_lowercase();
         let is_meant = |name: &String| {
             let name = name.to_lowercase();
@@ -54,13 +54,13 @@ impl CompletionSource {
     }
 
     /// The folder where relative paths start, and the one that `~` stands for.
-    pub fn folders(&self) -> (&Path, Option<&Path>) {
+    pub(crate) fn folders(&self) -> (&Path, Option<&Path>) {
         (&self.cwd, self.user_home.as_deref())
     }
 
     /// The names of this kind that begin with `begin`, in `album` or the prompt's. If the node does not answer soon, the list
     /// is empty.
-    pub fn names(&self, kind: NameKind, album: Option<String>, begin: String) -> Vec<String> {
+    pub(crate) fn names(&self, kind: NameKind, album: Option<String>, begin: String) -> Vec<String> {
         let control = self.control.lock().clone();
         let album = album.or_else(|| self.album.lock().clone());
         let request = Names { album, kind, begin };

@@ -23,7 +23,7 @@ use super::hints::{GreyHint, Usage, hint, usages};
 use super::live_prompt::LivePrompt;
 use commands::ui::{Paint, screen_columns};
 
-pub struct Helper {
+pub(crate) struct Helper {
     /// Asks the running peer for the names of images, albums and members.
     completion_source: Arc<CompletionSource>,
     live_prompt: Arc<LivePrompt>,
@@ -32,7 +32,11 @@ pub struct Helper {
 }
 
 impl Helper {
-    pub fn new(completion_source: Arc<CompletionSource>, live_prompt: Arc<LivePrompt>, paint: Paint) -> Self {
+    pub(crate) fn new(
+        completion_source: Arc<CompletionSource>,
+        live_prompt: Arc<LivePrompt>,
+        paint: Paint,
+    ) -> Self {
         Helper { completion_source, live_prompt, usages: usages(), paint }
     }
 }

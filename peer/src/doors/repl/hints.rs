@@ -14,14 +14,14 @@ use super::complete::{self, CurrentWord, Expected};
 use commands::names;
 
 /// A command and its arguments, as hints show them.
-pub struct Usage {
+pub(crate) struct Usage {
     /// In camelCase.
     name: String,
     arguments: Vec<String>,
 }
 
 /// The usage of each command of the prompt.
-pub fn usages() -> Vec<Usage> {
+pub(crate) fn usages() -> Vec<Usage> {
     let usage = |command: &clap::Command| Usage {
         name: names::to_camel_case(command.get_name()),
         arguments: commands::usage::arguments(command).split_whitespace().map(str::to_owned).collect(),
@@ -31,7 +31,7 @@ pub fn usages() -> Vec<Usage> {
 
 /// A hint that is shown in grey after the cursor.
 #[derive(Debug, PartialEq, Eq)]
-pub struct GreyHint {
+pub(crate) struct GreyHint {
     shown: String,
     /// The part of it that is inserted if the person accepts the hint.
     inserted: Option<String>,
@@ -48,7 +48,7 @@ impl Hint for GreyHint {
 }
 
 /// The hint for a line whose cursor is at its end.
-pub fn hint(usages: &[Usage], line: &str) -> Option<GreyHint> {
+pub(crate) fn hint(usages: &[Usage], line: &str) -> Option<GreyHint> {
     let current_word = complete::current_word(line, line.len())?;
     if current_word.command.is_empty() {
         return command_hint(usages, &current_word.typed);

@@ -6,13 +6,13 @@ use super::paste;
 use super::slips::{self, InputLine};
 
 /// Most lines of the history.
-pub const LINES_MAX: usize = 5_000;
+pub(crate) const LINES_MAX: usize = 5_000;
 
 /// The entries that the history keeps for a typed line or a paste, the newest last.
 ///
 /// For a line that was held back it keeps those that may have been meant, such as `/getImages` and `/say getImages`. A paste is
 /// kept whole or not at all. A long one is not, as it may have come from the wrong window.
-pub fn lines_to_keep(lines: &[InputLine]) -> Vec<String> {
+pub(crate) fn lines_to_keep(lines: &[InputLine]) -> Vec<String> {
     match lines {
         [] => Vec::new(),
         [InputLine { slip: Some(slip), .. }] => {

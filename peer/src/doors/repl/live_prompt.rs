@@ -19,18 +19,18 @@ use super::widening::{self, Wrapping};
 
 /// Printed above the line to have it drawn again. A print must end with a newline, so this moves the cursor up first: nothing
 /// changes on the screen.
-pub const REDRAW: &str = "\x1b[A\n";
+pub(crate) const REDRAW: &str = "\x1b[A\n";
 
 /// The line typed so far, before and after the cursor.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct TypedText {
+pub(crate) struct TypedText {
     pub left: String,
     pub right: String,
 }
 
 impl TypedText {
     /// `None` if the cursor is within a character.
-    pub fn split(line: &str, cursor: usize) -> Option<Self> {
+    pub(crate) fn split(line: &str, cursor: usize) -> Option<Self> {
         let (left, right) = line.split_at_checked(cursor)?;
         Some(TypedText { left: left.to_owned(), right: right.to_owned() })
     }
@@ -38,7 +38,7 @@ impl TypedText {
 
 /// Why readline was left in the middle of a line, and the line.
 #[derive(Debug, PartialEq, Eq)]
-pub enum LeftReadline {
+pub(crate) enum LeftReadline {
     /// The prompt has changed.
     PromptChanged(TypedText),
     /// Ctrl-Z was pressed.
@@ -51,7 +51,7 @@ pub enum LeftReadline {
 
 /// The prompt that should be shown and the one that is, and what readline is doing.
 #[derive(Debug, Default)]
-pub struct LivePrompt(Mutex<PromptState>);
+pub(crate) struct LivePrompt(Mutex<PromptState>);
 
 #[derive(Debug, Default)]
 struct PromptState {
@@ -77,14 +77,14 @@ impl LivePrompt {
     }
 
     /// Sets the prompt that should be shown. Returns whether it differs from the one on the screen.
-    pub fn set_prompt(&self, prompt: String) -> bool {
+    pub(crate) fn set_prompt(&self, prompt: String) -> bool {
         let mut state = self.state();
         state.wanted = prompt;
         state.wanted != state.shown
     }
 
     /// Returns the prompt that should be shown, and notes that it is shown from now on.
-    pub fn take_prompt(&self) -> String {
+    pub(crate) fn take_prompt(&self) -> String {
         let mut state = self.state();
         // The later lines of a paste have no prompt.
         state.shown = if state.awaited_pause.is_some() { String::new() } else { state.wanted.clone() };
@@ -97,28 +97,34 @@ impl LivePrompt {
     }
 
     /// To be called when a key was pressed.
-    pub fn on_key(&self) {
+    pub(crate) fn on_key(&self) {
         let mut state = self.state();
         state.key_pressed = true;
         state.last_key_at = Some(Instant::now());
     }
 
     /// Whether the key that was just pressed should have the whole line drawn anew.
-    pub fn needs_redrawing(&self) -> bool {
+    pub(crate) fn needs_redrawing(&self) -> bool {
         self.state().wrapping.needs_redrawing()
     }
 
     /// Has readline left after such a pause in the keys. `None` ends that.
-    pub fn await_pause(&self, pause: Option<Duration>) {
+    pub(crate) fn await_pause(&self, pause: Option<Duration>) {
         self.state().awaited_pause = pause;
     }
 
-    pub fn awaits_pause(&self) -> bool {
+    pub(crate) fn awaits_pause(&self) -> bool {
         self.state().awaited_pause.is_some()
     }
 
     /// To be called before readline shows a line with its hint, in a window of so many columns. Says if readline is to be left.
-    pub fn on_line(&self, line: &str, cursor: usize, hint: &str, columns: usize) -> Option<LeftReadline> {
+    pub(crate) fn on_line(
+        &self,
+        line: &str,
+        cursor: usize,
+        hint: &str,
+        columns: usize,
+    ) -> Option<LeftReadline> {
         let mut state = self.state();
         line.clone_into(&mut state.line);
 
@@ -132,13 +138,13 @@ impl LivePrompt {
     }
 
     /// To be called when readline draws a prompt: ours, or that of a search in the history.
-    pub fn on_prompt(&self, is_own_prompt: bool) {
+    pub(crate) fn on_prompt(&self, is_own_prompt: bool) {
         self.state().is_own_prompt = is_own_prompt;
     }
 
     /// Called when readline draws the line. Says if readline is to be left: if no key caused this, and the prompt is out of date
     /// or a paste has ended.
-    pub fn on_draw(&self, line: &str, cursor: usize) -> Option<LeftReadline> {
+    pub(crate) fn on_draw(&self, line: &str, cursor: usize) -> Option<LeftReadline> {
         let mut state = self.state();
         let is_by_key = std::mem::take(&mut state.key_pressed);
         if is_by_key || !state.is_own_prompt {
@@ -156,7 +162,7 @@ impl LivePrompt {
     }
 
     /// The line as readline has shown it last.
-    pub fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         self.state().line.clone()
     }
 }

@@ -64,7 +64,7 @@ const CHECK_TIMEOUT: Duration = Duration::from_millis(500);
 /// server is away.
 const CENTRAL_GRACE: Duration = Duration::from_secs(3);
 
-pub fn run(invocation: &Invocation) -> u8 {
+pub(crate) fn run(invocation: &Invocation) -> u8 {
     let ui = Ui { spelling: Spelling::Slash, ..invocation.ui() };
     // The prompt may end while readline's thread has the terminal in raw mode.
     let saved_modes = SavedModes::save();

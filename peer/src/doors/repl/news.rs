@@ -25,7 +25,7 @@ use commands::ui::{self, Ui};
 
 /// Who is using the terminal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TerminalUse {
+pub(crate) enum TerminalUse {
     /// Readline: a line is being typed.
     Typing,
     /// A command that prints lines.
@@ -35,7 +35,7 @@ pub enum TerminalUse {
 }
 
 /// What should appear above the input line.
-pub enum Output {
+pub(crate) enum Output {
     News(String),
     /// Lines that have their own colours.
     Drawing(String),
@@ -68,7 +68,7 @@ impl Terminal {
 }
 
 /// Prints the news of a node when the terminal is free for it.
-pub struct NewsDisplay {
+pub(crate) struct NewsDisplay {
     terminal: Arc<Terminal>,
     pub feed: NewsFeed,
     /// Runs the feed.
@@ -77,7 +77,7 @@ pub struct NewsDisplay {
 
 impl NewsDisplay {
     /// Starts the task and the thread. `printer` is `None` on a terminal whose cursor cannot be moved.
-    pub fn start(control: &Control, printer: Option<Printer>, ui: Ui) -> Self {
+    pub(crate) fn start(control: &Control, printer: Option<Printer>, ui: Ui) -> Self {
         let state = TerminalState { current_use: TerminalUse::Command, postponed_lines: Vec::new() };
         let terminal = Arc::new(Terminal {
             state: Mutex::new(state),
@@ -102,17 +102,17 @@ impl NewsDisplay {
     }
 
     /// Sets the user of this prompt. What they do themselves is no news for them.
-    pub fn set_user(&self, user: Option<String>) {
+    pub(crate) fn set_user(&self, user: Option<String>) {
         *self.feed.own_user.lock() = user;
     }
 
     /// Sets the name of this prompt's album. News of other albums names them in the commands that it offers.
-    pub fn set_album(&self, name: Option<String>) {
+    pub(crate) fn set_album(&self, name: Option<String>) {
         *self.feed.own_album.lock() = name;
     }
 
     /// Says who uses the terminal from now on. It must be called before they begin. Postponed lines are shown first.
-    pub fn use_terminal(&self, new_use: TerminalUse) {
+    pub(crate) fn use_terminal(&self, new_use: TerminalUse) {
         let mut state = self.terminal.state();
         state.current_use = new_use;
         if new_use != TerminalUse::Exclusive {
@@ -121,7 +121,7 @@ impl NewsDisplay {
     }
 
     /// Has readline draw its line again. That is when it notices a changed prompt.
-    pub fn redraw(&self) {
+    pub(crate) fn redraw(&self) {
         // Ask only once. The drawing may come late, as a search in the history delays it.
         if !self.terminal.redraw_requested.swap(true, Ordering::Relaxed) {
             let _ = self.feed.outputs.send(Output::Redraw);
@@ -129,22 +129,22 @@ impl NewsDisplay {
     }
 
     /// Shows a line.
-    pub fn show_line(&self, line: &str) {
+    pub(crate) fn show_line(&self, line: &str) {
         let _ = self.feed.outputs.send(Output::News(line.to_owned()));
     }
 
     /// Waits until there is news.
-    pub async fn wait_for_news(&self) {
+    pub(crate) async fn wait_for_news(&self) {
         self.feed.news_arrived.notified().await;
     }
 
     /// Shows the news of another node from now on, because the old one has ended.
-    pub fn follow(&mut self, control: &Control) {
+    pub(crate) fn follow(&mut self, control: &Control) {
         self.news_task.abort();
         self.news_task = platform::tasks::spawn(self.feed.clone().run(control.clone()));
     }
 
-    pub fn stop(&self) {
+    pub(crate) fn stop(&self) {
         self.news_task.abort();
     }
 }

@@ -27,20 +27,20 @@ use commands::ui::{Ui, notice};
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// The news that is not shown yet.
-pub struct PendingNews {
+pub(crate) struct PendingNews {
     burst: Burst,
     is_held: bool,
 }
 
 impl PendingNews {
     /// A prompt begins by telling what the person has missed.
-    pub fn held() -> Self {
+    pub(crate) fn held() -> Self {
         PendingNews { burst: Burst::default(), is_held: true }
     }
 }
 
 #[derive(Clone)]
-pub struct NewsFeed {
+pub(crate) struct NewsFeed {
     /// To the thread that prints.
     pub outputs: mpsc::Sender<Output>,
     /// The name of the user who is logged in.
@@ -57,7 +57,7 @@ pub struct NewsFeed {
 
 impl NewsFeed {
     /// Passes on the news of a node until that node ends.
-    pub async fn run(self, control: Control) {
+    pub(crate) async fn run(self, control: Control) {
         // If the node cannot be reached, the prompt finds that out when it next checks the state, as it does regularly.
         let Ok(stream) = control.watch().await else { return };
         let mut news = LastingNews::new(stream).waking(self.news_arrived.clone());
@@ -106,17 +106,17 @@ impl NewsFeed {
         }
     }
 
-    pub fn hold_back(&self) {
+    pub(crate) fn hold_back(&self) {
         self.pending.lock().is_held = true;
     }
 
-    pub fn release(&self) {
+    pub(crate) fn release(&self) {
         self.pending.lock().is_held = false;
         self.released.notify_one();
     }
 
     /// Drops the held news that the person has been told in another way. Returns whether there was any.
-    pub async fn drop_held(&self, is_told: impl Fn(&Notice) -> bool) -> bool {
+    pub(crate) async fn drop_held(&self, is_told: impl Fn(&Notice) -> bool) -> bool {
         // News comes by another connection than the reply of a command, so some of it may still be on its way.
         let deadline = Instant::now() + DRAIN_TIME_MAX;
         loop {
@@ -154,7 +154,7 @@ impl NewsFeed {
 }
 
 /// The next notice that people are told, with those that follow without a pause. `None` when the node has ended.
-pub async fn collect_notices(news: &mut LastingNews) -> Option<Vec<Notice>> {
+pub(crate) async fn collect_notices(news: &mut LastingNews) -> Option<Vec<Notice>> {
     let mut burst = Burst::default();
     loop {
         let notice = match burst.due() {
@@ -172,7 +172,7 @@ pub async fn collect_notices(news: &mut LastingNews) -> Option<Vec<Notice>> {
 
 /// Whether people are not told this: that the file of an image has followed its entry, how much of the stage's result is made, as the
 /// prompt shows that, and which device coordinates the stage.
-pub fn is_left_out(notice: &Notice) -> bool {
+pub(crate) fn is_left_out(notice: &Notice) -> bool {
     use api::News::{BytesReady, StageCoordinator, StageMade};
 
     matches!(notice.news, BytesReady { .. } | StageMade { percent: ..100, .. } | StageCoordinator { .. })
@@ -180,7 +180,7 @@ pub fn is_left_out(notice: &Notice) -> bool {
 
 /// Whether this is about something that the user did themselves. The answer to their command has told them. Names are enough
 /// to tell, because the node shows another user of the same name with digits behind it.
-pub fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
+pub(crate) fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
     let Some(own_user) = own_user.filter(|_| !notice::is_merge(notice)) else { return false };
     match &notice.news {
         api::News::ImageAdded { author, .. } => author == own_user,

@@ -7,9 +7,9 @@
 use commands::api::{EnterAlbum, Join, Link, Prompt, PromptFacts, Recover};
 use commands::control::Control;
 use commands::{DoorTask, GlobalFlags};
-use node::view::NO_ALBUM;
+use node::images::view::NO_ALBUM;
 
-pub struct OwnAlbum {
+pub(crate) struct OwnAlbum {
     /// The album's id, or [`NO_ALBUM`]. `None` while the prompt follows the current album: until somebody is logged in.
     label: Option<String>,
     /// The program's `--album`. It goes first, until another album is entered here.
@@ -17,27 +17,27 @@ pub struct OwnAlbum {
 }
 
 impl OwnAlbum {
-    pub fn new(flag: Option<String>) -> Self {
+    pub(crate) fn new(flag: Option<String>) -> Self {
         OwnAlbum { label: None, flag }
     }
 
     /// The album that a request names if its line names none.
-    pub fn label(&self) -> Option<String> {
+    pub(crate) fn label(&self) -> Option<String> {
         self.flag.clone().or_else(|| self.label.clone())
     }
 
     /// The id of the album, once the prompt has settled on one.
-    pub fn id(&self) -> Option<&str> {
+    pub(crate) fn id(&self) -> Option<&str> {
         self.label.as_deref()
     }
 
     /// Completes the flags of a line. `named` is the line's own `--album`.
-    pub fn fill_in(&self, flags: GlobalFlags, named: Option<String>) -> GlobalFlags {
+    pub(crate) fn fill_in(&self, flags: GlobalFlags, named: Option<String>) -> GlobalFlags {
         GlobalFlags { album: named.or_else(|| self.flag.clone()), prompt_album: self.label.clone(), ..flags }
     }
 
     /// Asks the node for the state that the prompt shows, and settles on the album that it names. `None` if it does not answer.
-    pub async fn read_facts(&mut self, control: &Control) -> Option<PromptFacts> {
+    pub(crate) async fn read_facts(&mut self, control: &Control) -> Option<PromptFacts> {
         let facts = control.get(Prompt { album: self.label() }).await.ok()?;
 
         let album = facts.album_id.clone().unwrap_or_else(|| NO_ALBUM.to_owned());
@@ -46,23 +46,23 @@ impl OwnAlbum {
     }
 
     /// Goes to the album with this id, after a command at this prompt has entered it.
-    pub fn enter(&mut self, album_id: String) {
+    pub(crate) fn enter(&mut self, album_id: String) {
         self.flag = None;
         self.label = Some(album_id);
     }
 
     /// Goes to the current album, after a command at this prompt has changed that.
-    pub async fn take_over_current(&mut self, control: &Control) {
+    pub(crate) async fn take_over_current(&mut self, control: &Control) {
         *self = OwnAlbum::new(None);
         self.read_facts(control).await;
     }
 
-    pub fn leave(&mut self) {
+    pub(crate) fn leave(&mut self) {
         self.enter(NO_ALBUM.to_owned());
     }
 
     /// Leaves this album out of a link to the gallery, if it is the current one.
-    pub async fn apply_to(&self, task: DoorTask, control: &Control) -> DoorTask {
+    pub(crate) async fn apply_to(&self, task: DoorTask, control: &Control) -> DoorTask {
         let Some(own_label) = &self.label else { return task };
         match task {
             // The page opens differently for an album that was named, so ours is named only if it is not the current one.
@@ -79,7 +79,7 @@ impl OwnAlbum {
 }
 
 /// Whether a task that succeeds has made some album the current one, without a reply that the prompt reads.
-pub fn changes_current_album(task: &DoorTask) -> bool {
+pub(crate) fn changes_current_album(task: &DoorTask) -> bool {
     matches!(task, DoorTask::Join { .. })
         || task.asks::<Join>()
         || task.asks::<Link>()
@@ -87,6 +87,6 @@ pub fn changes_current_album(task: &DoorTask) -> bool {
 }
 
 /// Whether a task may download an album that the prompt then goes to.
-pub fn enters_album(task: &DoorTask) -> bool {
+pub(crate) fn enters_album(task: &DoorTask) -> bool {
     changes_current_album(task) || task.asks::<EnterAlbum>()
 }

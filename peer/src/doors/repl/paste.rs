@@ -24,7 +24,7 @@ const LINES_NAMED_MAX: usize = 3;
 const NAMED_LINE_COLUMNS: usize = 70;
 
 /// Whether these lines have so much chat that the person is asked before they are sent.
-pub fn is_long(lines: &[InputLine]) -> bool {
+pub(crate) fn is_long(lines: &[InputLine]) -> bool {
     let chat = || lines.iter().filter(|line| line.is_chat());
     let chars: usize = chat().map(|line| line.text.chars().count()).sum();
     chat().count() > CHAT_LINES_MAX || chars > CHAT_CHARS_MAX

@@ -18,14 +18,14 @@ const PAUSE_AFTER_PASTE: Duration = Duration::from_millis(200);
 /// Time between two drawings.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(12);
 
-pub struct PasteEnd {
+pub(crate) struct PasteEnd {
     live_prompt: Arc<LivePrompt>,
     /// Wakes the thread.
     wake: mpsc::Sender<()>,
 }
 
 impl PasteEnd {
-    pub fn start(live_prompt: Arc<LivePrompt>, mut printer: Printer) -> Self {
+    pub(crate) fn start(live_prompt: Arc<LivePrompt>, mut printer: Printer) -> Self {
         let (wake, wakes) = mpsc::channel();
         let live_prompt_of_thread = live_prompt.clone();
         std::thread::spawn(move || {
@@ -43,7 +43,7 @@ impl PasteEnd {
     }
 
     /// Calls `read_line`, and has readline left if the keys pause. `lines_read` is the number of lines that have come so far.
-    pub fn until_pause<T>(&self, lines_read: usize, read_line: impl FnOnce() -> T) -> T {
+    pub(crate) fn until_pause<T>(&self, lines_read: usize, read_line: impl FnOnce() -> T) -> T {
         let pause = if lines_read > 1 { PAUSE_AFTER_PASTE } else { PAUSE_AFTER_LINE };
         self.live_prompt.await_pause(Some(pause));
         let _ = self.wake.send(());

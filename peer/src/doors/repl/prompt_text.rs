@@ -7,7 +7,7 @@ use commands::api::PromptFacts;
 use commands::ui::shorten;
 
 /// The prompt for a terminal that is `columns` wide. It is shortened until a third of the columns is left for typing.
-pub fn format_prompt(facts: &PromptFacts, columns: usize) -> String {
+pub(crate) fn format_prompt(facts: &PromptFacts, columns: usize) -> String {
     let Some(user) = &facts.user else { return "calotype > ".to_owned() };
     let state = if facts.offline { "offline".to_owned() } else { format_state(facts) };
     let with_names_of = |name_columns_max| {

@@ -34,7 +34,7 @@ use commands::api::{Code, Failure, Result};
 use commands::ui::Paint;
 
 /// Prints above the line that is being typed.
-pub type Printer = Box<dyn ExternalPrinter + Send>;
+pub(crate) type Printer = Box<dyn ExternalPrinter + Send>;
 
 /// If more completions than this fit, readline asks before it lists them.
 const COMPLETIONS_LISTED_MAX: usize = 100;
@@ -44,7 +44,7 @@ const SUSPEND_WAIT: Duration = Duration::from_millis(50);
 const DISCARD_PAUSE: Duration = Duration::from_millis(50);
 
 /// What the person typed, or how they ended the line.
-pub enum ReadResult {
+pub(crate) enum ReadResult {
     Input(Input),
     /// Ctrl-C was pressed.
     Interrupted {
@@ -59,7 +59,7 @@ pub enum ReadResult {
 }
 
 /// What came in one go: a typed line, or the lines of a paste.
-pub struct Input {
+pub(crate) struct Input {
     pub lines: Vec<InputLine>,
     /// What followed the last end of a line.
     pub begun: String,
@@ -76,7 +76,7 @@ enum LineEnd {
 }
 
 /// Reads lines through the readline thread.
-pub struct Reader {
+pub(crate) struct Reader {
     /// Each message has the thread read one line, which begins with that text.
     line_requests: std::sync::mpsc::Sender<String>,
     results: mpsc::UnboundedReceiver<ReadResult>,
@@ -86,7 +86,7 @@ pub struct Reader {
 
 impl Reader {
     /// Starts the thread. `history` is the file with earlier lines. The printer is `None` if the terminal's cursor cannot be moved.
-    pub fn start(
+    pub(crate) fn start(
         completion_source: CompletionSource,
         history: &Path,
         paint: Paint,
@@ -120,20 +120,20 @@ impl Reader {
     }
 
     /// Starts to read a line after this prompt, with `begun` typed already. [`Reader::next`] returns it.
-    pub fn start_line(&self, prompt: String, begun: String) {
+    pub(crate) fn start_line(&self, prompt: String, begun: String) {
         self.live_prompt.set_prompt(prompt);
         let _ = self.line_requests.send(begun);
     }
 
-    pub async fn next(&mut self) -> ReadResult {
+    pub(crate) async fn next(&mut self) -> ReadResult {
         self.results.recv().await.unwrap_or(ReadResult::End)
     }
 
-    pub fn completion_source(&self) -> &CompletionSource {
+    pub(crate) fn completion_source(&self) -> &CompletionSource {
         &self.completion_source
     }
 
-    pub fn live_prompt(&self) -> &LivePrompt {
+    pub(crate) fn live_prompt(&self) -> &LivePrompt {
         &self.live_prompt
     }
 }

@@ -9,12 +9,12 @@ use commands::control::Control;
 
 /// The commands that this prompt has written and not taken back, the newest last.
 #[derive(Default)]
-pub struct RecentChanges(Vec<UndoTarget>);
+pub(crate) struct RecentChanges(Vec<UndoTarget>);
 
 impl RecentChanges {
     /// If the last change was not in the prompt's own album: the task that takes it back, and what to call its album. The change
     /// is forgotten, so that one which cannot be undone does not stay in the way.
-    pub fn take_undo_elsewhere(&mut self, own_album_id: Option<&str>) -> Option<(DoorTask, String)> {
+    pub(crate) fn take_undo_elsewhere(&mut self, own_album_id: Option<&str>) -> Option<(DoorTask, String)> {
         let change = self.0.pop_if(|change| Some(change.album_id.as_str()) != own_album_id)?;
 
         let undo = Undo { album: Some(change.album_id), command: change.command };
@@ -22,7 +22,7 @@ impl RecentChanges {
     }
 
     /// Call this before a task runs. If the task may change an album, it returns the last change there, for [`Self::note`].
-    pub async fn look_before(&mut self, task: &DoorTask, control: &Control) -> Option<UndoTarget> {
+    pub(crate) async fn look_before(&mut self, task: &DoorTask, control: &Control) -> Option<UndoTarget> {
         // After these, nobody who types `/undo` means an earlier line of this prompt.
         let changes_place = task.asks::<CreateAlbum>() || task.asks::<Join>() || task.asks::<Logout>();
         if changes_place || matches!(task, DoorTask::Browse(_) | DoorTask::Join { .. }) {
@@ -40,7 +40,7 @@ impl RecentChanges {
     }
 
     /// Notes what a task has written or taken back.
-    pub async fn note(&mut self, task: &DoorTask, before: UndoTarget, control: &Control) {
+    pub(crate) async fn note(&mut self, task: &DoorTask, before: UndoTarget, control: &Control) {
         let Some(after) = last_change(Some(&before.album_id), control).await else { return };
         let has_changed = after.command != before.command;
 

@@ -8,11 +8,11 @@ use commands::api::{Chat, OwnLines, Say};
 
 /// The chat lines that this prompt has sent since its last other change, the newest last.
 #[derive(Default)]
-pub struct RecentChat(Vec<Say>);
+pub(crate) struct RecentChat(Vec<Say>);
 
 impl RecentChat {
     /// The task that removes the newest line. If `/undo` has named an album, the line must be in that one.
-    pub fn undo(&self, named_album: Option<&str>) -> Option<DoorTask> {
+    pub(crate) fn undo(&self, named_album: Option<&str>) -> Option<DoorTask> {
         let said = self
             .0
             .last()
@@ -24,7 +24,7 @@ impl RecentChat {
     }
 
     /// Notes a task that has run, wholly or in part.
-    pub fn note(&mut self, task: &DoorTask) {
+    pub(crate) fn note(&mut self, task: &DoorTask) {
         if let Some(say) = task.request::<Say>() {
             return self.0.push(say.clone());
         }

@@ -14,7 +14,7 @@ use crate::doors::preview::{self, PreviewOptions};
 const COLUMNS: u16 = 48;
 
 /// Draws the image on the album's stage, filtered with this recipe. Returns `None` if the stage is closed by now.
-pub async fn draw_winner(
+pub(crate) async fn draw_winner(
     control: &Control,
     album: Option<String>,
     recipe: &str,

@@ -108,7 +108,7 @@ impl Prompt<'_> {
         }
     }
 
-    /// As [`Prompt::run_task`], and keeps what the prompt has to know afterwards: its album, and its last changes and chat lines.
+    /// As `Prompt::run_task`, and keeps what the prompt has to know afterwards: its album, and its last changes and chat lines.
     async fn run_and_remember(
         &mut self,
         task: DoorTask,

@@ -9,7 +9,7 @@ use commands::command_line::opens_quote;
 use platform::names::Style;
 
 /// A line divided into words.
-pub struct SplitLine {
+pub(crate) struct SplitLine {
     pub complete_words: Vec<String>,
     /// The word at the end of the line, without quotes. Empty if the line ends with a space.
     pub last_word: String,
@@ -20,7 +20,7 @@ pub struct SplitLine {
 }
 
 /// Divides the line into words, from the byte `from` on.
-pub fn split_words(style: Style, line: &str, from: usize) -> SplitLine {
+pub(crate) fn split_words(style: Style, line: &str, from: usize) -> SplitLine {
     let mut complete_words = Vec::new();
     // The word that is being read; `None` between words.
     let mut word: Option<String> = None;

@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthChar as _;
 
 /// How the line was wrapped when it was last drawn.
 #[derive(Debug, Default)]
-pub struct Wrapping {
+pub(crate) struct Wrapping {
     /// The width of the window, if the line took more than one row there.
     wrapped_at: Option<usize>,
     /// Whether the text ends exactly with a row.
@@ -19,7 +19,7 @@ pub struct Wrapping {
 impl Wrapping {
     /// Notes that readline is about to draw this text: prompt, line and hint. Returns whether the window has grown since it drew
     /// one that took more than a row.
-    pub fn has_widened(&mut self, text: &str, columns: usize) -> bool {
+    pub(crate) fn has_widened(&mut self, text: &str, columns: usize) -> bool {
         let has_widened = self.wrapped_at.is_some_and(|old_columns| columns > old_columns);
 
         let (row, column) = position_after(text, columns);
@@ -31,13 +31,13 @@ impl Wrapping {
 
     /// Whether the whole line should be drawn anew. After a full row readline prints a newline, at which no terminal would join
     /// the rows. Drawing the line again with the next key takes that away.
-    pub fn needs_redrawing(&mut self) -> bool {
+    pub(crate) fn needs_redrawing(&mut self) -> bool {
         std::mem::take(&mut self.needs_redrawing)
     }
 }
 
 /// The control sequences that erase the prompt and its line. `before_cursor` is what stands before the cursor.
-pub fn eraser(before_cursor: &str, columns: usize) -> String {
+pub(crate) fn eraser(before_cursor: &str, columns: usize) -> String {
     // At the end of a full row the terminal may keep the cursor in that row, so one character less is counted.
     let mut counted = before_cursor.chars();
     if !before_cursor.ends_with('\n') {

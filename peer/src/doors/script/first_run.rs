@@ -15,14 +15,14 @@ use commands::control::Control;
 use commands::ui::{Ui, clean};
 
 /// The longest of each of these waits.
-pub const WAIT: Duration = Duration::from_secs(30);
+pub(crate) const WAIT: Duration = Duration::from_secs(30);
 /// Time between two tries. The central server limits how often it is asked.
-pub const PAUSE: Duration = Duration::from_millis(500);
+pub(crate) const PAUSE: Duration = Duration::from_millis(500);
 /// When the album has not changed for this long, the other scripts are taken to be through.
 const QUIET: Duration = Duration::from_secs(3);
 
 /// What another peer has yet to do, if that may be why a task has failed.
-pub fn awaited_step(task: &DoorTask, error: &CommandError) -> Option<String> {
+pub(crate) fn awaited_step(task: &DoorTask, error: &CommandError) -> Option<String> {
     let CommandError::Failure(failure) = error else { return None };
 
     let lacks_account = matches!(failure.cause(), Some(Cause::NoAccount { .. }));
@@ -36,12 +36,12 @@ pub fn awaited_step(task: &DoorTask, error: &CommandError) -> Option<String> {
     may_come.then(|| format!("a member of {} to let you in", clean(&enter.album)))
 }
 
-pub fn tell_of_wait(awaited: &str, ui: &Ui) {
+pub(crate) fn tell_of_wait(awaited: &str, ui: &Ui) {
     ui.print_message(&format!("waiting up to {} s for {awaited}\n", WAIT.as_secs()));
 }
 
 /// Waits until each member of the current album has been online, and the album has come to rest.
-pub async fn wait_for_members(control: &Control, ui: &Ui) -> Result<()> {
+pub(crate) async fn wait_for_members(control: &Control, ui: &Ui) -> Result<()> {
     let read_members = || control.get(Members { album: None });
     if read_members().await?.members.len() < 2 {
         return Ok(());

@@ -27,14 +27,14 @@ struct LineError {
 }
 
 /// The lines that are still to come. An error stands for a line that could not be read.
-pub struct Lines {
+pub(crate) struct Lines {
     ready: VecDeque<Result<String>>,
     reads: mpsc::Receiver<VecDeque<Result<String>>>,
 }
 
 impl Lines {
     /// Reads standard input on a thread of its own. So the process can end while the thread still waits for input.
-    pub fn of_stdin() -> Lines {
+    pub(crate) fn of_stdin() -> Lines {
         let (sender, reads) = mpsc::channel(READS_AHEAD);
         std::thread::spawn(move || {
             let input = LineFeeds { input: io::stdin().lock(), is_after_return: false };
@@ -54,7 +54,7 @@ impl Lines {
         Lines { ready: VecDeque::new(), reads }
     }
 
-    pub async fn next(&mut self) -> Option<Result<String>> {
+    pub(crate) async fn next(&mut self) -> Option<Result<String>> {
         if self.ready.is_empty() {
             self.ready = self.reads.recv().await?;
         }
@@ -62,25 +62,25 @@ impl Lines {
     }
 
     /// Whether the next line has not been written yet, and the input is still open.
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         self.ready.is_empty() && self.reads.is_empty() && !self.reads.is_closed()
     }
 
     /// Whether further lines have come, or still may. The end of the input gets a moment to show.
-    pub async fn may_have_more(&mut self) -> bool {
+    pub(crate) async fn may_have_more(&mut self) -> bool {
         let is_open = tokio::time::timeout(END_WAIT, self.wait_for_next()).await.is_err();
         is_open || !self.ready.is_empty()
     }
 
     /// Waits until the next line has been read, or the input has ended.
-    pub async fn wait_for_next(&mut self) {
+    pub(crate) async fn wait_for_next(&mut self) {
         if self.ready.is_empty() {
             self.ready = self.reads.recv().await.unwrap_or_default();
         }
     }
 
     /// Takes the next line if it has been read already, and `read` makes something of it.
-    pub fn next_as<T>(&mut self, read: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+    pub(crate) fn next_as<T>(&mut self, read: impl FnOnce(&str) -> Option<T>) -> Option<T> {
         if self.ready.is_empty() {
             self.ready = self.reads.try_recv().ok()?;
         }

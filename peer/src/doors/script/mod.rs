@@ -41,7 +41,7 @@ pub(super) const STORY_VARIABLE: &str = "CALOTYPE_STORY_LINE";
 pub(super) const AS_ON_TERMINAL: &str = "terminal";
 
 /// Runs all lines. Returns the exit code of the first one that failed.
-pub fn run(invocation: &Invocation) -> u8 {
+pub(crate) fn run(invocation: &Invocation) -> u8 {
     let ui = Ui { has_person: false, spelling: Spelling::Slash, ..invocation.ui() };
     let code = block_on(async {
         let mut script = Script::start(invocation)?;

@@ -31,7 +31,7 @@ const ANSWER_WAIT: Duration = Duration::from_millis(500);
 const CHAT_HINT: &str = "if it is meant as chat, begin the line with \0/say";
 
 /// A command that asks for a password.
-pub struct Question {
+pub(crate) struct Question {
     /// What to do if the next lines answer. [`PasswordSource::Stdin`] stands for those lines.
     if_answered: Result<DoorTask>,
     /// What to do if they do not.
@@ -42,7 +42,7 @@ pub struct Question {
 
 impl Question {
     /// `task` is what the `words` of a line come to with its `flags`. Returns `None` if the line asks nothing.
-    pub fn of(
+    pub(crate) fn of(
         task: &Result<DoorTask>,
         words: &[String],
         invocation: &Invocation,
@@ -121,7 +121,7 @@ impl Question {
 
 /// What the lines after a question mean, if they are no commands.
 #[derive(Default)]
-pub enum AfterQuestion {
+pub(crate) enum AfterQuestion {
     /// They are chat, as anywhere else.
     #[default]
     Nothing,
@@ -134,7 +134,7 @@ pub enum AfterQuestion {
 }
 
 /// Whether a line begins with a command that may ask for a password, even if it is misspelt or the rest of it is wrong.
-pub fn may_ask(line: &str) -> bool {
+pub(crate) fn may_ask(line: &str) -> bool {
     let first_word = command_line::trim_invisible(line).split_whitespace().next().unwrap_or_default();
     let command = commands::bare::command_named(first_word.trim_start_matches('/'));
 
@@ -349,7 +349,7 @@ fn mention_next_line(mut failure: Failure) -> Failure {
 }
 
 /// Gives a command its passwords, if it needs any: from the files that it names, or from these answers.
-pub fn complete(task: DoorTask, answers: &[Secret]) -> Result<DoorTask> {
+pub(crate) fn complete(task: DoorTask, answers: &[Secret]) -> Result<DoorTask> {
     if let DoorTask::NeedsPassword {
         command: PasswordCommand::Recover { words: RecoveryWordsSource::Stdin, .. },
         ..

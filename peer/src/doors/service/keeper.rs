@@ -27,7 +27,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// How long the child has to end when it is asked to. `up` takes less.
 const END_WAIT: Duration = Duration::from_secs(8);
 
-pub async fn run(home: &Path) -> Result<()> {
+pub(crate) async fn run(home: &Path) -> Result<()> {
     let failed = |error: io::Error| {
         let why = format!("the service of {} cannot start: {error}", home.display());
         Failure::new(Code::NotFound, why, "install it again: \0calotype service install")

@@ -5,7 +5,7 @@
 //! own. The keeper and `commands::service` speak through files in the home.
 
 mod keeper;
-pub mod offer;
+pub(crate) mod offer;
 mod open;
 
 use commands::api::{Reply, Result};
@@ -15,7 +15,7 @@ use commands::service::{HomeService, Service as Arguments, ServiceAction, instal
 
 use super::{Invocation, block_on, exit_code_of_output};
 
-pub fn run(invocation: &Invocation, arguments: Arguments) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, arguments: Arguments) -> Result<u8> {
     let (settings, ui) = (&invocation.settings, invocation.ui());
     let service = || HomeService::of(settings);
 

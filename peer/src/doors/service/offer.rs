@@ -12,12 +12,12 @@ use commands::{DoorTask, GlobalFlags};
 use super::HomeService;
 use crate::doors::password;
 
-pub fn is_invitation(task: &DoorTask) -> bool {
+pub(crate) fn is_invitation(task: &DoorTask) -> bool {
     task.asks::<commands::api::Invite>()
 }
 
 /// Whether to [`ask`] now, after an invitation with these flags. If so, it counts as asked.
-pub fn is_due(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) -> bool {
+pub(crate) fn is_due(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) -> bool {
     // The question would throw away the lines that were typed ahead.
     !platform::tty::has_unread_keys() && is_first("offered", settings, flags, host, ui)
 }
@@ -31,7 +31,7 @@ fn is_first(mark: &str, settings: &Settings, flags: &GlobalFlags, host: &Host, u
 }
 
 /// For the shell. It asks nothing, since a script that was started at a terminal looks like a person.
-pub fn mention(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) {
+pub(crate) fn mention(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) {
     if is_first("mentioned", settings, flags, host, ui) {
         ui.print_remark(
             "To keep one running in the background, also after a restart: \0calotype service install",
@@ -40,7 +40,7 @@ pub fn mention(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) {
 }
 
 /// For the prompt.
-pub async fn ask(settings: &Settings, ui: &Ui) -> Result<()> {
+pub(crate) async fn ask(settings: &Settings, ui: &Ui) -> Result<()> {
     let text = "Others can join and get your pictures only while calotype runs here.";
     let question = "Keep it running in the background, also after a restart? [y/N] ";
     if run_blocking(|| password::is_confirmed(text, question)).await? {

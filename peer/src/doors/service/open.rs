@@ -6,7 +6,7 @@ use commands::service::HomeService;
 use crate::doors::Invocation;
 use crate::doors::interrupt::stop_signal;
 
-pub async fn run(invocation: &Invocation) -> Result<()> {
+pub(crate) async fn run(invocation: &Invocation) -> Result<()> {
     let result = open_gallery(invocation).await;
 
     // Whoever clicks a launcher has no terminal in which to read an error.

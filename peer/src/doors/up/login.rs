@@ -12,7 +12,7 @@ use commands::up::Up;
 use commands::{DoorTask, PasswordCommand, PasswordSource};
 
 /// Logs in or registers the named user. If the running peer has that user already, it needs neither password nor server.
-pub async fn log_in(invocation: &Invocation, flags: &Up, control: &Control, ui: &Ui) -> Result<()> {
+pub(crate) async fn log_in(invocation: &Invocation, flags: &Up, control: &Control, ui: &Ui) -> Result<()> {
     let Some(user) = flags.user.clone() else { return Ok(()) };
     if control.get(commands::api::Prompt::default()).await?.user.as_ref() == Some(&user) {
         return Ok(());

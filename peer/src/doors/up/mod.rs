@@ -39,7 +39,7 @@ struct Ready<'a> {
     album: Option<String>,
 }
 
-pub fn run(invocation: &Invocation, flags: Up) -> Result<u8> {
+pub(crate) fn run(invocation: &Invocation, flags: Up) -> Result<u8> {
     block_on(run_service(invocation, &flags, &invocation.ui()))
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use commands::api::{Code, Failure, FolderOwner, WatchedAlbum, WatchedFolder, bind_watch_folder};
 use commands::control::Control;
 use commands::ui::Ui;
-use node::jobs::{JobHealth, JobKind};
+use node::health::jobs::{JobHealth, JobKind};
 use node::run::Handle;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;

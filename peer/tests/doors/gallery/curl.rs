@@ -15,11 +15,11 @@ pub(super) struct Curl {
 }
 
 impl Curl {
-    pub fn new(world: &World, name: &str, agent: &'static str) -> Self {
+    pub(crate) fn new(world: &World, name: &str, agent: &'static str) -> Self {
         Curl { jar: world.path(&format!("{name}.cookies")), agent }
     }
 
-    pub fn command(&self, url: &str, more: &[&str]) -> Command {
+    pub(crate) fn command(&self, url: &str, more: &[&str]) -> Command {
         let mut curl = Command::new("curl");
         curl.args(["-q", "-sk", "--noproxy", "*", "--path-as-is", "--max-time", "60", "-A", self.agent]);
         curl.arg("-b").arg(&self.jar).arg("-c").arg(&self.jar).args(more).arg(url);
@@ -27,7 +27,7 @@ impl Curl {
     }
 
     /// The status is 0 if nobody answers.
-    pub fn ask(&self, url: &str, more: &[&str]) -> Answer {
+    pub(crate) fn ask(&self, url: &str, more: &[&str]) -> Answer {
         let output =
             self.command(url, more).args(["-w", "%{stderr}%{http_code} %{content_type}"]).output().unwrap();
         let told = String::from_utf8(output.stderr).unwrap();
@@ -39,16 +39,16 @@ impl Curl {
         }
     }
 
-    pub fn get(&self, url: &str) -> Answer {
+    pub(crate) fn get(&self, url: &str) -> Answer {
         self.ask(url, &[])
     }
 
-    pub fn wait_for_status(&self, url: &str, status: u16) {
+    pub(crate) fn wait_for_status(&self, url: &str, status: u16) {
         wait_for(&format!("{status} from {url}"), || (self.get(url).status == status).then_some(()));
     }
 
     /// Sends what the page at `page` would. `body` is JSON, or `@FILE` for bytes.
-    pub fn post(&self, page: &str, route: &str, body: &str) -> Answer {
+    pub(crate) fn post(&self, page: &str, route: &str, body: &str) -> Answer {
         let word = self.get(&format!("{page}api/me")).json()["word"].take();
         let kind = if body.starts_with('@') { "octet-stream" } else { "json" };
         let heads = [
@@ -63,7 +63,7 @@ impl Curl {
     }
 
     /// Asks for many routes by one process: by POST if there is a body of JSON. Returns the text of each answer.
-    pub fn ask_all(&self, page: &str, requests: &[(String, Option<String>)]) -> Vec<String> {
+    pub(crate) fn ask_all(&self, page: &str, requests: &[(String, Option<String>)]) -> Vec<String> {
         const END: &str = "<end of the answer>";
         let me = self.get(&format!("{page}api/me")).json();
         let (origin, word) =
@@ -81,7 +81,7 @@ impl Curl {
     }
 
     /// Opens a link and the page that it forwards to. Returns the page's address.
-    pub fn pair(&self, link: &str) -> String {
+    pub(crate) fn pair(&self, link: &str) -> String {
         let answer = self.get(link);
         assert_eq!(answer.status, 200, "{}", answer.text());
         let path = answer.text().split_once("url=").unwrap().1.split_once('"').unwrap().0;
@@ -91,13 +91,13 @@ impl Curl {
     }
 
     /// Closes the browser, which forgets the cookies of its session.
-    pub fn quit(&self) {
+    pub(crate) fn quit(&self) {
         let jar = self.cookies();
         let lasting = jar.lines().filter(|line| line.split('\t').nth(4) != Some("0"));
         std::fs::write(&self.jar, lasting.map(|line| format!("{line}\n")).collect::<String>()).unwrap();
     }
 
-    pub fn cookies(&self) -> String {
+    pub(crate) fn cookies(&self) -> String {
         std::fs::read_to_string(&self.jar).unwrap()
     }
 }

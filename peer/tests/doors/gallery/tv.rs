@@ -34,7 +34,7 @@ impl Tv {
     }
 
     /// One that sees the current album.
-    pub fn admit(world: &World, home: &Home<'_>) -> Tv {
+    pub(crate) fn admit(world: &World, home: &Home<'_>) -> Tv {
         let tv = Tv::invite(world, home);
         home.ok(&["tv", &tv.digits()]);
         tv

@@ -36,7 +36,7 @@ fn write_shot(world: &World, path: &str, year: u16) {
 const ALL: [&str; 6] = ["DSC_1.JPG", "DSC_1.NEF", "IMG_1.JPG", "IMG_1.MOV", "dusk.jpg", "single.bmp"];
 
 /// Adds the files of [`ALL`]: a JPEG with its RAW and a version, a Live Photo, and a single picture.
-pub fn add_stacks(world: &World, home: &Home<'_>) {
+pub(crate) fn add_stacks(world: &World, home: &Home<'_>) {
     for (name, year) in ALL.iter().zip([2019, 2019, 2021, 2021]) {
         write_shot(world, &format!("card/{name}"), year);
     }

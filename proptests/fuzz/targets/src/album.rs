@@ -15,13 +15,13 @@ use serde_json::value::RawValue;
 /// The time that all facts state, in milliseconds since 1970. No rule depends on it.
 const FACT_TIME_MS: u64 = 1_700_000_000_000;
 
-pub const ALICE: u8 = b'a';
-pub const BOB: u8 = b'b';
-pub const CAROL: u8 = b'c';
+pub(crate) const ALICE: u8 = b'a';
+pub(crate) const BOB: u8 = b'b';
+pub(crate) const CAROL: u8 = b'c';
 const DAVE: u8 = b'd';
 
 /// A person's only device, as the author of ops.
-pub fn author(person: u8) -> Author {
+pub(crate) fn author(person: u8) -> Author {
     let device = KeyPair::from_seed(&[person ^ 0xff; 32]);
     Author {
         certificate: Certificate::issue(&KeyPair::from_seed(&[person; 32]), &device.public()),
@@ -38,7 +38,7 @@ fn user(person: u8) -> UserId {
     author(person).user()
 }
 
-pub struct Scene {
+pub(crate) struct Scene {
     /// Alice's copy of the album. Alice is the owner, Bob curator, Carol contributor and Dave viewer. One op waits for its past.
     pub album: Album,
     /// The ops of the album. Each comes after those that it has seen.
@@ -50,7 +50,7 @@ pub struct Scene {
 }
 
 /// The scene. It is made once and shared by all inputs.
-pub fn scene() -> &'static Scene {
+pub(crate) fn scene() -> &'static Scene {
     static SCENE: OnceLock<Scene> = OnceLock::new();
     SCENE.get_or_init(Scene::new)
 }
@@ -130,7 +130,7 @@ impl Scene {
 
     /// Adapts the header's `root` and `count` to the facts and signs the op with the device of its actor, or Bob's if the actor
     /// is unknown. So a changed op passes the checks of hashes and signatures, and the code behind them is tested too.
-    pub fn sign_again(&self, envelope: &str) -> Option<String> {
+    pub(crate) fn sign_again(&self, envelope: &str) -> Option<String> {
         #[derive(Deserialize)]
         struct UncheckedOp<'a> {
             #[serde(borrow)]
@@ -157,7 +157,7 @@ impl Scene {
     }
 
     /// Whether an op claims to be by one of the authors here but has a wrong signature.
-    pub fn is_forged(&self, op: &Op) -> bool {
+    pub(crate) fn is_forged(&self, op: &Op) -> bool {
         let author = self.authors.iter().find(|author| author.actor() == op.header.actor);
         author.is_some_and(|author| {
             !crdt::keys::verify(&author.device.public(), Domain::Op, op.header_text().as_bytes(), &op.sig)

@@ -8,8 +8,8 @@ use std::path::{Component, Path};
 use std::sync::Arc;
 
 use metadata::{Words, write_xmp};
-use node::import::{FoundPath, find_files};
-use node::library::{Archives, SentFolders, Surroundings, WordsReader};
+use node::images::import::{FoundPath, find_files};
+use node::images::library::{Archives, SentFolders, Surroundings, WordsReader};
 use zip::CompressionMethod;
 use zip::write::SimpleFileOptions;
 

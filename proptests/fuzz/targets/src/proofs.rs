@@ -6,7 +6,7 @@ use crdt::Trust;
 use crdt::keys::{KeyPair, Revocation};
 use crdt::member_ops::UncheckedOp;
 use net::limits::REQUEST_FRAME_BYTES_MAX;
-use node::shut_out::{Proof, Removal, decode_proofs, encode_proofs};
+use node::access::shut_out::{Proof, Removal, decode_proofs, encode_proofs};
 
 use crate::album::{ALICE, CAROL, author, scene};
 use crate::{Seed, seed};

@@ -11,7 +11,7 @@ use super::home::user;
 
 impl Family {
     /// Called whenever a device has gone to another album.
-    pub fn audit_move(&mut self, device: usize) {
+    pub(crate) fn audit_move(&mut self, device: usize) {
         let (person, album) = (self.homes[device].person, self.homes[device].in_use);
         let event = if self.consent.has_chosen(person, album) { "arrives" } else { "follows unasked" };
         self.tell(device, event, "");
@@ -22,7 +22,7 @@ impl Family {
     }
 
     /// Called when all have met.
-    pub fn audit(&mut self) {
+    pub(crate) fn audit(&mut self) {
         let mut honest = self.devices();
         honest.retain(|device| self.homes[*device].trust == Writer::Honest);
 

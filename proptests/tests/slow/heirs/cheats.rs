@@ -27,7 +27,7 @@ impl Family {
     }
 
     /// M writes as a new actor that has seen only the beginning of the album.
-    pub fn backdate(&mut self, heir: usize) -> Option<()> {
+    pub(crate) fn backdate(&mut self, heir: usize) -> Option<()> {
         self.in_any_album(HOSTILE, |family| {
             let home = &mut family.homes[HOSTILE];
             let (id, mut present) = (home.in_use, home.album().clone());
@@ -58,7 +58,7 @@ impl Family {
         }
     }
 
-    pub fn remove_offers(&mut self, _: usize) -> Option<()> {
+    pub(crate) fn remove_offers(&mut self, _: usize) -> Option<()> {
         self.in_any_album(HOSTILE, |family| {
             let album = family.homes[HOSTILE].album();
             (!album.offers().is_empty()).then_some(())?;
@@ -72,7 +72,7 @@ impl Family {
     }
 
     /// M adds a photo, and says that C had added it to the old album.
-    pub fn claim_falsely(&mut self, _: usize) -> Option<()> {
+    pub(crate) fn claim_falsely(&mut self, _: usize) -> Option<()> {
         let thing = Thing { kind: Kind::Photo, author: 'M', number: self.now };
         let label = format!(r#"{{"kind":"chat","was":"{}","name":"C","again":0,"at":1}}"#, user('C'));
         let facts = vec![Fact::verbatim(label), entry_of(thing.number)];
@@ -84,7 +84,7 @@ impl Family {
     }
 
     /// M gets at the owner's computer, but not at the password for the root key.
-    pub fn forge_hand_over(&mut self, _: usize) -> Option<()> {
+    pub(crate) fn forge_hand_over(&mut self, _: usize) -> Option<()> {
         let owner = self.owners_device(HOSTILE).filter(|owner| *owner != HOSTILE)?;
         let home = &mut self.homes[owner];
         let forged = home.album().hand_over(&home.author.device, user('M'), self.now);
@@ -95,7 +95,7 @@ impl Family {
     }
 
     /// The first time a device is stolen and revoked. From then on the thief writes without hearing of that, and M passes it on.
-    pub fn steal(&mut self, _: usize) -> Option<()> {
+    pub(crate) fn steal(&mut self, _: usize) -> Option<()> {
         let Some(thief) = self.homes.iter().position(|home| home.trust == Writer::Thief) else {
             return self.revoke();
         };

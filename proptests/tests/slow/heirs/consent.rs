@@ -7,7 +7,7 @@ use crdt::id::AlbumId;
 use super::content::Person;
 
 #[derive(Default)]
-pub struct Consent {
+pub(crate) struct Consent {
     /// Each successor with the album that it continues, and its heir.
     pub successors: BTreeMap<AlbumId, (AlbumId, Person)>,
     /// The heirs whom an album's owner has named with the root key.
@@ -17,25 +17,25 @@ pub struct Consent {
 }
 
 impl Consent {
-    pub fn choose(&mut self, person: Person, album: AlbumId) {
+    pub(crate) fn choose(&mut self, person: Person, album: AlbumId) {
         self.choices.entry(person).or_default().push(album);
     }
 
     /// All devices of the person are in this album, so no earlier choice may move them any more.
-    pub fn arrive(&mut self, person: Person, album: AlbumId) {
+    pub(crate) fn arrive(&mut self, person: Person, album: AlbumId) {
         self.choices.insert(person, vec![album]);
     }
 
     /// Whether a device may go there that has perhaps not heard of the person's last choice.
-    pub fn allows_meanwhile(&self, person: Person, album: AlbumId) -> bool {
+    pub(crate) fn allows_meanwhile(&self, person: Person, album: AlbumId) -> bool {
         self.choices[&person].iter().any(|chosen| self.leads(*chosen, album))
     }
 
-    pub fn allows_in_the_end(&self, person: Person, album: AlbumId) -> bool {
+    pub(crate) fn allows_in_the_end(&self, person: Person, album: AlbumId) -> bool {
         self.choices[&person].last().is_some_and(|chosen| self.leads(*chosen, album))
     }
 
-    pub fn has_chosen(&self, person: Person, album: AlbumId) -> bool {
+    pub(crate) fn has_chosen(&self, person: Person, album: AlbumId) -> bool {
         self.choices[&person].contains(&album)
     }
 

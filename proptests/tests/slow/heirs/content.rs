@@ -9,10 +9,10 @@ use crdt::Album;
 use crdt::id::{AlbumId, HeaderHash};
 
 /// A person, by their letter.
-pub type Person = char;
+pub(crate) type Person = char;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Thing {
+pub(crate) struct Thing {
     pub kind: Kind,
     pub author: Person,
     /// The time at which it was made. Stars have that of their photo.
@@ -20,7 +20,7 @@ pub struct Thing {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub(crate) enum Kind {
     Photo,
     Stars,
     Comment { photo: u64 },
@@ -28,7 +28,7 @@ pub enum Kind {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum State {
+pub(crate) enum State {
     Shown,
     Stars(u8),
     InTrash,
@@ -37,7 +37,7 @@ pub enum State {
 }
 
 impl State {
-    pub fn is_shown(self) -> bool {
+    pub(crate) fn is_shown(self) -> bool {
         matches!(self, State::Shown | State::Stars(_))
     }
 }
@@ -53,14 +53,14 @@ struct Change {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-pub enum Writer {
+pub(crate) enum Writer {
     Honest,
     Hostile,
     Thief,
 }
 
 #[derive(Clone)]
-pub struct Promise {
+pub(crate) struct Promise {
     /// A device that has these ops of the album knows the change.
     heads: Vec<HeaderHash>,
     /// Whether it came after the album was founded. A late purge only moves a photo to the trash.
@@ -68,7 +68,7 @@ pub struct Promise {
 }
 
 /// By the number of the change.
-pub type Promises = BTreeMap<usize, Promise>;
+pub(crate) type Promises = BTreeMap<usize, Promise>;
 
 #[derive(Default)]
 struct Expected {
@@ -78,14 +78,14 @@ struct Expected {
 
 /// Why a device carries things from one album to another.
 #[derive(Clone, Copy, PartialEq)]
-pub enum Occasion {
+pub(crate) enum Occasion {
     Founding,
     Repetition,
     Following,
 }
 
 #[derive(Default)]
-pub struct Content {
+pub(crate) struct Content {
     changes: Vec<Change>,
     albums: BTreeMap<AlbumId, Expected>,
     /// Albums in which a backdated removal may have put honest ops on hold. They promise nothing from then on.
@@ -99,17 +99,17 @@ fn heads_of(album: &Album) -> Vec<HeaderHash> {
 }
 
 impl Content {
-    pub fn things(&self) -> BTreeSet<Thing> {
+    pub(crate) fn things(&self) -> BTreeSet<Thing> {
         self.changes.iter().map(|change| change.thing).collect()
     }
 
     /// Whether an honest member has made the thing.
-    pub fn is_honest(&self, thing: Thing) -> bool {
+    pub(crate) fn is_honest(&self, thing: Thing) -> bool {
         self.changes.iter().find(|change| change.thing == thing).is_some_and(|it| it.trust == Writer::Honest)
     }
 
     /// The promises that have reached one device's copy of an album.
-    pub fn known_in(&self, copy: &Album) -> Promises {
+    pub(crate) fn known_in(&self, copy: &Album) -> Promises {
         let expected = self.albums.get(&copy.id()).filter(|_| !self.spoiled.contains(&copy.id()));
         let mut known = expected.map(|it| it.promised.clone()).unwrap_or_default();
         known.retain(|_, promise| promise.heads.iter().all(|head| copy.knows(head)));
@@ -117,7 +117,7 @@ impl Content {
     }
 
     /// Notes a change that was just written into `copy`.
-    pub fn record(&mut self, copy: &Album, by: Person, trust: Writer, thing: Thing, state: State) {
+    pub(crate) fn record(&mut self, copy: &Album, by: Person, trust: Writer, thing: Thing, state: State) {
         let mut replaces = BTreeSet::new();
         for earlier in self.known_in(copy).into_keys().filter(|it| self.changes[*it].thing == thing) {
             replaces.insert(earlier);
@@ -137,7 +137,7 @@ impl Content {
     }
 
     /// Notes which changes may come along when `person` now carries things into their copy `to`.
-    pub fn allow_carrying(&mut self, from: &Album, to: &Album, person: Person, occasion: Occasion) {
+    pub(crate) fn allow_carrying(&mut self, from: &Album, to: &Album, person: Person, occasion: Occasion) {
         let settled: BTreeSet<Thing> = self.known_in(to).keys().map(|it| self.changes[*it].thing).collect();
         let is_former_owner = from.owner() == Some(super::home::user(person));
         let keeps_thief_out = self.warned.contains(&to.id());
@@ -162,7 +162,7 @@ impl Content {
     }
 
     /// A successor has all that its heir knew.
-    pub fn promise(&mut self, copy: &Album, promises: Promises) {
+    pub(crate) fn promise(&mut self, copy: &Album, promises: Promises) {
         let heads = heads_of(copy);
         let expected = self.albums.entry(copy.id()).or_default();
 
@@ -173,7 +173,7 @@ impl Content {
     }
 
     /// Once all have met, a follower's album has what they did to their own things in an album that they left.
-    pub fn promise_own_changes(&mut self, person: Person, left: &Album, followed: &Album) {
+    pub(crate) fn promise_own_changes(&mut self, person: Person, left: &Album, followed: &Album) {
         self.allow_carrying(left, followed, person, Occasion::Following);
 
         let mut own = self.known_in(left);
@@ -186,7 +186,7 @@ impl Content {
     }
 
     /// The states in which an album may show a thing, once all have met.
-    pub fn allowed(&self, album: AlbumId, thing: Thing) -> BTreeSet<State> {
+    pub(crate) fn allowed(&self, album: AlbumId, thing: Thing) -> BTreeSet<State> {
         let Some(expected) = self.albums.get(&album) else { return [State::Absent].into() };
         let is_of_thing = |number: &usize| self.changes[*number].thing == thing;
         let promised: Vec<usize> = expected.promised.keys().copied().filter(is_of_thing).collect();
@@ -218,26 +218,26 @@ impl Content {
         (0..self.changes.len()).filter(shows_it).skip(1).collect()
     }
 
-    pub fn was_restored(&self, thing: Thing) -> bool {
+    pub(crate) fn was_restored(&self, thing: Thing) -> bool {
         !self.restores(thing).is_empty()
     }
 
     /// How often a thing may show. In any album a photo has two entries if two devices restore it apart, or if the removal before
     /// its restore is put on hold.
-    pub fn entries_max(&self, thing: Thing) -> usize {
+    pub(crate) fn entries_max(&self, thing: Thing) -> usize {
         let restores = self.restores(thing);
         let is_apart = restores.windows(2).any(|pair| !self.changes[pair[1]].replaces.contains(&pair[0]));
         if is_apart || self.may_be_held(thing) { 1 + restores.len() } else { 1 }
     }
 
     /// Whether a change of the thing may have been put on hold.
-    pub fn may_be_held(&self, thing: Thing) -> bool {
+    pub(crate) fn may_be_held(&self, thing: Thing) -> bool {
         let mut changes = self.changes.iter().filter(|change| change.thing == thing);
         changes.any(|change| change.trust != Writer::Honest || self.spoiled.contains(&change.album))
     }
 
     /// Whether a photo was purged in any album. Its stars and comments there are gone with it.
-    pub fn was_purged(&self, photo: u64) -> bool {
+    pub(crate) fn was_purged(&self, photo: u64) -> bool {
         let purge = (Kind::Photo, photo, State::Absent);
         self.changes.iter().any(|change| (change.thing.kind, change.thing.number, change.state) == purge)
     }

@@ -12,25 +12,25 @@ use super::family::Family;
 use super::home::user;
 
 /// One appearance of a thing in an album.
-pub struct Sighting {
+pub(crate) struct Sighting {
     pub state: State,
     pub author: UserId,
     pub facts: Vec<FactId>,
 }
 
-pub fn file_of(photo: u64) -> BlobHash {
+pub(crate) fn file_of(photo: u64) -> BlobHash {
     people::blob(&photo.to_string())
 }
 
-pub fn entry_of(photo: u64) -> Fact {
+pub(crate) fn entry_of(photo: u64) -> Fact {
     people::dated(people::image(&photo.to_string()), photo)
 }
 
-pub fn saying(fact: Fact) -> Draft {
+pub(crate) fn saying(fact: Fact) -> Draft {
     Draft { facts: vec![fact], removes: Vec::new() }
 }
 
-pub fn sightings(album: &Album, thing: Thing) -> Vec<Sighting> {
+pub(crate) fn sightings(album: &Album, thing: Thing) -> Vec<Sighting> {
     let (text, file) = (thing.number.to_string(), file_of(thing.number));
     let shown = |id: FactId, author: UserId| Sighting { state: State::Shown, author, facts: vec![id] };
 
@@ -61,13 +61,13 @@ pub fn sightings(album: &Album, thing: Thing) -> Vec<Sighting> {
 }
 
 impl Family {
-    pub fn record(&mut self, device: usize, event: &'static str, thing: Thing, state: State) {
+    pub(crate) fn record(&mut self, device: usize, event: &'static str, thing: Thing, state: State) {
         let home = &self.homes[device];
         self.content.record(home.album(), home.person, home.trust, thing, state);
         self.tell(device, event, &format!("{}'s {:?} {}: {state:?}", thing.author, thing.kind, thing.number));
     }
 
-    pub fn write(&mut self, device: usize, draft: Draft) -> Option<()> {
+    pub(crate) fn write(&mut self, device: usize, draft: Draft) -> Option<()> {
         let home = &mut self.homes[device];
         home.write(home.in_use, draft)
     }
@@ -91,14 +91,14 @@ impl Family {
         self.pick(found)
     }
 
-    pub fn add_photo(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn add_photo(&mut self, device: usize) -> Option<()> {
         let thing = Thing { kind: Kind::Photo, author: self.homes[device].person, number: self.now };
         self.write(device, saying(entry_of(thing.number)))?;
         self.record(device, "adds", thing, State::Shown);
         Some(())
     }
 
-    pub fn rate_or_write(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn rate_or_write(&mut self, device: usize) -> Option<()> {
         let (photo, _) = self.draw(device, |kind, state| kind == Kind::Photo && state.is_shown())?;
         let (author, at, image) = (self.homes[device].person, self.now, file_of(photo.number));
 
@@ -119,7 +119,7 @@ impl Family {
         Some(())
     }
 
-    pub fn remove(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn remove(&mut self, device: usize) -> Option<()> {
         let (thing, removes) = self.draw(device, |_, state| state.is_shown())?;
         self.write(device, Draft { facts: Vec::new(), removes })?;
 
@@ -128,7 +128,7 @@ impl Family {
         Some(())
     }
 
-    pub fn restore(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn restore(&mut self, device: usize) -> Option<()> {
         let (thing, entries) = self.draw(device, |_, state| state == State::InTrash)?;
         let home = &mut self.homes[device];
         let revision = home.album().restore(&entries)?;
@@ -138,7 +138,7 @@ impl Family {
         Some(())
     }
 
-    pub fn purge(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn purge(&mut self, device: usize) -> Option<()> {
         let (thing, _) = self.draw(device, |kind, _| kind == Kind::Photo)?;
         let home = &self.homes[device];
         let plans = home.album().plan_purges(&home.user(), &[file_of(thing.number)].into());

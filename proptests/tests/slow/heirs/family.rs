@@ -17,11 +17,11 @@ use super::home::{Home, incarnation, send};
 /// The owner of each device.
 const PEOPLE: [Person; 7] = ['A', 'A', 'B', 'C', 'C', 'D', 'M'];
 /// The device of M, the hostile member.
-pub const HOSTILE: usize = 6;
+pub(crate) const HOSTILE: usize = 6;
 /// What repeats itself more often than this never ends.
 const ROUNDS_MAX: usize = 32;
 
-pub struct Family {
+pub(crate) struct Family {
     pub random: ChaCha8Rng,
     pub now: u64,
     pub homes: Vec<Home>,
@@ -44,7 +44,7 @@ pub struct Family {
 
 impl Family {
     /// By the seed M is a contributor, a curator or the first owner.
-    pub fn new(seed: u64) -> Family {
+    pub(crate) fn new(seed: u64) -> Family {
         let hostile_role = [Role::Contributor, Role::Curator, Role::Owner][seed as usize % 3];
         let owner = if hostile_role == Role::Owner { b'M' } else { b'A' };
         let roles = [
@@ -87,32 +87,32 @@ impl Family {
         }
     }
 
-    pub fn pick<T>(&mut self, mut choices: Vec<T>) -> Option<T> {
+    pub(crate) fn pick<T>(&mut self, mut choices: Vec<T>) -> Option<T> {
         let index = (self.random.next_u32() as usize).checked_rem(choices.len())?;
         Some(choices.swap_remove(index))
     }
 
     /// The devices that are not stolen.
-    pub fn devices(&self) -> Vec<usize> {
+    pub(crate) fn devices(&self) -> Vec<usize> {
         (0..self.homes.len()).filter(|device| self.homes[*device].trust != Writer::Thief).collect()
     }
 
-    pub fn any_device(&mut self) -> usize {
+    pub(crate) fn any_device(&mut self) -> usize {
         self.pick(self.devices()).unwrap()
     }
 
-    pub fn label(&self, album: AlbumId) -> String {
+    pub(crate) fn label(&self, album: AlbumId) -> String {
         format!("#{}", self.albums.iter().position(|other| *other == album).unwrap())
     }
 
-    pub fn tell(&mut self, device: usize, event: &'static str, details: &str) {
+    pub(crate) fn tell(&mut self, device: usize, event: &'static str, details: &str) {
         let home = &self.homes[device];
         let line = format!("{}{device} in {} {event} {details}", home.person, self.label(home.in_use));
         self.story.push(line);
         self.events.push(event);
     }
 
-    pub fn fail(&mut self, fault: &str, details: &str) {
+    pub(crate) fn fail(&mut self, fault: &str, details: &str) {
         if self.fault.is_none() {
             self.story.push(format!("FAULT: {fault}: {details}"));
             self.fault = Some(fault.to_owned());
@@ -120,7 +120,7 @@ impl Family {
     }
 
     /// A device gets at most `limit` ops of each album that both have. Returns whether any came.
-    pub fn pull(&mut self, device: usize, other: usize, limit: usize) -> bool {
+    pub(crate) fn pull(&mut self, device: usize, other: usize, limit: usize) -> bool {
         let Ok([home, other]) = self.homes.get_disjoint_mut([device, other]) else { return false };
         let mut count = 0;
         for (id, album) in &mut home.albums {
@@ -130,7 +130,7 @@ impl Family {
     }
 
     /// One link in four breaks after a few ops.
-    pub fn meet_another(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn meet_another(&mut self, device: usize) -> Option<()> {
         let other = self.any_device();
         let is_cut = self.random.gen_ratio(1, 4);
         let limit = if is_cut { self.random.gen_range(1..6) } else { usize::MAX };
@@ -142,7 +142,7 @@ impl Family {
     }
 
     /// All meet until nothing changes any more, and are then audited.
-    pub fn meet_all(&mut self) -> Option<()> {
+    pub(crate) fn meet_all(&mut self) -> Option<()> {
         self.story.push("all meet".to_owned());
         for round in 0..ROUNDS_MAX {
             let mut is_quiet = true;
@@ -167,7 +167,7 @@ impl Family {
     }
 
     /// All that a node does unasked.
-    pub fn settle(&mut self, device: usize) {
+    pub(crate) fn settle(&mut self, device: usize) {
         self.now += 1;
         self.homes[device].check_claims();
 
@@ -198,7 +198,13 @@ impl Family {
         self.fail("archives undo each other's changes", &format!("device {device}"));
     }
 
-    pub fn plan(&mut self, device: usize, from: AlbumId, to: AlbumId, occasion: Occasion) -> Option<Draft> {
+    pub(crate) fn plan(
+        &mut self,
+        device: usize,
+        from: AlbumId,
+        to: AlbumId,
+        occasion: Occasion,
+    ) -> Option<Draft> {
         let home = &self.homes[device];
         self.content.allow_carrying(&home.albums[&from], &home.albums[&to], home.person, occasion);
 
@@ -207,7 +213,7 @@ impl Family {
     }
 
     /// Returns whether anything was written.
-    pub fn carry(&mut self, device: usize, from: AlbumId, to: AlbumId, occasion: Occasion) -> bool {
+    pub(crate) fn carry(&mut self, device: usize, from: AlbumId, to: AlbumId, occasion: Occasion) -> bool {
         let source = format!("from {}", self.label(from));
         for round in 0..4 {
             let Some(draft) = self.plan(device, from, to, occasion) else { return round > 0 };

@@ -11,16 +11,16 @@ use proptests::world::people::{self, Who};
 
 use super::content::{Person, Writer};
 
-pub fn user(person: Person) -> UserId {
+pub(crate) fn user(person: Person) -> UserId {
     people::user(person as u8)
 }
 
-pub fn incarnation(number: u64) -> Incarnation {
+pub(crate) fn incarnation(number: u64) -> Incarnation {
     Incarnation(std::array::from_fn(|index| number.to_le_bytes()[index % 8]))
 }
 
 /// Gives `to` at most `limit` of the ops that it lacks. Returns their number.
-pub fn send(from: &Album, to: &mut Album, limit: usize) -> usize {
+pub(crate) fn send(from: &Album, to: &mut Album, limit: usize) -> usize {
     let missing: Vec<_> = from.ops().filter(|op| !to.knows(&op.hash)).take(limit).cloned().collect();
     for op in &missing {
         let receipt = to.receive(op.clone(), Trust::Stored);
@@ -29,7 +29,7 @@ pub fn send(from: &Album, to: &mut Album, limit: usize) -> usize {
     missing.len()
 }
 
-pub struct Home {
+pub(crate) struct Home {
     pub person: Person,
     pub trust: Writer,
     pub author: Author,
@@ -42,7 +42,7 @@ pub struct Home {
 }
 
 impl Home {
-    pub fn new(person: Person, device: u8, trust: Writer, album: &Album) -> Home {
+    pub(crate) fn new(person: Person, device: u8, trust: Writer, album: &Album) -> Home {
         Home {
             person,
             trust,
@@ -54,35 +54,35 @@ impl Home {
         }
     }
 
-    pub fn user(&self) -> UserId {
+    pub(crate) fn user(&self) -> UserId {
         self.author.user()
     }
 
-    pub fn root(&self, now: u64) -> Author {
+    pub(crate) fn root(&self, now: u64) -> Author {
         Who::first(self.person as u8).root_author(incarnation(now))
     }
 
-    pub fn album(&self) -> &Album {
+    pub(crate) fn album(&self) -> &Album {
         &self.albums[&self.in_use]
     }
 
-    pub fn archives(&self) -> Vec<AlbumId> {
+    pub(crate) fn archives(&self) -> Vec<AlbumId> {
         self.left.iter().copied().filter(|id| self.albums.get(id).is_some_and(Album::has_genesis)).collect()
     }
 
     /// `None` if the user lacks the right.
-    pub fn write(&mut self, album: AlbumId, draft: Draft) -> Option<()> {
+    pub(crate) fn write(&mut self, album: AlbumId, draft: Draft) -> Option<()> {
         self.albums.get_mut(&album)?.author(&self.author, draft).ok().map(drop)
     }
 
-    pub fn state(&mut self, album: AlbumId, statement: &Statement) -> Option<()> {
+    pub(crate) fn state(&mut self, album: AlbumId, statement: &Statement) -> Option<()> {
         if statement.is_empty() {
             return None;
         }
         self.albums.get_mut(&album)?.author_statement(&self.author, statement).ok().map(drop)
     }
 
-    pub fn fetch(&mut self, album: AlbumId) {
+    pub(crate) fn fetch(&mut self, album: AlbumId) {
         self.albums.entry(album).or_insert_with(|| Album::empty(album));
     }
 
@@ -90,13 +90,13 @@ impl Home {
         Following::of(self.albums.values(), self.user())
     }
 
-    pub fn choose(&mut self, to: AlbumId, now: u64) -> Option<()> {
+    pub(crate) fn choose(&mut self, to: AlbumId, now: u64) -> Option<()> {
         let choice = self.following().choose(self.in_use, to, now);
         self.state(to, &choice)
     }
 
     /// Goes where the user's choices say. Returns whether that is another album.
-    pub fn switch(&mut self) -> bool {
+    pub(crate) fn switch(&mut self) -> bool {
         let followed = self.following().followed();
         let before = self.in_use;
         self.in_use = followed.get(&before).copied().unwrap_or(before);
@@ -107,7 +107,7 @@ impl Home {
     }
 
     /// Returns whether anything was written.
-    pub fn take_steps(&mut self, now: u64) -> bool {
+    pub(crate) fn take_steps(&mut self, now: u64) -> bool {
         let steps = self.following().steps_in(self.album(), now);
         let mut has_written = false;
 
@@ -120,14 +120,14 @@ impl Home {
         has_written
     }
 
-    pub fn plan(&self, from: AlbumId, to: AlbumId, scope: Scope, now: u64) -> Draft {
+    pub(crate) fn plan(&self, from: AlbumId, to: AlbumId, scope: Scope, now: u64) -> Draft {
         let (from, to) = (&self.albums[&from], &self.albums[&to]);
         let skips_line = &|_: &str| false;
         Carrying { from, to, writer: self.user(), scope, now, skips_line }.plan().draft
     }
 
     /// Returns whether the archive has to be planned. The node does that only after the user's own edits and changes of members.
-    pub fn renew_mark(&mut self, archive: AlbumId) -> bool {
+    pub(crate) fn renew_mark(&mut self, archive: AlbumId) -> bool {
         let (album, me) = (&self.albums[&archive], self.user());
         let concerning = album.ops().filter(|op| {
             let first = FactId { actor: op.header.actor, seq: op.header.first, header: op.hash };
@@ -139,7 +139,7 @@ impl Home {
         self.marks.insert(archive, mark) != Some(mark)
     }
 
-    pub fn confirm_withdrawals(&mut self) {
+    pub(crate) fn confirm_withdrawals(&mut self) {
         let draft = self.album().confirmations(&self.user());
         if !draft.removes.is_empty() {
             self.write(self.in_use, draft);
@@ -147,12 +147,12 @@ impl Home {
     }
 
     /// The album with which this device can compare a successor's claims.
-    pub fn source_of(&self, album: &Album) -> Option<&Album> {
+    pub(crate) fn source_of(&self, album: &Album) -> Option<&Album> {
         let source = self.albums.get(&album.continues()?)?;
         (source.may(&self.user(), Role::Viewer) && album.owner() != Some(self.user())).then_some(source)
     }
 
-    pub fn check_claims(&mut self) {
+    pub(crate) fn check_claims(&mut self) {
         let compare = |album: &Album| Some((album.id(), album.false_claims(self.source_of(album)?)));
         let findings: Vec<_> = self.albums.values().filter_map(compare).collect();
 
@@ -162,7 +162,7 @@ impl Home {
     }
 
     /// Only the first `count` ops of the draft reach the disk.
-    pub fn write_partly(&mut self, id: AlbumId, draft: Draft, count: usize) {
+    pub(crate) fn write_partly(&mut self, id: AlbumId, draft: Draft, count: usize) {
         let album = self.albums.get_mut(&id).unwrap();
         let mut whole = album.clone();
         whole.author(&self.author, draft).unwrap();

@@ -19,7 +19,7 @@ const ALBUMS_MAX: usize = 5;
 
 impl Family {
     /// A device of the owner of the album that this device uses, if it uses that album too.
-    pub fn owners_device(&self, device: usize) -> Option<usize> {
+    pub(crate) fn owners_device(&self, device: usize) -> Option<usize> {
         let album = self.homes[device].album();
         self.devices().into_iter().find(|other| {
             let home = &self.homes[*other];
@@ -27,7 +27,7 @@ impl Family {
         })
     }
 
-    pub fn name_heir(&mut self, owner: usize, heir: usize) -> Option<()> {
+    pub(crate) fn name_heir(&mut self, owner: usize, heir: usize) -> Option<()> {
         let heir = self.homes[heir].person;
         let home = &mut self.homes[owner];
         (home.album().owner() == Some(home.user()) && heir != home.person).then_some(())?;
@@ -39,21 +39,21 @@ impl Family {
         Some(())
     }
 
-    pub fn hand_over(&mut self, heir: usize) -> Option<()> {
+    pub(crate) fn hand_over(&mut self, heir: usize) -> Option<()> {
         let owner = self.owners_device(heir)?;
         self.name_heir(owner, heir)?;
         self.pull(heir, owner, usize::MAX);
         self.continue_album(heir)
     }
 
-    pub fn remove_hostile_member(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn remove_hostile_member(&mut self, device: usize) -> Option<()> {
         let owner = self.owners_device(device).filter(|it| self.homes[*it].trust == Writer::Honest)?;
         self.write(owner, saying(people::role(b'M', Role::None)))?;
         self.tell(owner, "removes the hostile member", "");
         Some(())
     }
 
-    pub fn continue_album(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn continue_album(&mut self, device: usize) -> Option<()> {
         self.settle(device);
         let home = &self.homes[device];
         let (old, new) = if home.album().owner() == Some(home.user()) {
@@ -121,7 +121,7 @@ impl Family {
         Some(new)
     }
 
-    pub fn begin_successor(&mut self, device: usize) -> Option<AlbumId> {
+    pub(crate) fn begin_successor(&mut self, device: usize) -> Option<AlbumId> {
         let home = &mut self.homes[device];
         let (name, seed) = (home.person.to_string(), AlbumSeed([0; 16]));
         let (album, _) = Album::create_successor(&home.author, seed, home.album(), &name, self.now).ok()?;
@@ -157,7 +157,7 @@ impl Family {
     }
 
     /// Any finished album can be asked for by its name, whether it is offered or not.
-    pub fn enter_album(&mut self, device: usize) -> Option<()> {
+    pub(crate) fn enter_album(&mut self, device: usize) -> Option<()> {
         let id = self.pick(self.albums.clone()).filter(|id| !self.unfinished.contains_key(id))?;
         let has_it = |other: &usize| self.homes[*other].albums.get(&id).is_some_and(Album::has_genesis);
         let sources: Vec<usize> = self.devices().into_iter().filter(has_it).collect();

@@ -13,7 +13,7 @@ use super::{Family, MACHINES};
 type Photo = (AlbumId, BlobHash);
 
 #[derive(Default)]
-pub struct Model {
+pub(crate) struct Model {
     /// Each with its name, and the op that added it.
     owed: BTreeMap<Photo, (String, HeaderHash)>,
     purged: BTreeSet<Photo>,
@@ -32,16 +32,16 @@ pub struct Model {
 }
 
 impl Model {
-    pub fn add(&mut self, album: AlbumId, name: &str, op: HeaderHash) {
+    pub(crate) fn add(&mut self, album: AlbumId, name: &str, op: HeaderHash) {
         self.owed.insert((album, people::blob(name)), (name.to_owned(), op));
     }
 
-    pub fn give_up(&mut self, user: UserId, is_meant: impl Fn(&BlobHash) -> bool) {
+    pub(crate) fn give_up(&mut self, user: UserId, is_meant: impl Fn(&BlobHash) -> bool) {
         self.claims.retain(|file, (adder, _)| *adder != user || !is_meant(file));
     }
 
     /// A purge deletes no file on a machine of the user who has a claim to it, unless that machine has set it aside.
-    pub fn check_purged(&mut self, engine: &Engine, user: UserId, file: BlobHash, is_set_aside: bool) {
+    pub(crate) fn check_purged(&mut self, engine: &Engine, user: UserId, file: BlobHash, is_set_aside: bool) {
         let Some((_, album)) = self.claims.get(&file).filter(|(adder, _)| *adder == user) else { return };
         let is_purged_there =
             engine.album(album).is_some_and(|album| album.purges().iter().any(|purge| purge.file == file));
@@ -62,7 +62,7 @@ fn files_of(album: &Album) -> BTreeMap<BlobHash, String> {
 impl Family {
     /// Each photo is on a machine that has its album, or was purged, or was named. If that machine is no member's any more, the
     /// command that did so has named the photo ([`Family::note_cut_off`]), or it is counted as lost ([`Family::check_counts`]).
-    pub fn check_photos(&mut self) -> Result<(), String> {
+    pub(crate) fn check_photos(&mut self) -> Result<(), String> {
         let model = &mut self.model;
         for album in self.world.peers.iter().flat_map(|peer| &peer.engine).flat_map(|engine| engine.albums())
         {
@@ -107,7 +107,7 @@ impl Family {
     }
 
     /// Once all have met, a machine counts no copy that is not there, and calls no photo lost that a linked member has.
-    pub fn check_counts(&mut self) -> Result<(), String> {
+    pub(crate) fn check_counts(&mut self) -> Result<(), String> {
         let mut checked = 0;
         for (at, which) in (0..MACHINES).flat_map(|at| [(at, 0), (at, 1)]) {
             let Some(album) = self.current_album(at, self.albums[which]) else { continue };
@@ -144,7 +144,7 @@ impl Family {
     }
 
     /// The files of an album that are on a member's machine.
-    pub fn reachable(&self, at: PeerIndex, id: AlbumId) -> BTreeMap<BlobHash, String> {
+    pub(crate) fn reachable(&self, at: PeerIndex, id: AlbumId) -> BTreeMap<BlobHash, String> {
         let Some(album) = self.current_album(at, id) else { return BTreeMap::new() };
         let (mut files, others) = (files_of(album), self.others(at, album));
         files.retain(|file, _| self.holds(at, file) || others.iter().any(|other| self.holds(*other, file)));
@@ -153,7 +153,7 @@ impl Family {
 
     /// Removing machines names the photos of which no other copy counts. If all had just met, that is each that was reachable
     /// `before` and is not now.
-    pub fn note_cut_off(
+    pub(crate) fn note_cut_off(
         &mut self,
         at: PeerIndex,
         id: AlbumId,
@@ -169,13 +169,13 @@ impl Family {
         }
     }
 
-    pub fn note_released_quit(&mut self, at: PeerIndex, id: AlbumId) {
+    pub(crate) fn note_released_quit(&mut self, at: PeerIndex, id: AlbumId) {
         let (disk, is_excused) = (&self.world.peers[at].disk, self.model.excuses_released_quits);
         self.model.owed.retain(|(album, file), _| !(is_excused && *album == id && disk.blobs.contains(file)));
     }
 
     /// What a machine got after its backup has gone with its disk, and others may have relied on that.
-    pub fn note_lost_disk(&mut self, at: PeerIndex, before: &BTreeSet<BlobHash>) {
+    pub(crate) fn note_lost_disk(&mut self, at: PeerIndex, before: &BTreeSet<BlobHash>) {
         let mut owed = std::mem::take(&mut self.model.owed);
         owed.retain(|(album, file), (_, op)| {
             let is_back = self.has_album(at, album)

@@ -13,7 +13,7 @@ use super::Family;
 const PURGE_DELAY_MS: u64 = 10_000;
 
 #[derive(Clone, Copy, PartialEq)]
-pub enum Quit {
+pub(crate) enum Quit {
     Begun,
     Emptied,
     Gone,
@@ -21,7 +21,7 @@ pub enum Quit {
 
 /// What outlasts a kill, besides ops and files.
 #[derive(Clone, Default)]
-pub struct Stored {
+pub(crate) struct Stored {
     pub policy: Policy,
     pub quits: BTreeMap<AlbumId, Quit>,
     receipts: BTreeMap<Vec<u8>, Vec<u8>>,
@@ -31,7 +31,7 @@ pub struct Stored {
 }
 
 #[derive(Default)]
-pub struct Shell {
+pub(crate) struct Shell {
     pub stored: Stored,
     /// It quits and proves as release 0cc12e71 does. Its engine is today's.
     pub is_released: bool,
@@ -40,7 +40,7 @@ pub struct Shell {
 }
 
 /// Files that are marked. Anything may happen between two steps of the work.
-pub struct Work {
+pub(crate) struct Work {
     freeing: Freeing,
     quit: Option<(AlbumId, Quitting)>,
     /// The question that is on its way, and then the proofs that are on their way back.
@@ -52,16 +52,16 @@ fn files_of(plan: &Quitting) -> Vec<BlobHash> {
 }
 
 impl Family {
-    pub fn runs(&self, at: PeerIndex) -> bool {
+    pub(crate) fn runs(&self, at: PeerIndex) -> bool {
         self.world.peers[at].engine.is_some()
     }
 
-    pub fn kill(&mut self, at: PeerIndex) {
+    pub(crate) fn kill(&mut self, at: PeerIndex) {
         self.shells[at].work = None;
         self.world.crash(at);
     }
 
-    pub fn start(&mut self, at: PeerIndex) {
+    pub(crate) fn start(&mut self, at: PeerIndex) {
         if self.runs(at) {
             return;
         }
@@ -75,14 +75,14 @@ impl Family {
         });
     }
 
-    pub fn change_policy(&mut self, at: PeerIndex, change: impl FnOnce(&mut Policy)) {
+    pub(crate) fn change_policy(&mut self, at: PeerIndex, change: impl FnOnce(&mut Policy)) {
         let policy = &mut self.shells[at].stored.policy;
         change(policy);
         self.world.with_engine(at, |engine, now| engine.set_policy(now, policy.clone()));
     }
 
     /// Begins to free the originals that the policy does not keep.
-    pub fn free(&mut self, at: PeerIndex) {
+    pub(crate) fn free(&mut self, at: PeerIndex) {
         let Shell { work: work @ None, .. } = &mut self.shells[at] else { return };
         let freeing = self.world.with_engine(at, |engine, now| {
             let spares = engine.spare_originals(now).into_iter().filter(|spare| !spare.is_kept);
@@ -91,7 +91,7 @@ impl Family {
         *work = Some(Work { freeing, quit: None, asked: None });
     }
 
-    pub fn turn(&mut self, at: PeerIndex) {
+    pub(crate) fn turn(&mut self, at: PeerIndex) {
         if !self.runs(at) {
             return;
         }
@@ -208,7 +208,7 @@ impl Family {
     }
 
     /// Deletes all that no other album names, and warns only of live images without a receipt.
-    pub fn quit_as_released(&mut self, at: PeerIndex, id: AlbumId) {
+    pub(crate) fn quit_as_released(&mut self, at: PeerIndex, id: AlbumId) {
         let (engine, album) = (self.world.engine(at), self.world.album(at, id));
         let plan = Quitting::plan(engine, &Purger::default(), album);
         let mut going = files_of(&plan);
@@ -257,7 +257,7 @@ impl Family {
     }
 
     /// Enters an album for the first time, or again after a quit.
-    pub fn enter(&mut self, at: PeerIndex, album: AlbumId) {
+    pub(crate) fn enter(&mut self, at: PeerIndex, album: AlbumId) {
         let has_quit = self.shells[at].stored.quits.remove(&album).is_some();
         self.world.with_engine(at, |engine, now| engine.end_quitting(now, album));
         if self.world.peers[at].disk.entered.insert(album) {

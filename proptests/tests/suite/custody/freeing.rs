@@ -10,7 +10,7 @@ use proptests::world::{PeerIndex, people};
 use super::{CHEAT, History, NAMES, Place, computer_of, housemate_of};
 
 /// Files that are being freed.
-pub struct Work {
+pub(crate) struct Work {
     freeing: Freeing,
     files: Vec<BlobHash>,
     began_at: usize,
@@ -31,19 +31,19 @@ impl History {
         self.world().peers.iter().position(|peer| peer.key() == device).unwrap()
     }
 
-    pub fn use_file(&mut self, at: PeerIndex, file: BlobHash) {
+    pub(crate) fn use_file(&mut self, at: PeerIndex, file: BlobHash) {
         self.nodes[at].uses.insert(file, self.purging.world.now);
         self.purging.world.with_engine(at, |engine, now| engine.use_blob(now, file));
     }
 
-    pub fn end_uses(&mut self, at: PeerIndex) {
+    pub(crate) fn end_uses(&mut self, at: PeerIndex) {
         for file in std::mem::take(&mut self.nodes[at].uses).keys() {
             self.purging.world.with_engine(at, |engine, _| engine.end_use(file));
         }
     }
 
     /// Takes the next step of freeing: marks files, asks one device, reads the vaults, or deletes.
-    pub fn free(&mut self, at: PeerIndex) {
+    pub(crate) fn free(&mut self, at: PeerIndex) {
         let Some(mut work) = self.nodes[at].work.take() else { return self.mark(at) };
         if work.left_to_vaults.is_some() {
             return self.delete(at, work);
@@ -147,7 +147,7 @@ impl History {
     }
 
     /// Deletes one of the two homes with its files. It comes back from a backup that has only the album.
-    pub fn delete_home(&mut self, at: PeerIndex) {
+    pub(crate) fn delete_home(&mut self, at: PeerIndex) {
         let Some(housemate) = housemate_of(at) else { return };
         let device = self.world().peers[at].key();
         self.crash(at);

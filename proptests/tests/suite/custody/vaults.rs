@@ -14,7 +14,7 @@ use proptests::world::{PeerIndex, people};
 use super::{History, NAMES, Place};
 
 #[derive(Default)]
-pub struct Vault {
+pub(crate) struct Vault {
     pub is_trusted: bool,
     pub is_away: bool,
     /// The files that can really be read from it.
@@ -26,11 +26,11 @@ pub struct Vault {
 }
 
 impl Vault {
-    pub fn new(is_trusted: bool) -> Vault {
+    pub(crate) fn new(is_trusted: bool) -> Vault {
         Vault { is_trusted, ..Vault::default() }
     }
 
-    pub fn lists_falsely(&self, file: &BlobHash) -> bool {
+    pub(crate) fn lists_falsely(&self, file: &BlobHash) -> bool {
         self.listed.contains(file) && !self.intact.contains(file)
     }
 
@@ -40,7 +40,7 @@ impl Vault {
 }
 
 /// A file that the engine has asked for from a vault.
-pub struct Download {
+pub(crate) struct Download {
     pub file: BlobHash,
     vault: usize,
     is_booked: bool,
@@ -52,7 +52,7 @@ fn id_of(vault: usize) -> VaultId {
 
 impl History {
     /// Afterwards the log lists a file that the vault cannot give, whether it ever had the file or not.
-    pub fn damage(&mut self, vault: usize, file: BlobHash) {
+    pub(crate) fn damage(&mut self, vault: usize, file: BlobHash) {
         self.vaults[vault].listed.insert(file);
         if self.vaults[vault].intact.remove(&file) {
             self.accidents.push((self.step, Place::Vault(vault), file));
@@ -60,7 +60,7 @@ impl History {
     }
 
     /// Puts a purge into a vault's log that names the owner as its author, but that a stranger has signed.
-    pub fn forge_purge(&mut self, at: PeerIndex, vault: usize, file: BlobHash) {
+    pub(crate) fn forge_purge(&mut self, at: PeerIndex, vault: usize, file: BlobHash) {
         let incarnation = Incarnation([0; 16]);
         let owner = people::device(self.world().peers[0].person, incarnation);
         let forger = Author { device: people::device(b'z', incarnation).device, ..owner };
@@ -75,7 +75,7 @@ impl History {
         self.purging.world.album(at, self.album).sign(&forger, draft, &mut keep).unwrap();
     }
 
-    pub fn visit(&mut self, at: PeerIndex, vault: usize) {
+    pub(crate) fn visit(&mut self, at: PeerIndex, vault: usize) {
         let mut offered = BTreeSet::new();
         if !self.vaults[vault].is_away {
             self.read_log(at, vault);
@@ -133,7 +133,7 @@ impl History {
     }
 
     /// Reads the files that still lack proofs back from the trusted vaults.
-    pub fn read_back(&self, freeing: &mut Freeing) {
+    pub(crate) fn read_back(&self, freeing: &mut Freeing) {
         for (index, vault) in self.vaults.iter().enumerate().filter(|(_, vault)| vault.is_trusted) {
             for file in freeing.unproven(&self.album).iter().filter(|file| vault.gives(file)) {
                 freeing.note_read_back(&self.album, id_of(index), file);
@@ -142,7 +142,7 @@ impl History {
     }
 
     /// Takes the next step of a download: asks what the engine wants, books the file, or stores it.
-    pub fn download(&mut self, at: PeerIndex, vault: usize) {
+    pub(crate) fn download(&mut self, at: PeerIndex, vault: usize) {
         let Some(Download { file, vault, is_booked }) = self.nodes[at].download.take() else {
             let wanted = self.world().engine(at).wanted_from_vault(self.album, id_of(vault));
             self.nodes[at].download =

@@ -19,14 +19,14 @@ use super::model::{Entry, Ops, Says};
 use super::pairs;
 
 /// What a check has found.
-pub type Checked = Result<(), String>;
+pub(crate) type Checked = Result<(), String>;
 
 fn require(holds: bool, fault: impl FnOnce() -> String) -> Checked {
     if holds { Ok(()) } else { Err(fault()) }
 }
 
 impl Family {
-    pub fn check_all_computers(&self) -> Checked {
+    pub(crate) fn check_all_computers(&self) -> Checked {
         for (from, to) in pairs().filter(|(_, to)| *to >= BOB) {
             if self.sends(self.album, from, to) {
                 self.check_may_send(from, to)?;
@@ -38,7 +38,7 @@ impl Family {
     }
 
     /// Adds a photo while the links are as they are. Whoever gets it has to be let read by a computer that has it.
-    pub fn check_who_gets_a_photo(&mut self, at: PeerIndex, album: AlbumId) -> Checked {
+    pub(crate) fn check_who_gets_a_photo(&mut self, at: PeerIndex, album: AlbumId) -> Checked {
         let allowed_before: Vec<_> = pairs().filter(|(from, to)| self.sends(album, *from, *to)).collect();
         let Some(name) = self.add_photo(at, album) else { return Ok(()) };
         self.wait(3_000);
@@ -119,7 +119,7 @@ impl Family {
     }
 
     /// Returns whether the owner had to type anything.
-    pub fn check_healing(&mut self) -> Result<bool, String> {
+    pub(crate) fn check_healing(&mut self) -> Result<bool, String> {
         (LAPTOP..=EVE).for_each(|at| self.play(&Step::Visit(at)));
         self.play(&Step::Meet((LAPTOP..=EVE).collect()));
         self.add_photo(DESKTOP, self.album);

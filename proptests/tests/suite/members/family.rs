@@ -19,7 +19,7 @@ const QUIET_MS: u64 = 3_000;
 
 /// What the model knows of one computer.
 #[derive(Clone, Copy, Default)]
-pub struct Books {
+pub(crate) struct Books {
     /// The ops in its copy of the album.
     pub copy: Ops,
     /// The ops about members that it has, or that honest peers and the central should have given it.
@@ -28,7 +28,7 @@ pub struct Books {
     pub believed: Ops,
 }
 
-pub struct Family {
+pub(crate) struct Family {
     pub world: World,
     pub album: AlbumId,
     /// An album of all six, which `album` continues.
@@ -47,7 +47,7 @@ pub struct Family {
 }
 
 impl Family {
-    pub fn new(seed: u64) -> Family {
+    pub(crate) fn new(seed: u64) -> Family {
         let config = Config { strategy: Strategy::Op, anti_entropy: true };
         let mut world = World::new(seed);
         world.telling = Some(Telling::default());
@@ -91,20 +91,20 @@ impl Family {
         family
     }
 
-    pub fn user(&self, at: PeerIndex) -> UserId {
+    pub(crate) fn user(&self, at: PeerIndex) -> UserId {
         self.world.peers[at].user()
     }
 
-    pub fn copy(&self, at: PeerIndex) -> &Album {
+    pub(crate) fn copy(&self, at: PeerIndex) -> &Album {
         self.world.album(at, self.album)
     }
 
     /// Whether the rules for a computer's links let another one read an album.
-    pub fn sends(&self, album: AlbumId, from: PeerIndex, to: PeerIndex) -> bool {
+    pub(crate) fn sends(&self, album: AlbumId, from: PeerIndex, to: PeerIndex) -> bool {
         self.world.peers[from].lets_read(&album, &self.world.peers[to])
     }
 
-    pub fn play(&mut self, step: &Step) {
+    pub(crate) fn play(&mut self, step: &Step) {
         match *step {
             Step::Change { at, user, role } => self.change(at, user, role),
             Step::Forge { at, user, role, is_withheld } => self.forge(at, user, role, is_withheld),
@@ -140,18 +140,18 @@ impl Family {
         self.wait(QUIET_MS);
     }
 
-    pub fn wait(&mut self, ms: u64) {
+    pub(crate) fn wait(&mut self, ms: u64) {
         (LAPTOP..=EVE).for_each(|at| self.world.feed(at, engine::Event::Tick));
         self.world.run(ms);
         self.keep_books();
     }
 
-    pub fn hand_over(&mut self, at: PeerIndex, ops: &[Arc<MemberOp>]) {
+    pub(crate) fn hand_over(&mut self, at: PeerIndex, ops: &[Arc<MemberOp>]) {
         self.world.with_engine(at, |engine, now| engine.take_member_ops(now, ops));
     }
 
     /// Returns the photo's name, unless the computer's own copy forbids it.
-    pub fn add_photo(&mut self, at: PeerIndex, album: AlbumId) -> Option<String> {
+    pub(crate) fn add_photo(&mut self, at: PeerIndex, album: AlbumId) -> Option<String> {
         self.made += 1;
         let name = format!("{}.jpg", self.made);
 
@@ -161,7 +161,7 @@ impl Family {
     }
 
     /// Does what `add-user`, `set-role` and `remove-user` do.
-    pub fn change(&mut self, at: PeerIndex, user_at: PeerIndex, role: Role) {
+    pub(crate) fn change(&mut self, at: PeerIndex, user_at: PeerIndex, role: Role) {
         let (user, person) = (self.user(user_at), self.world.peers[user_at].person);
         let (engine, was) = (self.world.engine(at), self.copy(at).role_of(&user));
 
@@ -181,7 +181,7 @@ impl Family {
     }
 
     /// Signs a limit under a new actor, on top of the newest op that the computer has.
-    pub fn sign(&mut self, at: PeerIndex, user_at: PeerIndex, role: Role) -> Option<Arc<MemberOp>> {
+    pub(crate) fn sign(&mut self, at: PeerIndex, user_at: PeerIndex, role: Role) -> Option<Arc<MemberOp>> {
         self.made += 1;
         let author = self.world.peers[at].who.author(Incarnation(u128::from(self.made).to_le_bytes()));
         let newest = self.copy(at).ops().max_by_key(|op| op.order())?.clone();
@@ -242,7 +242,7 @@ impl Family {
 
     /// The album that a computer would have if each offered op had come with its past. Overruled ops are not in it, nor a second
     /// revocation of a computer.
-    pub fn could_know(&self, books: Books) -> Ops {
+    pub(crate) fn could_know(&self, books: Books) -> Ops {
         let model = &self.model;
         let all = model.among(books.offered & !books.copy).fold(books.copy, |all, op| all | op.bit | op.past);
 

@@ -9,11 +9,11 @@ use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha12Rng;
 
 /// Alice owns the album, and has the first two. At first Bob and Carol are curators, Dave is a contributor, and Eve is outside.
-pub const COMPUTERS: [&str; 6] = ["laptop", "desktop", "bob", "carol", "dave", "eve"];
-pub const LAPTOP: PeerIndex = 0;
-pub const DESKTOP: PeerIndex = 1;
-pub const BOB: PeerIndex = 2;
-pub const EVE: PeerIndex = 5;
+pub(crate) const COMPUTERS: [&str; 6] = ["laptop", "desktop", "bob", "carol", "dave", "eve"];
+pub(crate) const LAPTOP: PeerIndex = 0;
+pub(crate) const DESKTOP: PeerIndex = 1;
+pub(crate) const BOB: PeerIndex = 2;
+pub(crate) const EVE: PeerIndex = 5;
 
 /// Each with the role that it gives.
 const VERBS: [(&str, Role); 4] = [
@@ -25,7 +25,7 @@ const VERBS: [(&str, Role); 4] = [
 
 /// A computer is off while no step names it, and the central is down while nobody visits it.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Step {
+pub(crate) enum Step {
     /// The command is typed, unless the program would refuse it.
     Change {
         at: PeerIndex,
@@ -82,12 +82,12 @@ impl fmt::Display for Step {
     }
 }
 
-pub fn to_text(steps: &[Step]) -> String {
+pub(crate) fn to_text(steps: &[Step]) -> String {
     steps.iter().map(Step::to_string).collect::<Vec<_>>().join("; ")
 }
 
 /// Reads what [`to_text`] writes.
-pub fn parse(text: &str) -> Vec<Step> {
+pub(crate) fn parse(text: &str) -> Vec<Step> {
     let computer = |name: &str| COMPUTERS.iter().position(|it| *it == name).unwrap();
     let role = |verb: &str| VERBS.iter().find(|(it, _)| *it == verb).unwrap().1;
 
@@ -114,7 +114,7 @@ pub fn parse(text: &str) -> Vec<Step> {
     text.split(';').map(parse_step).collect()
 }
 
-pub fn generate(seed: u64) -> Vec<Step> {
+pub(crate) fn generate(seed: u64) -> Vec<Step> {
     let rng = &mut ChaCha12Rng::seed_from_u64(seed);
 
     // A history that keeps to a few computers and users reaches deeper states.

@@ -8,17 +8,17 @@ use crdt::id::{HeaderHash, PublicKey, UserId};
 use crdt::op::Op;
 
 /// A set of ops: bit N stands for the op with the number N.
-pub type Ops = u128;
+pub(crate) type Ops = u128;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Says {
+pub(crate) enum Says {
     NothingAboutMembers,
     Grant(UserId, Role),
     Limit(UserId, Role),
     Revoke(PublicKey),
 }
 
-pub struct Entry {
+pub(crate) struct Entry {
     pub bit: Ops,
     pub by: UserId,
     pub device: PublicKey,
@@ -29,12 +29,12 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub fn is_in(&self, ops: Ops) -> bool {
+    pub(crate) fn is_in(&self, ops: Ops) -> bool {
         ops & self.bit != 0
     }
 
     /// The role that it gives this user, if it is about them.
-    pub fn role_for(&self, user: UserId) -> Option<Role> {
+    pub(crate) fn role_for(&self, user: UserId) -> Option<Role> {
         match self.says {
             Says::Grant(named, role) | Says::Limit(named, role) if named == user => Some(role),
             _ => None,
@@ -44,7 +44,7 @@ impl Entry {
 
 /// What a set of ops says.
 #[derive(Clone, Copy)]
-pub struct Judgement {
+pub(crate) struct Judgement {
     /// The owner's grants and limits that count.
     owners: Ops,
     /// Those, and the curators' that count.
@@ -53,23 +53,23 @@ pub struct Judgement {
     pub on_hold: Ops,
 }
 
-pub struct Model {
+pub(crate) struct Model {
     owner: UserId,
     entries: Vec<Entry>,
     by_hash: BTreeMap<HeaderHash, usize>,
 }
 
 impl Model {
-    pub fn new(owner: UserId) -> Model {
+    pub(crate) fn new(owner: UserId) -> Model {
         Model { owner, entries: Vec::new(), by_hash: BTreeMap::new() }
     }
 
-    pub fn bit_of(&self, op: &HeaderHash) -> Option<Ops> {
+    pub(crate) fn bit_of(&self, op: &HeaderHash) -> Option<Ops> {
         self.by_hash.get(op).map(|number| self.entries[*number].bit)
     }
 
     /// Adds an op whose parents were added before.
-    pub fn add(&mut self, op: &Op, by: UserId, device: PublicKey) -> Ops {
+    pub(crate) fn add(&mut self, op: &Op, by: UserId, device: PublicKey) -> Ops {
         let is_parent = |hash: &HeaderHash| {
             op.header.prev == Some(*hash) || op.header.deps.iter().any(|dep| dep.header == hash.short())
         };
@@ -94,16 +94,16 @@ impl Model {
         bit
     }
 
-    pub fn among(&self, ops: Ops) -> impl Iterator<Item = &Entry> {
+    pub(crate) fn among(&self, ops: Ops) -> impl Iterator<Item = &Entry> {
         self.entries.iter().filter(move |entry| entry.is_in(ops))
     }
 
-    pub fn select(&self, ops: Ops, holds: impl Fn(&Entry) -> bool) -> Ops {
+    pub(crate) fn select(&self, ops: Ops, holds: impl Fn(&Entry) -> bool) -> Ops {
         self.among(ops).filter(|entry| holds(entry)).fold(0, |all, entry| all | entry.bit)
     }
 
     /// Those of the ops that are about members, and whose signer is the owner or has an appointment among them.
-    pub fn by_entitled_signers(&self, ops: Ops) -> Ops {
+    pub(crate) fn by_entitled_signers(&self, ops: Ops) -> Ops {
         let is_appointed = |user| {
             self.among(ops).any(|entry| entry.by == self.owner && entry.role_for(user) == Some(Role::Curator))
         };
@@ -112,12 +112,12 @@ impl Model {
         })
     }
 
-    pub fn revocations_of(&self, device: PublicKey, ops: Ops) -> Ops {
+    pub(crate) fn revocations_of(&self, device: PublicKey, ops: Ops) -> Ops {
         self.select(ops, |entry| entry.says == Says::Revoke(device))
     }
 
     /// Section 3 of the protocol. The `believed` ops count whatever their verdict would be.
-    pub fn judge(&self, ops: Ops, believed: Ops) -> Judgement {
+    pub(crate) fn judge(&self, ops: Ops, believed: Ops) -> Judgement {
         let changes = self.select(ops, |entry| matches!(entry.says, Says::Grant(..) | Says::Limit(..)));
         let is_cut_off = |entry: &Entry| {
             self.among(self.revocations_of(entry.device, ops)).any(|it| !entry.is_in(it.past))
@@ -134,7 +134,7 @@ impl Model {
         Judgement { owners, valid: owners | curators, on_hold }
     }
 
-    pub fn role_of(&self, user: UserId, judgement: Judgement) -> Role {
+    pub(crate) fn role_of(&self, user: UserId, judgement: Judgement) -> Role {
         let (seen, no_op) = (Ops::MAX, 0);
 
         if user == self.owner {

@@ -45,7 +45,7 @@ pub(super) struct ComponentRow {
 }
 
 impl BlockRow {
-    pub fn new(picture: &Picture) -> BlockRow {
+    pub(crate) fn new(picture: &Picture) -> BlockRow {
         let sampling = [picture.luma_blocks, (1, 1), (1, 1)];
         let components = sampling.into_iter().take(picture.components.len());
         let components = components.map(|(blocks_across, blocks_down)| {
@@ -64,25 +64,25 @@ impl BlockRow {
 
 impl ComponentRow {
     /// Samples in a row of pixels, with the padding.
-    pub fn samples_across(&self) -> usize {
+    pub(crate) fn samples_across(&self) -> usize {
         8 * LANES * self.groups_across
     }
 
     /// Finds the block at `x`, `y`, counted in blocks. Returns its group, its lane there, and the group's item of `ends`, which
     /// the caller must raise to the block's own number of coefficients.
     #[inline(always)]
-    pub fn block(&mut self, x: usize, y: usize) -> (&mut Blocks, usize, &mut u8) {
+    pub(crate) fn block(&mut self, x: usize, y: usize) -> (&mut Blocks, usize, &mut u8) {
         let group = y * self.groups_across + x / LANES;
         (&mut self.groups[group], x % LANES, &mut self.ends[group])
     }
 
     /// The groups of each row of blocks.
-    pub fn rows_of_groups(&mut self) -> impl Iterator<Item = &mut [Blocks]> {
+    pub(crate) fn rows_of_groups(&mut self) -> impl Iterator<Item = &mut [Blocks]> {
         self.groups.chunks_mut(self.groups_across)
     }
 
     /// Writes the samples of all blocks row by row, and sets their coefficients to 0.
-    pub fn write_samples(&mut self, component: &Component, samples: &mut [u8]) {
+    pub(crate) fn write_samples(&mut self, component: &Component, samples: &mut [u8]) {
         write_samples(self, component, samples);
     }
 }

@@ -121,7 +121,7 @@ impl Bits {
     }
 
     /// How many bits were read.
-    pub fn bits_read(&self) -> usize {
+    pub(crate) fn bits_read(&self) -> usize {
         self.position * 8 - self.count as usize
     }
 }

@@ -65,7 +65,7 @@ mod avx2 {
 
     /// Writes whole groups of 16 pixels, and returns how many pixels these are.
     #[target_feature(enable = "avx2")]
-    pub fn write_colors(rows: [&[u8]; 3], out: &mut [[u8; 3]]) -> usize {
+    pub(crate) fn write_colors(rows: [&[u8]; 3], out: &mut [[u8; 3]]) -> usize {
         let [luma, blue, red] = rows.map(|row| row.as_chunks::<16>().0);
         let (groups, middle) = (out.as_chunks_mut::<16>().0, _mm256_set1_epi16(128));
         for (out, ((luma, blue), red)) in groups.iter_mut().zip(luma.iter().zip(blue).zip(red)) {

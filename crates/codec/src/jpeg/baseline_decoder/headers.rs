@@ -60,7 +60,7 @@ struct Tables {
 
 impl Picture<'_> {
     /// Reads the headers. `None` if the file is of another kind, or if there is anything unusual about it.
-    pub fn read(bytes: &[u8]) -> Option<Picture<'_>> {
+    pub(crate) fn read(bytes: &[u8]) -> Option<Picture<'_>> {
         let mut rest = bytes.strip_prefix(&[0xff, markers::START_OF_PICTURE])?;
         let mut tables = Tables::default();
         let mut frame = None;
@@ -109,22 +109,22 @@ impl Picture<'_> {
         }
     }
 
-    pub fn has_size(&self, (width, height): (u32, u32)) -> bool {
+    pub(crate) fn has_size(&self, (width, height): (u32, u32)) -> bool {
         (self.width, self.height) == (width as usize, height as usize)
     }
 
     /// Samples in a row of pixels. Each is a byte.
-    pub fn row_bytes(&self) -> usize {
+    pub(crate) fn row_bytes(&self) -> usize {
         self.width * self.components.len()
     }
 
     /// MCUs from left to right.
-    pub fn mcus_across(&self) -> usize {
+    pub(crate) fn mcus_across(&self) -> usize {
         self.width.div_ceil(8 * self.luma_blocks.0)
     }
 
     /// MCUs from top to bottom.
-    pub fn mcu_rows(&self) -> usize {
+    pub(crate) fn mcu_rows(&self) -> usize {
         self.height.div_ceil(8 * self.luma_blocks.1)
     }
 }

@@ -67,7 +67,7 @@ struct LongCodes {
 impl HuffmanTable {
     /// `counts` says how many codes there are of each length from 1. `None` if there are more than can be told apart, or if one
     /// stands for a number that is too long.
-    pub fn new(counts: &[u8; CODE_BITS_MAX], symbols: &[u8]) -> Option<HuffmanTable> {
+    pub(crate) fn new(counts: &[u8; CODE_BITS_MAX], symbols: &[u8]) -> Option<HuffmanTable> {
         if symbols.iter().any(|symbol| symbol & 15 > NUMBER_BITS_MAX) {
             return None;
         }
@@ -100,13 +100,13 @@ impl HuffmanTable {
 
     /// The pair with which `bits` begin. `None` before a long code.
     #[inline(always)]
-    pub fn find_pair(&self, bits: u64) -> Option<&Pair> {
+    pub(crate) fn find_pair(&self, bits: u64) -> Option<&Pair> {
         Some(&self.pairs[(bits >> (64 - LOOKUP_BITS)) as usize]).filter(|pair| pair.code.0 > 0)
     }
 
     /// The code with which `bits` begin, counted from the highest bit. `None` if the table has no such code.
     #[inline(always)]
-    pub fn find(&self, bits: u64) -> Option<Code> {
+    pub(crate) fn find(&self, bits: u64) -> Option<Code> {
         let code = self.lookup[(bits >> (64 - LOOKUP_BITS)) as usize];
         if code.0 > 0 { Some(code) } else { self.find_long(bits) }
     }
@@ -148,19 +148,19 @@ impl Code {
     }
 
     #[inline(always)]
-    pub fn whole_length(self) -> u32 {
+    pub(crate) fn whole_length(self) -> u32 {
         self.0 & 255
     }
 
     #[inline(always)]
-    pub fn distance(self) -> usize {
+    pub(crate) fn distance(self) -> usize {
         (self.0 >> 8 & 255) as usize
     }
 
     /// The number after this code, with which `bits` begin. The lower half of the numbers stands for negative ones (T.81, F.1.2.1):
     /// with 2 bits, 0 and 1 mean -3 and -2, while 2 and 3 mean themselves.
     #[inline(always)]
-    pub fn number(self, bits: u64) -> i32 {
+    pub(crate) fn number(self, bits: u64) -> i32 {
         let number = (bits >> ((64 - self.whole_length()) & 63)) as u32 & self.number_max();
         let is_negative = number <= self.number_max() / 2;
         number as i32 - if is_negative { self.number_max() as i32 } else { 0 }

@@ -71,7 +71,7 @@ pub(crate) struct RowDecoder<'a>(Picture<'a>);
 
 impl RowDecoder<'_> {
     /// `None` if the file is of another kind.
-    pub fn new(bytes: &[u8], size: (u32, u32)) -> Option<RowDecoder<'_>> {
+    pub(crate) fn new(bytes: &[u8], size: (u32, u32)) -> Option<RowDecoder<'_>> {
         Picture::read(bytes).filter(|picture| picture.has_size(size)).map(RowDecoder)
     }
 
@@ -79,7 +79,7 @@ impl RowDecoder<'_> {
     /// unusual; then the caller must discard what it got.
     ///
     /// `take` may be called by another thread, and should allocate no memory there: see [`decode_on_two_threads`].
-    pub fn decode(&self, mut take: impl FnMut(&[u8]) -> io::Result<()> + Send) -> io::Result<bool> {
+    pub(crate) fn decode(&self, mut take: impl FnMut(&[u8]) -> io::Result<()> + Send) -> io::Result<bool> {
         let RowDecoder(picture) = self;
         let mut samples = vec![0; PixelWriter::rows_max(picture) * picture.row_bytes()];
         let mut result = Ok(());

@@ -58,7 +58,7 @@ impl Plane {
 
 impl<'a> PixelWriter<'a> {
     /// `row` is any row of blocks of this picture.
-    pub fn new(picture: &'a Picture<'a>, row: &BlockRow) -> PixelWriter<'a> {
+    pub(crate) fn new(picture: &'a Picture<'a>, row: &BlockRow) -> PixelWriter<'a> {
         let plane = |component: &ComponentRow| {
             let samples_across = component.samples_across();
             let rows = (1 + 8 * component.blocks_down).max(CHROMA_ROWS);
@@ -77,14 +77,14 @@ impl<'a> PixelWriter<'a> {
     }
 
     /// Most rows of pixels that [`PixelWriter::write_row`] writes at once.
-    pub fn rows_max(picture: &Picture) -> usize {
+    pub(crate) fn rows_max(picture: &Picture) -> usize {
         8 * picture.luma_blocks.1 + 1
     }
 
     /// Writes the pixels of the next row of blocks to the beginning of `out`, and sets their coefficients to 0. Returns the
     /// number of bytes. The last row of pixels waits for the blocks below, if chroma
     /// is to be interpolated between rows.
-    pub fn write_row(&mut self, row: &mut BlockRow, out: &mut [u8]) -> usize {
+    pub(crate) fn write_row(&mut self, row: &mut BlockRow, out: &mut [u8]) -> usize {
         let is_first = self.block_rows_written == 0;
         self.block_rows_written += 1;
         let is_last = self.block_rows_written == self.picture.mcu_rows();

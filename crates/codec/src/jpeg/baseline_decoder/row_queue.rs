@@ -39,27 +39,27 @@ impl Drop for CloseOnDrop<'_> {
 
 impl RowQueue {
     /// `rows` are those that go back and forth.
-    pub fn new(rows: Vec<BlockRow>) -> RowQueue {
+    pub(crate) fn new(rows: Vec<BlockRow>) -> RowQueue {
         let state = QueueState { read: VecDeque::with_capacity(rows.len()), written: rows, is_closed: false };
         RowQueue { state: Mutex::new(state), has_changed: Condvar::new() }
     }
 
     /// Waits for a row to read into. `None` if the other thread has ended.
-    pub fn take_written(&self) -> Option<BlockRow> {
+    pub(crate) fn take_written(&self) -> Option<BlockRow> {
         self.take(|state| if state.is_closed { None } else { state.written.pop() })
     }
 
     /// Waits for a row to write. `None` if there are no more.
-    pub fn take_read(&self) -> Option<BlockRow> {
+    pub(crate) fn take_read(&self) -> Option<BlockRow> {
         self.take(|state| state.read.pop_front())
     }
 
-    pub fn give_read(&self, row: BlockRow) {
+    pub(crate) fn give_read(&self, row: BlockRow) {
         self.lock().read.push_back(row);
         self.has_changed.notify_one();
     }
 
-    pub fn give_written(&self, row: BlockRow) {
+    pub(crate) fn give_written(&self, row: BlockRow) {
         self.lock().written.push(row);
         self.has_changed.notify_one();
     }

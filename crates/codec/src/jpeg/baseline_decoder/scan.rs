@@ -39,7 +39,7 @@ pub(super) struct ScanReader<'a> {
 const ZEROS_AFTER_INTERVAL: usize = 8;
 
 impl<'a> ScanReader<'a> {
-    pub fn new(picture: &'a Picture<'a>) -> ScanReader<'a> {
+    pub(crate) fn new(picture: &'a Picture<'a>) -> ScanReader<'a> {
         // Without restart markers the whole scan is copied at once, so room is made for it. Much may follow it in the file, such as
         // a film; but a scan is hardly ever longer than its pixels.
         let scan_bytes = picture.data.len().min(picture.height * picture.row_bytes());
@@ -59,12 +59,12 @@ impl<'a> ScanReader<'a> {
     }
 
     /// Reads the coefficients of a row of MCUs. `row` must have only zeros. Returns `false` if the data is damaged or unusual.
-    pub fn read_row(&mut self, row: &mut BlockRow) -> bool {
+    pub(crate) fn read_row(&mut self, row: &mut BlockRow) -> bool {
         read_row(self, row).is_some() && self.bits_left().is_some()
     }
 
     /// Whether the picture ends where its data does.
-    pub fn is_at_end(&self) -> bool {
+    pub(crate) fn is_at_end(&self) -> bool {
         self.is_interval_complete() && self.rest.starts_with(&[0xff, END_OF_PICTURE])
     }
 

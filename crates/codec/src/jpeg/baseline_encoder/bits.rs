@@ -29,14 +29,14 @@ pub(crate) struct BandBits {
 
 impl BandBits {
     /// Removes all bits, but keeps the memory.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.len = 0;
     }
 
     /// Begins to append the bits of one block. [`BitCursor::finish`] must be called at the end: without it the bits do not count,
     /// but some of them may stay in the band's last byte and spoil the next block.
     #[inline(always)]
-    pub fn start_block(&mut self) -> BitCursor<'_> {
+    pub(crate) fn start_block(&mut self) -> BitCursor<'_> {
         let (start, rest_len) = (self.len / 8, self.len as u32 % 8);
         if self.bytes.len() < start + BLOCK_BYTES_MAX {
             self.bytes.resize((start + BLOCK_BYTES_MAX) * 2, 0);
@@ -70,7 +70,7 @@ pub(crate) struct BitCursor<'a> {
 impl BitCursor<'_> {
     /// Appends the lowest `count` bits of `bits`, 1 to 32. All higher bits must be 0.
     #[inline(always)]
-    pub fn put(&mut self, bits: u32, count: u32) {
+    pub(crate) fn put(&mut self, bits: u32, count: u32) {
         self.rest_len += count;
         self.rest |= u64::from(bits) << (64 - self.rest_len);
         // Always writing 8 bytes is quicker than asking whether a byte is full. The next call writes over those that are not.
@@ -83,7 +83,7 @@ impl BitCursor<'_> {
 
     /// Adds the bits to the band.
     #[inline(always)]
-    pub fn finish(self) {
+    pub(crate) fn finish(self) {
         // `position` counts from the byte in which the block began.
         *self.band_len = *self.band_len / 8 * 8 + self.position * 8 + self.rest_len as usize;
     }
@@ -104,24 +104,24 @@ pub(crate) struct BandJoiner {
 
 impl BandJoiner {
     /// Writes to the end of `out`.
-    pub fn append_to(out: Vec<u8>) -> BandJoiner {
+    pub(crate) fn append_to(out: Vec<u8>) -> BandJoiner {
         BandJoiner { out, rest: 0, rest_len: 0, next_band: 0, waiting: BTreeMap::new() }
     }
 
     /// Writes the bytes that are complete to `file`, and forgets them.
-    pub fn move_bytes_to(&mut self, file: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn move_bytes_to(&mut self, file: &mut dyn Write) -> io::Result<()> {
         file.write_all(&self.out)?;
         self.out.clear();
         Ok(())
     }
 
     /// The number of the first band that is not written yet.
-    pub fn next_band(&self) -> usize {
+    pub(crate) fn next_band(&self) -> usize {
         self.next_band
     }
 
     /// Adds the band `number`; the first one is 0.
-    pub fn add(&mut self, number: usize, bits: &BandBits) {
+    pub(crate) fn add(&mut self, number: usize, bits: &BandBits) {
         if number != self.next_band {
             self.waiting.insert(number, bits.to_compact());
             return;
@@ -186,7 +186,7 @@ impl BandJoiner {
     }
 
     /// Fills the last byte with ones, and returns all bytes. No band may be missing.
-    pub fn finish(mut self) -> Vec<u8> {
+    pub(crate) fn finish(mut self) -> Vec<u8> {
         let last_bytes = (self.rest | u64::MAX >> self.rest_len).to_be_bytes();
         self.write_stuffed(&last_bytes[..self.rest_len.div_ceil(8) as usize]);
         self.out

@@ -34,7 +34,7 @@ pub(crate) struct Codes {
 }
 
 impl Codes {
-    pub fn new(means: &HuffmanCodes, others: &HuffmanCodes) -> Codes {
+    pub(crate) fn new(means: &HuffmanCodes, others: &HuffmanCodes) -> Codes {
         let (means, others) = (codes_by_symbol(means), codes_by_symbol(others));
         let small_others = std::array::from_fn(|zeros_before| {
             std::array::from_fn(|i| code_with_value(&others, zeros_before as u32, i as i16 - SMALL))
@@ -45,7 +45,7 @@ impl Codes {
     /// Writes one block. `coefficients` has several blocks side by side, and `lane` chooses among them. `nonzero` has a bit for
     /// each coefficient of the block that is not 0. `mean_before` is the mean of the block before.
     #[inline(always)]
-    pub fn write_block(
+    pub(crate) fn write_block(
         &self,
         coefficients: &Blocks,
         lane: usize,

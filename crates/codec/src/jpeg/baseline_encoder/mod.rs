@@ -73,7 +73,12 @@ struct Picture {
 impl JpegWriter {
     /// Width and height are 1 to 65,535 pixels, `quality` is 1 to 100. `app_segments` have the metadata: each is an application
     /// segment with its number (1 for APP1) and its content.
-    pub fn new(size: (u16, u16), colors: Colors, quality: u8, app_segments: &[(u8, Vec<u8>)]) -> JpegWriter {
+    pub(crate) fn new(
+        size: (u16, u16),
+        colors: Colors,
+        quality: u8,
+        app_segments: &[(u8, Vec<u8>)],
+    ) -> JpegWriter {
         let steps = [scale_steps(&LUMA_STEPS, quality), scale_steps(&CHROMA_STEPS, quality)];
         let picture = Picture {
             size: (usize::from(size.0), usize::from(size.1)),
@@ -91,7 +96,7 @@ impl JpegWriter {
 
     /// Codes the next rows in bands, with all threads of the current rayon pool. Their number must be a multiple of 8, unless they
     /// are the last.
-    pub fn add_rows(&mut self, samples: &[u8]) {
+    pub(crate) fn add_rows(&mut self, samples: &[u8]) {
         let (picture, colors) = (&self.picture, self.colors);
         assert!(picture.rows_done.is_multiple_of(8), "a row of blocks cannot be coded in two parts");
         let width = picture.size.0;
@@ -133,12 +138,12 @@ impl JpegWriter {
     }
 
     /// Writes the bytes that are complete to `file`, and forgets them.
-    pub fn move_bytes_to(&mut self, file: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn move_bytes_to(&mut self, file: &mut dyn Write) -> io::Result<()> {
         self.joiner.move_bytes_to(file)
     }
 
     /// Returns the bytes that were not moved. All rows must have been added.
-    pub fn finish(self) -> Vec<u8> {
+    pub(crate) fn finish(self) -> Vec<u8> {
         let mut out = self.joiner.finish();
         out.extend([0xff, END_OF_PICTURE]);
         out

@@ -20,8 +20,8 @@ mod words;
 use std::ffi::OsString;
 
 use crdt::fact::Image;
-use node::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
-use node::library::SentFolders;
+use node::images::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
+use node::images::library::SentFolders;
 use node::loading::{AlbumUse, OneAlbum};
 
 pub use self::classic::{AddClassic, AddClassics};

@@ -2,7 +2,7 @@
 //! so each later look into that folder finds it again, perhaps under another name. It is recognised by the hash of its bytes.
 
 use crdt::story::Undos;
-use node::import::UnwantedFiles;
+use node::images::import::UnwantedFiles;
 use node::keep::aside;
 
 use crate::images::add_image::stated::Stated;

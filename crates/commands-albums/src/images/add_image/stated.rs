@@ -39,7 +39,7 @@ impl Stated {
     }
 
     /// The stated date, if it says more than `own`, which the file has from `source`.
-    pub fn better_date(&self, own: Option<&str>, source: Source) -> Option<String> {
+    pub(crate) fn better_date(&self, own: Option<&str>, source: Source) -> Option<String> {
         let date = self.date.as_ref()?;
         let Some(own) = own else { return Some(date.clone()) };
 

@@ -10,8 +10,8 @@ use crdt::name::NameError;
 use crdt::note::people::NO;
 use crdt::note::{self, Field, Note, Source};
 use metadata::Exported;
-use node::import::ImportedFile;
-use node::library::{FileWords, FoundWords};
+use node::images::import::ImportedFile;
+use node::images::library::{FileWords, FoundWords};
 
 use super::people::{self, Bringing};
 use crate::images::importing::Outcomes;

@@ -12,7 +12,7 @@ use crate::images::file_names::make_portable;
 use crate::images::writing::io_failure;
 use commands_core::prelude::*;
 
-pub(super) const MARK_NAME: &str = node::import::ALBUM_MARK;
+pub(super) const MARK_NAME: &str = node::images::import::ALBUM_MARK;
 /// Leaves room for digits of the album's id within the 255 bytes of a name.
 const NAME_BYTES_MAX: usize = 180;
 
@@ -42,11 +42,11 @@ pub(super) struct AlbumFolder {
 }
 
 impl AlbumFolder {
-    pub fn settled(&self) -> Option<&Settled> {
+    pub(crate) fn settled(&self) -> Option<&Settled> {
         self.mark.settled.as_ref()
     }
 
-    pub fn settle(&mut self, settled: Settled) -> Result<()> {
+    pub(crate) fn settle(&mut self, settled: Settled) -> Result<()> {
         self.mark.settled = Some(settled);
         self.write_mark()
     }
@@ -67,7 +67,7 @@ pub(super) struct AlbumFolders {
 }
 
 impl AlbumFolders {
-    pub fn read(dir: PathBuf) -> Result<Self> {
+    pub(crate) fn read(dir: PathBuf) -> Result<Self> {
         let entries = dir.read_dir().and_then(Iterator::collect::<std::io::Result<Vec<_>>>);
         let entries = entries.map_err(|error| io_failure(&dir, error))?;
         let mut names: Vec<String> =
@@ -91,7 +91,7 @@ impl AlbumFolders {
     }
 
     /// Finds, renames or makes the folder of an album. After a crash between any two steps, this finds the same folder.
-    pub fn folder_for(&mut self, album: &WantedAlbum) -> Result<AlbumFolder> {
+    pub(crate) fn folder_for(&mut self, album: &WantedAlbum) -> Result<AlbumFolder> {
         let found = [album.id].iter().chain(&album.former).find_map(|id| self.marked.remove(id));
 
         let name = match found {

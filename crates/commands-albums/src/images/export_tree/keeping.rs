@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use node::albums::Inventory;
-use node::jobs::{EXPORT_FOLDER_JOB, Job, JobHealth, JobKind};
+use node::health::jobs::{EXPORT_FOLDER_JOB, Job, JobHealth, JobKind};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::memory::Memory;

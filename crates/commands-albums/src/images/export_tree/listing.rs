@@ -22,7 +22,7 @@ pub(super) struct Listing(BTreeMap<String, (u64, u128)>);
 
 impl Listing {
     /// Also removes the temporary files of an export that was killed, so the caller must hold the tree's lock.
-    pub fn tidy_and_read(folder: &Path) -> Self {
+    pub(crate) fn tidy_and_read(folder: &Path) -> Self {
         let mut listing = Listing(BTreeMap::new());
         listing.add_folder(folder, "", 0);
         listing
@@ -50,12 +50,12 @@ impl Listing {
         }
     }
 
-    pub fn has(&self, path: &str) -> bool {
+    pub(crate) fn has(&self, path: &str) -> bool {
         self.0.contains_key(path)
     }
 
     /// Changes with the album's state, and when a file is added, removed or written to.
-    pub fn fingerprint(&self, album_state: &str) -> String {
+    pub(crate) fn fingerprint(&self, album_state: &str) -> String {
         let mut hasher = blake3::Hasher::new();
         hasher.update(album_state.as_bytes());
         for (path, (length, time)) in &self.0 {

@@ -28,7 +28,7 @@ struct WrittenAlbum {
 }
 
 impl Memory {
-    pub async fn load(node: &Handle, dir: &Path) -> Result<Self> {
+    pub(crate) async fn load(node: &Handle, dir: &Path) -> Result<Self> {
         let key = key_of(dir);
         let stored = node.with(move |node| node.db().get(SPACE, &key)).await?;
         let stored = stored.ok().flatten().unwrap_or_default();
@@ -38,7 +38,7 @@ impl Memory {
     }
 
     /// Writes only if something has changed.
-    pub async fn store(&mut self, node: &Handle, dir: &Path) -> Result<()> {
+    pub(crate) async fn store(&mut self, node: &Handle, dir: &Path) -> Result<()> {
         let bytes = serde_json::to_vec(self).expect("plain data has a JSON text");
         if bytes == self.stored {
             return Ok(());
@@ -55,7 +55,7 @@ impl Memory {
         Ok(())
     }
 
-    pub fn note(&mut self, album: &WantedAlbum, is_settled: bool) {
+    pub(crate) fn note(&mut self, album: &WantedAlbum, is_settled: bool) {
         let written = self.albums.entry(album.id.hex()).or_default();
         written.state = is_settled.then(|| album.state.clone());
         if is_settled {
@@ -64,7 +64,7 @@ impl Memory {
     }
 
     /// An estimate of the files that are to be written: the number of new images, and at least 1 after any change.
-    pub fn lacking_of(&self, album: &WantedAlbum) -> u64 {
+    pub(crate) fn lacking_of(&self, album: &WantedAlbum) -> u64 {
         match self.albums.get(&album.id.hex()) {
             Some(written) if written.state.as_ref() == Some(&album.state) => 0,
             Some(written) => album.images.saturating_sub(written.images).max(1),

@@ -79,7 +79,7 @@ impl Command for ExportTree {
         let mut report = TreeReport { dir: self.dir.display().to_string(), ..TreeReport::default() };
 
         // After damage to the database, the albums may list fewer photos than this computer has.
-        let unlisted_count = node::unlisted::count_after_loss(node).await?;
+        let unlisted_count = node::storage::unlisted::count_after_loss(node).await?;
 
         if !self.part.as_ref().is_some_and(|part| part.only_changes) {
             // A node that has started for this command has not heard yet which albums it lacks.

@@ -26,7 +26,7 @@ pub(super) struct PeoplesTrees {
 
 impl PeoplesTrees {
     /// Has each person's home bring its tree up to date. The caller has made sure that the disk is there.
-    pub async fn write(
+    pub(crate) async fn write(
         node: &Handle,
         dir: &Path,
         only_changes: bool,
@@ -72,7 +72,7 @@ impl PeoplesTrees {
     }
 
     /// Why the tree lacks a person. A home that is not running may only be starting, so the code says that this may pass.
-    pub fn failure(&self) -> Option<Failure> {
+    pub(crate) fn failure(&self) -> Option<Failure> {
         let failure = covering::shortfall(&self.people, "the folder has nothing new of")?;
         Some(Failure { code: Code::Unreachable, ..failure })
     }
@@ -89,7 +89,7 @@ pub(super) struct Part {
 
 impl Part {
     /// In the person's home: whether there is anything to write. This does not touch the disk of the tree.
-    pub async fn has_work(&self, node: &Handle, dir: &Path) -> Result<bool> {
+    pub(crate) async fn has_work(&self, node: &Handle, dir: &Path) -> Result<bool> {
         let memory = Memory::load(node, dir).await?;
         let mut albums = node.read_snapshot(WantedAlbum::all).await?;
         albums.retain(|album| !self.written_above.contains(&album.id));

@@ -64,12 +64,12 @@ pub(super) struct AlbumReport {
 }
 
 impl AlbumReport {
-    pub fn empty(album: &WantedAlbum) -> Self {
+    pub(crate) fn empty(album: &WantedAlbum) -> Self {
         AlbumReport { album: album.name.clone(), album_id: album.id.hex(), ..Self::default() }
     }
 
     /// `image_paths` tells the clashes of images from those of sidecars.
-    pub fn add(&mut self, round: RoundOutcome, image_paths: &BTreeSet<String>) {
+    pub(crate) fn add(&mut self, round: RoundOutcome, image_paths: &BTreeSet<String>) {
         let RoundOutcome { report, cleared, hint } = round;
         self.written = report.written;
         self.already = report.already;
@@ -91,12 +91,12 @@ impl AlbumReport {
     }
 
     /// Whether another export would have nothing to try.
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         self.failure().is_none() && self.waiting.is_empty()
     }
 
     /// Why the folder does not have the whole album. The code `unreachable` means that this may end by itself.
-    pub fn failure(&self) -> Option<Failure> {
+    pub(crate) fn failure(&self) -> Option<Failure> {
         let (code, why, hint) = if let Some(error) = &self.error {
             (error.code, error.message.clone(), error.hint.clone())
         } else if !self.clashes.is_empty() {

@@ -10,7 +10,7 @@ use commands_core::prelude::*;
 use commands_core::progress::report_progress;
 
 /// The file that marks a folder as a tree.
-const MARK_NAME: &str = node::import::TREE_MARK;
+const MARK_NAME: &str = node::images::import::TREE_MARK;
 const LOCK_RETRY: Duration = Duration::from_millis(200);
 
 /// What has started an export.
@@ -34,7 +34,7 @@ pub(super) struct Root {
 
 impl Root {
     /// Opens or begins a tree, and waits until no other export writes it. `former_disk` is where its disk was mounted the last time.
-    pub async fn open(
+    pub(crate) async fn open(
         dir: &Path,
         former_disk: Option<String>,
         starter: Starter,
@@ -84,7 +84,7 @@ impl Root {
     }
 
     /// Fails if the disk was taken out since the tree was opened.
-    pub async fn require_presence(&self) -> Result<()> {
+    pub(crate) async fn require_presence(&self) -> Result<()> {
         let mark_path = self.dir.join(MARK_NAME);
         if blocking(move || mark_path.exists()).await { Ok(()) } else { Err(gone(&self.dir)) }
     }

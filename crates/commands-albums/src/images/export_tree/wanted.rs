@@ -19,7 +19,7 @@ pub(super) struct WantedAlbum {
 
 impl WantedAlbum {
     /// The albums of this computer, by name. The folder of one that was quit stays as it is.
-    pub fn all(node: &Snapshot) -> Vec<Self> {
+    pub(crate) fn all(node: &Snapshot) -> Vec<Self> {
         let mut wanted: Vec<Self> = Inventory::of(node).albums().map(|album| Self::of(node, album)).collect();
         wanted.sort_by(|one, other| one.name.cmp(&other.name));
         wanted

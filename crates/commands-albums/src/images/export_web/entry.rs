@@ -43,16 +43,16 @@ impl Entry {
         (self.view.image.taken.as_deref(), &self.view.name)
     }
 
-    pub fn small_file(&self) -> String {
+    pub(crate) fn small_file(&self) -> String {
         picture_file(&self.id, self.turn, "small")
     }
 
-    pub fn large_file(&self) -> String {
+    pub(crate) fn large_file(&self) -> String {
         picture_file(&self.id, self.turn, "large")
     }
 
     /// A film is written as it was taken, and the page turns it.
-    pub fn film_file(&self) -> Option<String> {
+    pub(crate) fn film_file(&self) -> Option<String> {
         let id = public_id(&self.film.as_ref()?.image.hash.hex());
         Some(format!("{}/{id}-film.mp4", &id[..1]))
     }

@@ -22,8 +22,8 @@ use commands_core::prelude::*;
 /// stay in a folder that is put on the web.
 const MADE_FOR_VISITORS: Permit = Permit::because(Reason::NoOriginal);
 
-const PAGE: &str = node::import::PAGE;
-const FILES: &str = node::import::PAGE_FILES;
+const PAGE: &str = node::images::import::PAGE;
+const FILES: &str = node::images::import::PAGE_FILES;
 /// How the names of `ordinary_temp_file` begin.
 const UNFINISHED: &str = ".calotype-";
 /// An `index.html` says within so many bytes whose it is.
@@ -48,7 +48,7 @@ pub(super) struct FileCounts {
 impl WebFolder {
     /// Makes the folder if it does not exist, and deletes the images' files that are not `wanted`, which makes room for others.
     /// Errors: `exists` if it has another page than this album's.
-    pub fn open(dir: PathBuf, heading: &Heading, wanted: &BTreeSet<String>) -> Result<Self> {
+    pub(crate) fn open(dir: PathBuf, heading: &Heading, wanted: &BTreeSet<String>) -> Result<Self> {
         create_folder(&dir)?;
         let (page_path, files) = (dir.join(PAGE), dir.join(FILES));
         let taken = |path: &Path, whose: &str| {
@@ -78,16 +78,16 @@ impl WebFolder {
         Ok(WebFolder { dir, found, deleted, written: Mutex::default() })
     }
 
-    pub fn page_path(&self) -> PathBuf {
+    pub(crate) fn page_path(&self) -> PathBuf {
         self.dir.join(PAGE)
     }
 
-    pub fn has(&self, file: &str) -> bool {
+    pub(crate) fn has(&self, file: &str) -> bool {
         self.found.contains(file) || self.written.lock().contains(file)
     }
 
     /// Errors: `disk_full` if the folder's disk has less room than `bytes` for the file `name`.
-    pub fn require_room(&self, name: &str, bytes: u64) -> Result<()> {
+    pub(crate) fn require_room(&self, name: &str, bytes: u64) -> Result<()> {
         if disk::space(&self.dir).is_none_or(|space| space.free_bytes >= bytes) {
             return Ok(());
         }
@@ -96,12 +96,12 @@ impl WebFolder {
     }
 
     /// An empty file, which [`WebFolder::keep`] names when it is filled.
-    pub fn new_file(&self) -> Result<NamedTempFile> {
+    pub(crate) fn new_file(&self) -> Result<NamedTempFile> {
         let files = self.dir.join(FILES);
         platform::private::ordinary_temp_file(&files).map_err(|error| io_failure(&files, error))
     }
 
-    pub fn keep(&self, temp: NamedTempFile, file: String) -> Result<()> {
+    pub(crate) fn keep(&self, temp: NamedTempFile, file: String) -> Result<()> {
         let path = self.dir.join(FILES).join(&file);
         create_folder(path.parent().unwrap_or(&self.dir))?;
         give_name(temp, &path)?;
@@ -109,14 +109,14 @@ impl WebFolder {
         Ok(())
     }
 
-    pub fn write(&self, file: String, bytes: &[u8]) -> Result<()> {
+    pub(crate) fn write(&self, file: String, bytes: &[u8]) -> Result<()> {
         let mut temp = self.new_file()?;
         temp.as_file_mut().write_all(bytes).map_err(|error| io_failure(&self.dir, error))?;
         self.keep(temp, file)
     }
 
     /// Writes the page with its `list` of images.
-    pub fn write_page(&self, heading: &Heading, list: &str) -> Result<()> {
+    pub(crate) fn write_page(&self, heading: &Heading, list: &str) -> Result<()> {
         let (files, written) = (self.dir.join(FILES), self.written.lock());
         for (name, text) in page::files().into_iter().chain([(page::LIST_FILE, list.to_owned())]) {
             write_file(&files.join(name), text.as_bytes())?;
@@ -130,7 +130,7 @@ impl WebFolder {
         Ok(())
     }
 
-    pub fn counts(&self) -> FileCounts {
+    pub(crate) fn counts(&self) -> FileCounts {
         let written = self.written.lock();
         let already = self.found.difference(&written).count() as u64;
         FileCounts { written: written.len() as u64, already, deleted: self.deleted.len() as u64 }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use crdt::ImageView;
 use decoder::explain::{self, ExplainedError as _};
 use decoder::{Picture, Series};
-use node::blobs::discard_if_damaged;
+use node::storage::blobs::discard_if_damaged;
 
 use super::entry::Entry;
 use super::folder::WebFolder;
@@ -71,20 +71,20 @@ pub(super) struct Maker {
 }
 
 impl Maker {
-    pub fn new(node: Handle, folder: Arc<WebFolder>, progress_sender: ProgressSender) -> Self {
+    pub(crate) fn new(node: Handle, folder: Arc<WebFolder>, progress_sender: ProgressSender) -> Self {
         let (decoders, fetcher) =
             (node.decoder.series(), Fetcher::new(node.clone(), progress_sender.clone()));
         Maker { node, decoders, folder, progress_sender, fetcher }
     }
 
     /// Of a film there is only the preview, which gives no large picture.
-    pub fn lacks_pictures(&self, entry: &Entry) -> bool {
+    pub(crate) fn lacks_pictures(&self, entry: &Entry) -> bool {
         let lacks_large = has_large_picture(&entry.view) && !self.folder.has(&entry.large_file());
         lacks_large || !self.folder.has(&entry.small_file())
     }
 
     /// Errors: only those of the folder, which all further pictures would meet too.
-    pub async fn make_pictures(&self, entry: &Entry) -> Result<Outcome> {
+    pub(crate) async fn make_pictures(&self, entry: &Entry) -> Result<Outcome> {
         let (view, image) = (&entry.view, &entry.view.image);
         let missing = || Outcome::Missing(view.name.clone(), image.hash);
         // What is told if the preview stands in, and if there is not even that.
@@ -127,7 +127,7 @@ impl Maker {
     }
 
     /// Errors: as above.
-    pub async fn make_film(&self, entry: &Entry) -> Result<Outcome> {
+    pub(crate) async fn make_film(&self, entry: &Entry) -> Result<Outcome> {
         let (Some(film), Some(file)) = (&entry.film, entry.film_file()) else { return Ok(Outcome::Done) };
         let Some(kind) = undecoded_kind(film).filter(|_| !self.folder.has(&file)) else {
             return Ok(Outcome::Done);
@@ -145,7 +145,7 @@ impl Maker {
         };
         let (folder, progress_sender) = (self.folder.clone(), self.progress_sender.clone());
         let activity = format!("exporting {}", film.name);
-        let _turn = node::poster::Turn::wait().await;
+        let _turn = node::images::poster::Turn::wait().await;
         let written = blocking(move || {
             let temp = folder.new_file()?;
             let report = &mut |done_ms: u64, total_ms: u64| {
@@ -177,7 +177,8 @@ impl Maker {
         let Some(kind) = kind_for_ffmpeg(view) else { return self.decode(file, &view.name).await };
         let Some(path) = self.fetcher.fetch(file, &view.name).await? else { return Ok(None) };
 
-        let picture = Box::pin(node::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE)).await;
+        let picture =
+            Box::pin(node::images::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE)).await;
         transfers::end_use(&self.node, vec![file]);
         Ok(Some(picture))
     }

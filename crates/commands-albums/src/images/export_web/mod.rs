@@ -32,7 +32,7 @@ use commands_core::selection::select::SelectFlags;
 const PICTURES_AT_ONCE: usize = 4;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ExportWeb {
+pub(crate) struct ExportWeb {
     pub album: Option<String>,
     pub dir: PathBuf,
     pub select: SelectFlags,

@@ -19,7 +19,7 @@ const FIXED_FILES: [(&str, &str); 4] = [
 ];
 pub(super) const LIST_FILE: &str = "album.js";
 /// How the mark begins by which a later export knows the page.
-pub(super) const MARK_START: &str = node::import::PAGE_MARK_START;
+pub(super) const MARK_START: &str = node::images::import::PAGE_MARK_START;
 
 /// The names and texts of the files beside the list.
 pub(super) fn files() -> Vec<(&'static str, String)> {
@@ -39,12 +39,12 @@ pub(super) struct Heading {
 }
 
 impl Heading {
-    pub fn of(album: &Album) -> Self {
+    pub(crate) fn of(album: &Album) -> Self {
         let description = album.description().map(str::to_owned);
         Heading { id: public_id(&album.id().hex()), name: album.name().to_owned(), description }
     }
 
-    pub fn mark(&self) -> String {
+    pub(crate) fn mark(&self) -> String {
         format!("{MARK_START}{}", self.id)
     }
 }

@@ -17,7 +17,7 @@ use commands_core::prelude::*;
 /// Longest file that is read whole before it is written, in bytes.
 const CHECKED_BYTES_MAX: u64 = 32 << 20;
 
-pub struct ArchiveWriter {
+pub(crate) struct ArchiveWriter {
     path: PathBuf,
     zip: ZipWriter<BufWriter<NamedTempFile>>,
     /// Names of the files in it. If two images have the same bytes, the archive has them once.
@@ -25,7 +25,7 @@ pub struct ArchiveWriter {
 }
 
 impl ArchiveWriter {
-    pub fn open(path: PathBuf) -> Result<Self> {
+    pub(crate) fn open(path: PathBuf) -> Result<Self> {
         if path.symlink_metadata().is_ok() {
             let message = BlobError::Exists { path }.to_string();
             return Err(Failure::new(Code::Exists, message, "choose another name, or move that file away"));

@@ -17,7 +17,7 @@ use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
 use crate::images::files::write_failure;
 use commands_core::prelude::*;
 
-pub struct FolderWriter {
+pub(crate) struct FolderWriter {
     dir: PathBuf,
     /// Whether to replace existing files.
     force: bool,
@@ -29,19 +29,19 @@ pub struct FolderWriter {
 
 impl FolderWriter {
     /// Creates the folder if it does not exist.
-    pub fn open(dir: PathBuf, force: bool) -> Result<Self> {
+    pub(crate) fn open(dir: PathBuf, force: bool) -> Result<Self> {
         create_folder(&dir)?;
         Ok(Self { dir, force, subfolders: BTreeSet::new(), formerly_named: BTreeSet::new() })
     }
 
     /// As [`FolderWriter::open`], for `export`. A folder that has nothing else gets a label, so that imports leave it out.
-    pub fn open_for_export(dir: PathBuf) -> Result<Self> {
+    pub(crate) fn open_for_export(dir: PathBuf) -> Result<Self> {
         let replaces_files = false;
         let writer = Self::open(dir, replaces_files)?;
 
         if store::is_empty_folder(&writer.dir).unwrap_or(false) {
             // Some disks keep no labels.
-            let _ = platform::disk::set_label(&writer.dir, node::import::EXPORT_LABEL);
+            let _ = platform::disk::set_label(&writer.dir, node::images::import::EXPORT_LABEL);
         }
         Ok(writer)
     }
@@ -205,7 +205,7 @@ impl ImageWriter for FolderWriter {
     }
 }
 
-pub fn io_failure(path: &Path, source: io::Error) -> Failure {
+pub(crate) fn io_failure(path: &Path, source: io::Error) -> Failure {
     write_failure(&match source.kind() {
         io::ErrorKind::StorageFull => BlobError::DiskFull { path: path.to_owned(), needed: 4096 },
         _ => BlobError::Io { path: path.to_owned(), source },

@@ -1,8 +1,8 @@
 //! Writes many images into a folder or an archive, for `export` and `save`. An image that cannot be written does not stop the
 //! others.
 //!
-//! A command lists the images with [`images_to_write`], and passes them to [`write_images`], which hands them in groups to an
-//! [`ImageWriter`]: `writing/folder.rs` or `writing/archive.rs`. The bytes come from `Blobs`, this machine's store of image
+//! A command lists the images with [`images_to_write`], and passes them to `write_images`, which hands them in groups to an
+//! `ImageWriter`: `writing/folder.rs` or `writing/archive.rs`. The bytes come from `Blobs`, this machine's store of image
 //! files, which checks them against their hash.
 
 mod archive;
@@ -13,14 +13,17 @@ mod sidecars;
 
 use std::collections::VecDeque;
 
-use node::blobs::{discard_if_damaged, reporting_bytes};
 use node::stacks::Stacks;
+use node::storage::blobs::{discard_if_damaged, reporting_bytes};
 use store::Blobs;
 
-pub use self::archive::{ArchiveWriter, archive_time};
+pub(crate) use self::archive::ArchiveWriter;
+pub use self::archive::archive_time;
+pub(crate) use self::folder::FolderWriter;
 pub(super) use self::folder::io_failure;
-pub use self::folder::{FolderWriter, create_folder, file_time};
-pub use self::followed::{Cleared, FollowedFolder, Leftover, Standing, lost_originals, recover_originals};
+pub use self::folder::{create_folder, file_time};
+pub use self::followed::{Cleared, Standing};
+pub(crate) use self::followed::{FollowedFolder, Leftover, lost_originals, recover_originals};
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::images::export::{ExportLayout, ExportReport};
 use crate::images::file_names::{FileName, file_names};
@@ -136,7 +139,7 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
 }
 
 /// What became of an image.
-pub enum WriteOutcome {
+pub(crate) enum WriteOutcome {
     Written,
     /// A file with the same content exists already.
     AlreadyThere,
@@ -149,7 +152,7 @@ pub enum WriteOutcome {
 }
 
 /// Writes images to one destination.
-pub trait ImageWriter: Send + Sized + 'static {
+pub(crate) trait ImageWriter: Send + Sized + 'static {
     /// Whether it makes one new file of all images.
     const IS_ARCHIVE: bool = false;
 
@@ -170,7 +173,7 @@ pub trait ImageWriter: Send + Sized + 'static {
 
 /// Writes the images, and counts them in `report`. If some are not written, the failure carries the report, which names
 /// them. Images that are not here or turn out to be damaged are fetched, if a connected member has them.
-pub async fn write_images<W: ImageWriter>(
+pub(crate) async fn write_images<W: ImageWriter>(
     node: &Handle,
     progress_sender: &ProgressSender,
     images: Vec<ImageToWrite>,

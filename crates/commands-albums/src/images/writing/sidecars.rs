@@ -10,9 +10,9 @@ use super::ImageToWrite;
 use crate::images::file_names::FILE_NAME_BYTES_MAX;
 use commands_core::prelude::*;
 
-/// The words of an image, for its sidecar. Size and boxes are those of the upright picture, until [`Sidecar::of`] has the file.
-pub fn words_of(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Words {
-    let words = node::library::album_words(node, album, image);
+/// The words of an image, for its sidecar. Size and boxes are those of the upright picture, until `Sidecar::of` has the file.
+pub(crate) fn words_of(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Words {
+    let words = node::images::library::album_words(node, album, image);
     Words { tags: keywords(album, &image.hash, &words.people), ..words }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn owners_of_stems<'a>(files: impl Iterator<Item = (&'a str, impl Ord
 }
 
 /// A sidecar that is ready to be written.
-pub struct Sidecar {
+pub(crate) struct Sidecar {
     /// Its path in the folder or archive.
     pub name: String,
     pub text: String,

@@ -12,7 +12,7 @@ use crdt::fact::Image;
 use crdt::note::is_same_tag;
 use crdt::{ImageView, RatingView, ShownNames};
 use node::custody::Custody;
-use node::pattern::Pattern;
+use node::images::pattern::Pattern;
 use node::stacks::{PhotoPeople, Stacks};
 
 use super::by_rating::entries_with_rating;
@@ -132,7 +132,7 @@ impl SelectFlags {
 
     /// The images of an album among which these flags select: those of the place, or with the hashes in `ids`, or with the date and
     /// the tags, or all.
-    pub fn possible_images(&self, album: &Album) -> Vec<ImageView> {
+    pub(crate) fn possible_images(&self, album: &Album) -> Vec<ImageView> {
         if let Some(files) = self.place.as_ref().and_then(|place| place.files.as_ref()) {
             return files.iter().flat_map(|file| album.images_of_blob(file)).collect();
         }
@@ -299,7 +299,7 @@ impl SelectFlags {
 }
 
 /// Whether a pattern matches the name under which the album shows an image, or the name with which it was added.
-pub fn name_matches(view: &ImageView, pattern: &Pattern) -> bool {
+pub(crate) fn name_matches(view: &ImageView, pattern: &Pattern) -> bool {
     pattern.matches(&view.name) || pattern.matches(&view.image.name)
 }
 

@@ -14,9 +14,10 @@ mod stacks;
 use std::sync::Arc;
 
 use crdt::FactId;
-use node::pattern::Pattern;
+use node::images::pattern::Pattern;
 
-pub use self::find::{SelectedImages, name_matches, users_named};
+pub(crate) use self::find::name_matches;
+pub use self::find::{SelectedImages, users_named};
 pub use self::rating_flag::RatingChoice;
 pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
 use crate::arguments::when;

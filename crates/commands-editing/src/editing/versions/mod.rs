@@ -2,7 +2,7 @@
 //! another image, its source. The source may be a clip: a picture that moves.
 //!
 //! A command reads the typed recipe with [`read_recipe`]. Then [`make_version`] reads the source's bytes, has another process
-//! decode them, runs the filters, and stores the result ([`store_version`]). The command adds it to the album afterwards.
+//! decode them, runs the filters, and stores the result (`store_version`). The command adds it to the album afterwards.
 //! `verify`, `lab.rs` and `together.rs` use single steps of this.
 
 mod like;
@@ -20,7 +20,7 @@ use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use decoder::{Decoder, Picture};
 use filters::{FilterError, Recipe};
-use node::blobs::discard_if_damaged;
+use node::storage::blobs::discard_if_damaged;
 use tokio::runtime::Handle as Runtime;
 use versions::VersionError;
 
@@ -28,7 +28,7 @@ pub(crate) use self::of_algorithm::version_of_algorithm;
 pub(crate) use self::of_video::{VIDEO_CODER, video_kind};
 pub use self::recipe::read_open_recipe;
 pub use self::recipe::read_recipe;
-pub use self::storing::store_version;
+pub(crate) use self::storing::store_version;
 pub(crate) use self::storing::store_version_as;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
@@ -55,7 +55,7 @@ pub async fn make_version(
 }
 
 /// Applies a recipe to a file; `None` if the work was stopped.
-pub async fn apply_recipe(
+pub(crate) async fn apply_recipe(
     node: &Handle,
     bytes: &[u8],
     recipe: &Recipe,
@@ -73,7 +73,7 @@ pub async fn apply_recipe(
 }
 
 /// The bytes of an image that is here. If they turn out to be damaged, they are fetched again.
-pub async fn read_image_bytes(node: &Handle, hash: BlobHash) -> Result<Vec<u8>> {
+pub(crate) async fn read_image_bytes(node: &Handle, hash: BlobHash) -> Result<Vec<u8>> {
     let blobs = node.blobs.clone();
     match blocking(move || blobs.read(&hash.0)).await {
         Ok(bytes) => Ok(bytes),
@@ -136,7 +136,7 @@ async fn decode(
 }
 
 /// A function that decodes a file in another process and waits for the result. For work on the blocking pool.
-pub fn blocking_decoder(
+pub(crate) fn blocking_decoder(
     node: &Handle,
     progress_sender: &ProgressSender,
 ) -> impl Fn(&[u8]) -> Result<Picture, VersionError> + use<> {
@@ -146,7 +146,7 @@ pub fn blocking_decoder(
 }
 
 /// A function that reports to the user how far the filters are, and ends them if the user has stopped the command.
-pub fn progress_reporter(
+pub(crate) fn progress_reporter(
     progress_sender: &ProgressSender,
 ) -> impl FnMut(u64, u64) -> ControlFlow<()> + use<> {
     let progress_sender = progress_sender.clone();

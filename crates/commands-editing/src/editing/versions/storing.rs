@@ -13,7 +13,7 @@ use commands_core::outsiders::cuts::has_hide;
 use commands_core::prelude::*;
 
 /// Stores a version's bytes and preview, and returns its entry for the album.
-pub async fn store_version(
+pub(crate) async fn store_version(
     node: &Handle,
     source: &Image,
     recipe: &Recipe,

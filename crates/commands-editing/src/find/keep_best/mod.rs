@@ -77,7 +77,7 @@ impl Typed for Arguments {
 
 /// The request that finds the duplicates itself.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct KeepBest {
+pub(crate) struct KeepBest {
     pub album: Option<String>,
     /// Chooses the groups; all if it is empty.
     pub which: ImageChoice,

@@ -2,7 +2,7 @@
 //!
 //! Effects of `HomeAlbums`: none.
 
-use node::called::NamesToShow;
+use node::account::called::NamesToShow;
 use node::timeline;
 
 use super::day_text;

@@ -12,7 +12,7 @@ use std::collections::HashSet;
 use crdt::DatedFile;
 use crdt::note::is_same_tag;
 use node::find::photo::Photo;
-use node::pattern::Pattern;
+use node::images::pattern::Pattern;
 use node::stacks::{PhotoPeople, Reach};
 use node::timeline::Timeline;
 

@@ -22,7 +22,7 @@ use commands_editing::find::ranking::{self, Query, Ranking};
 const HITS_MAX: usize = 10_000;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct FindHits {
+pub(crate) struct FindHits {
     pub album: Option<String>,
     /// `None`: all that the view has.
     pub wanted: Option<WantedPhotos>,
@@ -34,7 +34,7 @@ pub struct FindHits {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum WantedPhotos {
+pub(crate) enum WantedPhotos {
     Words(String),
     /// The hash of a file.
     Similar(String),
@@ -48,7 +48,7 @@ pub enum WantedPhotos {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum HitOrder {
+pub(crate) enum HitOrder {
     #[default]
     Best,
     Newest,

@@ -23,7 +23,7 @@ const TOWNS_LEVEL_MIN: u8 = 4;
 
 /// Asks for the places of an album. Positions that were not read yet are read first.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct MapPlaces {
+pub(crate) struct MapPlaces {
     pub album: Option<String>,
     pub limit: Option<usize>,
 }
@@ -50,7 +50,7 @@ pub struct MapPlace {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct MapWindow {
+pub(crate) struct MapWindow {
     pub album: Option<String>,
     pub level: u8,
     pub window: MapBox,

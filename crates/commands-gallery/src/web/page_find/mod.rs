@@ -6,5 +6,7 @@ mod hits;
 mod map;
 
 pub use self::clusters::MapBox;
-pub use self::hits::{FindHits, HitList, HitOrder, WantedPhotos};
-pub use self::map::{MapCluster, MapMarks, MapPlace, MapPlaces, MapTown, MapWindow, PlaceOverview};
+pub(crate) use self::hits::FindHits;
+pub use self::hits::HitList;
+pub use self::map::{MapCluster, MapMarks, MapPlace, MapTown, PlaceOverview};
+pub(crate) use self::map::{MapPlaces, MapWindow};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crdt::HeldCommand;
 use crdt::id::HeaderHash;
 use crdt::revoked_work::{RepeatedRole, RevokedWork};
-use node::shut_out::Subject;
+use node::access::shut_out::Subject;
 
 use crate::people::membership::RoleChange;
 use commands_core::prelude::*;

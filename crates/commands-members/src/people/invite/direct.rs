@@ -9,7 +9,7 @@ use crdt::id::InviteId;
 use node::code::hosting::{self, INTERNET_NUMBERS};
 use node::code::invite_words;
 use node::code::own_codes::{self, OwnCode};
-use node::{reach, returning};
+use node::{access::reach, account::returning};
 use rand::Rng as _;
 
 use super::{CODE_TTL_MS, InviteBack, InviteCode};
@@ -118,7 +118,10 @@ async fn open(node: &Handle, mut own_code: OwnCode, album: String) -> Result<Res
     }
     let dht_asked_at = tokio::time::Instant::now();
     let internet_number = hosting::find_free_number(node).await;
-    network.note_internet(&node::internet::check_since(node, dht_asked_at).await, internet_number.is_some());
+    network.note_internet(
+        &node::discovery::internet::check_since(node, dht_asked_at).await,
+        internet_number.is_some(),
+    );
     // A long number also without the internet: no central hands the numbers out, so chance has to keep them apart.
     own_code.number = internet_number.unwrap_or_else(|| rand::thread_rng().gen_range(INTERNET_NUMBERS));
     own_codes::store(node, &own_code).await?;

@@ -13,10 +13,10 @@ use ::central::client::Client;
 use ::central::proto::{Bytes, MailboxKind, MailboxState, SealedBox};
 use crdt::id::InviteId;
 use crdt::keys::Certificate;
+use node::access::reach::{self, Network};
 use node::code::invite::{Invite as InviteText, role_needed_to_give};
 use node::code::own_codes::{self, OwnCode};
 use node::code::{hosting, invite_words};
-use node::reach::{self, Network};
 use rand::RngCore as _;
 
 use crate::account::CENTRAL_WAIT;
@@ -176,7 +176,7 @@ impl Command for Invite {
             uses => open_code_for_several(&client, internet_number, uses, album, boxes).await?,
         };
         if let Some(network) = &mut access.network {
-            let internet = node::internet::check_since(node, dht_asked_at).await;
+            let internet = node::discovery::internet::check_since(node, dht_asked_at).await;
             network.note_internet(&internet, internet_number == Some(own_code.number));
         }
         // Kept before it is shown, so that this node can later report what became of the code.

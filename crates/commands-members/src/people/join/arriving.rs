@@ -59,7 +59,7 @@ pub(crate) async fn find_by_link(text: &str, chosen: Option<&str>) -> Result<(Li
     Ok((link, site.ok_or_else(|| Failure::new(Code::Denied, "the link opens nothing in this vault", hint))?))
 }
 
-pub async fn join(
+pub(crate) async fn join(
     node: &Handle,
     (link, site): (Link, Site),
     session: Option<Session>,

@@ -1,7 +1,7 @@
 //! Decides what is wrong with a connection. `connections` and `status` show these warnings, and each of them is a job of its own in
 //! the health reports, so that each gets one notice.
 
-use node::jobs::{DAY_MS, Job, JobHealth, JobKind};
+use node::health::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::entrances::{ConnectionKind, DavConnection, Ending, GalleryFolder, Record, folder_of};
@@ -51,7 +51,7 @@ impl Topic {
 
 impl Condition {
     /// One for each connection of a record, in the same order.
-    pub async fn of_all(node: &Handle, record: Record) -> Result<Vec<Condition>> {
+    pub(crate) async fn of_all(node: &Handle, record: Record) -> Result<Vec<Condition>> {
         let connections = record.connections.clone();
         let find_closed = move |node: &mut Node| {
             let is_closed = |connection: &DavConnection| {
@@ -146,16 +146,16 @@ impl Condition {
         warnings
     }
 
-    pub fn warning_texts(&self) -> Vec<String> {
+    pub(crate) fn warning_texts(&self) -> Vec<String> {
         self.warnings().into_iter().map(|warning| warning.error.message).collect()
     }
 
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.connection.label.as_deref().unwrap_or(&self.connection.id)
     }
 
     /// The job of the connection itself, and one for each other warning.
-    pub fn reports(&self) -> Vec<(Job, JobHealth)> {
+    pub(crate) fn reports(&self) -> Vec<(Job, JobHealth)> {
         let job = |id: &str| Job { name: self.name().to_owned(), ..Job::new(JobKind::Phone, id) };
         let lacking = self.file_count.saturating_sub(self.summary.kept);
         let last_success = self.summary.last_file.filter(|_| lacking == 0);

@@ -248,7 +248,7 @@ pub(in crate::published) struct Follower(Option<AbortOnDropHandle<()>>);
 
 impl Follower {
     /// The first call starts it for any link, since one that no longer takes answers may still have to be closed.
-    pub fn keep_running(&mut self, node: &Handle, files: &LinkFiles, link: &Link) {
+    pub(crate) fn keep_running(&mut self, node: &Handle, files: &LinkFiles, link: &Link) {
         if self.0.as_ref().is_none_or(|task| task.is_finished() && link.answers.is_some()) {
             self.0 =
                 Some(AbortOnDropHandle::new(platform::tasks::spawn(follow(node.clone(), files.clone()))));

@@ -21,7 +21,7 @@ struct RememberedKey {
 }
 
 /// Reads the file that `--add-secret-file` names.
-pub fn read(file: &Path, context: &Context<'_>) -> Result<Credentials> {
+pub(crate) fn read(file: &Path, context: &Context<'_>) -> Result<Credentials> {
     let text = commands_members::vaults::read_secret_file(file, context)?;
     Credentials::find("s3://bucket", Some(&text), |_| None)
 }
@@ -83,7 +83,7 @@ pub(crate) async fn remember(folder: &GalleryFolder, place: &Address, key: Crede
 }
 
 /// The links keep their copies.
-pub async fn forget(folder: &GalleryFolder) -> Result<()> {
+pub(crate) async fn forget(folder: &GalleryFolder) -> Result<()> {
     let path = folder.path(FILE);
     match blocking(move || platform::scratch::remove_file(path)).await {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(folder.failure(&error)),

@@ -8,7 +8,7 @@ use commands_core::prelude::*;
 
 impl Link {
     /// The ids of the links whose answers this one shows, whatever it selects. A new password gives a link another id.
-    pub fn answer_sources(&self) -> BTreeSet<String> {
+    pub(crate) fn answer_sources(&self) -> BTreeSet<String> {
         let mut ids = self.shows_answers_of.clone();
         if self.shows_at_once() {
             ids.insert(self.id.clone());
@@ -16,14 +16,14 @@ impl Link {
         ids
     }
 
-    pub fn show_own_answers(&mut self) {
+    pub(crate) fn show_own_answers(&mut self) {
         if self.takes_files() {
             self.shows_answers_of.insert(self.id.clone());
         }
     }
 
     /// After a change, what was out stays out. Only a new selection takes answers off the link, unless they are shown at once.
-    pub fn carry_answers_over(&mut self, before: &Link, has_new_selection: bool) {
+    pub(crate) fn carry_answers_over(&mut self, before: &Link, has_new_selection: bool) {
         self.shows_answers_of = before.answer_sources();
 
         if has_new_selection && !self.shows_at_once() {
@@ -35,7 +35,7 @@ impl Link {
     }
 
     /// The photos that it has beside its selection. Some of them may still wait.
-    pub fn own_answers(&self, node: &Snapshot, album: &Album) -> Vec<ImageView> {
+    pub(crate) fn own_answers(&self, node: &Snapshot, album: &Album) -> Vec<ImageView> {
         let sources = self.answer_sources();
         if sources.is_empty() || !self.is_selection() {
             return Vec::new();

@@ -7,8 +7,8 @@ use answers::{Outcome, Recipient, Sender, Words};
 use crdt::note::Guest;
 use futures_util::future::BoxFuture;
 use messages::Progress;
+use node::images::library::SentFolders;
 use node::keep::aside;
-use node::library::SentFolders;
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, mpsc};
 
@@ -60,7 +60,7 @@ pub(super) struct AlbumOfLink {
 }
 
 impl AlbumOfLink {
-    pub async fn new(node: &Handle, files: &LinkFiles, link: &Link) -> Result<Self> {
+    pub(crate) async fn new(node: &Handle, files: &LinkFiles, link: &Link) -> Result<Self> {
         let (progress_sender, progress_receiver) = mpsc::channel(1);
         Ok(AlbumOfLink {
             node: node.clone(),
@@ -76,7 +76,7 @@ impl AlbumOfLink {
         })
     }
 
-    pub fn without_right(self) -> Self {
+    pub(crate) fn without_right(self) -> Self {
         AlbumOfLink { has_right: false, ..self }
     }
 
@@ -321,7 +321,7 @@ mod tests {
     fn a_file_that_takes_too_long_gets_the_code_whose_tries_are_limited() {
         let outcome_with = |message: String| {
             let failed =
-                node::import::failed_file(std::path::Path::new("a.jpg"), Code::TooLarge, message, "");
+                node::images::import::failed_file(std::path::Path::new("a.jpg"), Code::TooLarge, message, "");
             let report = AddedImages { failed: vec![failed], ..AddedImages::default() };
             outcome_of("a.jpg", &report, &BTreeMap::new()).map_err(|failure| failure.code)
         };

@@ -23,7 +23,7 @@ pub(crate) struct AnswerTerms {
 }
 
 impl AnswerTerms {
-    pub fn allowance(&self) -> Allowance {
+    pub(crate) fn allowance(&self) -> Allowance {
         let comments = if self.comment { GUEST_COMMENTS_MAX.into() } else { 0 };
         Allowance { bytes: self.bytes.unwrap_or(0), comments }
     }
@@ -31,14 +31,14 @@ impl AnswerTerms {
 
 impl Link {
     /// What its root tells visitors that they may send.
-    pub fn answer_kinds(&self) -> Vec<&'static str> {
+    pub(crate) fn answer_kinds(&self) -> Vec<&'static str> {
         let Some(terms) = &self.answers else { return Vec::new() };
         let kinds = [terms.bytes.is_some().then_some("files"), terms.comment.then_some("words")];
         kinds.into_iter().flatten().collect()
     }
 
     /// Only a link that takes answers, or did, has the scripts that send and list them.
-    pub fn page(&self) -> PageFiles {
+    pub(crate) fn page(&self) -> PageFiles {
         match self.answers {
             Some(_) => page::published_for_answers(self.answer_setup().other_origin().as_deref()),
             None if self.took_answers => page::published_for_answers(None),
@@ -155,7 +155,7 @@ pub(crate) struct AnswerChangeFlags {
 }
 
 impl AnswerChangeFlags {
-    pub fn into_wish(self, context: &Context<'_>) -> Result<AnswerWish> {
+    pub(crate) fn into_wish(self, context: &Context<'_>) -> Result<AnswerWish> {
         let wish = self.on.into_wish(context)?;
         Ok(AnswerWish {
             add: wish.add.or(self.no_add.then_some(false)),

@@ -34,7 +34,7 @@ use commands_core::prelude::*;
 #[command(after_help = "Example:
   calotype why sunset.jpg --json
   /why sunset.jpg")]
-pub struct Why {
+pub(crate) struct Why {
     #[arg(skip)]
     pub album: Option<String>,
     /// Name of the image, in the album or in the trash

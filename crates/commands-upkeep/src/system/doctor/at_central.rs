@@ -6,7 +6,7 @@
 use ::central::proto::PeerEntry;
 use ::central::{Client, Pin};
 use node::CentralChoice;
-use node::diagnose::{CentralCheck, NameOwner};
+use node::health::diagnose::{CentralCheck, NameOwner};
 use tokio::time::{Instant, timeout_at};
 
 use super::POLL_INTERVAL;

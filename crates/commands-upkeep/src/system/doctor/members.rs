@@ -6,8 +6,8 @@
 use std::net::SocketAddr;
 
 use net::DialError;
-use node::diagnose::{Contact, Member};
-use node::refused::RefusedFrom;
+use node::access::refused::RefusedFrom;
+use node::health::diagnose::{Contact, Member};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 

@@ -3,7 +3,7 @@
 //! `doctor/mod.rs` lists them, and tries to connect to the members. Then it waits a moment for the albums to arrive, and reports
 //! those that are still missing by name.
 
-use node::diagnose::MissingAlbum;
+use node::health::diagnose::MissingAlbum;
 use tokio::time::{Instant, timeout_at};
 
 use super::members::MemberRoute;

@@ -1,5 +1,5 @@
 //! `doctor`: finds out why this node does not connect with other members. It collects observations in a [`Facts`];
-//! `node::diagnose` draws the conclusions.
+//! `node::health::diagnose` draws the conclusions.
 //!
 //! It takes ten seconds at most, in three steps:
 //! 1. It reads this node's state (`own_node.rs`). Then it asks the central, the server through which members find each other
@@ -18,10 +18,10 @@ mod versions;
 
 use messages::Progress;
 use node::code::locate;
-use node::diagnose::{
+use node::discovery::internet::dht_silence::SilenceCause;
+use node::health::diagnose::{
     AccountState, CentralCheck, Diagnosis, Facts, FilmCheck, Finding, InternetCheck, PassedCheck, diagnose,
 };
-use node::internet::dht_silence::SilenceCause;
 use tokio::time::{Instant, timeout_at};
 
 use self::at_central::{CentralFindings, ask_central};

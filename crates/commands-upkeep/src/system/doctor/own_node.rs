@@ -7,12 +7,12 @@ use std::net::SocketAddr;
 use ::central::client::Fingerprint;
 use net::DialError;
 use node::CentralChoice;
+use node::access::reach;
 use node::code::own_codes;
-use node::diagnose::{
+use node::firewall::Firewall;
+use node::health::diagnose::{
     AccountState, DiskSpace, Facts, GuestCheck, InternetCheck, RelayCheck, is_in_local_network,
 };
-use node::firewall::Firewall;
-use node::reach;
 use tokio::time::Instant;
 
 use commands_core::prelude::*;
@@ -124,7 +124,7 @@ pub(super) async fn ask_internet(handle: &Handle) -> InternetCheck {
     let began = Instant::now();
     // This has the DHT asked. The check then judges its answers as it does for `invite`.
     internet.public_address(handle).await;
-    node::internet::check_since(handle, began).await
+    node::discovery::internet::check_since(handle, began).await
 }
 
 /// Whether somebody whom this user has invited could connect to this machine; `None` if no invitation code is open.

@@ -1,6 +1,6 @@
 //! What `doctor` finds about lost photos, and about the other homes of a household.
 
-use node::diagnose::{Diagnosis, Finding, PassedCheck};
+use node::health::diagnose::{Diagnosis, Finding, PassedCheck};
 
 use crate::system::health::{RiskKind, Safety};
 use commands_core::common::further_copies::FurtherReport;

@@ -1,7 +1,7 @@
 //! The lines of `doctor` that say which version of calotype runs here, and who runs another.
 
-use node::diagnose::PassedCheck;
-use node::program_versions::{self, OWN};
+use node::account::program_versions::{self, OWN};
+use node::health::diagnose::PassedCheck;
 
 use commands_core::prelude::*;
 

@@ -2,7 +2,7 @@
 
 use node::custody::Custody;
 use node::custody::further::{self, CopyKind, FurtherCopies, Presence};
-use node::jobs::{EXPORT_FOLDER_JOB, Job, JobHealth, JobKind, JobState};
+use node::health::jobs::{EXPORT_FOLDER_JOB, Job, JobHealth, JobKind, JobState};
 
 use crate::system::health::safety::safety_of;
 use commands_core::prelude::*;

@@ -2,8 +2,8 @@
 
 use engine::PauseCause;
 use messages::ELSEWHERE;
-use node::shut_out::{PausedMember, Recipients, Subject};
-use node::too_old::{self, TooOldComputer};
+use node::access::shut_out::{PausedMember, Recipients, Subject};
+use node::common::too_old::{self, TooOldComputer};
 
 use super::jobs::album_flag;
 use crate::backup::restore::recipients_text;

@@ -1,6 +1,6 @@
-//! Collects the reports of all background jobs, and puts them into words. `node::jobs` keeps them, and has the rule.
+//! Collects the reports of all background jobs, and puts them into words. `node::health::jobs` keeps them, and has the rule.
 
-use node::jobs::{Job, JobHealth, JobKind, JobState};
+use node::health::jobs::{Job, JobHealth, JobKind, JobState};
 
 use super::absent_disks;
 use commands_core::common::holders::{LOST_HINT, lost_hint_in};
@@ -162,7 +162,7 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
             let id = job.id.split('/').next().unwrap_or_default();
             format!("\0/connections shows more; \0/connections --end {id} ends it")
         }
-        JobKind::Export if job.id == node::jobs::EXPORT_FOLDER_JOB => {
+        JobKind::Export if job.id == node::health::jobs::EXPORT_FOLDER_JOB => {
             "calotype tries again automatically".to_owned()
         }
         JobKind::Export => "\0/export --follow continues automatically".to_owned(),
@@ -253,7 +253,7 @@ impl JobGroup<'_> {
     }
 
     /// What is lost, failing and lacking.
-    pub fn trouble(&self) -> String {
+    pub(crate) fn trouble(&self) -> String {
         let job = self.first;
         let since = |time: &Option<String>| match time {
             Some(time) => {

@@ -13,7 +13,7 @@ pub mod jobs;
 pub mod people;
 pub mod safety;
 
-use node::jobs::{Job, JobHealth};
+use node::health::jobs::{Job, JobHealth};
 
 use self::access::AccessReport;
 pub use self::jobs::JobStatus;
@@ -88,7 +88,8 @@ impl Command for Health {
         super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
 
         let missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
-        let unlisted_files = Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
+        let unlisted_files =
+            Some(node::storage::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
         let access = node.read_snapshot(AccessReport::of).await?;
         let details = HealthDetails {
             cautions,
@@ -147,7 +148,7 @@ impl Show for LibraryHealth {
 }
 
 /// What a job that runs outside the node tells it: a followed or a watched folder. The job sends this again and again, and leaves
-/// the list when that stops ([`node::jobs::SILENCE_MAX`]).
+/// the list when that stops ([`node::health::jobs::SILENCE_MAX`]).
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ReportJob {
     pub job: Job,

@@ -4,8 +4,8 @@ use crdt::{EntryRef, Outline};
 use node::albums::Inventory;
 use node::custody::further::{CopyKind, FurtherCopies, Presence};
 use node::custody::{Custody, Level, Verdict, was_removed_from};
+use node::images::view::Losses;
 use node::loading::WholeHome;
-use node::view::Losses;
 
 use super::further;
 use super::jobs::{album_flag, sync_command};

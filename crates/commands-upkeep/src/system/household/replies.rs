@@ -1,6 +1,6 @@
 //! The replies of `household`.
 
-use node::jobs::JobKind;
+use node::health::jobs::JobKind;
 
 use crate::system::health::{LibraryHealth, jobs};
 use commands_core::prelude::*;

@@ -8,8 +8,8 @@
 mod page;
 
 use engine::Kind;
+use node::health::traffic_counters::{CounterValues, Published};
 use node::strategy_name;
-use node::traffic_counters::{CounterValues, Published};
 
 use commands_core::prelude::*;
 

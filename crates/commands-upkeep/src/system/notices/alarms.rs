@@ -3,7 +3,7 @@
 
 use crdt::ImageView;
 use node::custody::{Custody, Losses, is_housemate};
-use node::jobs::Channel;
+use node::health::jobs::Channel;
 
 use crate::system::health::cautions;
 use commands_albums::albums::succession_texts::SuccessionKind;

@@ -18,12 +18,12 @@ pub(super) struct Bursts {
 }
 
 impl Bursts {
-    pub fn after(op_count: u64) -> Self {
+    pub(crate) fn after(op_count: u64) -> Self {
         Bursts { op_count, ..Bursts::default() }
     }
 
     /// Notes how many ops the album has now. If a burst is over, returns how many it had before that.
-    pub fn look(&mut self, op_count: u64) -> Option<u64> {
+    pub(crate) fn look(&mut self, op_count: u64) -> Option<u64> {
         self.now += 1;
         if op_count != self.op_count {
             self.open.get_or_insert((self.now, self.op_count));
@@ -35,7 +35,7 @@ impl Bursts {
     }
 
     /// Whether further looks make no difference until the album changes.
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         self.open.is_none() && !self.has_just_told()
     }
 
@@ -43,7 +43,7 @@ impl Bursts {
         self.last_notice.is_some_and(|at| self.now - at < LONGEST)
     }
 
-    pub fn note_notice(&mut self) {
+    pub(crate) fn note_notice(&mut self) {
         self.last_notice = Some(self.now);
     }
 }

@@ -1,7 +1,7 @@
-//! Sends one notice about a background job that has failed for a day or found a loss. `node::jobs` decides when one is due, and
+//! Sends one notice about a background job that has failed for a day or found a loss. `node::health::jobs` decides when one is due, and
 //! remembers which were delivered. One that was not delivered stays due. The `alarms` are sent in the same way.
 
-use node::jobs::Channel;
+use node::health::jobs::Channel;
 use node::keep::aside;
 use platform::desktop;
 use remote::ntfy::Topic;

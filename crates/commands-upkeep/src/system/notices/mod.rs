@@ -71,7 +71,7 @@ pub struct Notices {
 
 /// The node sends it, since a service may not reach the desktop that a terminal does.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct TestNotice {
+pub(crate) struct TestNotice {
     pub url: Option<Secret>,
 }
 

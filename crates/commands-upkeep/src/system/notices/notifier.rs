@@ -2,7 +2,7 @@
 //! person who has seen its warnings.
 
 use node::RunningNode;
-use node::called::NamesToShow;
+use node::account::called::NamesToShow;
 use platform::desktop;
 use remote::ntfy::Topic;
 use tokio::sync::mpsc::{self, Receiver};

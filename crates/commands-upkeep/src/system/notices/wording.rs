@@ -30,7 +30,7 @@ pub(super) struct Arrivals<'a> {
 
 impl Arrivals<'_> {
     /// One line without control characters; `None` if there is nothing to tell.
-    pub fn text(&self, subject: Subject) -> Option<String> {
+    pub(crate) fn text(&self, subject: Subject) -> Option<String> {
         match subject {
             Subject::Photos => self.photos_text(),
             Subject::Comments => self.comments_text(),

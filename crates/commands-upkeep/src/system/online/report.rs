@@ -143,7 +143,7 @@ struct AlbumBefore {
 }
 
 impl BeforeSync {
-    pub fn read(node: &Snapshot, marks: &Marks) -> Self {
+    pub(crate) fn read(node: &Snapshot, marks: &Marks) -> Self {
         let read_album = |album: &Album| {
             let mark = marks.get(&album.id().hex()).copied().unwrap_or_default();
             let was_done_offline = |command: &history::Command| {
@@ -160,12 +160,16 @@ impl BeforeSync {
         Self(node.engine.albums().map(read_album).collect())
     }
 
-    pub fn albums(&self) -> BTreeSet<AlbumId> {
+    pub(crate) fn albums(&self) -> BTreeSet<AlbumId> {
         self.0.keys().copied().collect()
     }
 
     /// What has come and gone since, and which of the listed changes have lost a conflict.
-    pub fn compare(mut self, node: &Snapshot, vaults: &BTreeMap<AlbumId, Vec<VaultStatus>>) -> OnlineReport {
+    pub(crate) fn compare(
+        mut self,
+        node: &Snapshot,
+        vaults: &BTreeMap<AlbumId, Vec<VaultStatus>>,
+    ) -> OnlineReport {
         let mut exchanges = Vec::new();
         let mut overruled = Vec::new();
         let mut activity = BTreeMap::new();

@@ -3,7 +3,7 @@
 //! Only what is named here is left out. A new row of the whole page therefore shows in this one too.
 
 use node::custody::further::CopyKind;
-use node::jobs::{JobKind, JobState};
+use node::health::jobs::{JobKind, JobState};
 use node::vaults::{VaultState, VaultStatus};
 
 use super::NodeState;

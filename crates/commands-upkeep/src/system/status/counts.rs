@@ -1,7 +1,7 @@
 //! The rows of `status` that list counts: of checked versions, and of what was refused from others.
 
-use node::refused;
-use node::version_audit::VersionCounts;
+use node::access::refused;
+use node::verify::version_audit::VersionCounts;
 
 use super::NodeState;
 use commands_core::prelude::*;

@@ -5,17 +5,17 @@
 mod brief;
 mod counts;
 
+use node::access::refused::{self, RefusedFrom};
 use node::custody::{Custody, Level};
-use node::diagnose::Finding;
-use node::disk_room::{NoRoomFor, no_room_for};
-use node::jobs::{JobKind, JobState};
+use node::health::diagnose::Finding;
+use node::health::jobs::{JobKind, JobState};
+use node::images::view::Losses;
 use node::overruled::NotShown;
 use node::purge::keepers::{PurgedByOthers, catch_up_with_purges, purged_by_others};
-use node::refused::{self, RefusedFrom};
+use node::storage::disk_room::{NoRoomFor, no_room_for};
 use node::strategy_name;
 use node::vaults::{VaultState, VaultStatus};
-use node::version_audit::VersionCounts;
-use node::view::Losses;
+use node::verify::version_audit::VersionCounts;
 
 use self::counts::{refused_text, versions_text};
 use crate::system::health::access::AccessReport;
@@ -317,7 +317,7 @@ impl Command for Status {
         let vaults = vaults?;
         let blobs = node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
-        let inexact = Box::pin(node::self_test::failures(node)).await;
+        let inexact = Box::pin(node::verify::self_test::failures(node)).await;
         let aside_folders = SetAsideFolder::all(node).await;
         let set_aside: u64 = aside_folders.iter().map(|folder| folder.files.len() as u64).sum();
         let set_aside_bytes =
@@ -413,7 +413,8 @@ impl Command for Status {
 
         let successions = node.read_snapshot(commands_albums::albums::succession_notes::of).await?;
         let missing_albums = AbsentAlbum::read_without_connecting(node).await?;
-        let unlisted_files = Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
+        let unlisted_files =
+            Some(node::storage::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
         let mut health = HealthDetails {
             cautions,
             household: Vec::new(),

@@ -99,24 +99,7 @@ pub fn topics() -> impl Iterator<Item = &'static str> {
 
 /// What `/help` shows on a terminal of the usual width.
 pub fn overview(paint: Paint) -> String {
-    prompt_pages(paint).overview()
-}
-
-/// What the commands of a group do; `None` if there is no such group.
-pub fn group_help(name: &str, paint: Paint) -> Option<String> {
-    let name = name.to_lowercase();
-
-    // Callers know the group `sharing` as `people`, which after `/help` means the command.
-    prompt_pages(paint).group(if name == "people" { "sharing" } else { &name })
-}
-
-/// The whole help of a command, by either spelling; `None` if there is no such command.
-pub fn command_help(name: &str) -> Option<String> {
-    prompt_pages(Paint::Plain).command(&[name])
-}
-
-fn prompt_pages(paint: Paint) -> HelpPages {
-    HelpPages::new(Spelling::Slash, paint, USUAL_COLUMNS)
+    HelpPages::new(Spelling::Slash, paint, USUAL_COLUMNS).overview()
 }
 
 /// The first line of a command's help.

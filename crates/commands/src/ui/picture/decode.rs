@@ -41,13 +41,8 @@ async fn read_file(picture: &PictureFile, decoder: &Decoder) -> Result<Vec<u8>> 
     bytes.map_err(|error| drawing_failure(picture, error.code, &error))
 }
 
-/// Decodes the file of a picture as it is, without turning it. `series` has decoders that stay for many small files.
-/// Errors: as [`decode_file`].
-pub async fn decode_in_series(picture: &PictureFile, decoder: &Decoder, series: &Series) -> Result<Raster> {
-    Ok(decode_with_metadata(picture, decoder, series).await?.raster)
-}
-
-/// As [`decode_in_series`], with the colour profile and the other metadata.
+/// Decodes the file of a picture as it is, without turning it, with the colour profile and the other metadata. `series` has
+/// decoders that stay for many small files. Errors: as [`decode_file`].
 pub async fn decode_with_metadata(
     picture: &PictureFile,
     decoder: &Decoder,

@@ -10,7 +10,7 @@ use filters::Raster;
 use graphics::{Cells, Display, InlineRoom, Pixels, TypedAhead};
 
 use self::decode::read_pixels;
-pub use self::decode::{decode_file, decode_in_series, decode_with_metadata, turned_pixels};
+pub use self::decode::{decode_file, decode_with_metadata, turned_pixels};
 use super::{Ui, shorten};
 use crate::api::{Result, ShownImage};
 use commands_core::printing::terminal_size;

@@ -1,6 +1,6 @@
 //! Sample replies about the safety of the photos and the health of background jobs.
 
-use node::jobs::{DAY_MS, Job, JobHealth, JobKind};
+use node::health::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use super::HOSTILE_TEXT;
 use crate::api::*;

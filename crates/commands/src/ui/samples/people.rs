@@ -61,10 +61,13 @@ fn safety_words(user: &str, verified: bool, new_owner: Option<&str>) -> Reply {
     Reply::new(SafetyWords {
         user: user.into(),
         user_id: HASH.into(),
-        words: node::safety_words::words_of_pair(&crdt::id::UserId([1; 32]), &crdt::id::UserId([2; 32]))
-            .split(' ')
-            .map(str::to_owned)
-            .collect(),
+        words: node::account::safety_words::words_of_pair(
+            &crdt::id::UserId([1; 32]),
+            &crdt::id::UserId([2; 32]),
+        )
+        .split(' ')
+        .map(str::to_owned)
+        .collect(),
         verified,
         changed: new_owner.map(str::to_owned),
     })

@@ -21,7 +21,7 @@ pub(super) struct Connector {
 }
 
 impl Connector {
-    pub fn new(settings: &Settings) -> Result<Connector, DbError> {
+    pub(crate) fn new(settings: &Settings) -> Result<Connector, DbError> {
         let wrong = |why: String| DbError::Setup { why, hint: CERTIFICATE_HINT };
         let wants_system = settings.get("sslrootcert") == Some("system");
         let mode = settings.get("sslmode").unwrap_or(if wants_system { "verify-full" } else { "prefer" });
@@ -68,7 +68,7 @@ impl Connector {
         Ok(Connector { config: settings.to_config()?, tls: MakeRustlsConnect::new(tls), modes })
     }
 
-    pub fn connect(&self) -> Result<Client, DbError> {
+    pub(crate) fn connect(&self) -> Result<Client, DbError> {
         let connect = |mode| {
             self.config.clone().ssl_mode(mode).connect(self.tls.clone()).map_err(|error| failure(&error))
         };
@@ -82,7 +82,7 @@ impl Connector {
 
     /// Whether a pooler, such as PgBouncer in transaction mode, lends the server's sessions out for one transaction at a time.
     /// Without one, each connection keeps a process of the server to itself.
-    pub fn are_sessions_shared(&self) -> Result<bool, DbError> {
+    pub(crate) fn are_sessions_shared(&self) -> Result<bool, DbError> {
         let process_of = |client: &mut Client| {
             let answer = client.simple_query("SELECT pg_backend_pid()").map_err(|error| failure(&error))?;
             Ok::<_, DbError>(answer.iter().find_map(|message| match message {

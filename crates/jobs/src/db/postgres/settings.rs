@@ -54,7 +54,10 @@ pub(super) struct Settings {
 
 impl Settings {
     /// `address` is a URL, or pairs like `host=db dbname=lab`. `variable` reads the environment.
-    pub fn read(address: &str, variable: impl Fn(&str) -> Option<String>) -> Result<Settings, DbError> {
+    pub(crate) fn read(
+        address: &str,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Settings, DbError> {
         let address = address.trim();
         let pairs =
             match ["postgres://", "postgresql://"].iter().find_map(|start| address.strip_prefix(start)) {
@@ -83,21 +86,21 @@ impl Settings {
         }
     }
 
-    pub fn get(&self, key: &str) -> Option<&str> {
+    pub(crate) fn get(&self, key: &str) -> Option<&str> {
         self.values.get(key).map(String::as_str)
     }
 
     /// The file that a setting names, or else this one of the home folder, if it exists.
-    pub fn file(&self, key: &str, in_home: &str) -> Option<PathBuf> {
+    pub(crate) fn file(&self, key: &str, in_home: &str) -> Option<PathBuf> {
         let usual_file = || Some(self.home.as_ref()?.join(in_home)).filter(|file| file.exists());
         self.get(key).map(PathBuf::from).or_else(usual_file)
     }
 
-    pub fn hosts(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = &str> {
         self.get("host").unwrap_or_default().split(',')
     }
 
-    pub fn to_config(&self) -> Result<Config, DbError> {
+    pub(crate) fn to_config(&self) -> Result<Config, DbError> {
         let pairs = self.values.iter().filter(|(key, _)| !OWN.contains(&key.as_str()));
         let quoted =
             pairs.map(|(key, value)| format!("{key}='{}'", value.replace('\\', r"\\").replace('\'', r"\'")));

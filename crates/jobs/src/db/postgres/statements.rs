@@ -21,7 +21,7 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    pub fn new(client: Client, is_session_shared: bool) -> Connection {
+    pub(crate) fn new(client: Client, is_session_shared: bool) -> Connection {
         Connection { client, statements: (!is_session_shared).then(HashMap::new) }
     }
 

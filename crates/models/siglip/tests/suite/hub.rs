@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 /// What the server does with requests for the weights. The tokenizer it always serves well.
 #[derive(Clone, Copy, Debug, Default)]
-pub enum Behaviour {
+pub(crate) enum Behaviour {
     #[default]
     Honest,
     /// Never gets past this byte of the file.
@@ -39,18 +39,18 @@ struct State {
     requests: Vec<(String, u64)>,
 }
 
-pub struct Hub {
+pub(crate) struct Hub {
     url: String,
     state: Arc<Mutex<State>>,
 }
 
 impl Hub {
-    pub fn start() -> Hub {
+    pub(crate) fn start() -> Hub {
         Hub::with_files(siglip::tiny::files())
     }
 
     /// For another model.
-    pub fn with_files(files: [(&'static str, Vec<u8>); 2]) -> Hub {
+    pub(crate) fn with_files(files: [(&'static str, Vec<u8>); 2]) -> Hub {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let hub = Hub { url: format!("http://{}", listener.local_addr().unwrap()), state: Arc::default() };
         let state = hub.state.clone();
@@ -64,16 +64,16 @@ impl Hub {
     }
 
     /// For `HF_ENDPOINT`.
-    pub fn url(&self) -> &str {
+    pub(crate) fn url(&self) -> &str {
         &self.url
     }
 
-    pub fn behave(&self, behaviour: Behaviour) {
+    pub(crate) fn behave(&self, behaviour: Behaviour) {
         self.state.lock().unwrap().behaviour = behaviour;
     }
 
     /// The files that were asked for, each with the first byte wanted. Redirected requests count once.
-    pub fn requests(&self) -> Vec<(String, u64)> {
+    pub(crate) fn requests(&self) -> Vec<(String, u64)> {
         self.state.lock().unwrap().requests.clone()
     }
 }

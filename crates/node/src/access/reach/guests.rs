@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::local_central::{find_outside_address, open_embedded_address, why_embedded_is_closed};
 use super::{ReachSettings, is_open_to_lan, read_settings, why_settings_forbid_lan};
 use crate::common::{own_addresses, reachable_addresses};
-use crate::diagnose::{Finding, InternetCheck};
+use crate::health::diagnose::{Finding, InternetCheck};
 use crate::run::{Handle, Node};
 use crate::{ANY_PORT, CentralChoice};
 

@@ -63,14 +63,14 @@ impl Node {
 
     /// The IP address on which this node may listen for the local network: `0.0.0.0`, except in tests. `None` if `lan = false`,
     /// `--no-lan` or a loopback address after `--listen` keeps the node on this machine.
-    pub fn lan_address_if_allowed(&self) -> Option<IpAddr> {
+    pub(crate) fn lan_address_if_allowed(&self) -> Option<IpAddr> {
         let is_kept_here = self.config.listen.is_some_and(|address| address.ip().is_loopback());
         if is_kept_here { None } else { self.lan_address }
     }
 
     /// [`Node::lan_address_if_allowed`], but `None` until an invitation has opened this node to the local network. If the
     /// database cannot say, the node stays closed.
-    pub fn lan_address_if_opened(&self) -> Option<IpAddr> {
+    pub(crate) fn lan_address_if_opened(&self) -> Option<IpAddr> {
         let has_invited = self.db().get("node", HAS_INVITED_KEY).ok().flatten().is_some();
         self.lan_address_if_allowed().filter(|_| has_invited)
     }

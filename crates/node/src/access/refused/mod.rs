@@ -107,14 +107,14 @@ impl Refusals {
     }
 
     /// Called when a device is linked: its faults are counted from zero.
-    pub fn reset_faults(&mut self, device: PublicKey) {
+    pub(crate) fn reset_faults(&mut self, device: PublicKey) {
         if let Some(counts) = self.senders.get_mut(&Some(device)) {
             (counts.faults, counts.is_cut) = (0, false);
         }
     }
 
     /// Called at a logout, with the last counts of the guard that ends.
-    pub fn add_ended_guard(&mut self, counters: &BTreeMap<&'static str, u64>) {
+    pub(crate) fn add_ended_guard(&mut self, counters: &BTreeMap<&'static str, u64>) {
         for kind in net::REFUSED_KINDS {
             if let Some(count) = counters.get(kind) {
                 *self.ended_guards.entry(kind).or_default() += count;
@@ -189,7 +189,7 @@ impl Node {
     }
 
     /// Counts what the engine has refused since the last call.
-    pub fn note_engine_refusals(&mut self) {
+    pub(crate) fn note_engine_refusals(&mut self) {
         for ((kind, from), count) in self.engine.take_refused() {
             self.note_refusal(kind, from, count, "");
         }
@@ -217,7 +217,7 @@ impl Node {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::refused::kind_lists::{EXPECTED, EXPECTED_MAX};
+    use crate::access::refused::kind_lists::{EXPECTED, EXPECTED_MAX};
 
     const BOB: Option<PublicKey> = Some(PublicKey([7; 32]));
 

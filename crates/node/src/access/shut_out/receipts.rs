@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use store::Db;
 
 use super::Subject;
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 use crate::run::{Node, Snapshot, clock_ms};
 
 /// The database's space of the receipts, by their subjects as JSON.

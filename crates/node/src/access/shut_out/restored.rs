@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use store::{CommitError, Db, Write};
 
 use crate::common::KnownDevice;
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 use crate::run::{Node, Snapshot, clock_ms};
 
 const SPACE: &str = "node";

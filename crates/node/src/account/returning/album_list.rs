@@ -7,8 +7,8 @@ use crdt::id::PublicKey;
 use engine::wire::album_list::{ALBUMS_MAX, AlbumList, DEVICES_MAX, ListedDevice, parse};
 use net::{Net, Policy as _, Responder};
 
+use crate::access::reach;
 use crate::common::ADDRESSES_MAX;
-use crate::reach;
 use crate::run::Node;
 
 /// The whole request.

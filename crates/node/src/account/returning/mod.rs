@@ -3,7 +3,7 @@
 //! No central server is needed, as it may be lost together with the user's machine. The members' devices admit the new device
 //! anyway: they judge by its user. What is missing is a first connection, and the albums' ids:
 //!
-//! * [`begin`] starts a *search*, which lasts [`SEARCH_MS`].
+//! * [`begin`] starts a *search*, which lasts `SEARCH_MS`.
 //! * `calls`: in the local network, a member's device sees that the user searches, and connects. Elsewhere a member makes a code
 //!   (`code::giving_back`).
 //! * `album_list`: on each connection, the searching device asks which albums it may read. This file then enters them.
@@ -28,7 +28,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::run::{Handle, Node, clock_ms};
 
 /// How long a search lasts: 30 days, in milliseconds. It has an end because albums come unasked while it runs.
-pub const SEARCH_MS: u64 = 30 * 24 * 3600 * 1000;
+pub(crate) const SEARCH_MS: u64 = 30 * 24 * 3600 * 1000;
 /// The id that stands for an album which is not known yet. No album has it, as ids are hashes.
 pub const NO_ALBUM: AlbumId = AlbumId([0; 32]);
 /// The database key of the time at which the search ends.

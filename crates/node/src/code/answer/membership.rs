@@ -16,7 +16,7 @@ use crate::code::exchange::Claim;
 use crate::code::invite::Invite;
 use crate::code::seats;
 use crate::run::{Durable, Handle, Node, Origin, clock_ms};
-use crate::{central as node_central, news, reach};
+use crate::{access::reach, discovery::central as node_central, news};
 
 /// Why a joiner is not let in: an error code and a message, for the fourth message.
 pub type JoinRefusal = (&'static str, String);
@@ -128,7 +128,7 @@ fn unreachable_refusal(failure: Failure) -> JoinRefusal {
 }
 
 /// Warns the owner of an album about each seat by which two users were let in. Warns once for each.
-pub fn warn_of_doubled_seats(node: &mut Node, id: AlbumId) {
+pub(crate) fn warn_of_doubled_seats(node: &mut Node, id: AlbumId) {
     let Some(album) = node.engine.album(&id).filter(|album| node.my_role(album) >= Role::Owner) else {
         return;
     };

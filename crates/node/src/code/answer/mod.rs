@@ -1,5 +1,5 @@
 //! Answers a joiner who has typed a code for an album. The central server passes the four messages on, and brings those of the
-//! joiner as *pushes* ([`handle_code_push`]):
+//! joiner as *pushes* (`handle_code_push`):
 //!
 //! 1. The joiner's *knock* is one guess at the code's words. It comes with the invite, sealed for this device.
 //! 2. `answer_knock` checks the invite, notes the guess on disk (`seat_notes`), and offers the album. A code has one *seat* for
@@ -26,13 +26,15 @@ use crate::run::{Handle, Node, clock_ms, rfc3339};
 use membership::let_in;
 
 pub(crate) use membership::grant_durably;
-pub use membership::{JoinRefusal, grant_membership, warn_of_doubled_seats};
+pub(crate) use membership::warn_of_doubled_seats;
+pub use membership::{JoinRefusal, grant_membership};
 pub(crate) use seat_notes::SPACE;
-pub use seat_notes::{SeatNote, TakenSeat, forget_expired_seats, stop_answering, store_note};
+pub use seat_notes::{SeatNote, TakenSeat, stop_answering};
+pub(crate) use seat_notes::{forget_expired_seats, store_note};
 pub use state::{AnsweredExchange, Codes, Mail};
 
 /// Handles a push from the central if it is about codes; returns any other.
-pub async fn handle_code_push(handle: &Handle, client: &Client, push: Push) -> Option<Push> {
+pub(crate) async fn handle_code_push(handle: &Handle, client: &Client, push: Push) -> Option<Push> {
     match push {
         Push::Knock { exchange, number, kind, sealed, body, .. } => {
             let knock = Knock { exchange, number, kind, sealed_invite: sealed, first_message: body };

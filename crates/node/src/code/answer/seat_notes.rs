@@ -40,7 +40,7 @@ pub struct TakenSeat {
 }
 
 /// Stores the note on a seat, durably.
-pub async fn store_note(handle: &Handle, seat: InviteId, note: &SeatNote) -> Result<(), Failure> {
+pub(crate) async fn store_note(handle: &Handle, seat: InviteId, note: &SeatNote) -> Result<(), Failure> {
     handle.keep_json(SPACE, &seat.0, note).await
 }
 
@@ -50,7 +50,7 @@ pub async fn stop_answering(handle: &Handle, id: InviteId, until: u64) -> Result
 }
 
 /// Deletes the notes on seats whose invites have ended.
-pub fn forget_expired_seats(node: &Node) {
+pub(crate) fn forget_expired_seats(node: &Node) {
     for (key, value) in node.db().scan(SPACE, b"").unwrap_or_default() {
         if serde_json::from_slice::<SeatNote>(&value).map_or(true, |note| note.until < clock_ms()) {
             node.delete(SPACE, &key);

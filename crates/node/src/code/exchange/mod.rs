@@ -190,7 +190,7 @@ impl Responder {
     }
 
     /// The fourth message. Its key may seal only one, so there is one for each exchange.
-    pub fn make_answer(self, answer: &Answer) -> Vec<u8> {
+    pub(crate) fn make_answer(self, answer: &Answer) -> Vec<u8> {
         to_json(&SealedMessage { sealed: self.shared_secret.seal(ANSWER_CONTEXT, answer) })
     }
 }

@@ -106,7 +106,7 @@ impl Answer {
     }
 
     /// The answer to a new machine of the account.
-    pub fn certified(cert: Certificate, sealed_root: Option<Bytes>) -> Self {
+    pub(crate) fn certified(cert: Certificate, sealed_root: Option<Bytes>) -> Self {
         Self { v: FORMAT_VERSION, cert: Some(cert), sealed_root, ..Self::default() }
     }
 

@@ -25,20 +25,20 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::time::timeout;
 
 use super::codes_to_host;
-use crate::central as node_central;
+use crate::account::returning::calls;
 use crate::code::answer::{AnsweredExchange, JoinRefusal, KnockAnswer, TakenSeat};
 use crate::code::exchange::{Answer, Claim, Responder};
 use crate::code::invite::Invite;
 use crate::code::own_codes::OwnCode;
 use crate::code::{answer, giving_back, nearby, own_codes};
-use crate::internet::meeting_points::CodeTag;
-use crate::returning::calls;
+use crate::discovery::central as node_central;
+use crate::discovery::internet::meeting_points::CodeTag;
 use crate::run::{Handle, Node};
 
 /// Largest number of guests that are answered at the same time; further ones wait.
-pub const GUESTS_AT_ONCE_MAX: usize = 4;
+pub(crate) const GUESTS_AT_ONCE_MAX: usize = 4;
 /// Longest duration of a guest's exchange.
-pub const EXCHANGE_WAIT: Duration = Duration::from_secs(20);
+pub(crate) const EXCHANGE_WAIT: Duration = Duration::from_secs(20);
 /// Longest message of a guest, in bytes.
 pub const MESSAGE_BYTES_MAX: usize = central::limits::MAIL_BYTES_MAX;
 
@@ -198,7 +198,7 @@ async fn grant(
 }
 
 /// Reads one message: its length, then its bytes.
-pub async fn read_message(tcp: &mut TcpStream) -> Option<Vec<u8>> {
+pub(crate) async fn read_message(tcp: &mut TcpStream) -> Option<Vec<u8>> {
     let len = usize::try_from(tcp.read_u32().await.ok()?).ok()?;
     if len > MESSAGE_BYTES_MAX {
         return None;
@@ -208,7 +208,7 @@ pub async fn read_message(tcp: &mut TcpStream) -> Option<Vec<u8>> {
     Some(message)
 }
 
-pub async fn write_message(tcp: &mut TcpStream, message: &[u8]) -> Option<()> {
+pub(crate) async fn write_message(tcp: &mut TcpStream, message: &[u8]) -> Option<()> {
     let len = u32::try_from(message.len()).ok()?;
     tcp.write_all(&[&len.to_be_bytes(), message].concat()).await.ok()
 }

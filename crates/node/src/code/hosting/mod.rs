@@ -22,19 +22,18 @@ use tokio_util::sync::CancellationToken;
 use super::own_codes;
 use super::own_codes::OwnCode;
 use crate::common::blocking;
-use crate::internet::meeting_points::{CodeMeetingPoints, Whereabouts};
-use crate::internet::{Internet, addresses_for_others, with_open_address};
+use crate::discovery::internet::meeting_points::{CodeMeetingPoints, Whereabouts};
+use crate::discovery::internet::{Internet, addresses_for_others, with_open_address};
 use crate::run::{Handle, Node, clock_ms};
 
-pub use guest_exchange::{
-    EXCHANGE_WAIT, GUESTS_AT_ONCE_MAX, MESSAGE_BYTES_MAX, answer_guests, read_message, write_message,
-};
+pub(crate) use guest_exchange::{EXCHANGE_WAIT, read_message, write_message};
+pub use guest_exchange::{MESSAGE_BYTES_MAX, answer_guests};
 
 /// Numbers of codes that work across the internet. They are long enough that two people seldom get the same one, and
 /// short enough to be read out.
 pub const INTERNET_NUMBERS: std::ops::Range<u32> = 100_000..1_000_000;
 /// Largest number of codes for which this node waits for guests at the same time: those that expire last.
-pub const HOSTED_CODES_MAX: usize = 8;
+pub(crate) const HOSTED_CODES_MAX: usize = 8;
 /// How long `/invite` searches the DHT for another code with the number that it has drawn.
 const FREE_NUMBER_WAIT: Duration = Duration::from_secs(4);
 /// Interval between two checks for new and ended codes.

@@ -19,7 +19,7 @@ use crate::account::Account;
 use crate::code::own_codes;
 use crate::code::own_codes::OwnCode;
 use crate::run::{Handle, Node};
-use crate::{CentralChoice, central, reach};
+use crate::{CentralChoice, access::reach, discovery::central};
 
 /// Whether this home may change its central. It may if it has no account, or if nobody needs the account at this
 /// machine's own central: its albums have no other members, and it has no second device and no open code.

@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::common::is_built_in_central;
 use crate::run::{Handle, Node};
-use crate::{CentralChoice, central, diagnose};
+use crate::{CentralChoice, discovery::central, health::diagnose};
 use changing::{FormerCentral, may_change_central, register_account, use_central};
 use local_centrals::{CentralWithCode, ask_local_centrals};
 

@@ -25,7 +25,7 @@ fn id_of(file: &BlobHash) -> u128 {
 }
 
 impl FileList {
-    pub fn new(files: impl IntoIterator<Item = BlobHash>) -> Self {
+    pub(crate) fn new(files: impl IntoIterator<Item = BlobHash>) -> Self {
         let mut buckets = vec![Vec::new(); BUCKET_COUNT];
         for file in files {
             buckets[bucket_of(&file)].push(id_of(&file));
@@ -39,11 +39,11 @@ impl FileList {
         FileList { buckets }
     }
 
-    pub fn has(&self, file: &BlobHash) -> bool {
+    pub(crate) fn has(&self, file: &BlobHash) -> bool {
         self.buckets[bucket_of(file)].binary_search(&id_of(file)).is_ok()
     }
 
-    pub fn insert(&mut self, file: &BlobHash) {
+    pub(crate) fn insert(&mut self, file: &BlobHash) {
         let bucket = &mut self.buckets[bucket_of(file)];
         if bucket.len() < BUCKET_FILES_MAX
             && let Err(position) = bucket.binary_search(&id_of(file))
@@ -52,24 +52,24 @@ impl FileList {
         }
     }
 
-    pub fn remove(&mut self, file: &BlobHash) {
+    pub(crate) fn remove(&mut self, file: &BlobHash) {
         let bucket = &mut self.buckets[bucket_of(file)];
         if let Ok(position) = bucket.binary_search(&id_of(file)) {
             bucket.remove(position);
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.buckets.iter().all(Vec::is_empty)
     }
 
-    pub fn bucket_bytes(&self, number: usize) -> Vec<u8> {
+    pub(crate) fn bucket_bytes(&self, number: usize) -> Vec<u8> {
         let ids: Vec<[u8; ID_BYTES]> = self.buckets[number].iter().map(|id| id.to_be_bytes()).collect();
         ids.into_flattened()
     }
 
     /// Replaces a bucket. Returns false, and changes nothing, if the number or the bytes are not those of a bucket.
-    pub fn set_bucket(&mut self, number: usize, bytes: &[u8]) -> bool {
+    pub(crate) fn set_bucket(&mut self, number: usize, bytes: &[u8]) -> bool {
         let (ids, rest) = bytes.as_chunks::<ID_BYTES>();
         if number >= BUCKET_COUNT || !rest.is_empty() || ids.len() > BUCKET_FILES_MAX {
             return false;
@@ -84,7 +84,7 @@ impl FileList {
     }
 
     /// One number for each bucket, which changes with its files.
-    pub fn digests(&self) -> Vec<u64> {
+    pub(crate) fn digests(&self) -> Vec<u64> {
         let digest = |number: usize| {
             let hash = blake3::hash(&self.bucket_bytes(number));
             hash.as_bytes().first_chunk().map_or(0, |start| u64::from_be_bytes(*start))

@@ -13,7 +13,7 @@ use super::memory::{Memory, Remembered, folder_ids};
 use super::record::{CopyKind, CopyRecord, Presence, has_bytes, is_on_other_disk};
 use super::{folder_id, spare_records};
 use crate::common::blocking;
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 use crate::run::{Handle, Node, clock_ms};
 
 /// How long a report waits for the disks. After that, the last look still holds.

@@ -25,7 +25,7 @@ pub(super) struct Remembered {
 
 impl Remembered {
     /// A list that is damaged in the database has no files.
-    pub fn files(&self, db: &Db) -> &FileList {
+    pub(crate) fn files(&self, db: &Db) -> &FileList {
         self.files.get_or_init(|| {
             let mut files = FileList::new([]);
             for (key, bytes) in db.scan(FILES_SPACE, &key_of(&self.record)).unwrap_or_default() {
@@ -47,12 +47,12 @@ pub(super) fn folder_ids(copies: &[Remembered], place: &str) -> Vec<u64> {
 pub(super) struct Memory(Mutex<Option<Vec<Remembered>>>);
 
 impl Memory {
-    pub fn all(&self, db: &Db) -> Vec<Remembered> {
+    pub(crate) fn all(&self, db: &Db) -> Vec<Remembered> {
         self.lock().get_or_insert_with(|| load(db)).clone()
     }
 
     /// The current record of a place.
-    pub fn find(&self, db: &Db, kind: CopyKind, place: &str) -> Option<Remembered> {
+    pub(crate) fn find(&self, db: &Db, kind: CopyKind, place: &str) -> Option<Remembered> {
         let is_wanted =
             |record: &CopyRecord| record.kind == kind && record.place == place && !record.is_earlier;
 
@@ -60,7 +60,7 @@ impl Memory {
     }
 
     /// Stores a record with a new list.
-    pub fn store(&self, db: &Db, mut record: CopyRecord, files: &FileList) {
+    pub(crate) fn store(&self, db: &Db, mut record: CopyRecord, files: &FileList) {
         let mut guard = self.lock();
         let all = guard.get_or_insert_with(|| load(db));
         let record_key = key_of(&record);
@@ -98,7 +98,7 @@ impl Memory {
     }
 
     /// Replaces a record and keeps its list, unless the record has changed since `old` was read.
-    pub fn update(&self, db: &Db, old: &CopyRecord, new: CopyRecord) {
+    pub(crate) fn update(&self, db: &Db, old: &CopyRecord, new: CopyRecord) {
         let mut guard = self.lock();
         let all = guard.get_or_insert_with(|| load(db));
 
@@ -110,7 +110,7 @@ impl Memory {
         }
     }
 
-    pub fn forget(&self, db: &Db, record: &CopyRecord) {
+    pub(crate) fn forget(&self, db: &Db, record: &CopyRecord) {
         let mut guard = self.lock();
         let all = guard.get_or_insert_with(|| load(db));
 

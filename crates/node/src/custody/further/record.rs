@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::folder_id;
 use crate::custody::{SILENT_DAYS, is_no_second_disk};
-use crate::jobs::DAY_MS;
+use crate::health::jobs::DAY_MS;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -17,9 +17,9 @@ use vault::Survey;
 use super::file_list::{BUCKET_COUNT, FileList};
 use super::record::{CopyKind, CopyRecord, Presence};
 use crate::common::blocking;
-use crate::computers;
 use crate::custody::Custody;
-use crate::jobs::DAY_MS;
+use crate::health::computers;
+use crate::health::jobs::DAY_MS;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 
 /// How each request begins.

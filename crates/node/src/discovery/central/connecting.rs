@@ -11,7 +11,7 @@ use central::reach::Reach;
 use central::{Client, ClientError, Pin, embedded};
 
 use super::{check_of_error, machine_off_message};
-use crate::diagnose::CentralCheck;
+use crate::health::diagnose::CentralCheck;
 use crate::run::{Handle, Node};
 use crate::{CentralChoice, news};
 

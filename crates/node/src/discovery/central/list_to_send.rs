@@ -12,7 +12,7 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 use crdt::keys::Certificate;
 
-use crate::program_versions;
+use crate::account::program_versions;
 use crate::run::{Node, Snapshot};
 
 /// The database's space of the albums in which this device has changed a role that the central has not heard of.

@@ -41,9 +41,9 @@ use crdt::keys::{Certificate, KeyPair};
 use tokio::sync::{Notify, watch};
 
 use crate::CentralChoice;
-use crate::diagnose::{CentralCheck, NameOwner};
-use crate::more_centrals::{MoreCentrals, NamedRelays};
-use crate::relays::Relays;
+use crate::discovery::more_centrals::{MoreCentrals, NamedRelays};
+use crate::discovery::relays::Relays;
+use crate::health::diagnose::{CentralCheck, NameOwner};
 use crate::run::Node;
 
 pub use crate::common::ListedAlbum;
@@ -88,7 +88,7 @@ pub struct CentralState {
     pub listed_albums: Vec<ListedAlbum>,
     lists: list_to_send::MemberLists,
     /// What linked devices have listed in its place.
-    pub(crate) offered_albums: crate::returning::offered::OfferedAlbums,
+    pub(crate) offered_albums: crate::account::returning::offered::OfferedAlbums,
     /// The joins of this user that are under way.
     pub joins: Joins,
     /// Why the last attempt to connect failed.
@@ -146,7 +146,7 @@ impl CentralState {
     }
 
     /// Makes the task leave the present connection, because another central was chosen or the connection is dead.
-    pub fn leave_central(&mut self) {
+    pub(crate) fn leave_central(&mut self) {
         self.client = None;
         self.connect_error = None;
         self.failed_check = CentralCheck::NotAsked;
@@ -154,7 +154,7 @@ impl CentralState {
     }
 
     /// Called when this machine has moved to another network or has slept.
-    pub fn on_network_change(&mut self, choice: &CentralChoice) {
+    pub(crate) fn on_network_change(&mut self, choice: &CentralChoice) {
         self.network_changes.send_modify(|count| *count = count.wrapping_add(1));
         match choice.is_on_this_machine() {
             true => self.request_connection(),

@@ -11,10 +11,10 @@ use tokio::time::Instant;
 use super::connecting::{CentralConnection, connect};
 use super::session::serve_connection;
 use super::{central_machine, machine_off_message};
-use crate::diagnose::{CentralCheck, NameOwner};
-use crate::lan::CentralSearch;
+use crate::discovery::lan::CentralSearch;
+use crate::health::diagnose::{CentralCheck, NameOwner};
 use crate::run::{Handle, Node};
-use crate::{CentralChoice, lan, news};
+use crate::{CentralChoice, discovery::lan, news};
 
 /// How long to wait before connecting again, the first time. The wait doubles each time.
 pub(crate) const RECONNECT_WAIT_MIN: Duration = Duration::from_millis(200);

@@ -20,9 +20,9 @@ use super::member_devices::learn_members;
 use super::own_devices::compare_devices;
 use super::{Identity, ask_name_owner};
 use crate::code::{answer, own_codes};
-use crate::diagnose::NameOwner;
+use crate::health::diagnose::NameOwner;
 use crate::run::{Awaited, Handle, Node, rest};
-use crate::{news, reach};
+use crate::{access::reach, news};
 
 /// Time between two regular updates. The central forgets an address after three times as long.
 pub(crate) const UPDATE_INTERVAL: Duration = Duration::from_secs(20);

@@ -8,7 +8,7 @@ use crdt::id::{AlbumSeed, Incarnation};
 use crdt::{Album, Author, Draft, Receipt, Trust};
 
 use super::*;
-use crate::central::member_devices::has_arrived;
+use crate::discovery::central::member_devices::has_arrived;
 use crate::run::Input;
 use crate::run::disk_failure_tests::start;
 

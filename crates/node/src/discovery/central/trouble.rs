@@ -6,7 +6,7 @@ use central::{Client, ClientError};
 use crdt::id::UserId;
 
 use super::CentralState;
-use crate::diagnose::{CentralCheck, Finding, NameOwner, central_problems};
+use crate::health::diagnose::{CentralCheck, Finding, NameOwner, central_problems};
 
 impl CentralState {
     /// Whether the node has yet to learn if the central can be reached and lets it in.

@@ -46,7 +46,7 @@ impl Node {
 
     /// Forgets what the central reported, because it is not true, or because the album says it now. Returns whether the
     /// user had been told.
-    pub fn forget_uninvited(&mut self, album: &AlbumId) -> bool {
+    pub(crate) fn forget_uninvited(&mut self, album: &AlbumId) -> bool {
         let was_told = self.central.uninvited.remove(album).is_some();
         if was_told {
             self.delete(UNINVITED, &album.0);
@@ -62,7 +62,7 @@ impl Node {
         }
     }
 
-    pub fn load_uninvited(&mut self) -> Result<(), store::ReadError> {
+    pub(crate) fn load_uninvited(&mut self) -> Result<(), store::ReadError> {
         for (key, by) in self.db().scan(UNINVITED, b"")? {
             if let (Ok(album), Ok(by)) = (key.try_into(), String::from_utf8(by)) {
                 self.central.uninvited.insert(AlbumId(album), by);

@@ -24,7 +24,7 @@ use super::{Internet, addresses_for_others, with_open_address};
 use crate::run::{Handle, clock_ms};
 
 /// Largest number of devices to search for at the same time; the others wait for their turn.
-pub const SEARCHES_MAX: usize = 16;
+pub(crate) const SEARCHES_MAX: usize = 16;
 /// How long to search for a device before another one has its turn.
 const SEARCH_DURATION: Duration = Duration::from_secs(30 * 60);
 /// Interval between two checks for the other device's addresses in the DHT, at the beginning of a search.
@@ -47,7 +47,7 @@ const OUT_OF_REACH_AFTER: Duration = Duration::from_secs(4);
 const DIAL_PAUSE: Duration = Duration::from_secs(2);
 
 /// The way to a known device through both home routers.
-pub struct DeviceSearch {
+pub(crate) struct DeviceSearch {
     pub handle: Handle,
     pub internet: Internet,
     /// The key of this device.

@@ -10,10 +10,10 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
 use super::is_global;
-use crate::reach;
+use crate::access::reach;
 
 /// An address that no machine has (RFC 5737). Networks that first show everybody a web page answer for it too.
-pub const UNUSED_ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
+pub(crate) const UNUSED_ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 /// How long to wait for such a page.
 const PAGE_WAIT: Duration = Duration::from_secs(2);
 
@@ -37,7 +37,7 @@ pub struct SilenceTexts {
 }
 
 /// Finds out why the DHT has been of no use since a time.
-pub async fn find_cause_since(dht: Option<&Dht>, since: Instant) -> SilenceCause {
+pub(crate) async fn find_cause_since(dht: Option<&Dht>, since: Instant) -> SilenceCause {
     if dht.is_some_and(|dht| dht.has_answer_since(since)) {
         SilenceCause::TooFewNodes
     } else {
@@ -46,7 +46,7 @@ pub async fn find_cause_since(dht: Option<&Dht>, since: Instant) -> SilenceCause
 }
 
 /// Finds out why no node answers at all. For that it may send one HTTP request, to [`UNUSED_ADDRESS`].
-pub async fn find_cause() -> SilenceCause {
+pub(crate) async fn find_cause() -> SilenceCause {
     // These are IPv4 addresses only, without loopback.
     if !reach::own_addresses().is_empty() {
         let shows_page = timeout(PAGE_WAIT, has_web_page((UNUSED_ADDRESS, 80).into())).await;

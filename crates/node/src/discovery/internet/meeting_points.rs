@@ -13,14 +13,14 @@ use dht::{Dht, Item, SigningKey};
 use net::punch::PORT_MIN;
 use serde::{Deserialize, Serialize};
 
-use crate::{random_bytes, reach};
+use crate::{access::reach, random_bytes};
 
 pub use crate::common::CodeTag;
 
 /// Largest number of addresses that are written to a meeting point, and that are read from one.
 pub const ADDRESSES_MAX: usize = 6;
 /// Largest number of relays that are written to a meeting point, and that are read from one.
-pub const RELAYS_MAX: usize = 2;
+pub(crate) const RELAYS_MAX: usize = 2;
 /// Longest address of a relay, in bytes.
 const RELAY_BYTES_MAX: usize = 50;
 /// Length of a text before encryption, in bytes. Six of the longest addresses need about 350, two of the longest relays
@@ -49,7 +49,7 @@ pub struct Whereabouts {
 }
 
 #[derive(Clone)]
-pub struct MeetingPoint {
+pub(crate) struct MeetingPoint {
     /// Signs the values.
     key: SigningKey,
     /// Encrypts them.
@@ -58,7 +58,7 @@ pub struct MeetingPoint {
 
 /// The meeting points of a code. Whoever knows its number can compute them; the words are not needed.
 #[derive(Clone)]
-pub struct CodeMeetingPoints {
+pub(crate) struct CodeMeetingPoints {
     /// Where the inviter leaves addresses.
     pub host: MeetingPoint,
     /// Where the guest leaves addresses.
@@ -77,7 +77,7 @@ impl MeetingPoint {
 
     /// The meeting point where `writer`, one of two devices, leaves its addresses for the other on a day (counted from
     /// 1970). Only these two can compute it. Returns `None` if the other's key is not valid.
-    pub fn of_pair(
+    pub(crate) fn of_pair(
         own_device: &KeyPair,
         other_device: &PublicKey,
         writer: &PublicKey,
@@ -88,14 +88,14 @@ impl MeetingPoint {
     }
 
     /// Stores addresses in the DHT. Returns whether a DHT node accepted them.
-    pub async fn write(&self, dht: &Dht, whereabouts: &Whereabouts) -> bool {
+    pub(crate) async fn write(&self, dht: &Dht, whereabouts: &Whereabouts) -> bool {
         let seq = i64::try_from(whereabouts.written_ms).unwrap_or(i64::MAX);
         let accepting_nodes = dht.put(&self.key, Item { seq, value: self.seal(whereabouts) }).await;
         accepting_nodes > 0
     }
 
     /// The newest addresses that are stored in the DHT.
-    pub async fn read(&self, dht: &Dht) -> Option<Whereabouts> {
+    pub(crate) async fn read(&self, dht: &Dht) -> Option<Whereabouts> {
         let item = dht.get(&self.key.verifying_key()).await?;
         self.open(&item.value)
     }
@@ -120,7 +120,7 @@ impl MeetingPoint {
 
 impl CodeMeetingPoints {
     /// Needs about 0.1 s of processor time, and 64 MiB of memory.
-    pub fn new(number: u32) -> Self {
+    pub(crate) fn new(number: u32) -> Self {
         let mut secret = [0; 32];
         let lanes = 1;
         let params = argon2::Params::new(ARGON2_KIB, ARGON2_PASSES, lanes, Some(secret.len()))
@@ -140,7 +140,7 @@ impl CodeMeetingPoints {
 
 /// Keeps only the relays that may be written to a meeting point, or read from one. So others cannot make this machine
 /// connect to itself or to well-known services.
-pub fn allowed_relays(relays: Vec<String>) -> Vec<String> {
+pub(crate) fn allowed_relays(relays: Vec<String>) -> Vec<String> {
     let port = |address: &str| address.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
     let is_allowed = |address: &String| {
         address.len() <= RELAY_BYTES_MAX
@@ -152,7 +152,7 @@ pub fn allowed_relays(relays: Vec<String>) -> Vec<String> {
 
 /// The day of a time, counted from 1970. Within an hour of midnight also returns the neighbouring day, which another
 /// device may have if its clock is wrong.
-pub fn days_at(unix_ms: u64) -> (u64, Option<u64>) {
+pub(crate) fn days_at(unix_ms: u64) -> (u64, Option<u64>) {
     const HOUR_MS: u64 = DAY_MS / 24;
     let (day, ms_of_day) = (unix_ms / DAY_MS, unix_ms % DAY_MS);
     let neighbouring_day = match ms_of_day {

@@ -26,9 +26,9 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep};
 
-use crate::diagnose::{InternetCheck, Routes};
+use crate::health::diagnose::{InternetCheck, Routes};
 use crate::run::{Handle, Node};
-use crate::{random_bytes, reach};
+use crate::{access::reach, random_bytes};
 use device_search::DeviceSearch;
 use meeting_points::{ADDRESSES_MAX, CodeTag};
 use open_port::OpenPort;
@@ -103,7 +103,7 @@ impl Internet {
     }
 
     /// Waits until one more device may be searched for. The search ends when the permit is dropped.
-    pub async fn begin_search(&self) -> Option<SemaphorePermit<'_>> {
+    pub(crate) async fn begin_search(&self) -> Option<SemaphorePermit<'_>> {
         self.0.search_permits.acquire().await.ok()
     }
 
@@ -153,7 +153,7 @@ impl Internet {
     }
 
     /// The client of the DHT, if it was opened.
-    pub fn opened_dht(&self) -> Option<&Dht> {
+    pub(crate) fn opened_dht(&self) -> Option<&Dht> {
         self.0.dht.get()
     }
 
@@ -172,7 +172,7 @@ impl Node {
     }
 
     /// Starts to look for members across the internet.
-    pub fn open_internet(&self, net: &Net) {
+    pub(crate) fn open_internet(&self, net: &Net) {
         let Some(account) = self.account.as_ref().filter(|_| self.internet.is_on()) else { return };
         let (handle, internet) = (self.handle.clone(), self.internet.clone());
         net.add_way(Arc::new(DeviceSearch { handle, internet, device: account.device() }));
@@ -184,7 +184,7 @@ impl Node {
     }
 
     /// Stores the DHT nodes that answered, as those of the settings may be gone at the next start.
-    pub fn keep_dht_nodes(&self) {
+    pub(crate) fn keep_dht_nodes(&self) {
         let nodes = self.internet.opened_dht().map(Dht::nodes).unwrap_or_default();
         if !nodes.is_empty() {
             self.put_json("node", NODES_KEY, &nodes.iter().take(NODES_KEPT).collect::<Vec<_>>());
@@ -238,7 +238,7 @@ fn address_since(dht: &Dht, since: Instant) -> Option<PublicAddress> {
 
 /// The addresses at which others may reach a port of this machine: that of its router, global IPv6 ones, and those in
 /// its own networks.
-pub fn addresses_for_others(dht: &Dht, port: u16) -> Vec<SocketAddr> {
+pub(crate) fn addresses_for_others(dht: &Dht, port: u16) -> Vec<SocketAddr> {
     let public = dht.public_address().map(|address| IpAddr::V4(address.ip));
     let global = global_addresses().into_iter().take(GLOBAL_ADDRESSES_MAX);
     let local = reach::own_addresses().into_iter().map(IpAddr::V4);

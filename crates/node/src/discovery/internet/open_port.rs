@@ -16,8 +16,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
+use crate::access::reach;
 use crate::common::blocking;
-use crate::reach;
 use crate::run::{Handle, Node};
 
 /// How long a mapping stays after the last need, since one need often follows another.

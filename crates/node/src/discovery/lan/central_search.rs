@@ -14,11 +14,11 @@ use crdt::id::PublicKey;
 
 use super::ADDRESS_UPDATE_INTERVAL_MS;
 use crate::CentralChoice;
-use crate::central::{pin_key, pinned_key};
+use crate::discovery::central::{pin_key, pinned_key};
 use crate::run::Node;
 
 /// Listens for the announcements of the central with this key.
-pub struct CentralSearch {
+pub(crate) struct CentralSearch {
     key: Fingerprint,
     /// `None` if the network is flooded or cannot be used.
     lan: Option<Lan>,
@@ -27,7 +27,7 @@ pub struct CentralSearch {
 }
 
 impl CentralSearch {
-    pub fn start(key: Fingerprint) -> Self {
+    pub(crate) fn start(key: Fingerprint) -> Self {
         let lan = Lan::start(None, Some(CENTRALS));
         Self { key, lan: lan.inspect_err(|error| tracing::info!("{error}")).ok(), untried: Vec::new() }
     }
@@ -67,7 +67,7 @@ impl CentralSearch {
 }
 
 /// Waits until the central that is looked for is found. Waits forever if there is no search.
-pub async fn wait_until_found(search: &mut Option<CentralSearch>) -> SocketAddr {
+pub(crate) async fn wait_until_found(search: &mut Option<CentralSearch>) -> SocketAddr {
     match search {
         Some(search) => search.next().await,
         None => std::future::pending().await,
@@ -77,7 +77,7 @@ pub async fn wait_until_found(search: &mut Option<CentralSearch>) -> SocketAddr 
 impl Node {
     /// The key of a central that cannot be reached, if it may have a new address. That is so if its address was one of
     /// a local network.
-    pub fn key_to_search(&self, central: &CentralChoice) -> Option<Fingerprint> {
+    pub(crate) fn key_to_search(&self, central: &CentralChoice) -> Option<Fingerprint> {
         let CentralChoice::Address(address) = central else {
             return None;
         };
@@ -89,7 +89,7 @@ impl Node {
     }
 
     /// Notes the new address of a central that was looked for, and that has proved its key there.
-    pub fn note_central_address(&mut self, new_address: SocketAddr) {
+    pub(crate) fn note_central_address(&mut self, new_address: SocketAddr) {
         let (choice, new_address) = (self.config.central.clone(), new_address.to_string());
         let (CentralChoice::Address(old_address), Some(key)) = (&choice, self.key_to_search(&choice)) else {
             return;

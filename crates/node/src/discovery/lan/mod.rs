@@ -19,15 +19,15 @@ use central::lan::{Announcement, FoundPeer, Heard, Lan, PEERS};
 use crdt::id::PublicKey;
 use tokio::time::Instant;
 
+use crate::account::returning::calls::{self, Call, Calls};
 use crate::code::nearby;
 use crate::common::{ADDRESSES_MAX, KnownDevice};
-use crate::returning::calls::{self, Call, Calls};
 use crate::run::rest::{sleep_or_rest, sleep_or_rest_if};
 use crate::run::{Handle, Node};
 use crate::without_duplicates;
 
 pub use central::lan::centrals;
-pub use central_search::{CentralSearch, wait_until_found};
+pub(crate) use central_search::{CentralSearch, wait_until_found};
 
 /// Interval between two checks for something to announce.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -138,7 +138,7 @@ async fn handle_announcements(handle: &Handle, mut lan: Lan, announced: OwnAnnou
 impl Node {
     /// Handles the announcement of a device. If it is a known device of a member, it is dialled; TLS shows whether the
     /// announcement was true.
-    pub fn dial_announced_device(&mut self, found: &FoundPeer) {
+    pub(crate) fn dial_announced_device(&mut self, found: &FoundPeer) {
         // The gate says whether the device belongs to a member of an album here, or to somebody who is about to be one.
         let known = self.known_devices.iter().find(|(device, known)| {
             lan::mark(&found.salt, device) == found.mark && self.gate.admits_or_awaits(&known.certificate)

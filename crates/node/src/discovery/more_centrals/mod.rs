@@ -20,13 +20,13 @@ use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::CentralChoice;
-use crate::central::{
+use crate::discovery::central::{
     AlbumUpdates, Identity, RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN, UPDATE_INTERVAL, announce_address,
     connect, handle_push,
 };
 use crate::run::{Handle, Node};
 
-pub use named_relays::{NAMED_RELAYS_MAX, NamedRelays};
+pub use named_relays::NamedRelays;
 
 /// Largest number of further centrals.
 pub const MORE_MAX: usize = 8;

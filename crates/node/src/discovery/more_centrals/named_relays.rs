@@ -13,7 +13,7 @@ use net::Policy as _;
 use crate::run::Node;
 
 /// Largest number of relays to use that members' devices have named, and this home has not.
-pub const NAMED_RELAYS_MAX: usize = 4;
+pub(crate) const NAMED_RELAYS_MAX: usize = 4;
 
 /// Relays that members' devices have named because they could not be reached in another way, by address.
 #[derive(Default)]
@@ -62,7 +62,7 @@ struct NamedRelay {
 
 impl Node {
     /// Notes the relays that a device has named because it cannot be reached, so that this node connects to them too.
-    pub fn learn_relays(&self, named_by: PublicKey, addresses: Vec<String>) {
+    pub(crate) fn learn_relays(&self, named_by: PublicKey, addresses: Vec<String>) {
         let own_centrals: Vec<&String> =
             self.central.address.iter().chain(&self.config.more_centrals).collect();
         let may_connect = |device: &PublicKey| {

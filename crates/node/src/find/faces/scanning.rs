@@ -16,7 +16,7 @@ use super::table::{FaceCounts, FaceTable, Scan};
 use super::{albums, in_index, in_table, model};
 use crate::common::blocking;
 use crate::find::index::{PERIODS_AFTER_FAILURE, forget_if_purged, period, until_stopped};
-use crate::jobs::{self, JobHealth, JobKind};
+use crate::health::jobs::{self, JobHealth, JobKind};
 use crate::run::Handle;
 use crate::{ProgressSender, news};
 

@@ -5,7 +5,7 @@ use find::places::Position;
 use super::{Kind, Value};
 
 /// Longest name of a camera, in bytes.
-pub const CAMERA_BYTES_MAX: usize = 64;
+pub(crate) const CAMERA_BYTES_MAX: usize = 64;
 /// A position is stored in these parts of a degree, which are about a centimetre.
 const PARTS_PER_DEGREE: f64 = 1e7;
 

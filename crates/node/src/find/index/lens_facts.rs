@@ -18,7 +18,7 @@ impl LensFacts {
     }
 
     /// Phones of Apple and Google name their lenses as in `iPhone 15 front TrueDepth camera 2.69mm f/1.9`.
-    pub fn is_front_camera(&self) -> bool {
+    pub(crate) fn is_front_camera(&self) -> bool {
         self.lens.iter().flat_map(|lens| lens.split(' ')).any(|word| word.eq_ignore_ascii_case("front"))
     }
 }

@@ -32,7 +32,8 @@ use super::faces::FaceIndex;
 use crate::common::blocking;
 use crate::run::{Handle, Node};
 
-pub use camera_facts::{CAMERA_BYTES_MAX, CameraFacts, camera_name};
+pub(crate) use camera_facts::CAMERA_BYTES_MAX;
+pub use camera_facts::{CameraFacts, camera_name};
 pub use filling::{Coverage, retry_failed, until_stopped, update, update_files};
 pub(super) use filling::{FillState, pull_vectors, update_if_few};
 pub use find::places::Position;

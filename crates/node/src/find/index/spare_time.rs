@@ -12,7 +12,7 @@ use messages::{Code, Failure};
 use super::Kind;
 use super::filling::update_in_spare_time;
 use crate::common::has_quit;
-use crate::jobs::{Job, JobHealth, JobKind};
+use crate::health::jobs::{Job, JobHealth, JobKind};
 use crate::news;
 use crate::run::{Handle, Node};
 

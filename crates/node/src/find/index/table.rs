@@ -85,7 +85,7 @@ impl<T: Value> Table<T> {
     }
 
     /// The same for the rows of some files, which are sorted. `visit` also gets the file's place among them.
-    pub fn for_each_of(&self, files: &[BlobHash], mut visit: impl FnMut(usize, Row<T>)) {
+    pub(crate) fn for_each_of(&self, files: &[BlobHash], mut visit: impl FnMut(usize, Row<T>)) {
         self.0.for_each_of(files, |place, row| visit(place, row.map(T::from_bytes)));
     }
 
@@ -100,7 +100,7 @@ impl<T: Value> Table<T> {
     }
 
     /// The rows of the files whose hashes begin with this byte.
-    pub fn starting_with(&self, first_byte: u8) -> Vec<Row<T>> {
+    pub(crate) fn starting_with(&self, first_byte: u8) -> Vec<Row<T>> {
         let mut rows = Vec::new();
         let add =
             |file: &Hash, bytes: &[u8]| rows.extend(decode(file, bytes).map(|it| it.map(T::from_bytes)));
@@ -113,12 +113,12 @@ impl<T: Value> Table<T> {
     }
 
     /// Removes all that came from a device.
-    pub fn remove_from(&self, device: PublicKey) -> Result<(), Failure> {
+    pub(crate) fn remove_from(&self, device: PublicKey) -> Result<(), Failure> {
         self.0.remove_where(|row| [Source::Checked(device), Source::Unchecked(device)].contains(&row.source))
     }
 
     /// Marks all that came from a device as checked.
-    pub fn note_checked(&self, device: PublicKey) -> Result<(), Failure> {
+    pub(crate) fn note_checked(&self, device: PublicKey) -> Result<(), Failure> {
         let _writing = self.0.writing.lock();
         let files = self.0.hashes_where(|row| row.source == Source::Unchecked(device));
         let checked = |file: &Hash, bytes: &[u8]| {

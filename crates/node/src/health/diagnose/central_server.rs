@@ -9,7 +9,7 @@ use super::{Diagnosis, Finding};
 
 /// From this difference on, `doctor` reports that a clock is wrong, in milliseconds. No decision depends on clocks, but
 /// chat and images are shown with the times of their authors.
-pub const CLOCK_APART_MS: u64 = 120_000;
+pub(crate) const CLOCK_APART_MS: u64 = 120_000;
 
 /// The findings about the central for which a person has to do something. `status` shows these. A central that is only out of
 /// reach is not among them, because that is usual for a laptop, and ends by itself.

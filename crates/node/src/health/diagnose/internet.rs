@@ -7,7 +7,7 @@ use dht::PublicAddress;
 
 use super::routes::{Routes, check_routes};
 use super::{Diagnosis, Finding};
-use crate::internet::dht_silence::{SilenceCause, SilenceTexts};
+use crate::discovery::internet::dht_silence::{SilenceCause, SilenceTexts};
 
 /// Whether others can find this machine across the internet, with the help of the public DHT.
 #[derive(Debug, Default)]

@@ -19,7 +19,6 @@ use central_server::{check_central, check_relays};
 use members::{check_member, check_too_old, explain_missing_album};
 use this_machine::{check_account, check_guests, check_lan_permission, check_machine, check_own_addresses};
 
-pub use central_server::CLOCK_APART_MS;
 pub(crate) use central_server::central_problems;
 pub use facts::{
     AccountState, CentralCheck, Contact, DiskSpace, Facts, GuestCheck, LocalCentrals, Member, MissingAlbum,
@@ -28,7 +27,7 @@ pub use facts::{
 pub use films::FilmCheck;
 pub use internet::InternetCheck;
 pub use routes::Routes;
-pub use this_machine::{DISK_FREE_MIN, FILES_MIN, is_in_local_network};
+pub use this_machine::is_in_local_network;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Diagnosis {

@@ -7,7 +7,7 @@ use dht::PublicAddress;
 use portmap::Grant;
 
 use super::Diagnosis;
-use crate::internet::open_port::{MappingState, RouterSettings};
+use crate::discovery::internet::open_port::{MappingState, RouterSettings};
 
 /// The port that is suggested to somebody whose node listens on loopback only.
 const SUGGESTED_PORT: u16 = 7441;

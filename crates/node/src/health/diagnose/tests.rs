@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 
 use net::DialError;
 
+use super::central_server::CLOCK_APART_MS;
+use super::this_machine::{DISK_FREE_MIN, FILES_MIN};
 use super::*;
+use crate::discovery::internet::dht_silence::SilenceCause;
 use crate::firewall::Firewall;
-use crate::internet::dht_silence::SilenceCause;
 
 const AWAY: &str = "192.0.2.9:40124";
 

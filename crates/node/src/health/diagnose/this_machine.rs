@@ -12,9 +12,9 @@ use super::facts::{AccountState, CentralCheck, Contact, DiskSpace, Facts, Member
 use crate::common::RESTART_ADVICE;
 
 /// `doctor` warns if the home's disk has fewer free bytes than this.
-pub const DISK_FREE_MIN: u64 = 64 * 1024 * 1024;
+pub(crate) const DISK_FREE_MIN: u64 = 64 * 1024 * 1024;
 /// Files that a node may need to have open: five for each of a hundred connections, and the rest.
-pub const FILES_MIN: u64 = 640;
+pub(crate) const FILES_MIN: u64 = 640;
 
 pub(super) fn check_account(facts: &Facts, report: &mut Diagnosis) {
     match &facts.account {

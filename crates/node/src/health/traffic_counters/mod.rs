@@ -75,7 +75,7 @@ impl CounterBaseline {
     }
 
     /// Called at a logout, with the last count of the network layer that ends.
-    pub fn add_ended_guard(&mut self, last_count: BytesInAndOut) {
+    pub(crate) fn add_ended_guard(&mut self, last_count: BytesInAndOut) {
         self.earlier_logins = self.connection_bytes(last_count);
     }
 }

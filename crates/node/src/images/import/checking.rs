@@ -16,7 +16,7 @@ use super::dating;
 use super::file_state::still_copied;
 use super::reading::{Content, UncheckedFile};
 use super::{FailedFile, Import, ImportedFile, KnownFile, file_failure, hash_of};
-use crate::poster;
+use crate::images::poster;
 
 /// A picture in a RAW is a thumbnail if its long side has at most so many pixels, and at most half of those of the photo.
 const THUMBNAIL_SIDE_MAX: u32 = 640;

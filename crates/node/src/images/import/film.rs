@@ -15,8 +15,8 @@ use store::{BlobError, Blobs, FILM_BYTES_MAX, StagedBlob};
 use tokio::sync::{Mutex, MutexGuard};
 
 use crate::ProgressSender;
-use crate::blobs::reporting_bytes;
 use crate::common::blocking;
+use crate::storage::blobs::reporting_bytes;
 
 /// A shorter video is read whole, as a photo is, so that many are stored with few syncs. In bytes.
 const STREAMED_BYTES_MIN: u64 = 8 << 20;
@@ -66,12 +66,12 @@ pub(super) struct FilmCopier {
 
 impl FilmCopier {
     /// One film is worked on at a time: a disk reads it quicker so, and ffmpeg takes its memory once.
-    pub async fn wait_for_turn(&self) -> MutexGuard<'_, ()> {
+    pub(crate) async fn wait_for_turn(&self) -> MutexGuard<'_, ()> {
         self.turn.lock().await
     }
 
     /// Returns the film's hash, and its copy unless the home has these bytes undamaged.
-    pub async fn copy(
+    pub(crate) async fn copy(
         &self,
         blobs: &Blobs,
         film: Film,

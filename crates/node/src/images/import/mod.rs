@@ -32,7 +32,7 @@ use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 
 use crate::common::blocking;
-use crate::library::WordsReader;
+use crate::images::library::WordsReader;
 use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;

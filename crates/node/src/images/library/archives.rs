@@ -17,7 +17,7 @@ use zip::ZipArchive;
 use super::sidecar_files::is_sidecar;
 use super::{exports, zip_names};
 use crate::ProgressSender;
-use crate::import::{
+use crate::images::import::{
     FailedFile, FoundPath, GROUP_FILES, OWN_FOLDER, failed_file, judge_by_name, own_folders_among,
 };
 

@@ -40,7 +40,7 @@ use rules::{OfExport, OfSidecars, stated_date};
 use sidecar_files::{caseless, google_sidecar, is_of_another};
 
 /// Why a photo of Google's export is not added.
-pub const WITHHELD: &str = "in Google's trash or Locked Folder";
+pub(crate) const WITHHELD: &str = "in Google's trash or Locked Folder";
 /// So much of a text, in bytes, and of a list is kept until the import ends: enough for the command to see that it is past its limit.
 const KEPT_BYTES_MAX: usize = 4 * crdt::limits::WORDS_BYTES_MAX + 8;
 const KEPT_ITEMS_MAX: usize = 1_000;
@@ -169,7 +169,7 @@ impl WordsReader {
         // The file is named in the account's language. Those of photos have two endings.
         let files = parts.iter().flat_map(|part| part.sidecars_ending(".json"));
         let title = files.filter(|path| name_of(path).matches('.').count() == 1).find_map(title_in);
-        title.or_else(|| folder.file_name().filter(|_| is_googles).map(crate::import::name_as_text))
+        title.or_else(|| folder.file_name().filter(|_| is_googles).map(crate::images::import::name_as_text))
     }
 
     /// The album at Google that a file is in. For a file that was read, it does not block.
@@ -182,8 +182,8 @@ impl WordsReader {
     /// Looks once for each folder whether it lies in the library of another program.
     fn warn_of_library(&self, folder: &Path) {
         self.checked_for_library.get_or(folder, || {
-            if let Some(library) = crate::import::library_around(folder) {
-                self.note_unreadable(library, crate::import::LIBRARY_WARNING);
+            if let Some(library) = crate::images::import::library_around(folder) {
+                self.note_unreadable(library, crate::images::import::LIBRARY_WARNING);
             }
         });
     }

@@ -21,7 +21,7 @@ use jiff::Timestamp;
 use metadata::{Embedded, Words};
 
 use super::{KEPT_BYTES_MAX, KEPT_ITEMS_MAX};
-use crate::import::dating;
+use crate::images::import::dating;
 
 /// Programs round a position when they copy it. This is about 30 m, or a second of arc.
 const SAME_PLACE_DEGREES: f64 = 0.0003;

@@ -151,7 +151,7 @@ pub(super) fn is_of_another(json: &Path, title: &str) -> bool {
         name.chars().take_while(|c| !".(".contains(*c)).filter(char::is_ascii_alphanumeric).collect()
     };
     let is_cut = name.find(['.', '(']) >= Some(GOOGLE_NAME_CHARS_MAX - char::MAX.len_utf8());
-    crate::import::IMAGE_ENDINGS.contains(&split_ending(&title).1)
+    crate::images::import::IMAGE_ENDINGS.contains(&split_ending(&title).1)
         && key(&title) != key(&name)
         && !(is_cut && key(&title).starts_with(&key(&name)))
 }

@@ -29,7 +29,7 @@ const CPU_SECONDS_MAX: &str = "60";
 const FRAME_CHOICE: &str = "thumbnail=25";
 
 /// What ffmpeg tells of a file.
-pub struct Poster {
+pub(crate) struct Poster {
     /// The small JPEG that stands for the file.
     pub preview: Option<Vec<u8>>,
     /// Why there is none.
@@ -43,7 +43,7 @@ pub(crate) async fn run(handle: Handle) {
     tokio::join!(late::run(handle.clone()), renewing::run(handle));
 }
 
-pub async fn make_poster(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -> Poster {
+pub(crate) async fn make_poster(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -> Poster {
     if !kind.is_film() {
         return match Box::pin(still::preview_of_still(decoder, path, kind)).await {
             Ok(preview) => Poster { preview: Some(preview), failure: None, size: None },

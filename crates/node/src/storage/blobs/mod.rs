@@ -26,7 +26,8 @@ pub use crate::common::blocking;
 pub(crate) use parts::{ChunkOrder, OpenParts, chunks_here, fetch_chunks, find_parts};
 pub use reporting::reporting_bytes;
 pub(crate) use serving::{BlobPart, serve_part};
-pub use serving::{discard_if_damaged, read_chunk, serve_chunk_list, serve_chunks};
+pub use serving::{discard_if_damaged, read_chunk};
+pub(crate) use serving::{serve_chunk_list, serve_chunks};
 
 /// How often a fetch that waits for a frame looks for a better source.
 const SOURCE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -82,14 +83,14 @@ pub(crate) struct BlobSource<'a> {
 }
 
 impl BlobSource<'_> {
-    pub async fn request(&self, call: &Call) -> Result<Replies, Outcome> {
+    pub(crate) async fn request(&self, call: &Call) -> Result<Replies, Outcome> {
         let body = encode_call(call);
         self.handle.blob_traffic.requested(self.peer, body.len());
         self.net.request(self.peer, body).await.map_err(|_| Outcome::Broken)
     }
 
     /// The next frame of an answer; `None` at its end. It may take any time while bytes move, unless another peer has the blob.
-    pub async fn next_frame(&self, replies: &mut Replies) -> Result<Option<Vec<u8>>, Outcome> {
+    pub(crate) async fn next_frame(&self, replies: &mut Replies) -> Result<Option<Vec<u8>>, Outcome> {
         let frame = tokio::select! {
             frame = replies.next() => frame.transpose().map_err(|_| Outcome::Broken)?,
             () = self.wait_for_better_source() => return Err(Outcome::Broken),

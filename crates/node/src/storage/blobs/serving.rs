@@ -53,7 +53,7 @@ pub(crate) async fn serve_part(
 }
 
 /// Answers with a blob's size and the hashes of its chunks. `count_bytes` is called with the size of each frame.
-pub async fn serve_chunk_list(
+pub(crate) async fn serve_chunk_list(
     blobs: Blobs,
     blob: BlobHash,
     reply: Responder,
@@ -90,7 +90,7 @@ async fn send_list(
 
 /// Answers with chunks, which are given as pairs of first chunk and count. Returns whether the blob's last chunk was
 /// sent. `count_bytes` is called with the size of each frame.
-pub async fn serve_chunks(
+pub(crate) async fn serve_chunks(
     blobs: Blobs,
     blob: BlobHash,
     chunks: Vec<(u32, u32)>,

@@ -1,8 +1,8 @@
 //! Checkpoints make a start faster. An album is built from its *ops*, the signed changes that the database holds. A checkpoint
 //! is a file with the album as it was at one moment, so that the ops up to then need not be read and checked again.
 //!
-//! It is read at a start ([`Node::read_checkpoint`]), and written now and then ([`Node::checkpoint_if_due`]) and at a clean end
-//! ([`Node::write_checkpoints`]). Nothing depends on it: if it is damaged, old, or does not fit the ops in the database, it is
+//! It is read at a start, and written now and then (`Node::checkpoint_if_due`) and at a clean end
+//! (`Node::write_checkpoints`). Nothing depends on it: if it is damaged, old, or does not fit the ops in the database, it is
 //! ignored and the ops are read. `scrub` later checks the ops that a start has skipped. `rescue` keeps a checkpoint that has ops which
 //! the database has lost.
 
@@ -80,17 +80,8 @@ pub(crate) fn read(home: &store::Home, db: &store::Db, id: AlbumId) -> Option<(A
 }
 
 impl Node {
-    /// Restores an album from its checkpoint. Also returns the arrival number of the first op that the checkpoint does
-    /// not cover.
-    pub fn read_checkpoint(&mut self, id: AlbumId) -> Option<(Album, u64)> {
-        let (album, coverage) = read(&self.home, self.db(), id)?;
-        let next_op = coverage.next_op();
-        self.checkpoints.note_read(coverage);
-        Some((album, next_op))
-    }
-
     /// Called after each write to an album. Writes a checkpoint if enough ops have come since the last one.
-    pub fn checkpoint_if_due(&mut self, id: AlbumId) {
+    pub(crate) fn checkpoint_if_due(&mut self, id: AlbumId) {
         let covered = self.checkpoints.covered.get(&id).copied().unwrap_or(0);
         let Some(album) = self.engine.album(&id).filter(|_| !self.checkpoints.is_writing) else {
             return;
@@ -112,7 +103,7 @@ impl Node {
     }
 
     /// Called at a clean end. Writes a checkpoint of every album that has more ops than its last one covers.
-    pub fn write_checkpoints(&self) {
+    pub(crate) fn write_checkpoints(&self) {
         for album in self.engine.all_albums() {
             if self.checkpoints.covered.get(&album.id()).copied() != Some(album.history_size())
                 && album.has_genesis()

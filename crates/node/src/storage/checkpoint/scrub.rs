@@ -31,7 +31,7 @@ pub(super) struct UnreadOps {
 
 impl Node {
     /// Begins to read the ops that the start did not read, to find damaged ones.
-    pub fn check_unread_ops(&mut self) {
+    pub(crate) fn check_unread_ops(&mut self) {
         let unread = std::mem::take(&mut self.checkpoints.unread);
         if unread.is_empty() {
             return;

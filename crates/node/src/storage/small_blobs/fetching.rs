@@ -14,9 +14,9 @@ use net::Net;
 use store::{BlobError, CHUNK_BYTES};
 
 use super::{REQUEST_BYTES, SmallBlob};
-use crate::blobs::BlobSource;
 use crate::common::blocking;
 use crate::run::Handle;
+use crate::storage::blobs::BlobSource;
 
 /// Most bytes that are taken from one answer. With true sizes no request asks for more.
 pub(super) const ANSWER_BYTES_MAX: usize = REQUEST_BYTES as usize + CHUNK_BYTES;

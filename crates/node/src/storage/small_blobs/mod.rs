@@ -17,7 +17,7 @@ use engine::{Event, FetchId, Outcome};
 use crate::run::{Input, Node};
 use fetching::fetch_group;
 
-pub use serving::serve;
+pub(crate) use serving::serve;
 
 /// Requests to one peer at the same time: while one answer is stored, the next is on its way. Together with the requests for
 /// larger blobs they must be fewer than a link allows, as syncing needs requests too.
@@ -27,7 +27,7 @@ const REQUEST_BYTES: u64 = 4 << 20;
 
 /// A small blob that is to be fetched.
 #[derive(Clone, Copy)]
-pub struct SmallBlob {
+pub(crate) struct SmallBlob {
     pub fetch: FetchId,
     pub album: AlbumId,
     pub blob: BlobHash,
@@ -36,7 +36,7 @@ pub struct SmallBlob {
 
 /// The small blobs that are to be fetched, by peer.
 #[derive(Default)]
-pub struct SmallBlobs(BTreeMap<PublicKey, PeerQueue>);
+pub(crate) struct SmallBlobs(BTreeMap<PublicKey, PeerQueue>);
 
 /// The small blobs that are to be fetched from one peer.
 #[derive(Default)]
@@ -64,7 +64,7 @@ impl PeerQueue {
 }
 
 impl SmallBlobs {
-    pub fn add(&mut self, peer: PublicKey, small_blob: SmallBlob) {
+    pub(crate) fn add(&mut self, peer: PublicKey, small_blob: SmallBlob) {
         self.0.entry(peer).or_default().unrequested.push_back(small_blob);
     }
 }

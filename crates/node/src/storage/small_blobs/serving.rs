@@ -11,9 +11,9 @@ use crdt::id::BlobHash;
 use net::Responder;
 use store::{Blobs, CHUNK_BYTES};
 
-use crate::blobs;
 use crate::common::blocking;
 use crate::run::Handle;
+use crate::storage::blobs;
 
 /// Bytes in front of each blob in a frame: its position and its length.
 const ENTRY_HEADER_BYTES: usize = 8;
@@ -22,7 +22,7 @@ const FRAME_BYTES: usize = 32 << 10;
 
 /// Answers with these blobs, each with its position in the request. Blobs that cannot be read
 /// or are not small are left out. `count_bytes` is called with the size of each frame.
-pub async fn serve(
+pub(crate) async fn serve(
     handle: &Handle,
     mut requested: Vec<(u32, BlobHash)>,
     mut reply: Responder,

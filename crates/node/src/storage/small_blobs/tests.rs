@@ -3,7 +3,7 @@
 use store::CHUNK_BYTES;
 
 use super::*;
-use crate::small_blobs::fetching::{ANSWER_BYTES_MAX, Received, read_frame};
+use crate::storage::small_blobs::fetching::{ANSWER_BYTES_MAX, Received, read_frame};
 
 fn small_blob(album: u8, size: u64) -> SmallBlob {
     let (album, blob) = (AlbumId([album; 32]), BlobHash(*blake3::hash(&vec![7; size as usize]).as_bytes()));

@@ -79,7 +79,7 @@ impl SharedWork {
 
     /// Begins the result of a stage. Every member's screen wants it, so all of them ask the same device for the same rows. This
     /// machine (`own_device`) takes part if it shares work, or if no other does.
-    pub async fn begin_stage_result(
+    pub(crate) async fn begin_stage_result(
         node: &Handle,
         album: AlbumId,
         recipe: Recipe,

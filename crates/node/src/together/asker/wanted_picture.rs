@@ -25,7 +25,7 @@ pub(in crate::together) struct WantedPicture {
 
 impl WantedPicture {
     /// Reads the header of the file. Fails if it is no picture, or if the recipe does not fit it.
-    pub async fn new(decoder: &Decoder, file: Vec<u8>, recipe: Recipe) -> Result<Self, VersionError> {
+    pub(crate) async fn new(decoder: &Decoder, file: Vec<u8>, recipe: Recipe) -> Result<Self, VersionError> {
         let source = decoder.describe(file).await?;
         blocking(move || {
             let description = &source.description;
@@ -36,12 +36,12 @@ impl WantedPicture {
     }
 
     /// The header and the metadata of the source.
-    pub fn description(&self) -> &Description {
+    pub(crate) fn description(&self) -> &Description {
         &self.source.description
     }
 
     /// Decodes the source, unless that was done before.
-    pub async fn decode(&self) -> Result<Arc<PreparedPicture>, VersionError> {
+    pub(crate) async fn decode(&self) -> Result<Arc<PreparedPicture>, VersionError> {
         let decode = async || {
             let (source, recipe) = (self.source.decode().await?, self.recipe.clone());
             blocking(move || PreparedPicture::new(source, recipe)).await.map(Arc::new)
@@ -51,7 +51,7 @@ impl WantedPicture {
 
     /// Makes rows of the result on this machine. `on_progress` is called with the number of rows that are made. Dropping the future
     /// stops the work.
-    pub async fn make_rows(
+    pub(crate) async fn make_rows(
         &self,
         rows: Range<u32>,
         on_progress: impl Fn(u32) + Send + 'static,

@@ -81,7 +81,7 @@ impl HelperService {
     }
 
     /// Drops the rows that were kept of stages' results.
-    pub fn clear_stage(&self) {
+    pub(crate) fn clear_stage(&self) {
         self.stage_rows.lock().clear();
     }
 

@@ -20,7 +20,7 @@ use super::{HelperService, denied, refusal, refusal_of_error};
 use crate::run::Handle;
 use crate::together::limits::{PART_BYTES_MAX, PART_TIME_MAX, PAUSE_MAX};
 use crate::together::result_rows::to_bytes;
-use crate::version_audit::{StopOnDrop, StoppableDecoder, stoppable_decoder};
+use crate::verify::version_audit::{StopOnDrop, StoppableDecoder, stoppable_decoder};
 
 /// How often a paused part checks whether this machine's own commands have ended.
 const PAUSE_CHECK_INTERVAL: Duration = Duration::from_millis(10);
@@ -83,7 +83,7 @@ pub(super) async fn make_rows(
 
 impl HelperService {
     /// Makes rows of a stage's result for this machine itself; `None` if they cannot be made.
-    pub async fn make_own_stage_rows(
+    pub(crate) async fn make_own_stage_rows(
         self: Arc<Self>,
         handle: Handle,
         request: RowsRequest,

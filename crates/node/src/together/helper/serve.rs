@@ -21,7 +21,7 @@ use crate::together::limits::{FRAME_BYTES, PROGRESS_INTERVAL};
 
 impl Node {
     /// Answers a peer that asks for rows.
-    pub fn serve_rows(&mut self, peer: PublicKey, body: &[u8], responder: Responder) {
+    pub(crate) fn serve_rows(&mut self, peer: PublicKey, body: &[u8], responder: Responder) {
         let accepted = self.accept_request(peer, body);
         let handle = self.handle.clone();
         platform::tasks::spawn(async move {

@@ -60,7 +60,7 @@ fn reached_by(catalog: &Catalog, reader: &PublicKey) -> BTreeSet<Name> {
 
 impl Restored {
     /// Verifies every op. Blocks.
-    pub fn of(id: AlbumId, log: OpenedLog, main_key: &PublicKey) -> Restored {
+    pub(crate) fn of(id: AlbumId, log: OpenedLog, main_key: &PublicKey) -> Restored {
         let reached = reached_by(&log.catalog, main_key);
         let files = log.catalog.files().values().filter(|file| reached.contains(&file.name));
         let catalog = Catalog::new(id, files.map(|file| LogFile::clone(file)));
@@ -82,18 +82,18 @@ impl Restored {
     }
 
     /// Whether a log file has no whole copy. A new computer cannot tell what was in it, so `recover` fails.
-    pub fn has_incomplete_log(&self) -> bool {
+    pub(crate) fn has_incomplete_log(&self) -> bool {
         self.unreadable.contains(&Unreadable::Incomplete)
     }
 
     /// The ops of this home that a restore would not bring.
-    pub fn lacking_ops(&self, expected: &Expected) -> BTreeSet<HeaderHash> {
+    pub(crate) fn lacking_ops(&self, expected: &Expected) -> BTreeSet<HeaderHash> {
         let lacking = expected.album.op_views().filter(|op| op.needed && !self.album.knows(&op.hash));
         lacking.map(|op| op.hash).collect()
     }
 
     /// Whether the vault has lost a part of the album's history. Fails if this computer cannot tell.
-    pub fn has_lost_history(&self, expected: &Expected) -> Result<bool> {
+    pub(crate) fn has_lost_history(&self, expected: &Expected) -> Result<bool> {
         let has_lost = if expected.log_files.is_empty() {
             !self.album.has_genesis() || self.album.waiting_count() > 0 || self.has_incomplete_log()
         } else {

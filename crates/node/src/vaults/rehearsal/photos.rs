@@ -37,7 +37,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub fn new(restored: Restored, listing: Arc<Listing>, share: &Share) -> Plan {
+    pub(crate) fn new(restored: Restored, listing: Arc<Listing>, share: &Share) -> Plan {
         let files = vault::album_files(&restored.album);
         let mut plan = Plan { restored, listing, files, chosen_packs: BTreeSet::new(), last_pack: None };
 
@@ -94,7 +94,7 @@ impl Plan {
     }
 
     /// The packs to read next. If one has failed, these are others that have its files too, as after a purge.
-    pub fn packs_to_read(&self, read: &ReadPacks) -> Vec<Arc<Pack>> {
+    pub(crate) fn packs_to_read(&self, read: &ReadPacks) -> Vec<Arc<Pack>> {
         let failed_files: BTreeSet<&BlobHash> = read.values().flatten().collect();
 
         let mut packs = BTreeMap::new();
@@ -114,7 +114,7 @@ impl Plan {
     }
 
     /// The files in packs that another computer has logged within a day, and that a sync program may still be bringing.
-    pub fn files_on_their_way(&self, own_device: PublicKey, now: u64) -> BTreeSet<BlobHash> {
+    pub(crate) fn files_on_their_way(&self, own_device: PublicKey, now: u64) -> BTreeSet<BlobHash> {
         let new_files = self.restored.catalog.present().filter(|file| {
             file.log.visit.by.device != own_device && now.abs_diff(file.log.visit.at) < DAY_MS
         });
@@ -124,7 +124,7 @@ impl Plan {
     }
 
     /// Counts the photos, and names those that the vault should have given. Also returns the files of those. Blocks.
-    pub fn judge(
+    pub(crate) fn judge(
         &self,
         read: &ReadPacks,
         expected: &Expected,

@@ -69,7 +69,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(
+    pub(crate) fn new(
         handle: &'a Handle,
         store: Store,
         album: AlbumId,
@@ -81,7 +81,7 @@ impl<'a> Reader<'a> {
     }
 
     /// `previews_only` says that the vault is not meant to have originals.
-    pub async fn rehearse(mut self, share: Share, previews_only: bool) -> Result<Findings> {
+    pub(crate) async fn rehearse(mut self, share: Share, previews_only: bool) -> Result<Findings> {
         for attempt in 0..ATTEMPTS_MAX {
             // This comes first, so that all that is expected was in the vault before the listing.
             let expected = self.expected(previews_only).await?;

@@ -12,7 +12,7 @@ use crdt::id::BlobHash;
 use super::ENGINES;
 
 /// Largest number of findings to keep. Of more, some are forgotten; they are found again when they are needed.
-pub const FINDINGS_MAX: usize = 65_536;
+pub(crate) const FINDINGS_MAX: usize = 65_536;
 
 /// Identifies what an author states of a version. It is a hash of all of that, and of whether this program has the pixel
 /// engine (decoder and filters) and the encoder that the author used. So a finding stays valid after a restart, but not in a

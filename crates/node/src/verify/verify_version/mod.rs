@@ -23,7 +23,7 @@ use versions::VersionError;
 
 use investigation::Investigation;
 
-pub use findings::{Claim, FINDINGS_MAX, Findings};
+pub use findings::{Claim, Findings};
 
 /// Progress is reported in this many parts for each step of a recipe.
 const PROGRESS_PER_STEP: u64 = 100;

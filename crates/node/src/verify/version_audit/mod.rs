@@ -22,14 +22,15 @@ use messages::Failure;
 use tokio::sync::oneshot;
 
 use crate::run::{Handle, Node};
-use crate::verify_version::Claim;
+use crate::verify::verify_version::Claim;
 use stoppable::stoppable_clip_opener;
 use task::AuditTools;
 
 pub use results::VersionCounts;
-pub use schedule::{Audit, NextWork, note_new_versions, retry_waiting_versions};
+pub use schedule::Audit;
+pub(crate) use schedule::{NextWork, note_new_versions, retry_waiting_versions};
 pub(crate) use stoppable::{StopOnDrop, StoppableDecoder, stoppable_decoder};
-pub use task::AuditTask;
+pub(crate) use task::AuditTask;
 
 /// Share of the time that checks may use: 1/10.
 const CHECK_SHARE: u32 = 10;

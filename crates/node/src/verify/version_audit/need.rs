@@ -10,7 +10,7 @@ use crdt::{Album, FactId};
 
 use super::task::AuditTask;
 use crate::run::Node;
-use crate::verify_version::{Claim, checkable_recipe};
+use crate::verify::verify_version::{Claim, checkable_recipe};
 
 /// If more blobs than this are still to be downloaded, versions that can be made here do not wait for their download.
 const LONG_QUEUE_MIN: u64 = 64;

@@ -13,7 +13,7 @@ use super::task::{AuditTask, TaskResult};
 use crate::news;
 use crate::news::BytesOrigin;
 use crate::run::Node;
-use crate::verify_version::{Claim, Mismatch, checkable_recipe};
+use crate::verify::verify_version::{Claim, Mismatch, checkable_recipe};
 
 /// How many versions that could not be judged to remember, so that they are not tried again before a restart.
 pub(super) const UNCHECKABLE_MAX: usize = 65_536;

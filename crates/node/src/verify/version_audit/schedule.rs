@@ -18,7 +18,7 @@ use tokio::sync::Notify;
 use super::need::Need;
 use super::task::AuditTask;
 use crate::run::Node;
-use crate::verify_version::Claim;
+use crate::verify::verify_version::Claim;
 
 /// Largest number of entries to look at in one turn of the node's loop.
 pub(super) const ENTRIES_PER_TURN: usize = 128;
@@ -74,7 +74,7 @@ impl EntryRange {
 }
 
 /// What the audit does next.
-pub enum NextWork {
+pub(crate) enum NextWork {
     Task(Box<AuditTask>),
     /// There are more entries to look at.
     LookFurther,
@@ -181,7 +181,7 @@ pub(super) fn next_hash(hash: BlobHash) -> Option<BlobHash> {
 }
 
 /// Called when an album has changed. Versions among its new entries are looked at soon.
-pub fn note_new_versions(node: &mut Node, id: AlbumId, changes: &[Change]) {
+pub(crate) fn note_new_versions(node: &mut Node, id: AlbumId, changes: &[Change]) {
     let audit = &mut node.audit;
     let Some(album) = node.readable.engine.album(&id) else {
         return;
@@ -208,7 +208,7 @@ pub fn note_new_versions(node: &mut Node, id: AlbumId, changes: &[Change]) {
 }
 
 /// Called when bytes have arrived or a peer has left, since versions may have waited for that.
-pub fn retry_waiting_versions(node: &mut Node) {
+pub(crate) fn retry_waiting_versions(node: &mut Node) {
     if node.audit.has_waiting {
         (node.audit.is_round_due, node.audit.round_pause) = (true, ROUND_PAUSE_MIN);
         node.audit.wake_up.notify_one();

@@ -14,7 +14,7 @@ use versions::VersionError;
 use versions::clip::OpenedClip;
 
 use crate::run::Handle;
-use crate::verify_clip::limit_clip;
+use crate::verify::verify_clip::limit_clip;
 
 /// How often a running decoder looks whether it has to stop.
 const STOP_INTERVAL: Duration = Duration::from_millis(100);

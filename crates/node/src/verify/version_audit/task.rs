@@ -16,15 +16,17 @@ use store::Blobs;
 use versions::VersionError;
 
 use super::stoppable::{StoppableClipOpener, StoppableDecoder};
-use crate::activity::RunningCommands;
-use crate::verify_clip::check_clip;
-use crate::verify_version::{CheckResult, Mismatch, check_version, decode_as_author, recipe_with_background};
+use crate::run::activity::RunningCommands;
+use crate::verify::verify_clip::check_clip;
+use crate::verify::verify_version::{
+    CheckResult, Mismatch, check_version, decode_as_author, recipe_with_background,
+};
 
 /// How often a paused task looks whether the commands have ended.
 const COMMANDS_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// One version to check, or to make.
-pub struct AuditTask {
+pub(crate) struct AuditTask {
     pub(super) album: AlbumId,
     pub(super) id: FactId,
     pub(super) image: Image,

@@ -9,12 +9,12 @@ use crdt::id::{AlbumId, BlobHash, Digest};
 use store::Blobs;
 
 use super::*;
-use crate::activity::RunningCommands;
+use crate::run::activity::RunningCommands;
 use crate::run::disk_failure_tests::start;
-use crate::verify_version::Mismatch;
-use crate::version_audit::results::UNCHECKABLE_MAX;
-use crate::version_audit::schedule::{ENTRIES_PER_TURN, NEW_VERSIONS_MAX, next_hash};
-use crate::version_audit::task::TaskResult;
+use crate::verify::verify_version::Mismatch;
+use crate::verify::version_audit::results::UNCHECKABLE_MAX;
+use crate::verify::version_audit::schedule::{ENTRIES_PER_TURN, NEW_VERSIONS_MAX, next_hash};
+use crate::verify::version_audit::task::TaskResult;
 
 fn entry(number: u16, source: BlobHash) -> Image {
     let hash = BlobHash(*blake3::hash(&number.to_le_bytes()).as_bytes());

@@ -11,20 +11,20 @@ pub(super) struct Gaps {
 
 impl Gaps {
     /// All of so many chunks.
-    pub fn all(count: u32) -> Gaps {
+    pub(crate) fn all(count: u32) -> Gaps {
         Gaps { ends: (count > 0).then_some((0, count)).into_iter().collect(), count }
     }
 
     /// Number of chunks.
-    pub fn count(&self) -> u32 {
+    pub(crate) fn count(&self) -> u32 {
         self.count
     }
 
-    pub fn ranges(&self) -> Vec<Range<u32>> {
+    pub(crate) fn ranges(&self) -> Vec<Range<u32>> {
         self.ends.iter().map(|(start, end)| *start..*end).collect()
     }
 
-    pub fn contains(&self, chunk: u32) -> bool {
+    pub(crate) fn contains(&self, chunk: u32) -> bool {
         self.range_from(chunk).is_some_and(|range| range.contains(&chunk))
     }
 
@@ -33,7 +33,7 @@ impl Gaps {
         self.ends.range(..=chunk).next_back().map(|(start, end)| *start..*end)
     }
 
-    pub fn remove(&mut self, chunk: u32) {
+    pub(crate) fn remove(&mut self, chunk: u32) {
         let Some(range) = self.range_from(chunk).filter(|range| range.contains(&chunk)) else { return };
         self.ends.remove(&range.start);
         let rests = [(range.start, chunk), (chunk + 1, range.end)];
@@ -41,7 +41,7 @@ impl Gaps {
         self.count -= 1;
     }
 
-    pub fn insert(&mut self, chunk: u32) {
+    pub(crate) fn insert(&mut self, chunk: u32) {
         if !self.contains(chunk) {
             let start =
                 self.range_from(chunk).filter(|range| range.end == chunk).map_or(chunk, |it| it.start);

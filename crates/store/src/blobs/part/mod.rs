@@ -177,7 +177,7 @@ impl Part {
 }
 
 impl Inner {
-    pub fn lock(&self) -> MutexGuard<'_, State> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock()
     }
 
@@ -187,7 +187,7 @@ impl Inner {
         if state.has_ended { Err(PartError::Ended { hash: self.hash }) } else { Ok(state) }
     }
 
-    pub fn progress(&self, state: &State) -> Progress {
+    pub(crate) fn progress(&self, state: &State) -> Progress {
         let chunks = chunk_count(self.size);
         let have = chunks - state.missing.count();
         // Only the last chunk can be short.

@@ -20,7 +20,7 @@ use crate::files;
 
 impl Inner {
     /// Opens the files of a download, or makes them. [`Inner::find_chunks_once`] finds out which chunks they hold.
-    pub fn open(paths: &BlobPaths, hash: &Hash, size: u64) -> Result<Inner, PartError> {
+    pub(crate) fn open(paths: &BlobPaths, hash: &Hash, size: u64) -> Result<Inner, PartError> {
         let (path, list_path) = (paths.part(hash), paths.part_list(hash));
         let write_failed = write_error(&path, size);
         let mut options = platform::private::file();
@@ -56,7 +56,7 @@ impl Inner {
     }
 
     /// Finds the chunks that the file holds, as soon as there is a list. Other callers wait for the first one.
-    pub fn find_chunks_once(&self) -> Result<(), PartError> {
+    pub(crate) fn find_chunks_once(&self) -> Result<(), PartError> {
         let mut is_searched = self.is_searched.lock();
         let Some(list) = self.lock().list.clone().filter(|_| !*is_searched) else { return Ok(()) };
         self.find_chunks(&list).map_err(write_error(&self.paths.part(&self.hash), self.size))?;

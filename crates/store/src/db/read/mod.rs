@@ -30,16 +30,16 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub fn new(path: PathBuf) -> Reader {
+    pub(crate) fn new(path: PathBuf) -> Reader {
         Reader { path, idle: Mutex::new(Vec::new()), scanned_values: AtomicUsize::new(0) }
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// Closes the idle connections.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.idle.lock().clear();
     }
 

@@ -41,7 +41,7 @@ pub(in crate::db) struct WriteConnection {
 
 impl WriteConnection {
     /// `log_bytes` is the size of the log that the last process has left.
-    pub fn new(db: Connection, home: Home, log_bytes: u64) -> WriteConnection {
+    pub(crate) fn new(db: Connection, home: Home, log_bytes: u64) -> WriteConnection {
         let path = home.database();
         WriteConnection {
             db,
@@ -53,12 +53,12 @@ impl WriteConnection {
         }
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// Stores the writes of a group of tasks in one transaction: all of them or none.
-    pub fn store(&mut self, group: &[Task]) -> Result<(), CommitError> {
+    pub(crate) fn store(&mut self, group: &[Task]) -> Result<(), CommitError> {
         if let Some(cause) = &self.stopped {
             return Err(CommitError::Stopped { path: self.path.clone(), cause: Arc::clone(cause) });
         }
@@ -80,7 +80,7 @@ impl WriteConnection {
     }
 
     /// Copies the log into the database, if it is time for that. Returns whether a copy was made without an error.
-    pub fn copy_log_if_due(&mut self, queue: &Queue) -> bool {
+    pub(crate) fn copy_log_if_due(&mut self, queue: &Queue) -> bool {
         if self.stopped.is_some() || !self.log.is_copy_due(queue) {
             return false;
         }
@@ -103,7 +103,7 @@ impl WriteConnection {
     }
 
     /// Copies the log into the database and closes both. A stopped connection leaves the log as it is, for the next start.
-    pub fn close(mut self) {
+    pub(crate) fn close(mut self) {
         if self.stopped.is_none()
             && let Err(e) = self.copy_and_empty_log()
         {

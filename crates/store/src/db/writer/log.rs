@@ -35,19 +35,19 @@ pub(super) struct UncopiedLog {
 }
 
 impl UncopiedLog {
-    pub fn new(bytes: u64) -> UncopiedLog {
+    pub(crate) fn new(bytes: u64) -> UncopiedLog {
         // `add_transaction` adds to this number, so it must begin well below the largest one.
         UncopiedLog { bytes: usize::try_from(bytes).unwrap_or(usize::MAX / 2) }
     }
 
     /// Counts a transaction of `write_count` writes that have `bytes` together. The log holds whole pages, so it grows by
     /// more than these bytes.
-    pub fn add_transaction(&mut self, bytes: usize, write_count: usize) {
+    pub(crate) fn add_transaction(&mut self, bytes: usize, write_count: usize) {
         self.bytes += bytes + (write_count * PAGES_PER_WRITE + PAGES_PER_TRANSACTION) * PAGE_BYTES;
     }
 
     /// Applies the table above. It may wait for [`IDLE_PAUSE`], to see whether a write comes into the queue.
-    pub fn is_copy_due(&self, queue: &Queue) -> bool {
+    pub(crate) fn is_copy_due(&self, queue: &Queue) -> bool {
         match self.bytes {
             BUSY_LOG_BYTES.. => true,
             IDLE_LOG_BYTES.. => queue.is_idle_for(IDLE_PAUSE),
@@ -55,7 +55,7 @@ impl UncopiedLog {
         }
     }
 
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.bytes = 0;
     }
 }

@@ -44,7 +44,7 @@ pub(super) struct Writer {
 
 impl Writer {
     /// Works until the queue is closed and empty, then closes the file cleanly.
-    pub fn run(mut self) {
+    pub(crate) fn run(mut self) {
         let _answer_on_exit =
             AnswerOnExit { queue: Arc::clone(&self.queue), path: self.connection.path().into() };
         // Callers who wrote together are likely to do so again. So the queue waits a moment for as many tasks as the last

@@ -11,7 +11,7 @@ use commands::ui::Ui;
 use platform::signals::Signals;
 
 /// Returns the exit code. The caller ends the peers.
-pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Result<u8> {
+pub(crate) async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Result<u8> {
     ui.print_message("alice, bob and carol are filling an album in a temporary folder on this computer\n");
     let prepare = async {
         let files = sample::write_photos(world.cast.files_dir(), world.photos.clone());

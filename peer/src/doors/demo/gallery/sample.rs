@@ -13,7 +13,7 @@ use commands::api::{
 };
 use commands::host::run_blocking;
 
-pub const ALBUM: &str = "Journeys";
+pub(crate) const ALBUM: &str = "Journeys";
 /// Places in [`World::all`].
 const ALICE: usize = 0;
 const BOB: usize = 1;
@@ -94,7 +94,7 @@ const CHAT: [(usize, &str); 3] = [
 ];
 
 /// Writes the sample's photos into `dir`, unless the user has brought their `own`. Returns the files for the album.
-pub async fn write_photos(dir: PathBuf, own: Vec<PathBuf>) -> Result<Vec<PathBuf>> {
+pub(crate) async fn write_photos(dir: PathBuf, own: Vec<PathBuf>) -> Result<Vec<PathBuf>> {
     if !own.is_empty() {
         return Ok(own);
     }
@@ -102,7 +102,7 @@ pub async fn write_photos(dir: PathBuf, own: Vec<PathBuf>) -> Result<Vec<PathBuf
 }
 
 /// Makes the album of these files, and a small second one. Returns when all three have everything.
-pub async fn fill(world: &mut World, files: Vec<PathBuf>) -> Result<()> {
+pub(crate) async fn fill(world: &mut World, files: Vec<PathBuf>) -> Result<()> {
     let (peers, has_own_photos) = (world.all()?, !world.photos.is_empty());
     share(world, CAROL, "Calendar", "Next year's, for the kitchen").await?;
     if !has_own_photos {

@@ -15,12 +15,12 @@ const STORIES: [(&str, &str); 10] = stories! {
     "add-wins" "two-cameras" "filter" "edits-merge" "ratings" "partition" "crash" "lost-central" "removed-member" "strategies"
 };
 
-pub fn names() -> [&'static str; STORIES.len()] {
+pub(crate) fn names() -> [&'static str; STORIES.len()] {
     STORIES.map(|(name, _)| name)
 }
 
 /// The story of this name, with or without `.story`.
-pub fn named(name: &str) -> Option<Result<Story>> {
+pub(crate) fn named(name: &str) -> Option<Result<Story>> {
     let stem = name.strip_suffix(".story").unwrap_or(name);
     let (_, text) = STORIES.iter().find(|(known, _)| known.eq_ignore_ascii_case(stem))?;
     Some(Story::read(text.as_bytes(), name))

@@ -15,7 +15,7 @@ use commands::command_line::{self, TypedLine};
 /// The flags of `/addImage` whose values are no files.
 const FLAGS_WITH_NAMES: [&str; 3] = ["--as", "--album", "-a"];
 
-pub struct StoryFiles {
+pub(crate) struct StoryFiles {
     /// The temporary folder in which lines are typed.
     pub typing_dir: PathBuf,
     /// Where the user's own files are looked for: beside the story, and in the current folder.
@@ -25,14 +25,14 @@ pub struct StoryFiles {
 }
 
 /// A line whose files are there.
-pub struct PreparedLine {
+pub(crate) struct PreparedLine {
     pub text: String,
     /// The paths for which pictures were painted.
     pub made_up: Vec<String>,
 }
 
 impl StoryFiles {
-    pub fn prepare(&self, line: &str) -> Result<PreparedLine> {
+    pub(crate) fn prepare(&self, line: &str) -> Result<PreparedLine> {
         let mut prepared = PreparedLine { text: line.to_owned(), made_up: Vec::new() };
         let Ok(TypedLine::Command(words)) = command_line::read(line) else { return Ok(prepared) };
         if bare::command_named(&words[0]) != Some("add-image") {

@@ -23,7 +23,7 @@ const STRATEGIES: [&str; 3] = ["op", "delta", "state"];
 const SUMMARY_ENDINGS: [&str; 2] = ["/log shows each change", "/chat shows the whole chat"];
 
 #[derive(Debug, Default, PartialEq)]
-pub struct Story {
+pub(crate) struct Story {
     pub steps: Vec<Step>,
     /// The comments after the last step.
     pub closing_comments: Vec<String>,
@@ -35,7 +35,7 @@ pub struct Story {
 
 /// A line with a prompt, and what is expected of its reply.
 #[derive(Debug, PartialEq)]
-pub struct Step {
+pub(crate) struct Step {
     /// Counted from 1.
     pub line_number: usize,
     /// The comments between the step before and this one, with their `#`. An empty line is an empty comment.
@@ -54,7 +54,7 @@ pub struct Step {
 }
 
 #[derive(Debug, PartialEq)]
-pub enum Action {
+pub(crate) enum Action {
     /// The line only introduces its peer.
     Nothing,
     /// The peer of this name types the line, as an ordinary command or as chat.
@@ -71,7 +71,7 @@ pub enum Action {
 
 impl Story {
     /// Reads a story's file. `name` is what failures call it.
-    pub fn read(bytes: &[u8], name: &str) -> Result<Story> {
+    pub(crate) fn read(bytes: &[u8], name: &str) -> Result<Story> {
         let text = encoding::decode(bytes, name)?;
 
         let mut story = Story::default();
@@ -100,7 +100,7 @@ impl Story {
     }
 
     /// The names at the prompts, in their order. A name may be there several times.
-    pub fn peer_names(&self) -> Vec<&str> {
+    pub(crate) fn peer_names(&self) -> Vec<&str> {
         self.steps.iter().filter_map(|step| step.peer.as_deref()).collect()
     }
 
@@ -170,7 +170,7 @@ impl Story {
 
 impl Step {
     /// A step without a line number, comments or expected texts.
-    pub fn new(line: &PromptedLine<'_>) -> Result<Step> {
+    pub(crate) fn new(line: &PromptedLine<'_>) -> Result<Step> {
         let typed = without_comment(line.typed);
         let mut words = typed.split_whitespace();
         let command = words.next().unwrap_or_default().to_lowercase();
@@ -222,7 +222,7 @@ impl Step {
     }
 
     /// The step as a line of a story.
-    pub fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         let typed = match &self.action {
             Action::Nothing => String::new(),
             Action::Kill(name) if self.peer.is_none() => format!("/kill {name}"),
@@ -338,7 +338,7 @@ fn usage(message: &str, example: &str) -> Failure {
 }
 
 /// The failure, with the place in the story where it has happened.
-pub fn at_line(failure: Failure, story_name: &str, line_number: usize) -> Failure {
+pub(crate) fn at_line(failure: Failure, story_name: &str, line_number: usize) -> Failure {
     Failure { message: format!("{story_name}, line {line_number}: {}", failure.message), ..failure }
 }
 

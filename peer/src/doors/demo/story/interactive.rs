@@ -44,7 +44,7 @@ struct Session<'a> {
 }
 
 /// Reads and plays lines until Ctrl-D. `story` has been played before, and becomes the beginning of the session.
-pub async fn run(player: Player<'_>, story: &Story, invocation: &Invocation) -> Result<()> {
+pub(crate) async fn run(player: Player<'_>, story: &Story, invocation: &Invocation) -> Result<()> {
     if story.steps.is_empty() {
         player.cast.add_peers(&FIRST_PEERS).await?;
     }

@@ -5,15 +5,15 @@
 use super::matching::{normal_form, reply_contains, without_what_varies};
 
 /// What stands between a peer's name and its news.
-pub const SEES: &str = " sees:";
+pub(crate) const SEES: &str = " sees:";
 /// What stands before the advice that a real prompt gives after a reply.
-pub const NEXT_STEP: &str = "Next: ";
+pub(crate) const NEXT_STEP: &str = "Next: ";
 /// Most lines into which a terminal is taken to have folded one piece of news.
 const NEWS_ROWS_MAX: usize = 6;
 
 /// A line of a story without a prompt.
 #[derive(Debug, PartialEq)]
-pub enum Expectation<'a> {
+pub(crate) enum Expectation<'a> {
     InReply(&'a str),
     /// `! TEXT`
     NotInReply(&'a str),
@@ -25,7 +25,7 @@ pub enum Expectation<'a> {
 }
 
 impl<'a> Expectation<'a> {
-    pub fn read(line: &'a str) -> Self {
+    pub(crate) fn read(line: &'a str) -> Self {
         let Some((first_word, rest)) = line.split_once(char::is_whitespace) else {
             return Self::InReply(line);
         };
@@ -43,13 +43,13 @@ impl<'a> Expectation<'a> {
 
 /// One line of news, and who has got it.
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
-pub struct NewsLine {
+pub(crate) struct NewsLine {
     pub peer: String,
     pub text: String,
 }
 
 /// What has happened in a step.
-pub struct Observed<'a> {
+pub(crate) struct Observed<'a> {
     pub typed: &'a str,
     pub reply: &'a str,
     pub has_failed: bool,
@@ -61,7 +61,7 @@ pub struct Observed<'a> {
 
 /// Why a step is false.
 #[derive(Debug, PartialEq)]
-pub enum Mismatch {
+pub(crate) enum Mismatch {
     /// The command has failed, and no line expects that.
     UnexpectedError,
     /// The position of the first line that is not true.
@@ -69,7 +69,7 @@ pub enum Mismatch {
 }
 
 impl Observed<'_> {
-    pub fn judge(&self, lines: &[&str]) -> Result<(), Mismatch> {
+    pub(crate) fn judge(&self, lines: &[&str]) -> Result<(), Mismatch> {
         let mut expects_error = false;
 
         let mut position = 0;

@@ -14,7 +14,7 @@ const ID_DIGITS_MIN: usize = 8;
 const LANES: &str = "│├┤┬┴┼╭╮╰╯─";
 
 /// Whether some line of the reply has the expected text.
-pub fn reply_contains(reply: &str, expected: &str) -> bool {
+pub(crate) fn reply_contains(reply: &str, expected: &str) -> bool {
     let expected = normal_form(expected);
     let parts: Vec<&str> = expected.split('…').collect();
 
@@ -73,7 +73,7 @@ fn is_inside_file_name(before: &str, text: &str) -> bool {
 
 /// A text without what differs each time that a session is played: ids, dates and times, and the lanes of a graph, in which
 /// concurrent changes may swap places.
-pub fn without_what_varies(text: &str) -> String {
+pub(crate) fn without_what_varies(text: &str) -> String {
     let is_id = |word: &str| word.len() >= ID_DIGITS_MIN && word.chars().all(|c| c.is_ascii_hexdigit());
 
     let lasting_form = |word: &str| {
@@ -93,7 +93,7 @@ pub fn without_what_varies(text: &str) -> String {
     text.lines().map(lasting_line).collect::<Vec<_>>().join("\n")
 }
 
-pub fn normal_form(line: &str) -> String {
+pub(crate) fn normal_form(line: &str) -> String {
     let line: String = line.replace("...", "…").nfc().collect();
     line.split_whitespace().map(without_device_digits).collect::<Vec<_>>().join(" ")
 }

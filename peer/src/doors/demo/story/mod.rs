@@ -3,14 +3,14 @@
 //! [`format`](mod@format) reads the text into steps, and [`player`] carries each out. After each step the peers settle. In the end
 //! they are all connected again, and their albums are compared. This file runs that, and prints it as a session at a terminal.
 
-pub mod built_in;
-pub mod files;
-pub mod format;
+pub(crate) mod built_in;
+pub(crate) mod files;
+pub(crate) mod format;
 mod interactive;
 mod judging;
 mod matching;
 mod news;
-pub mod player;
+pub(crate) mod player;
 
 use std::io::{IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
@@ -34,7 +34,7 @@ use terminal::clean::clean_uncut;
 const STORY_BYTES_MAX: u64 = 1 << 20;
 
 /// A story that was read, and what is to be done with it.
-pub struct Performance {
+pub(crate) struct Performance {
     /// What failures call the story.
     name: String,
     story: Story,
@@ -65,7 +65,7 @@ struct PlayedStep {
 
 impl Performance {
     /// Reads the story, before any process is started. `None` if the flags ask for the built-in demo or the gallery.
-    pub fn prepare(invocation: &Invocation, flags: &Demo) -> Result<Option<Self>> {
+    pub(crate) fn prepare(invocation: &Invocation, flags: &Demo) -> Result<Option<Self>> {
         if flags.interactive && (invocation.flags.json || !std::io::stdin().is_terminal()) {
             let hint = "write the lines into a file, and play that with `calotype demo FILE`";
             let cause =
@@ -97,12 +97,12 @@ impl Performance {
         Ok(Some(Performance { name, story, own_dirs, is_interactive: flags.interactive }))
     }
 
-    pub fn is_interactive(&self) -> bool {
+    pub(crate) fn is_interactive(&self) -> bool {
         self.is_interactive
     }
 
     /// Starts the peers and plays the story. The caller ends them.
-    pub async fn run(self, cast: &mut Cast, invocation: &Invocation) -> Result<()> {
+    pub(crate) async fn run(self, cast: &mut Cast, invocation: &Invocation) -> Result<()> {
         let start = Instant::now();
         let ui = invocation.ui();
 

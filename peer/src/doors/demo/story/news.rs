@@ -19,13 +19,13 @@ const QUIET_TIME: Duration = Duration::from_millis(15);
 
 /// The news of one step.
 #[derive(Default)]
-pub struct StepNews {
+pub(crate) struct StepNews {
     pub lines: Vec<NewsLine>,
     /// Who has come online or gone. The prompts show that too, so it is not printed.
     pub connections: Vec<NewsLine>,
 }
 
-pub struct NewsCollector {
+pub(crate) struct NewsCollector {
     /// For each peer, the id of its process and the task that listens to it.
     listeners: BTreeMap<String, (u32, AbortOnDropHandle<()>)>,
     sender: UnboundedSender<(String, Notice)>,
@@ -35,13 +35,13 @@ pub struct NewsCollector {
 }
 
 impl NewsCollector {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let (sender, receiver) = unbounded_channel();
         NewsCollector { listeners: BTreeMap::new(), sender, receiver, notices: Vec::new() }
     }
 
     /// Begins a step, and listens to the peers that have started since the last one. What a peer gets while it starts is no news.
-    pub async fn begin_step(&mut self, cast: &Cast) -> Result<()> {
+    pub(crate) async fn begin_step(&mut self, cast: &Cast) -> Result<()> {
         self.notices.clear();
 
         for peer in cast.peers().iter().filter(|peer| peer.process.is_running()) {
@@ -65,7 +65,7 @@ impl NewsCollector {
     }
 
     /// All news of this step so far. `told_peer` has got a reply that tells what has happened in the album.
-    pub async fn read(&mut self, cast: &Cast, told_peer: Option<&str>) -> Result<StepNews> {
+    pub(crate) async fn read(&mut self, cast: &Cast, told_peer: Option<&str>) -> Result<StepNews> {
         while let Ok(Some((name, notice))) = tokio::time::timeout(QUIET_TIME, self.receiver.recv()).await {
             if !is_left_out(&notice) {
                 self.notices.push((name, notice));

@@ -20,7 +20,7 @@ const NEWS_WAIT: Duration = Duration::from_secs(10);
 /// The commands that only look, and whose reply is another one on a terminal.
 const LISTS: [&str; 5] = ["get-images", "search", "timeline", "duplicates", "status"];
 
-pub struct Player<'a> {
+pub(crate) struct Player<'a> {
     pub cast: &'a mut Cast,
     pub files: StoryFiles,
     news: NewsCollector,
@@ -31,25 +31,25 @@ pub struct Player<'a> {
 }
 
 /// What has come of a step.
-pub struct Outcome {
+pub(crate) struct Outcome {
     pub answer: Answer,
     /// The paths for which the step has painted pictures.
     pub made_up: Vec<String>,
 }
 
 /// What the peers have got after a step, and whether the step was as the story expects.
-pub struct Verdict {
+pub(crate) struct Verdict {
     pub news: Vec<NewsLine>,
     pub result: Result<()>,
 }
 
 impl<'a> Player<'a> {
-    pub fn new(cast: &'a mut Cast, files: StoryFiles) -> Self {
+    pub(crate) fn new(cast: &'a mut Cast, files: StoryFiles) -> Self {
         Player { cast, files, news: NewsCollector::new(), unread_news: Vec::new(), connections: Vec::new() }
     }
 
     /// The prompt that this peer would show now, or the demo's own.
-    pub async fn prompt_of(&self, name: Option<&str>) -> Result<String> {
+    pub(crate) async fn prompt_of(&self, name: Option<&str>) -> Result<String> {
         let Some(name) = name else { return Ok("demo > ".to_owned()) };
         let peer = self.cast.peer(name)?;
         if !peer.process.is_running() {
@@ -62,7 +62,7 @@ impl<'a> Player<'a> {
     }
 
     /// Does what a step says. It does not wait for the peers to settle. If a peer refuses a command, that is an answer too.
-    pub async fn perform(&mut self, step: &Step) -> Result<Outcome> {
+    pub(crate) async fn perform(&mut self, step: &Step) -> Result<Outcome> {
         self.news.begin_step(self.cast).await?;
 
         let text = match &step.action {
@@ -91,7 +91,7 @@ impl<'a> Player<'a> {
     }
 
     /// Lets the peers settle after [`Self::perform`], and judges the step.
-    pub async fn finish(&mut self, step: &Step, answer: &Answer, story_name: &str) -> Result<Verdict> {
+    pub(crate) async fn finish(&mut self, step: &Step, answer: &Answer, story_name: &str) -> Result<Verdict> {
         self.cast.settle().await?;
 
         let typist = match &step.action {

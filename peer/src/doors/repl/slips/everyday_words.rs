@@ -20,7 +20,7 @@ const WORDS: &str = "\
     work works worked failed fails broken seems says said sent";
 
 /// Whether this is such a word, in any letter case and with any punctuation around it.
-pub fn is_everyday(word: &str) -> bool {
+pub(crate) fn is_everyday(word: &str) -> bool {
     let word = word.trim_matches(|c: char| matches!(c, ',' | '.' | '!' | '?' | ';' | ':' | '(' | ')'));
     WORDS.split(' ').any(|everyday| everyday.eq_ignore_ascii_case(word))
 }

@@ -63,7 +63,7 @@ const PROGRAMS_WITH_ARGUMENTS: &str = "cat less tail head touch nano vi du df ps
 const REMARKS: &str = "why man up similar";
 
 /// The slip, if a line without a slash was meant as a command.
-pub fn find(line: &str, is_name: IsName<'_>) -> Option<Slip> {
+pub(crate) fn find(line: &str, is_name: IsName<'_>) -> Option<Slip> {
     if let Some(typed) = after_own_prompt(line) {
         return Some(find(typed, is_name).unwrap_or_else(|| copied_with_prompt(typed)));
     }

@@ -14,11 +14,11 @@ use commands::bare;
 use commands::command_line::trim_invisible;
 
 /// Whether a word is the name of an album, or that of an image with or without its ending.
-pub type IsName<'a> = &'a dyn Fn(&str) -> bool;
+pub(crate) type IsName<'a> = &'a dyn Fn(&str) -> bool;
 
 /// A line that was typed or pasted at the prompt.
 #[derive(Debug)]
-pub struct InputLine {
+pub(crate) struct InputLine {
     pub text: String,
     /// Why the line is neither sent nor run.
     pub slip: Option<Slip>,
@@ -26,14 +26,14 @@ pub struct InputLine {
 
 impl InputLine {
     /// Whether the line goes to the album's chat.
-    pub fn is_chat(&self) -> bool {
+    pub(crate) fn is_chat(&self) -> bool {
         self.slip.is_none() && !self.text.starts_with('/')
     }
 }
 
 /// A line that is held back.
 #[derive(Debug, Clone)]
-pub struct Slip {
+pub(crate) struct Slip {
     /// What the person is told.
     pub failure: Failure,
     /// The lines that may have been meant, for the history. The more likely one is last.
@@ -53,7 +53,7 @@ impl Slip {
 }
 
 /// Cuts a text into its lines, and finds the slips among them. Empty lines are left out.
-pub fn examine(text: &str, is_name: IsName<'_>) -> Vec<InputLine> {
+pub(crate) fn examine(text: &str, is_name: IsName<'_>) -> Vec<InputLine> {
     let mut lines: Vec<InputLine> = Vec::new();
     for text in text.lines().map(trim_invisible).filter(|text| !text.is_empty()) {
         let follows_question = lines.last().is_some_and(|last| asks_for_password(&last.text));
@@ -85,7 +85,7 @@ pub fn examine(text: &str, is_name: IsName<'_>) -> Vec<InputLine> {
 }
 
 /// Whether a line may have a secret in it. A command that has one is run, but not kept.
-pub fn may_have_secret(line: &str) -> bool {
+pub(crate) fn may_have_secret(line: &str) -> bool {
     commands::has_link(line) || secrets::has_login(line) || secrets::recovery_words_in(line).is_some()
 }
 

@@ -5,8 +5,8 @@
 //! seldom the everyday ones that make a sentence.
 
 use commands::bare;
+use node::account::recovery;
 use node::code::invite_words::{CodeError, SpokenCode};
-use node::recovery;
 
 use super::Slip;
 use super::everyday_words::is_everyday;
@@ -30,7 +30,7 @@ struct Word {
 }
 
 /// The secret in a line without a slash.
-pub fn in_chat(line: &str) -> Option<Slip> {
+pub(crate) fn in_chat(line: &str) -> Option<Slip> {
     if commands::has_link(line) {
         return Some(Slip::secret("this is an invitation link", "\0/join LINK enters its album"));
     }
@@ -49,7 +49,7 @@ pub fn in_chat(line: &str) -> Option<Slip> {
 }
 
 /// The secret in a command that shows its text to all members. Since the person has asked for that, only a certain one counts.
-pub fn in_command(line: &str) -> Option<Slip> {
+pub(crate) fn in_command(line: &str) -> Option<Slip> {
     let name = bare::command_named(line.split_whitespace().next()?.trim_start_matches('/'))?;
     let is_public = matches!(name, "say" | "comment" | "caption");
     let has_words = || runs(&words_of(line), recovery::is_word).any(|run| run.len() >= CERTAIN_RUN);
@@ -60,7 +60,7 @@ pub fn in_command(line: &str) -> Option<Slip> {
 }
 
 /// Whether a line has an address with a user's name and a password, such as `s3://key:secret@photos`.
-pub fn has_login(line: &str) -> bool {
+pub(crate) fn has_login(line: &str) -> bool {
     line.split_whitespace().any(|word| {
         let login = word.split_once("://").and_then(|(_, rest)| rest.rsplit_once('@'));
         login.and_then(|(login, _)| login.split_once(':')).is_some_and(|(user, _)| !user.contains('/'))
@@ -68,7 +68,7 @@ pub fn has_login(line: &str) -> bool {
 }
 
 /// The slip for a text with all or some recovery words in it.
-pub fn recovery_words_in(text: &str) -> Option<Slip> {
+pub(crate) fn recovery_words_in(text: &str) -> Option<Slip> {
     let words = words_of(text);
     let is_listed_or_shortened = |word: &str| recovery::is_word(word) || recovery::is_shortened_word(word);
 

@@ -13,7 +13,7 @@ fn slip_of(line: &str) -> Option<Slip> {
 /// The recovery words of an account, which differ with `number`.
 fn words_of_account(number: u32) -> Vec<String> {
     let seed = blake3::hash(&number.to_le_bytes());
-    node::recovery::words_of(seed.as_bytes()).split(' ').map(str::to_owned).collect()
+    node::account::recovery::words_of(seed.as_bytes()).split(' ').map(str::to_owned).collect()
 }
 
 fn is_secret(text: &str) -> bool {

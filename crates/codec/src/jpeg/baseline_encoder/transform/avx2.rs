@@ -34,7 +34,7 @@ const ODD: [[i16; 4]; 4] = [
 
 /// Transforms the 16 blocks that stand side by side in eight rows of samples. `out` also holds the results of the first pass.
 #[target_feature(enable = "avx2")]
-pub fn transform(rows: &[[i16; ROW_PIXELS]; 8], out: &mut Blocks) {
+pub(crate) fn transform(rows: &[[i16; ROW_PIXELS]; 8], out: &mut Blocks) {
     for (row, out) in rows.iter().zip(out.as_chunks_mut::<8>().0) {
         let mut values = [_mm256_setzero_si256(); 8];
         for (value, samples) in values.iter_mut().zip(row.as_chunks().0) {

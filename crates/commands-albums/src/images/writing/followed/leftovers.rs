@@ -7,7 +7,7 @@
 use std::io;
 use std::path::Path;
 
-use node::import::REMOVED_FOLDER;
+use node::images::import::REMOVED_FOLDER;
 use platform::deleting::{Permit, Reason};
 use platform::disk::move_without_replacing;
 use store::{BlobError, Blobs};
@@ -23,7 +23,7 @@ use commands_core::prelude::*;
 const STEM_BYTES_MAX: usize = 200;
 
 /// A file that the ledger has under a name that is not wanted for it any more.
-pub struct Leftover {
+pub(crate) struct Leftover {
     name: String,
     pub hash: BlobHash,
 }
@@ -67,7 +67,7 @@ impl Cleared {
 }
 
 impl FollowedFolder {
-    pub fn leftovers(&self, wanted: &[ImageToWrite]) -> Vec<Leftover> {
+    pub(crate) fn leftovers(&self, wanted: &[ImageToWrite]) -> Vec<Leftover> {
         let wanted: BTreeSet<_> = wanted.iter().map(|image| (&image.file.name, image.hash)).collect();
         let all = self
             .ledger
@@ -81,7 +81,7 @@ impl FollowedFolder {
 
     /// Gives each leftover its new place, and announces the files that are still to be written. `coming` has the originals that
     /// will be fetched for that.
-    pub fn rearrange(
+    pub(crate) fn rearrange(
         &mut self,
         blobs: &Blobs,
         leftovers: Vec<(Leftover, Standing)>,

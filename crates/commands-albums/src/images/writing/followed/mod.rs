@@ -6,14 +6,15 @@ mod recovery;
 
 use store::Blobs;
 
-pub use self::leftovers::{Cleared, Leftover, Standing};
-pub use self::recovery::{lost_originals, recover_originals};
+pub(crate) use self::leftovers::Leftover;
+pub use self::leftovers::{Cleared, Standing};
+pub(crate) use self::recovery::{lost_originals, recover_originals};
 use super::folder::io_failure;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
 use commands_core::common::export_ledger::{Entry, LEDGER_NAME, Ledger, Origin, Stamp};
 use commands_core::prelude::*;
 
-pub struct FollowedFolder {
+pub(crate) struct FollowedFolder {
     dir: PathBuf,
     album: AlbumId,
     writer: FolderWriter,
@@ -24,7 +25,7 @@ pub struct FollowedFolder {
 impl FollowedFolder {
     /// The first round of a run takes the folder over. A later one must find it as its own, so that it neither fills the place of
     /// a disk that was taken out, nor works against a run with other flags. `former` has the albums whose place this one has taken.
-    pub fn open(
+    pub(crate) fn open(
         dir: PathBuf,
         album: AlbumId,
         former: &[AlbumId],
@@ -59,7 +60,7 @@ impl FollowedFolder {
 
     /// For an album's folder in the tree of all albums, which has a lock and knows whose each folder is. After an album was
     /// continued, the ledger and the seals of the sidecars keep the id of the first one.
-    pub fn open_in_tree(dir: PathBuf, album: AlbumId) -> Result<Self> {
+    pub(crate) fn open_in_tree(dir: PathBuf, album: AlbumId) -> Result<Self> {
         let stored = Ledger::read(&dir)?;
         let first_album = stored.as_ref().and_then(|ledger| AlbumId::from_hex(&ledger.album));
         Self::with_ledger(dir, first_album.unwrap_or(album), 0, stored)
@@ -75,7 +76,7 @@ impl FollowedFolder {
     }
 
     /// Prepares an image for this folder, whose ledger knows a file by one name, and whose sidecars are sealed for one album.
-    pub fn adopt(&self, image: &mut ImageToWrite) {
+    pub(crate) fn adopt(&self, image: &mut ImageToWrite) {
         image.file.former_name.clone_from(&image.file.name);
         image.album = self.album;
     }

@@ -13,7 +13,7 @@ use crate::images::writing::ImageToWrite;
 use commands_core::prelude::*;
 
 /// The album's originals that this computer should have and lacks, or that it has freed and no other place has any more.
-pub async fn lost_originals(node: &Handle, album: AlbumId) -> Result<BTreeSet<BlobHash>> {
+pub(crate) async fn lost_originals(node: &Handle, album: AlbumId) -> Result<BTreeSet<BlobHash>> {
     let sort = move |node: &Snapshot| {
         let album = album_here(node, album)?;
         let custody = Custody::of(node, album);
@@ -52,7 +52,7 @@ struct Suspect {
 
 /// Copies the originals into the home that are `lost`, or that turn out to be damaged. Returns the names of the files that had them.
 /// A failure here does not stop the export, and leaves the files where they are.
-pub async fn recover_originals(
+pub(crate) async fn recover_originals(
     node: &Handle,
     album: AlbumId,
     folder: &mut FollowedFolder,

@@ -64,7 +64,7 @@ impl Jobs {
     }
 
     /// Returns the entry of a version, also for a separate photo. `None` if the work was stopped, or the photo needs no change.
-    pub async fn make(
+    pub(crate) async fn make(
         &self,
         node: &Handle,
         source: &Image,

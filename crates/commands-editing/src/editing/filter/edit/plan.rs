@@ -39,7 +39,7 @@ pub(super) struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub fn new(
+    pub(crate) fn new(
         node: &'a Snapshot,
         album: &'a Album,
         steps: OpenRecipe,
@@ -62,7 +62,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The report has the photos that get no job. The hint offers a better recipe, if this one will hardly show or clips.
-    pub fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>, Option<String>) {
+    pub(crate) fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>, Option<String>) {
         let mut report = FilteredImages { album: self.album.name().to_owned(), ..FilteredImages::default() };
         let is_of_many = self.attention == Attention::Many;
         let mut seen = BTreeSet::new();
