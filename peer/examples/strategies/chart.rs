@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 /// One figure of all strategies.
-pub struct Panel {
+pub(crate) struct Panel {
     pub title: &'static str,
     pub unit: Unit,
     /// Of each strategy (images, value).
@@ -12,7 +12,7 @@ pub struct Panel {
 
 /// What a value is.
 #[derive(Clone, Copy)]
-pub enum Unit {
+pub(crate) enum Unit {
     Bytes,
     Seconds,
 }
@@ -54,7 +54,7 @@ text { font-family: system-ui, sans-serif; font-size: 12px; fill: #3b434b }
 }";
 
 /// The whole picture as SVG.
-pub fn draw(panels: &[Panel]) -> String {
+pub(crate) fn draw(panels: &[Panel]) -> String {
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {HEIGHT}\" width=\"{WIDTH}\" \
          height=\"{HEIGHT}\" role=\"img\">\n<title>The three strategies compared</title>\n<style>{STYLE}\n</style>\n\

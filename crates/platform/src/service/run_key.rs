@@ -35,7 +35,7 @@ pub(super) struct RunKey {
 }
 
 impl RunKey {
-    pub fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         RunKey { name: name.to_owned(), run: RUN, switches: SWITCHES }
     }
 
