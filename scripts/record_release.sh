@@ -7,6 +7,7 @@
 # PROGRAM is the release's own calotype; without it, it is built from COMMIT. What is typed (calls.txt, looks.txt, files/) is copied
 # from the release before, where the new one has none. Needs nginx, and python3 with `cryptography`.
 # Afterwards write COMMIT into scripts/lib/newest_release.txt, from which other scripts take the release to compare with.
+# Delete calls.json and flags.txt of the release before, since only the newest calls are played.
 #
 # The lab is recorded only with LAB=1, which is for a release that has changed its routes or its tables; otherwise its last
 # recording stands for this release too. That needs curl, PostgreSQL, and the release's calotype-lab beside PROGRAM.

@@ -1,56 +1,48 @@
-//! What people typed into each release is typed into today's program.
-
-use std::collections::BTreeSet;
+//! What people typed into the newest release is typed into today's program.
 
 use crate::released::play::play;
 use crate::released::stage::{Stage, run};
 use crate::released::stored::{QUICK_RELEASE, check_homes};
-use crate::released::{read, recorded, releases, settle};
+use crate::released::{newest_release, read, recorded, releases, settle};
 
 /// Every spelling, flag and named value is understood. `--help` stands last in each line, so nothing is done.
 #[test]
 fn every_command_takes_the_words_it_took() {
-    // Most lines are the same in several releases, and each costs a start of the program.
-    let mut tried = BTreeSet::new();
-
-    for release in releases() {
-        let stage = Stage::new(&release);
-        let flags = read(&release.join("flags.txt"));
-        let (at_prompt, of_shell): (Vec<&str>, Vec<&str>) =
-            flags.lines().partition(|line| line.starts_with('/'));
-        let mut refused = Vec::new();
-        for line in of_shell.into_iter().filter(|line| tried.insert(line.to_string())) {
-            let mut command = stage.command("alice");
-            command.args(line.split(' '));
-            let run = run(command, "");
-            if run.code != 0 {
-                refused.push(format!("calotype {line}\n  {}{}", run.out, run.err));
-            }
-        }
+    let release = newest_release();
+    let stage = Stage::new(&release);
+    let flags = read(&release.join("flags.txt"));
+    let (at_prompt, of_shell): (Vec<&str>, Vec<&str>) = flags.lines().partition(|line| line.starts_with('/'));
+    let mut refused = Vec::new();
+    for line in of_shell {
         let mut command = stage.command("alice");
-        command.arg("--keep-going");
-        let run = run(command, &(at_prompt.join("\n") + "\n"));
+        command.args(line.split(' '));
+        let run = run(command, "");
         if run.code != 0 {
-            refused.push(run.err);
+            refused.push(format!("calotype {line}\n  {}{}", run.out, run.err));
         }
-        let name = release.file_name().unwrap().display();
-        assert!(refused.is_empty(), "release {name} took these words:\n{}", refused.join("\n"));
     }
+    let mut command = stage.command("alice");
+    command.arg("--keep-going");
+    let run = run(command, &(at_prompt.join("\n") + "\n"));
+    if run.code != 0 {
+        refused.push(run.err);
+    }
+    let name = release.file_name().unwrap().display();
+    assert!(refused.is_empty(), "release {name} took these words:\n{}", refused.join("\n"));
 }
 
 /// Every command is called as it was, from the first account on, in new homes.
 #[test]
 fn every_call_ends_as_it_did_and_its_json_has_the_same_keys() {
-    for release in releases() {
-        let stage = Stage::new(&release);
-        let calls = read(&release.join("calls.txt"));
-        let mut answers = play(&stage, &calls);
-        if recorded().is_some() {
-            stage.keep(&release.join("homes"));
-            answers.keep_what_is_alike(&play(&Stage::new(&release), &calls));
-        }
-        settle(&release, "calls.json", &answers);
+    let release = newest_release();
+    let stage = Stage::new(&release);
+    let calls = read(&release.join("calls.txt"));
+    let mut answers = play(&stage, &calls);
+    if recorded().is_some() {
+        stage.keep(&release.join("homes"));
+        answers.keep_what_is_alike(&play(&Stage::new(&release), &calls));
     }
+    settle(&release, "calls.json", &answers);
 }
 
 #[test]

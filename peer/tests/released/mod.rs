@@ -5,15 +5,16 @@
 //!
 //! | file | what it is |
 //! |---|---|
-//! | `flags.txt` | a line for each spelling of each command, with all of its flags |
+//! | `flags.txt` | a line for each spelling of each command, with all of its flags; only in the newest release |
 //! | `calls.txt` | what people type, from the first account on; written by hand |
-//! | `calls.json` | how each of these lines ended, and the keys that its command answered with |
-//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers, a continued album, set-aside files, a tree of all albums, a remembered backup, a watched folder, a revocation, a paused member, a rehearsed vault |
+//! | `calls.json` | how each of these lines ended, and the keys that its command answered with; only in the newest release |
+//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers, a continued album, set-aside files, a tree of all albums, a remembered backup, a watched folder, a revocation, a paused member, a rehearsed vault, merged edits, a removal at the central |
 //! | `looks.txt` | what people type to look at all of that; written by hand |
 //! | `looks.json` | the answers |
 //! | `files/` | what these lines speak of: generated pictures, a password, a settings file with every key |
 //!
-//! The tests type the same lines into today's program. More than was recorded is always fine; what is missing fails. Where a result
+//! The tests type the newest release's calls into today's program, and each release's looks into it over that release's homes.
+//! More than was recorded is always fine; what is missing fails. Where a result
 //! was wrong and is corrected, its answer in the JSON files is corrected by hand; `"…"` stands for any value. It is also written by
 //! hand for the `bytes` of a published link, which depend on how well its pictures are compressed, for its `files`, which count
 //! the page's scripts, and for its `problem`, which is in the system's words. What changes as a recording ages is taken out of
@@ -52,6 +53,12 @@ pub(crate) fn releases() -> Vec<PathBuf> {
     let releases: Vec<PathBuf> = entries.filter(|path| path.join("calls.txt").is_file()).collect();
     assert!(!releases.is_empty(), "no release in {RELEASES}");
     releases
+}
+
+/// The folder of the release whose calls are played, or of the one that is being written.
+pub(crate) fn newest_release() -> PathBuf {
+    let name = include_str!("../../../scripts/lib/newest_release.txt").trim();
+    recorded().unwrap_or_else(|| Path::new(RELEASES).join(name))
 }
 
 pub(crate) fn recorded() -> Option<PathBuf> {

@@ -14,10 +14,10 @@ const PROGRAM: &str = "CALOTYPE_RECORD_PROGRAM";
 /// What lies in a home or a central's folder and is made anew: a reserve of zeros, and the index of a log.
 const NOT_KEPT: [&str; 2] = ["ballast", "central.db-shm"];
 /// What is kept of a machine.
-const KEPT: [&str; 24] = [
+const KEPT: [&str; 27] = [
     "alice", "bob", "laptop", "central", "exported", "stick", "browser", "fay", "vault", "web", "phone",
     "gus", "library", "mailbox", "leo", "nia", "tree", "wes", "wes-config", "wes-inbox", "wes-stick", "xia",
-    "yan", "cabin-vault",
+    "yan", "cabin-vault", "abe", "cal", "pier-vault",
 ];
 /// The beginning of 2100, in milliseconds since 1970.
 const FAR_AHEAD_MS: u64 = 4_102_444_800_000;
