@@ -4,7 +4,7 @@ use commands_core::command::{Entry, Group};
 
 use crate::{albums, copying, dates, images, notes};
 
-pub const COMMANDS: &[Entry] = &[
+pub static COMMANDS: &[Entry] = &[
     Entry::command::<albums::list::List>(Group::Album),
     Entry::typed::<albums::create_album::Arguments>("create-album", Group::Album),
     Entry::request::<albums::create_album::CreateAlbum>(),

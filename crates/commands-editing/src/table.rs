@@ -4,7 +4,7 @@ use commands_core::command::{Entry, Group};
 
 use crate::{editing, find, viewing};
 
-pub const COMMANDS: &[Entry] = &[
+pub static COMMANDS: &[Entry] = &[
     Entry::typed::<editing::filter::Arguments>("filter", Group::Images),
     Entry::request::<editing::filter::Filter>(),
     Entry::request::<editing::filter::FilterMany>(),

@@ -4,7 +4,7 @@ use commands_core::command::Entry;
 
 use crate::{page_command, web};
 
-pub const COMMANDS: &[Entry] = &[
+pub static COMMANDS: &[Entry] = &[
     Entry::request::<web::gallery::Details>(),
     Entry::request::<web::downloads::Originals>(),
     Entry::request::<web::downloads::ListFinished>(),

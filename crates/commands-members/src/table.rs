@@ -4,7 +4,7 @@ use commands_core::command::{Entry, Group};
 
 use crate::{account, keep, people, vaults};
 
-pub const COMMANDS: &[Entry] = &[
+pub static COMMANDS: &[Entry] = &[
     Entry::command::<account::register::Register>(Group::Account),
     Entry::request::<account::new_name::CheckNewName>(),
     Entry::command::<account::login::Login>(Group::Account),

@@ -4,7 +4,7 @@ use commands_core::command::{Entry, Group};
 
 use crate::{browsers, guests, phones, published, tv};
 
-pub const COMMANDS: &[Entry] = &[
+pub static COMMANDS: &[Entry] = &[
     Entry::command::<published::answering::list_answers::Answers>(Group::Details),
     Entry::typed::<guests::guest_link::Arguments>("guest-link", Group::Sharing),
     Entry::request::<guests::guest_link::MakeGuestLink>(),

@@ -4,7 +4,7 @@ use commands_core::command::{Entry, Group};
 
 use crate::{backup, history, purge, quitting, succession, system};
 
-pub const COMMANDS: &[Entry] = &[
+pub static COMMANDS: &[Entry] = &[
     Entry::typed::<succession::enter_album::Arguments>("enter-album", Group::Album),
     Entry::request::<succession::enter_album::EnterAlbum>(),
     Entry::typed::<succession::set_role::Arguments>("set-role", Group::Sharing),

@@ -10,7 +10,6 @@ use axum::extract::{ConnectInfo, FromRequestParts};
 use axum::http::header::{self, HeaderMap};
 use axum::http::request::Parts;
 use axum::http::{Extensions, Method};
-use cookie::Cookie;
 use messages::Code;
 
 use crate::accounts::Purpose;
@@ -79,10 +78,13 @@ fn no_token() -> Error {
     )
 }
 
+/// `headers::Cookie` would lose all that follows a stray quote in another server's cookie.
 fn token_in_cookie(headers: &HeaderMap) -> Option<&str> {
     let lines = headers.get_all(axum::http::header::COOKIE).iter().filter_map(|line| line.to_str().ok());
 
-    lines.flat_map(Cookie::split_parse).flatten().find(|cookie| cookie.name() == COOKIE)?.value_raw()
+    lines
+        .flat_map(|line| line.split(';'))
+        .find_map(|pair| pair.trim().strip_prefix(COOKIE)?.strip_prefix('='))
 }
 
 /// The token in the Authorization header.

@@ -22,7 +22,7 @@ use commands_core::command::{
 };
 
 /// Within a group, the help lists the commands in this order.
-const TABLES: &[&[Entry]] = &[
+static TABLES: &[&[Entry]] = &[
     commands_albums::table::COMMANDS,
     commands_editing::table::COMMANDS,
     commands_members::table::COMMANDS,

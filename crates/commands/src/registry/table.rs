@@ -5,7 +5,7 @@ use commands_core::command::{Entry, Group};
 use commands_core::control::Watch;
 use commands_core::selection::shared_names::SharedNames;
 
-pub(crate) const COMMANDS: &[Entry] = &[
+pub(crate) static COMMANDS: &[Entry] = &[
     Entry::typed::<watch::Arguments>("watch", Group::Sharing),
     Entry::request::<Watch>(),
     Entry::request::<SharedNames>(),

@@ -223,11 +223,12 @@ fn new_link_advice(guard: &Guard) -> &'static [&'static str] {
 }
 
 /// The values of a request's cookies of this name. Other servers of this computer set cookies too, with any text.
+/// `headers::Cookie` would lose all that follows a stray quote.
 pub(crate) fn cookies_named<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = &'a str> {
     let lines = headers.get_all(axum::http::header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    let cookies = lines.flat_map(cookie::Cookie::split_parse).flatten();
+    let cookies = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
 
-    cookies.filter(move |cookie| cookie.name() == name).filter_map(|cookie| cookie.value_raw())
+    cookies.filter(move |(key, _)| *key == name).map(|(_, value)| value)
 }
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ const OTHER_HASH: &str = "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e
 pub(super) const HOSTILE_TEXT: &str = "e\x1b[2J\x07v\u{202e}gpj.\nil";
 
 /// A copy of a reply's struct with further keys. Keys whose types are private can only be written as JSON.
-fn with_keys<T: Serialize + DeserializeOwned>(content: &T, keys: Value) -> T {
+fn with_fields<T: Serialize + DeserializeOwned>(content: &T, keys: Value) -> T {
     let Value::Object(keys) = keys else { panic!("{keys} is no object") };
 
     let mut json = serde_json::to_value(content).unwrap();

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{of_type, with_keys};
+use super::{of_type, with_fields};
 use crate::api::{ImageInfo, Reply, UndoReport};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
@@ -23,7 +23,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let info: &ImageInfo = of_type(&plain).next().unwrap();
     let undo: &UndoReport = of_type(&plain).next().unwrap();
     vec![
-        ("info with an overruled caption", Reply::new(with_keys(info, at_photo))),
-        ("undone beneath later work", Reply::new(with_keys(undo, of_undo))),
+        ("info with an overruled caption", Reply::new(with_fields(info, at_photo))),
+        ("undone beneath later work", Reply::new(with_fields(undo, of_undo))),
     ]
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{HOSTILE_TEXT, of_type, with_keys};
+use super::{HOSTILE_TEXT, of_type, with_fields};
 use crate::api::*;
 
 /// Adds keys to some of the other samples.
@@ -21,12 +21,12 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
         json!({"name": HOSTILE_TEXT, "is_certain": false, "why": HOSTILE_TEXT, "command": HOSTILE_TEXT});
     let recipients = json!({"members": {"bob": ["family", "trip"], HOSTILE_TEXT: [HOSTILE_TEXT]}, "computers": ["laptop"]});
 
-    let removed = with_keys(
+    let removed = with_fields(
         of_type::<Membership>(samples).find(|membership| membership.role == "none").unwrap(),
         json!({"shut_out": of_removal, "other_albums": {"still_in": ["family", HOSTILE_TEXT], "needs_higher_role": ["club"]}}),
     );
 
-    let revoked = with_keys(
+    let revoked = with_fields(
         of_type::<RevokedDevice>(samples).next().unwrap(),
         json!({
             "shut_out": of_revocation,
@@ -36,7 +36,7 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
     );
 
     let restored =
-        with_keys(of_type::<RestoredBackup>(samples).next().unwrap(), json!({"recipients": recipients}));
+        with_fields(of_type::<RestoredBackup>(samples).next().unwrap(), json!({"recipients": recipients}));
 
     let access = json!({
         "receipts": [of_removal, of_revocation, incomplete],
@@ -51,7 +51,7 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
         "unrecorded": [{"computer": "laptop", "device": super::HASH, "albums": ["club", HOSTILE_TEXT]}],
         "by_backup": recipients,
     });
-    let health = with_keys(of_type::<LibraryHealth>(samples).next().unwrap(), json!({"access": access}));
+    let health = with_fields(of_type::<LibraryHealth>(samples).next().unwrap(), json!({"access": access}));
 
     vec![
         ("removed, with a receipt", Reply::new(removed)),
