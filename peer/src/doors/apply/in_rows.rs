@@ -68,14 +68,17 @@ pub(crate) async fn filter_arriving(job: &Arc<Job>, mut rows: PictureRows) -> Re
         job_of_filters.pool.install(|| filter_pieces(&job_of_filters, &source, pieces))
     });
     let (outcome, last_piece) = tokio::join!(filtering, forward_samples(job, rows, sender));
-    let (outcome, last_piece) = (outcome??, last_piece?);
+    let (outcome, last_piece) = (outcome?, last_piece?);
     if job.stop.is_cancelled() {
         return Ok((Outcome::Stopped, None));
     }
     Ok(match last_piece {
-        Some(RowsPiece::End { peak_bytes }) => (outcome, peak_bytes),
-        // The rows did not come to their end. Dropping `outcome` deletes the temporary file, if one was written.
-        _ => (Outcome::NotPossible, None),
+        Some(RowsPiece::End { peak_bytes }) => (outcome?, peak_bytes),
+        // The filters have taken no more, perhaps because they failed.
+        None => (outcome.map(|_| Outcome::NotPossible)?, None),
+        // The rows did not come to their end, so the encoder may have refused to finish. Dropping `outcome` deletes the temporary
+        // file, if one was written.
+        Some(_) => (Outcome::NotPossible, None),
     })
 }
 
