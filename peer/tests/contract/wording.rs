@@ -168,7 +168,7 @@ fn chat_with_the_mark_of_a_command_stays_as_it_was_said() {
     let peers = world.trip(&["alice", "bob"]);
     // Neither a shell nor a script passes this character on.
     peers[1].control().get(commands::api::Say::new(None, SAID));
-    world.sync(&["alice", "bob"]);
+    crate::world::one_digest(&[&peers[0].control(), &peers[1].control()]);
 
     let alice = world.home("alice");
     assert!(alice.ok(&["chat"]).contains("bob: see /storage"));

@@ -59,7 +59,7 @@ fn a_script_sends_its_entries_in_groups_to_a_running_node() {
 
     assert!(run.code != 0 && run.err.contains("in line 41 of the script"), "{run:?}");
     assert!(requests.try_iter().count() < 10);
-    assert_eq!((alice.names().len(), run.out.lines().count()), (40, 40), "{run:?}");
+    assert_eq!((alice.names().len(), run.out.matches("added 1 image").count()), (40, 40), "{run:?}");
 }
 
 #[test]

@@ -157,8 +157,9 @@ fn a_damaged_file_is_named_and_not_taken_for_the_unit_of_a_package() {
     assert!(is_named(alice.json(&["service"])["problem"].as_str().unwrap()));
     assert_eq!(alice.json(&["service", "stop"])["state"], "stopped");
     for action in ["restart", "open"] {
-        let run = alice.run(&["service", action], "");
-        assert!(run.code != 0 && is_named(&run.err), "{run:?}");
+        // Without a screen, `open` would fail before it reads the file.
+        let run = alice.command(&["service", action]).env("DISPLAY", "none").output().unwrap();
+        assert!(!run.status.success() && is_named(&String::from_utf8_lossy(&run.stderr)), "{run:?}");
     }
 
     // A package's unit has no such file.

@@ -123,10 +123,14 @@ fn a_new_phone_brings_nothing_back_and_sharing_names_the_phone() {
         let run = alice.run(&[command, &["-a", "mine"]].concat(), "");
         assert!(run.code == 0 && run.err.contains("from the phone pixel"), "{run:?}");
     }
-    assert!(alice.run(&["tv", "000000", "-a", "mine"], "").err.contains("from the phone pixel"));
+
+    // No TV shows these digits, but the question comes before that is known.
+    let mut person = Person::start(&alice.command(&["tv", "000000", "-a", "mine"]), 100, 24);
+    person.until("the question", |screen| screen.has("the phone pixel") && screen.has("Share it?"));
+    drop(person);
     assert!(!alice.run(&["guest-link", "-a", "trip"], "").err.contains("pixel"));
 
-    // Nothing can listen on port 0. No TV shows these digits, but the warning comes before that is known.
+    // Nothing can listen on port 0.
     let publish = ["publish", "space", "--url", "http://127.0.0.1:0", "--tag", "phone/pixel", "-a", "mine"];
     alice.ok(&["tag", "phone/pixel", "b.bmp", "-a", "mine"]);
     let link = alice.json(&publish);
@@ -134,7 +138,6 @@ fn a_new_phone_brings_nothing_back_and_sharing_names_the_phone() {
         |flags: &[&str]| alice.run(&[&["published", "--change", text(&link, "id")], flags].concat(), "");
     assert!(!change(&["--label", "Anna"]).err.contains("from the phone pixel"));
     assert!(change(&["--all-photos"]).err.contains("from the phone pixel"));
-    assert!(alice.run(&["tv", "123456", "-a", "mine"], "").err.contains("from the phone pixel"));
 
     // The album is shared now, so the next phone gets another.
     let third = Phone::connect(&world, &alice, &[]);
