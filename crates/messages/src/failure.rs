@@ -120,18 +120,19 @@ impl Failure {
     }
 }
 
-/// A value that a failure carries, of a type that only the crates of commands know.
+/// A value that a failure carries, of a type that only the crates of commands know. The box halves the pointer, to keep every
+/// `Result` small.
 #[derive(Debug, Clone)]
-pub struct Attachment(Arc<dyn Any + Send + Sync>);
+pub struct Attachment(Arc<Box<dyn Any + Send + Sync>>);
 
 impl Attachment {
     pub fn new(value: impl Any + Send + Sync) -> Self {
-        Attachment(Arc::new(value))
+        Attachment(Arc::new(Box::new(value)))
     }
 
     /// The value, if it is of this type.
     pub fn get<T: Any>(&self) -> Option<&T> {
-        self.0.downcast_ref()
+        (**self.0).downcast_ref()
     }
 }
 

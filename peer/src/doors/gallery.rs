@@ -1,6 +1,8 @@
 //! `calotype gallery`: starts the web server of the crate `web`.
 
 use commands::api::Result;
+use commands::control::Control;
+use commands::host::refuse_other_version;
 use web::Ending;
 
 use super::interrupt::stop_signal;
@@ -10,6 +12,9 @@ use super::{Invocation, block_on, exit_code_of_output, oneshot};
 pub(crate) fn run(invocation: &Invocation, flags: &commands::gallery::Gallery) -> Result<u8> {
     let (ui, album) = (invocation.ui(), invocation.flags.album.clone());
     block_on(async {
+        // The page of a running calotype would be served without any request, so its version is asked for first.
+        refuse_other_version(&Control::for_home(&invocation.settings.home.value)).await?;
+
         Ok(match web::run_server(&invocation.settings, album, flags, &ui, stop_signal()?).await? {
             Ending::Regular => 0,
             Ending::NotPrinted(error) => exit_code_of_output(Err(error)),

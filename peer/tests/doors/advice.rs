@@ -16,9 +16,13 @@ fn a_node_of_another_version_does_nothing_and_the_door_says_how_to_restart_it() 
     let as_later_version = |request: String| request.replace(r#""version":""#, r#""version":"9"#);
     let requests = home_before(&world, "old", &node, as_later_version);
     let old = world.home("old");
-    for line in
-        [&["status"][..], &["remove-image", "a.jpg"], &["remove-image", "--rating", "..2"], &["watch"]]
-    {
+    for line in [
+        &["status"][..],
+        &["remove-image", "a.jpg"],
+        &["remove-image", "--rating", "..2"],
+        &["watch"],
+        &["gallery"],
+    ] {
         let run = old.run(line, "");
         assert!(run.code == 1 && run.err.contains("another version"), "{run:?}");
         assert!(run.err.contains("calotype service restart"), "{run:?}");

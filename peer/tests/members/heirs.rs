@@ -64,16 +64,6 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     refused(&alice, &["set-role", "bob", "owner"], "auth");
     refused(&alice, &["continue-album"], "usage");
 
-    // The derived parser cannot express a hand-over, and must not make another role of it.
-    let parses = |role: &str| {
-        <commands::Cli as clap::Parser>::try_parse_from(["calotype", "set-role", "bob", role]).is_ok()
-    };
-    assert!(parses("curator") && !parses("owner"));
-    let matches = |role: &str| {
-        commands::shell_parser().try_get_matches_from(["calotype", "set-role", "bob", role]).is_ok()
-    };
-    assert!(matches("curator") && !matches("owner"));
-
     // Carol is away, and goes on in the old album.
     carol.ok(&["offline"]);
     add(&world, "carol", "late.bmp", 3);

@@ -457,7 +457,7 @@ fn many_albums_cost_the_central_no_more_than_few() {
     let liar = Liar::start(&world);
     let (peers, at) = trip(&liar, &world, &["alice", "carol"]);
     for number in 1..ALBUMS {
-        let create = CreateAlbum::new(&format!("album {number}"));
+        let create = CreateAlbum::new(format!("album {number}"));
         peers[0].control().ask(create.into()).unwrap();
     }
     peers.into_iter().for_each(Up::kill);

@@ -374,7 +374,7 @@ impl Command for CheckTvAlbum {
             let album = shared_album(node, &self.album, &self.maker)?;
             Ok::<_, Failure>(TvAlbum { name: album.name().to_owned(), mark: album.received().to_string() })
         };
-        Ok(node.with(look).await??)
+        node.with(look).await?
     }
 }
 

@@ -461,7 +461,7 @@ impl Show for UndoReport {
         self.undone.did.iter().any(is_renaming).then_some(&self.album)
     }
 
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let undone_effects = effects_text(&self.undone.did);
         let undone = match &self.undone.undoes {
             Some(id) if undone_effects.is_empty() => format!("the undo of {}", human::short_id(id)),
@@ -491,7 +491,7 @@ impl Show for UndoReport {
         let is_any_lost =
             self.did.iter().any(|it| matches!(it, Effect::WithoutCopy(it) if !it.lost.is_empty()));
         let next = if is_any_lost { WITHOUT_ORIGINAL_HINT.to_owned() } else { next };
-        let also = self.also.as_ref().map(|other| other.page(paint, columns)).unwrap_or_default();
+        let also = self.also.as_ref().map(|other| other.page(Paint::Plain, None)).unwrap_or_default();
         let later_work: Vec<String> =
             self.later_work.iter().map(|work| format!("  {}\n", work.line())).collect();
         Page {

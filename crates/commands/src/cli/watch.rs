@@ -112,7 +112,7 @@ mod tests {
         let select = crate::api::SelectFlags { twins: true, ..Default::default() };
         check(
             &["watch", "1m", "/get-metadata", "--album", "trip"],
-            (60_000, GetMetadata { album, select, ..Default::default() }.into(), false),
+            (60_000, GetMetadata { album, select }.into(), false),
         );
         assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch);
         let refused = |line: &[&str]| task_of(line).unwrap_err();

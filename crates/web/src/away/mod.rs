@@ -43,9 +43,8 @@ const COOKIE: &str = "calotype-away";
 
 /// Adds the page for paired browsers to what the proxy's port serves. It has caches and limits of its own.
 pub(crate) fn beside(others: Router, node: &NodeConnection, records: &Arc<Records>) -> Router {
-    let mut secrets = Record::default();
-    secrets.path = PREFIX.trim_matches('/').to_owned();
-    secrets.word = new_secret();
+    let path = PREFIX.trim_matches('/').to_owned();
+    let secrets = Record { path, word: new_secret(), ..Record::default() };
 
     let gallery = Gallery::new(node.settings(), Audience::User, node, records, &secrets);
     let page = Router::new()
