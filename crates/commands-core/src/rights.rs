@@ -100,7 +100,7 @@ pub(crate) fn promotion_hint(node: &Snapshot, album: &Album, needed_role: Role) 
     format!("{}; to do it yourself, {ask_owner}", whom_to_ask(node, album, &[]))
 }
 
-/// As [`promotion_hint`], and unless the owner is connected, how to go on without the owner.
+/// As `promotion_hint`, and unless the owner is connected, how to go on without the owner.
 pub fn promotion_or_succession_hint(node: &Snapshot, album: &Album, needed_role: Role) -> String {
     let hint = promotion_hint(node, album, needed_role);
     let is_owner_online = node.engine.linked().any(|(_, user)| Some(user) == album.owner());

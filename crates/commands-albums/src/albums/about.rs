@@ -1,5 +1,5 @@
 //! What the owner says about an album: its name, description and cover, and that it is deleted. The commands that change one of
-//! these share [`change_album`] and its reply.
+//! these share `change_album` and its reply.
 
 use crdt::Draft;
 use crdt::note::{Field, Note};

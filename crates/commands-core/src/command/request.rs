@@ -16,7 +16,7 @@ use crate::reveals::Revealed;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
 
-/// One request to the node. `.into()` makes it of any [`Command`], and it has the methods of [`AnyCommand`].
+/// One request to the node. `.into()` makes it of any [`Command`], and it has the methods of `AnyCommand`.
 ///
 /// Paths in a request are absolute. `album: None` means the current album, which the user entered last.
 #[derive(Debug)]

@@ -3,9 +3,9 @@
 //!
 //! It takes ten seconds at most, in three steps:
 //! 1. It reads this node's state (`own_node.rs`). Then it asks the central, the server through which members find each other
-//!    (`at_central.rs`), asks the internet, and tries this machine's own addresses, all at once ([`CENTRAL_WAIT`]).
-//! 2. It tries the addresses of the members (`members.rs`, [`MEMBERS_WAIT`]).
-//! 3. It looks at missing albums: the user has entered them, but they have not arrived (`missing.rs`, [`NAMES_WAIT`]).
+//!    (`at_central.rs`), asks the internet, and tries this machine's own addresses, all at once (`CENTRAL_WAIT`).
+//! 2. It tries the addresses of the members (`members.rs`, `MEMBERS_WAIT`).
+//! 3. It looks at missing albums: the user has entered them, but they have not arrived (`missing.rs`, `NAMES_WAIT`).
 //!
 //! Effects of `doctor`: none.
 
