@@ -103,7 +103,10 @@ pub use crate::editing::together::Share;
   /filter sunset.jpg black and white, then crop square
   /filter moon.jpg 'IMG_00*' auto
   /filter --all resize:1024 --by bob --name 'IMG*'")]
-#[allow(rustdoc::broken_intra_doc_links, reason = "these comments are the help, where brackets mark what may be left out")]
+#[allow(
+    rustdoc::broken_intra_doc_links,
+    reason = "these comments are the help, where brackets mark what may be left out"
+)]
 pub struct Arguments {
     /// Names of images or patterns (omit them with --all), followed by the recipe
     // One argument: clap cannot tell the last of several words where a flag stands between them.
