@@ -307,7 +307,7 @@ fn an_index_that_cannot_be_written_needs_attention_also_after_a_restart() {
     let wait_for_index = |up: &Up, state: &str| {
         wait_for("the index's job", || {
             let health = up.control().ask(commands::api::Health {}.into()).unwrap().json();
-            let job = serde_json::from_str::<Value>(&health).unwrap()["jobs"][0].take();
+            let job = serde_json::from_str::<Value>(&health).unwrap()["jobs"][0].clone();
             (job["state"] == state).then_some(job)
         })
     };
