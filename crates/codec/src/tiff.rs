@@ -1,18 +1,22 @@
 //! The first directory of a TIFF file, whose entries have its size, its colours and the positions of its pixels.
 //!
-//! The pixels are decoded by the crate `tiff` ("the decoder"). This file does three things around it:
+//! The pixels are decoded by the crate `tiff` ("the decoder"). This file does four things around it:
 //! - [`check_directory`] runs first, because the decoder allocates 32 bytes for each value that a directory merely claims to
 //!   have.
 //! - [`profile`] and [`xmp`] find metadata.
+//! - [`divide_by_alpha`] finishes the pixels of some files.
 //! - [`Directory`] lets `scanned_tiff` read entries, and change them in a copy of the file.
 
 use containers::tiff::{Entry, LONG, Tiff, XMP};
+use filters::{Raster, Samples};
 
 /// Most values of one entry that the decoder may read: strips, tiles, colours.
 const VALUES_MAX: u64 = 65_536;
 /// Longest colour profile that earlier releases of calotype could read, in bytes.
 const PROFILE_BYTES_MAX: u64 = 1 << 19;
 
+/// The tag that says what the samples behind the colours of a pixel are.
+pub(crate) const EXTRA: u16 = 338;
 /// The tag of the colour profile.
 const PROFILE: u16 = 34_675;
 /// Tags of metadata that the decoder is not asked for: XMP, IPTC, Photoshop's two, EXIF's maker note, the colour profile.
@@ -56,6 +60,32 @@ pub(crate) fn xmp(bytes: &[u8]) -> Option<&[u8]> {
 /// such a file must name a decoder that they do not know, or they would call it false.
 pub(crate) fn has_long_profile(bytes: &[u8]) -> bool {
     profile(bytes).is_some_and(|profile| profile.len() as u64 > PROFILE_BYTES_MAX)
+}
+
+/// Whether the colours are stored multiplied by their alpha. TIFF 6.0, § 18, calls that *associated alpha*.
+pub(crate) fn is_premultiplied(bytes: &[u8]) -> bool {
+    Directory::new(bytes).and_then(|tiff| tiff.value(EXTRA)) == Some(1)
+}
+
+/// Gives such a picture its true colours.
+pub(crate) fn divide_by_alpha(raster: &mut Raster) {
+    fn divide<T: Copy + Into<u32> + TryFrom<u32>>(samples: &mut [T], count: usize, max: T) {
+        for pixel in samples.chunks_exact_mut(count) {
+            let (colours, alpha) = pixel.split_at_mut(count - 1);
+            let alpha: u32 = alpha[0].into();
+            for colour in colours {
+                // A transparent pixel has no colour, and none is brighter than white.
+                let divided = ((*colour).into() * max.into()).checked_div(alpha).unwrap_or(0);
+                *colour = T::try_from(divided).unwrap_or(max);
+            }
+        }
+    }
+
+    let count = raster.channels.count();
+    match &mut raster.samples {
+        Samples::U8(samples) => divide(samples, count, u8::MAX),
+        Samples::U16(samples) => divide(samples, count, u16::MAX),
+    }
 }
 
 /// The first directory of a TIFF or BigTIFF.

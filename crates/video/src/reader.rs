@@ -9,7 +9,7 @@ use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
 use std::path::Path;
 use std::process::{ChildStdout, Stdio};
 
-use codec::clip::ClipInfo;
+use codec::clip::{ClipInfo, FRAME_MS_MIN};
 use codec::{ClipLimits, CodecError};
 use filters::{Channels, Raster, Samples};
 use versions::VersionError;
@@ -185,7 +185,17 @@ impl Frames for VideoReader {
         })?;
         let frame_ms = self.frame_time(self.frames_read + 1) - self.frame_time(self.frames_read);
         self.frames_read += 1;
-        Ok(Some((self.frame.insert(frame), self.lengths.pop_front().unwrap_or(frame_ms as u32))))
+
+        // Where the rate varies, a frame may be too short for an animation. It then stays for the time of the next one too.
+        let mut ms = self.lengths.pop_front().unwrap_or(frame_ms as u32);
+        while ms < FRAME_MS_MIN
+            && let Some(next_ms) = self.lengths.pop_front()
+            && let Ok(Some(_dropped)) = self.read_frame()
+        {
+            ms = ms.saturating_add(next_ms);
+            self.frames_read += 1;
+        }
+        Ok(Some((self.frame.insert(frame), ms.max(FRAME_MS_MIN))))
     }
 
     fn damaged(&self) -> Option<String> {

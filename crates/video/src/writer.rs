@@ -18,8 +18,6 @@ use super::{FfmpegProcess, FilmOrigin, Result, file_argument, matroska};
 /// the colours of a video that does not name them, and differently for each size.
 pub(crate) const FOR_PLAYERS: &str = "scale=ceil(iw/2)*2:ceil(ih/2)*2:flags=neighbor+accurate_rnd:out_color_matrix=bt709:out_range=tv,\
     format=yuv420p,setsar=1,setparams=range=tv:color_primaries=bt709:color_trc=bt709:colorspace=bt709";
-/// How long a frame is shown if its file does not say, in milliseconds. Browsers do the same.
-const DEFAULT_FRAME_MS: u32 = 100;
 /// By so many milliseconds the frames of a steady video differ, since their times are rounded.
 const ROUNDING_MS: u32 = 1;
 
@@ -131,7 +129,7 @@ impl ClipWriter for VideoWriter {
         let shown = codec::shown(frame).map_err(io::Error::other)?;
         // `shown` always makes red, green and blue of 8 bits each, so the `else` is never taken.
         let Samples::U8(pixels) = shown.samples else { return Ok(()) };
-        let ms = if frame_ms == 0 { DEFAULT_FRAME_MS } else { frame_ms };
+        let ms = codec::clip::played_ms(frame_ms);
         let frame = Frame { width: frame.width, height: frame.height, pixels, ms };
         let Some(before) = self.waiting.replace(frame) else { return Ok(()) };
         // Many animations rest on their first frame.

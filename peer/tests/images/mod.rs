@@ -3,6 +3,7 @@
 //! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
 mod apply_in_rows;
+mod as_others_show;
 mod background;
 mod bring;
 mod by_rating;

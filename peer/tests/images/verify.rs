@@ -295,6 +295,8 @@ fn versions_that_a_release_made_of_hdr_and_of_raws_are_still_right() {
         ("hlg.png", hdr_png(18), "png-0.18.1+hdr", "474af4282f678665"),
         ("hlg.hif", std::fs::read(world.path("hlg.hif")).unwrap(), "heic-decoder-0.1.1+hdr", ""),
         ("mask.dng", raws::dng_with_mask(), "zune-jpeg-0.5.15+raw", ""),
+        ("alpha.tif", super::as_others_show::premultiplied_tiff(&[100, 50, 20, 128]), "tiff-0.11.3", ""),
+        ("gray.tif", super::as_others_show::premultiplied_tiff(&[100, 128]), "tiff-0.11.3+scans", ""),
         ("lossy.dng", raws::dng_with_jpeg_xl(&world), "zune-jpeg-0.5.15+raw", ""),
     ];
     let home = world.home("alice");

@@ -33,6 +33,14 @@ pub use writer::{ClipError, ClipWriter};
 /// Bytes of a pixel of a frame.
 pub const RGBA: usize = 4;
 
+/// The shortest time for which players show a frame of an animation, in milliseconds.
+pub const FRAME_MS_MIN: u32 = 11;
+
+/// How long a frame of an animation plays whose file says `ms`. Browsers and ffmpeg take too short a time as not stated.
+pub fn played_ms(ms: u32) -> u32 {
+    if ms < FRAME_MS_MIN { 100 } else { ms }
+}
+
 /// What the file says about all its frames together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClipInfo {

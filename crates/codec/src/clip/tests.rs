@@ -20,7 +20,7 @@ fn drawn(moved: u32, hole: bool) -> Raster {
 
 /// The clip that most tests use: a frame that repeats, changes in a few columns, and a hole that comes and goes.
 fn shots() -> Vec<(Raster, u32)> {
-    let all = [(0, false, 40), (0, false, 0), (3, false, 70), (3, true, 100), (6, false, 30), (6, true, 20)];
+    let all = [(0, false, 40), (0, false, 60), (3, false, 70), (3, true, 100), (6, false, 30), (6, true, 20)];
     all.map(|(moved, hole, ms)| (drawn(moved, hole), ms)).into()
 }
 
@@ -59,13 +59,25 @@ fn what_is_written_is_read() {
     for is_gif in [true, false] {
         for plays in [None, Some(1), Some(3)] {
             let (info, found, damaged) = read(&written(is_gif, plays, &shots()));
-            assert_eq!(info, ClipInfo { frames: 6, length_ms: 260, plays }, "{is_gif}");
+            assert_eq!(info, ClipInfo { frames: 6, length_ms: 320, plays }, "{is_gif}");
             assert_eq!(damaged, None);
             for (n, (found, expected)) in found.iter().zip(shots()).enumerate() {
                 assert_eq!(found, &expected, "{is_gif} {n}");
             }
         }
     }
+}
+
+#[test]
+fn a_gif_has_no_frame_that_players_would_slow_down() {
+    let times = |given: &[u32]| {
+        let shots: Vec<_> = (0..).zip(given).map(|(n, ms)| (drawn(n, false), *ms)).collect();
+        Vec::from_iter(read(&written(true, None, &shots)).1.into_iter().map(|(_, ms)| ms))
+    };
+    assert_eq!(times(&[16, 17, 17, 16, 17, 17]), [30, 30, 40]);
+    assert_eq!(times(&[20, 11]), [20, 20]);
+    // Such frames come from another animation, where they play for a tenth of a second.
+    assert_eq!(times(&[0, 10]), [100, 100]);
 }
 
 /// A GIF counts in hundredths of a second, too coarse for 30 frames a second. Over the whole clip the rounding evens out.

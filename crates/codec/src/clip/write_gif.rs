@@ -14,7 +14,7 @@ use gif::{DisposalMethod, Encoder, Frame, Repeat};
 use super::canvas::Area;
 use super::palette::Palette;
 use super::writer::changed_area;
-use super::{ClipError, ClipWriter, RGBA, rgba};
+use super::{ClipError, ClipWriter, FRAME_MS_MIN, RGBA, played_ms, rgba};
 use crate::encode::EncodeError;
 use crate::media::Media;
 
@@ -22,6 +22,8 @@ use crate::media::Media;
 pub const ENCODER_GIF: &str = "gif-0.14.2";
 /// Longest side, in pixels.
 const SIDE_MAX: u32 = 65_535;
+/// The shortest frame that plays as it is written, in milliseconds. A GIF counts in hundredths of a second.
+const GIF_FRAME_MS_MIN: u32 = FRAME_MS_MIN.next_multiple_of(10);
 /// Pixels with at least this alpha are written as opaque, others as transparent: a GIF has nothing between.
 const OPAQUE_ALPHA_MIN: u8 = 128;
 
@@ -39,6 +41,7 @@ pub struct GifWriter<W: Write> {
     pending_frame: Option<PendingFrame>,
     /// Milliseconds that were lost so far by rounding down to hundredths of a second. They are added to the next frame.
     owed_ms: u32,
+    dropped_frames: u64,
 }
 
 struct PendingFrame {
@@ -75,12 +78,21 @@ impl<W: Write> GifWriter<W> {
             screen: Vec::new(),
             pending_frame: None,
             owed_ms: 0,
+            dropped_frames: 0,
         }
     }
 }
 
 impl<W: Write> ClipWriter for GifWriter<W> {
     fn add(&mut self, frame: &Raster, ms: u32) -> Result<(), ClipError> {
+        let ms = played_ms(ms);
+        // A frame that would be too short stays for the time of this one too.
+        if let Some(last_frame) = self.pending_frame.as_mut().filter(|last| last.ms < GIF_FRAME_MS_MIN) {
+            last_frame.ms += ms;
+            self.dropped_frames += 1;
+            return Ok(());
+        }
+
         let mut pixels = rgba(frame);
         for pixel in pixels.as_chunks_mut::<RGBA>().0 {
             let [red, green, blue, alpha] = *pixel;
@@ -116,6 +128,10 @@ impl<W: Write> ClipWriter for GifWriter<W> {
             encoder.into_inner().map_err(to_clip_error)?.flush()?;
         }
         Ok(())
+    }
+
+    fn dropped_frames(&self) -> u64 {
+        self.dropped_frames
     }
 }
 
@@ -201,7 +217,8 @@ impl<W: Write> GifWriter<W> {
 
     /// How long a frame of `frame_ms` is shown, in hundredths of a second. What is left over is kept for the next frame.
     fn take_delay(&mut self, frame_ms: u32) -> u16 {
-        let ms = frame_ms + self.owed_ms;
+        // Only the last frame can be too short here.
+        let ms = (frame_ms + self.owed_ms).max(GIF_FRAME_MS_MIN);
         let delay = (ms / 10).min(u32::from(u16::MAX));
         // What is beyond the longest time that a frame can have is lost.
         self.owed_ms = if delay == u32::from(u16::MAX) { 0 } else { ms % 10 };

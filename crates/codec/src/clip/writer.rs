@@ -24,6 +24,11 @@ pub trait ClipWriter {
     /// # Errors
     /// The file cannot be written, or there was no frame.
     fn finish(&mut self) -> Result<(), ClipError>;
+
+    /// How many of the added frames were left out, because the format cannot show them that quickly.
+    fn dropped_frames(&self) -> u64 {
+        0
+    }
 }
 
 /// Why a clip could not be written.

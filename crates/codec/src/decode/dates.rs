@@ -1,7 +1,8 @@
 //! Chooses among the dates in a picture's metadata. A scan has up to three: when the photo was taken, when it became a file, and
 //! when that was last changed. They count in this order, wherever they stand.
 
-use containers::photoshop::data_sets;
+use containers::blocks::{Block, Container, Reach};
+use containers::photoshop::{self, data_sets};
 
 use super::Decoded;
 use crate::exif::{DateField, Exif};
@@ -46,9 +47,54 @@ impl Dates<'_> {
     }
 }
 
+/// The first block of each kind in a PNG, in whichever chunk it stands. Captions and places are found by the same search. The
+/// decoder knows fewer chunks, and has to stay so: what it finds goes into the bytes of versions.
+#[derive(Default)]
+pub(super) struct PngBlocks {
+    exif: Option<Vec<u8>>,
+    xmp: Option<Vec<u8>>,
+    iptc: Option<Vec<u8>>,
+    resources: Option<Vec<u8>>,
+}
+
+impl PngBlocks {
+    pub(super) fn of(png: &[u8]) -> PngBlocks {
+        let mut found = PngBlocks::default();
+        // A block that cannot be unpacked has no date.
+        let _ = Container::Png.blocks(png, Reach::Whole, |block, content| {
+            let first = match block {
+                Block::Exif => &mut found.exif,
+                Block::Xmp => &mut found.xmp,
+                Block::Iptc => &mut found.iptc,
+                Block::Resources => &mut found.resources,
+                _ => return,
+            };
+            if first.is_none() {
+                *first = content.whole().map(|bytes| bytes.into_owned());
+            }
+        });
+        found
+    }
+
+    pub(super) fn dates(&self) -> Dates<'_> {
+        let resources = self.resources.as_deref().unwrap_or_default();
+        let iptc_resource = photoshop::resources(resources).find(|it| it.number == photoshop::IPTC);
+        Dates {
+            exif: self.exif.as_deref().and_then(Exif::new),
+            xmp: self.xmp.as_deref(),
+            iptc: self.iptc.as_deref().or(iptc_resource.map(|it| &resources[it.data])),
+        }
+    }
+}
+
 /// Whether the date of a decoded `file` is only that of its last change. Then its name or a file beside it may know better.
 pub fn is_dated_by_last_change(file: &[u8], Decoded { probe, metadata, .. }: &Decoded) -> bool {
+    let png_blocks;
     let dates = match probe.media {
+        Media::Png => {
+            png_blocks = PngBlocks::of(file);
+            png_blocks.dates()
+        }
         Media::Tiff => Dates { exif: Exif::new(file), xmp: tiff::xmp(file), iptc: None },
         _ => Dates {
             exif: metadata.exif.as_deref().and_then(Exif::new),

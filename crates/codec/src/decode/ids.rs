@@ -48,10 +48,12 @@ pub const DECODERS: &[&str] = &[
     COLOUR_IDS[7].1,
     #[cfg(feature = "heic")]
     COLOUR_IDS[8].1,
+    PREMULTIPLIED_TIFF_DECODER,
+    COLOUR_IDS[9].1,
 ];
 /// Decoders, each with its id for a file whose colour space is not that of an embedded profile. The pixels are the same, but a
 /// version of such a file contains a profile that earlier releases would not write.
-const COLOUR_IDS: [(&str, &str); 9] = [
+const COLOUR_IDS: [(&str, &str); 10] = [
     (decoder_id(Media::Jpeg), "zune-jpeg-0.5.15+colour"),
     (decoder_id(Media::Png), "png-0.18.1+colour"),
     (decoder_id(Media::Webp), "image-webp-0.2.4+colour"),
@@ -61,6 +63,7 @@ const COLOUR_IDS: [(&str, &str); 9] = [
     (MORE_RAW_DECODER, "zune-jpeg-0.5.15+more-raw+colour"),
     (OTHER_RAW_JPEG_DECODER, "zune-jpeg-0.5.15+raw-2+colour"),
     (decoder_id(Media::Heic), "heic-decoder-0.1.1+colour"),
+    (PREMULTIPLIED_TIFF_DECODER, "tiff-0.11.3+alpha+colour"),
 ];
 /// HDR pictures, converted to sRGB.
 pub(super) const HDR_PNG_DECODER: &str = "png-0.18.1+hdr-2";
@@ -84,6 +87,8 @@ pub(super) const RAW_PREVIEW_DECODER: &str = "tiff-0.11.3+raw";
 pub(super) const LATE_METADATA_DECODER: &str = "png-0.18.1+late";
 /// A TIFF of the kinds in [`crate::scanned_tiff`], or with a long colour profile.
 pub(super) const SCANNED_TIFF_DECODER: &str = "tiff-0.11.3+scans";
+/// A TIFF whose colours are multiplied by their alpha. Earlier releases took them as they are stored.
+pub(super) const PREMULTIPLIED_TIFF_DECODER: &str = "tiff-0.11.3+alpha";
 
 /// The decoder for most files of a type.
 pub(crate) const fn decoder_id(media: Media) -> &'static str {
@@ -115,6 +120,11 @@ impl Probe {
     /// Whether the file's colour space is another one than earlier releases took it for.
     pub fn has_found_colour_space(&self) -> bool {
         without_colour_suffix(self.decoder).is_some()
+    }
+
+    /// Whether the colours in the file have to be divided by their alpha.
+    pub(super) fn is_premultiplied(&self) -> bool {
+        without_colour_suffix(self.decoder).unwrap_or(self.decoder) == PREMULTIPLIED_TIFF_DECODER
     }
 
     /// Whether the file is HDR, so that its pixels are converted.

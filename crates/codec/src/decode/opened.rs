@@ -8,10 +8,11 @@
 use filters::{Channels, Raster};
 use image::ImageDecoder;
 
+use super::dates::PngBlocks;
 use super::earlier::Reading;
 use super::ids::{
-    EARLIER_HDR_PNG_DECODER, OTHER_RAW_JPEG_DECODER, OTHER_RAW_PREVIEW_DECODER, RAW_PREVIEW_DECODER,
-    SCANNED_TIFF_DECODER, decoder_id, with_colour_suffix,
+    EARLIER_HDR_PNG_DECODER, OTHER_RAW_JPEG_DECODER, OTHER_RAW_PREVIEW_DECODER, PREMULTIPLIED_TIFF_DECODER,
+    RAW_PREVIEW_DECODER, SCANNED_TIFF_DECODER, decoder_id, with_colour_suffix,
 };
 use super::image_crate::read_samples;
 use super::{
@@ -75,6 +76,7 @@ impl<'a> Opened<'a> {
             Media::Heic => Opened::heic(purpose, bytes, limits),
             raw if raw.is_raw() => Opened::raw(purpose, raw, bytes, limits),
             Media::Png => Opened::png(bytes, limits),
+            Media::Tiff => Opened::tiff(bytes, limits),
             other => Opened::by_crate_image(other, bytes, limits),
         }?;
         opened.find_colour_space(bytes);
@@ -122,6 +124,19 @@ impl<'a> Opened<'a> {
         if let (Reading::Earlier, Reader::Image(_, _, Some(hdr))) = (reading, &mut opened.reader) {
             *hdr = hdr.with_reading(reading);
             opened.probe.decoder = EARLIER_HDR_PNG_DECODER;
+        }
+        if let Some(Moment { second, micros }) = PngBlocks::of(bytes).dates().best() {
+            (opened.probe.taken, opened.probe.taken_micros) = (Some(second), micros);
+        }
+        Ok(opened)
+    }
+
+    fn tiff(bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
+        let (reading, bytes) = Reading::by_end_of(bytes);
+        let mut opened = Opened::by_crate_image(Media::Tiff, bytes, limits)?;
+        let has_alpha = matches!(opened.channels(), Channels::GrayAlpha | Channels::Rgba);
+        if reading == Reading::Current && has_alpha && tiff_directory::is_premultiplied(bytes) {
+            opened.probe.decoder = PREMULTIPLIED_TIFF_DECODER;
         }
         Ok(opened)
     }
@@ -312,7 +327,7 @@ impl<'a> Opened<'a> {
         // The size of the stored picture; that of the probe is upright.
         let (width, height) = orient::turn_size((probe.width, probe.height), probe.orientation);
         let stored = |channels, samples| Raster { width, height, channels, samples };
-        let (raster, damaged) = match reader {
+        let (mut raster, damaged) = match reader {
             Reader::Jpeg(bytes, headers) if probe.only_small => {
                 let reduced = jpeg::reduced(bytes, &headers, REDUCED_SIDE_MIN);
                 let refused = || CodecError::damaged("JPEG", "no smaller picture can be made of it");
@@ -344,6 +359,9 @@ impl<'a> Opened<'a> {
                 (stored(channels, samples), None)
             }
         };
+        if probe.is_premultiplied() {
+            tiff_directory::divide_by_alpha(&mut raster);
+        }
         let raster = orient::turn_upright(raster, probe.orientation);
         Ok(Decoded { raster, probe, damaged, notes, metadata })
     }

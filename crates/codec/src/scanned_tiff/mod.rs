@@ -17,7 +17,7 @@ use tiff::{TiffError, TiffUnsupportedError};
 
 use crate::decode::Limits;
 use crate::error::{CodecError, one_line};
-use crate::tiff::Directory;
+use crate::tiff::{Directory, EXTRA};
 use convert::{blocks_to_rgb, first_samples, unpack_bits};
 
 // The header of a TIFF is a list of entries. These are the numbers (tags) of those that are read.
@@ -32,7 +32,6 @@ const PLANES: u16 = 284;
 const PREDICTOR: u16 = 317;
 const COLOUR_MAP: u16 = 320;
 const TILE_WIDTH: u16 = 322;
-const EXTRA: u16 = 338;
 const SAMPLE_FORMAT: u16 = 339;
 const SUBSAMPLING: u16 = 530;
 

@@ -140,6 +140,7 @@ fn filter(
         Err(VersionError::WriteClip(codec::ClipError::Io(error))) => return Err(write_failure(&to, &error)),
         result => result.map_err(|error| error.failure_of(from.display()))?,
     };
+    let written_frames = clip.frames - writer.dropped_frames();
     drop(writer);
     let size = file.finish()?;
     Ok(Outcome::Done(Box::new(ApplyReport {
@@ -148,7 +149,7 @@ fn filter(
         recipe: recipe.to_string(),
         width: clip.width,
         height: clip.height,
-        frames: Some(clip.frames),
+        frames: Some(written_frames),
         length_ms: Some(clip.length_ms),
         megapixels: clip.source_pixels as f64 / 1e6,
         pixel_hash: blake3::Hash::from_bytes(clip.pixels).to_hex().to_string(),
