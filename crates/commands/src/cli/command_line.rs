@@ -24,7 +24,7 @@ pub enum TypedLine {
 /// Finds out what a line is.
 /// Errors: `usage` for a quote that is never closed and a slash alone.
 pub fn read(line: &str) -> Result<TypedLine> {
-    let line = trim_invisible(line);
+    let line = without_comment(trim_invisible(line));
     let Some(command) = line.strip_prefix('/') else {
         return Ok(match bare::recognise(line) {
             _ if line.is_empty() => TypedLine::Empty,
@@ -49,6 +49,28 @@ pub fn read(line: &str) -> Result<TypedLine> {
         Some(name) if !name.is_empty() => Ok(TypedLine::Command(words)),
         _ => Err(Failure::new(Code::Usage, "a slash needs a command", "\0/help lists them")),
     }
+}
+
+/// A command without the comment at its end, which begins with a `#` between spaces. Chat, captions and quoted words keep theirs.
+pub fn without_comment(line: &str) -> &str {
+    let Some(command) = line.strip_prefix('/').filter(|command| command.contains('#')) else {
+        return line;
+    };
+    let name = command.split_whitespace().next().and_then(bare::command_named);
+    if matches!(name, Some("say" | "caption" | "comment" | "describe-album")) {
+        return line;
+    }
+
+    for (position, _) in line.match_indices('#') {
+        let (before, after) = (&line[..position], &line[position + 1..]);
+        let stands_alone = before.ends_with(char::is_whitespace) && after.starts_with(char::is_whitespace);
+        // The apostrophe of `/createAlbum Anna's wedding` begins no quote.
+        let is_outside_quotes = split(before).is_ok() || words_without_quotes(before).is_some();
+        if stands_alone && is_outside_quotes {
+            return before.trim_end();
+        }
+    }
+    line
 }
 
 /// `/caption NAME TEXT` and `/comment NAME TEXT` take their text as it is too, unless the line has flags, or ends in a quoted text
@@ -204,6 +226,18 @@ mod tests {
         check("/caption a.jpg b.jpg \"two of them\"", &["caption", "--", "a.jpg", "b.jpg", "two of them"]);
         check("/caption a.jpg --clear", &["caption", "a.jpg", "--clear"]);
         check("/caption a.jpg", &["caption", "a.jpg"]);
+    }
+
+    #[test]
+    fn a_comment_is_no_part_of_a_command() {
+        let check = |line: &str, words: &[&str]| {
+            assert_eq!(read(line), Ok(TypedLine::Command(words.iter().map(ToString::to_string).collect())));
+        };
+        check("/createAlbum trip # for the holiday", &["createAlbum", "trip"]);
+        check("/renameAlbum Anna's trip # it's hers", &["renameAlbum", "Anna's trip"]);
+        check("/createAlbum #summer", &["createAlbum", "#summer"]);
+        check("/createAlbum 'trip # 2' # again", &["createAlbum", "trip # 2"]);
+        check("/say we are # 1", &["say", "--", "we are # 1"]);
     }
 
     #[test]

@@ -171,7 +171,7 @@ impl Story {
 impl Step {
     /// A step without a line number, comments or expected texts.
     pub(crate) fn new(line: &PromptedLine<'_>) -> Result<Step> {
-        let typed = without_comment(line.typed);
+        let typed = command_line::without_comment(line.typed);
         let mut words = typed.split_whitespace();
         let command = words.next().unwrap_or_default().to_lowercase();
         let arguments: Vec<&str> = words.collect();
@@ -246,30 +246,6 @@ fn starts_program(line: &str) -> bool {
         .is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()) && rest.contains(", home"));
 
     has_shell_prompt || is_greeting
-}
-
-/// A line without the comment at its end, which begins with a `#` between spaces. Chat, captions and quoted words keep theirs.
-fn without_comment(line: &str) -> &str {
-    let first_word = line.split_whitespace().next().unwrap_or_default();
-    let command = first_word.strip_prefix('/').and_then(bare::command_named);
-    if command.is_none_or(|name| matches!(name, "say" | "caption" | "comment" | "describe-album"))
-        && !is_story_command(first_word)
-    {
-        return line;
-    }
-
-    for (position, _) in line.match_indices('#') {
-        let (before, after) = (&line[..position], &line[position + 1..]);
-        let stands_alone = before.ends_with(char::is_whitespace) && after.starts_with(char::is_whitespace);
-        if stands_alone && command_line::split(before).is_ok() {
-            return before.trim_end();
-        }
-    }
-    line
-}
-
-fn is_story_command(word: &str) -> bool {
-    ["/split", "/heal", "/kill", "/restart", "/strategy"].contains(&word.to_lowercase().as_str())
 }
 
 /// The name in `calotype > /register NAME`. It becomes the name of a folder, so it has to be one that a prompt could have.
