@@ -32,7 +32,8 @@ impl Redact {
     }
 
     pub(crate) fn text(&mut self, text: &str) -> String {
-        let text = text.replace(&self.folder, "WORLD");
+        let program = std::fs::canonicalize(env!("CARGO_BIN_EXE_calotype")).unwrap();
+        let text = text.replace(&self.folder, "WORLD").replace(program.to_str().unwrap(), "PROGRAM");
         let parts = text.split('"').map(|part| if is_code(part) { "CODE" } else { part });
         let text = parts.collect::<Vec<_>>().join("\"");
         let mut out = String::new();

@@ -170,6 +170,55 @@ fn a_damaged_file_is_named_and_not_taken_for_the_unit_of_a_package() {
     assert_eq!(alice.json(&["service", "install"])["state"], "running");
 }
 
+#[test]
+fn a_restart_leaves_the_service_running_or_says_that_it_is_down() {
+    let world = world_with_systemd();
+    let alice = world.home("alice");
+    let _removes = Removes(&alice);
+    alice.ok(&["service", "install"]);
+    let first = node_of(&world, "alice");
+    let replace_systemctl = |script: &str| {
+        let mut write = Command::new("sh");
+        write.args(["-c", r#"printf '#!/bin/sh\n%s' "$1" >"$0""#]).arg(world.path("system/bin/systemctl"));
+        assert!(write.arg(script).status().unwrap().success());
+    };
+
+    replace_systemctl("echo no bus >&2; exit 1");
+    assert!(alice.run(&["service", "restart"], "").err.contains("no bus"));
+    assert_eq!((&alice.json(&["service"])["state"], node_of(&world, "alice")), (&json!("running"), first));
+
+    replace_systemctl(r#"case "$*" in *restart*) exit 1; esac"#);
+    let run = alice.run(&["service", "restart"], "");
+    assert!(run.code != 0 && run.err.contains("the service is stopped"), "{run:?}");
+}
+
+#[test]
+fn the_line_for_cron_starts_the_node_with_the_users_settings() {
+    let world = World::new();
+    let name = r"100% Al's \\ \%";
+    let home = world.home(name);
+    let _removes = Removes(&home);
+    let mut install = home.command(&["service", "install", "--json"]);
+    let output = install.env("XDG_CONFIG_HOME", world.path("settings")).output().unwrap();
+    let reply: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let (_, line) = reply["error"]["hint"].as_str().unwrap().split_once("@reboot ").unwrap();
+
+    // As Debian's cron reads it: a bare `%` ends the command, and a backslash protects a `%` or another backslash.
+    let (mut command, mut signs) = (String::new(), line.chars().peekable());
+    while let Some(sign) = signs.next().filter(|sign| *sign != '%') {
+        command.push(signs.next_if(|next| sign == '\\' && matches!(next, '%' | '\\')).unwrap_or(sign));
+    }
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", &format!("exec {command}")]).env_clear().env("PATH", "/usr/bin:/bin");
+    shell.env("HOME", world.path("")).env("XDG_RUNTIME_DIR", world.path("run"));
+    let _keeper = Up::not_ready(shell.stderr(std::process::Stdio::null()).spawn().unwrap());
+
+    let node = wait_for("the node", || node_of(&world, name));
+    let variables = std::fs::read_to_string(format!("/proc/{node}/environ")).unwrap();
+    assert!(variables.contains(&format!("XDG_CONFIG_HOME={}", world.path("settings").display())));
+    assert_eq!(home.json(&["service", "stop"])["state"], "stopped");
+}
+
 /// A node of its own could still hold the home's lock when the service starts.
 #[test]
 fn installing_makes_the_home_without_a_node_and_refuses_another_folder() {

@@ -38,17 +38,6 @@ pub async fn switch_on(settings: &Settings) -> Result<ServiceReport> {
 /// Installs the service and starts it. Returns when its node runs, or waits for the home. A service that was removed gets its flags
 /// again, besides the new ones. The report says which flags of an earlier installation are gone.
 pub async fn install(settings: &Settings, album: Option<&str>) -> Result<ServiceReport> {
-    let Some(service) = HomeService::of(settings).service else {
-        let home = terminal::as_argument(&settings.home.value.to_string_lossy()).to_string();
-        let flags = as_typed(&Launch::new(String::new(), settings, album).flags);
-        let line = format!("calotype --home {home} up {flags}");
-        let hint = format!("have the system start `{}`, as by `@reboot` in `crontab -e`", line.trim_end());
-        return Err(Failure::new(
-            Code::NotFound,
-            "systemd does not run here, so there is no service to install",
-            hint,
-        ));
-    };
     if platform::service::is_under_sudo() && node::account_central(&settings.home.value).is_none() {
         let hint = "run it without sudo; for root itself, register or link an account as root first";
         return Err(Failure::new(
@@ -78,8 +67,14 @@ pub async fn install(settings: &Settings, album: Option<&str>) -> Result<Service
         dropped.extend(former.variables_lacking_in(&launch));
     }
 
-    own.register(&*service, &launch)?;
-    let mut failure = match own.start_again(&*service, &launch).await {
+    let started = match own.service.as_deref() {
+        Some(service) => {
+            own.register(service, &launch)?;
+            own.start_again(service, &launch).await
+        }
+        None => Err(own.prepare_for_cron(&launch)?),
+    };
+    let mut failure = match started {
         Ok(report) => return Ok(ServiceReport { dropped, remark, ..report }),
         Err(failure) => failure,
     };
@@ -177,10 +172,29 @@ impl HomeService {
         Ok(())
     }
 
+    /// Stores how the node is to be started, and returns the failure that offers the line for cron. cron has another `PATH` and
+    /// none of the user's variables, so the line starts the keeper, which takes them from the home.
+    fn prepare_for_cron(&self, launch: &Launch) -> Result<Failure> {
+        let line = platform::service::line_for_cron(&self.keeper_words(&launch.program)?);
+        self.folder.write_launch(Some(launch)).map_err(failed)?;
+        self.folder.write_removed_launch(None).map_err(failed)?;
+
+        let hint = format!("to have cron start it with the computer, add this line in `crontab -e`: {line}");
+        Ok(Failure::new(Code::NotFound, "systemd does not run here, so there is no service to install", hint))
+    }
+
     /// Ends the keeper if one runs, and has the system start a new one. Returns when its node runs, or waits for the home.
     async fn start_again(&self, service: &dyn Service, launch: &Launch) -> Result<ServiceReport> {
+        // What can be known to fail comes first, while the old keeper still runs.
+        let words = self.keeper_words(&launch.program)?;
+        service.check_reachable().map_err(failed)?;
+
         self.end_keeper().await?;
-        if !service.start(&self.keeper_words(&launch.program)?).map_err(failed)? {
+        let is_started = service.start(&words).map_err(|error| {
+            let message = format!("the service is stopped, and cannot be started again: {error}");
+            Failure { message, ..failed(error) }
+        })?;
+        if !is_started {
             let next = Some("it starts when you log in at this computer's screen".to_owned());
             return Ok(ServiceReport { next, ..self.status().await? });
         }

@@ -76,7 +76,8 @@ fn bare(word: &str) -> &str {
 fn name_length(words: &[&str]) -> usize {
     let first = words.first().map_or("", |word| word.trim_start_matches(['(', '`']));
 
-    if first.strip_prefix('/').and_then(command_at_start).is_some() {
+    // `@reboot` begins a line for cron.
+    if first == "@reboot" || first.strip_prefix('/').and_then(command_at_start).is_some() {
         return 1;
     }
 

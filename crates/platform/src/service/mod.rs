@@ -27,6 +27,10 @@ pub trait Service: Send + Sync {
     fn installed(&self) -> io::Result<Option<Installed>>;
     /// Installs it, or replaces it. `words` are the program's absolute path and its arguments, without control characters.
     fn install(&self, words: &[String]) -> io::Result<()>;
+    /// Fails if what runs the service does not answer, so that it could start nothing.
+    fn check_reachable(&self) -> io::Result<()> {
+        Ok(())
+    }
     /// Starts what was installed with these words. Returns `false` if that has to wait for the user's next login.
     fn start(&self, words: &[String]) -> io::Result<bool>;
     /// Removes it. On Windows its process goes on.
@@ -90,6 +94,23 @@ pub fn lasting_program_path() -> io::Result<PathBuf> {
         |path: &PathBuf| path.is_absolute() && crate::dirs::canonical(path).is_ok_and(|it| it == own);
     let name = own.file_name().map(Path::new).unwrap_or(&own);
     Ok(std::env::split_paths(&folders).map(|folder| folder.join(name)).find(is_own).unwrap_or(own))
+}
+
+/// The line for crontab(5) that runs these words at each start of the machine. They must have no control characters.
+pub fn line_for_cron(words: &[String]) -> String {
+    // cron reads the line before the shell does. It ends the command at a `%`, even within quotes, and some crons make one
+    // backslash of two. So the quotes are closed after each backslash, and around each `%`.
+    let escaped = |sign: char| match sign {
+        '\'' => r"'\''".to_owned(),
+        '%' => r"'\%'".to_owned(),
+        '\\' => r"\''".to_owned(),
+        other => other.to_string(),
+    };
+    let quoted = |word: &String| match word.chars().all(|sign| sign.is_ascii_alphabetic() || sign == '-') {
+        true => word.clone(),
+        false => format!("'{}'", word.chars().map(escaped).collect::<String>()),
+    };
+    format!("@reboot {}", words.iter().map(quoted).collect::<Vec<_>>().join(" "))
 }
 
 /// Whether this process is root's by `sudo`.

@@ -111,10 +111,14 @@ impl Service for Unit {
             let _ = run(self.system.program("loginctl").args(["--no-ask-password", "enable-linger", &user]));
         }
         // Nothing is written unless the manager answers.
-        self.systemctl(&["show", "--property=Version"])?;
+        self.check_reachable()?;
         unix::write(&self.file, &self.text(words))?;
         // By its path, for the manager may look for units elsewhere. `--force` replaces a link to the unit of a package.
         self.systemctl(&["enable", "--force", &self.file.to_string_lossy()]).map(drop)
+    }
+
+    fn check_reachable(&self) -> io::Result<()> {
+        self.systemctl(&["show", "--property=Version"]).map(drop)
     }
 
     fn start(&self, _words: &[String]) -> io::Result<bool> {
