@@ -16,12 +16,14 @@ const FILLER_MAKERS: [&str; 9] =
 /// What is said about a photo.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Words {
-    /// Its description.
+    /// Its description. An empty one was *cleared*: unlike one that is not stated, it leaves no gap for other sources to fill.
     pub caption: Option<String>,
     /// Its title or headline.
     pub title: Option<String>,
     /// Keywords and people; of a hierarchy each level.
     pub tags: Vec<String>,
+    /// Whether the list of keywords is stated and empty, so that those of other sources do not count.
+    pub has_cleared_tags: bool,
     /// Who is in it. A name that a program has given to two faces is here twice.
     pub people: Vec<Named>,
     /// Width and height of the picture on which the boxes of people were drawn.
@@ -144,13 +146,20 @@ impl Words {
             return self;
         }
         self.take_people(&mut others);
-        self.tags.extend(others.tags);
+        if !self.has_cleared_tags {
+            self.tags.extend(others.tags);
+        }
+        // A title would take the place of the caption.
+        if self.caption.as_deref() == Some("") {
+            others.title = None;
+        }
         let mut seen = BTreeSet::new();
         self.tags.retain(|tag| seen.insert(tag.to_lowercase()));
         Words {
             caption: self.caption.or(others.caption),
             title: self.title.or(others.title),
             tags: self.tags,
+            has_cleared_tags: self.has_cleared_tags || others.has_cleared_tags,
             people: self.people,
             size: self.size,
             rating: self.rating.or(others.rating),
@@ -163,6 +172,11 @@ impl Words {
             is_withheld: self.is_withheld || others.is_withheld,
             exported: others.exported,
         }
+    }
+
+    /// What an album shows as the caption: the description, or else the title.
+    pub fn shown_caption(&self) -> Option<&str> {
+        self.caption.as_deref().filter(|text| !text.is_empty()).or(self.title.as_deref())
     }
 
     /// Whether the boxes of its people fit a picture of this width and height, as far as that is known. Programs state the size

@@ -10,6 +10,7 @@ use crate::words::written_by_a_person;
 
 const DESCRIPTION: u16 = 0x010e;
 const RATING: u16 = 0x4746;
+const TAKEN: u16 = 0x9003;
 const ZONE: u16 = 0x9011;
 // Those of Windows.
 const TITLE: u16 = 0x9c9b;
@@ -57,6 +58,12 @@ pub(super) fn read(exif: Exif<'_>) -> Words {
             .map(f64::from),
         ..Words::default()
     }
+}
+
+/// When it was taken, with the day as ISO 8601 spells it.
+pub(super) fn taken(exif: Exif<'_>) -> Option<String> {
+    let entry = exif.find(exif.exif_ifd()?, TAKEN)?;
+    Some(plain_text(&exif.value(&entry, "2019:03:10 12:00:00".len())?).replacen(':', "-", 2))
 }
 
 /// The time zone of the camera's clock, as written.

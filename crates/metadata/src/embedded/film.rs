@@ -29,6 +29,11 @@ pub(super) fn read(index: &[u8]) -> Words {
     }
 }
 
+/// When it was taken, as Apple's cameras write it: `2019-03-10T12:00:00+0800`.
+pub(super) fn taken(index: &[u8]) -> Option<String> {
+    keyed_value(index, b"com.apple.quicktime.creationdate").map(plain_text)
+}
+
 /// The values of a property in Windows' box `Xtra`. A property has the form of a box whose kind is the length of its name:
 ///
 /// ```text

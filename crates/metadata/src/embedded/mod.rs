@@ -22,6 +22,8 @@ pub struct Embedded {
     pub orientation: Option<Orientation>,
     /// The time zone of the camera's clock, as EXIF has it: `+02:00`.
     pub zone: Option<String>,
+    /// When it was taken, if the file states that with a time zone: `2019-03-10T12:00:00+08:00`.
+    pub taken_with_zone: Option<String>,
     /// Why a part was left out.
     pub unreadable: Option<Unreadable>,
 }
@@ -52,6 +54,7 @@ pub(crate) fn read_pieces(file: &Pieces<'_>) -> Embedded {
         },
         unreadable: found.xmp_error.take().filter(|_| found.xmp.is_none()).or(left_out),
         zone: found.zone.take(),
+        taken_with_zone: found.taken_with_zone.take(),
         words: found.into_words(),
     }
 }
@@ -68,6 +71,7 @@ struct Found {
     /// Of the first EXIF.
     orientation: Option<Orientation>,
     zone: Option<String>,
+    taken_with_zone: Option<String>,
     exif: Words,
     film: Option<Words>,
 }
@@ -79,10 +83,18 @@ impl Found {
                 let exif = Tiff::with_any_header(content)?;
                 self.orientation = Orientation::new(exif.orientation().into());
                 (self.exif, self.zone) = (exif::read(exif), exif::zone(exif));
+                self.note_date(exif::taken(exif).zip(self.zone.clone()).map(|(taken, zone)| taken + &zone));
             }
-            Block::FilmIndex if self.film.is_none() => self.film = Some(film::read(&content.whole()?)),
+            Block::FilmIndex if self.film.is_none() => {
+                let index = content.whole()?;
+                self.film = Some(film::read(&index));
+                self.note_date(film::taken(&index));
+            }
             Block::Xmp if self.xmp.is_none() => match read_xmp(&content.whole()?) {
-                Ok(said) => self.xmp = only_words(said),
+                Ok(mut said) => {
+                    self.note_date(said.taken.take());
+                    self.xmp = only_words(said);
+                }
                 Err(error) => self.xmp_error = Some(error),
             },
             Block::MoreXmp if self.more_xmp.is_none() => {
@@ -92,6 +104,16 @@ impl Found {
             Block::Resources => self.resources.extend_from_slice(&content.whole()?),
             _ => {}
         }
+        Some(())
+    }
+
+    /// Keeps the first date in ISO 8601 that has the zone of a clock. One in UTC has only been converted.
+    fn note_date(&mut self, text: Option<String>) -> Option<()> {
+        let text = text?;
+        let offset = jiff::fmt::temporal::Pieces::parse(&text).ok()?.to_numeric_offset();
+        let offset = offset.filter(|_| !text.ends_with('Z'))?;
+        let time: jiff::Timestamp = text.parse().ok()?;
+        self.taken_with_zone.get_or_insert(format!("{:.0}", time.display_with_offset(offset)));
         Some(())
     }
 
@@ -112,8 +134,9 @@ impl Found {
 }
 
 /// `None` if there are none. Date, place and orientation are those of the picture as its decoder reads it.
-fn only_words(Words { caption, title, tags, people, size, rating, .. }: Words) -> Option<Words> {
-    Some(Words { caption, title, tags, people, size, rating, ..Words::default() })
+fn only_words(said: Words) -> Option<Words> {
+    let Words { caption, title, tags, has_cleared_tags, people, size, rating, .. } = said;
+    Some(Words { caption, title, tags, has_cleared_tags, people, size, rating, ..Words::default() })
         .filter(|words| *words != Words::default())
 }
 

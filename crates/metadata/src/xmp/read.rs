@@ -73,10 +73,13 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
     ));
     let mut people = Named::each_once(packet.people());
     people.extend(Named::each_once(packet.regions().flat_map(regions::further_faces)));
+    // What an export lacks was taken off in any case.
+    let is_cleared = |property| exported.is_none() && packet.is_stated_as_empty(property);
     let mut words = Words {
-        caption: by_a_person(DESCRIPTION),
+        caption: by_a_person(DESCRIPTION).or_else(|| is_cleared(DESCRIPTION).then(String::new)),
         title: by_a_person(TITLE).or_else(|| by_a_person(HEADLINE)),
         tags: packet.tags(exported.is_some()),
+        has_cleared_tags: is_cleared(KEYWORDS),
         people,
         size: packet.regions().find_map(regions::size),
         rating: number(RATING).or_else(|| number(PERCENT).map(of_percent)),
@@ -112,6 +115,10 @@ impl Packet {
 
     fn text(&self, wanted: Property) -> Option<&str> {
         self.texts(wanted).next()
+    }
+
+    fn is_stated_as_empty(&self, wanted: Property) -> bool {
+        self.items(wanted).next().is_some() && self.text(wanted).is_none()
     }
 
     /// Of a text in several languages the default one, or else the first.

@@ -26,11 +26,16 @@ pub fn write_xmp_with_author(words: &Words, added_by: &str, added_at: &str) -> S
 
 /// A sidecar with these properties, and then those of the words.
 fn write_after(mut properties: Vec<String>, words: &Words) -> String {
-    if let Some(caption) = &words.caption {
+    // An export also states that there is no caption and no tag. Else other programs would show those inside the file.
+    let is_export = words.exported.is_some();
+    if let Some(caption) = words.caption.as_deref().or(is_export.then_some("")) {
         let item = format!("<rdf:li xml:lang=\"x-default\">{}</rdf:li>", escape(caption));
         properties.push(list("dc:description", "Alt", vec![item]));
     }
     properties.push(list("dc:subject", "Bag", words.tags.iter().map(|tag| element("rdf:li", tag)).collect()));
+    if words.tags.is_empty() && (is_export || words.has_cleared_tags) {
+        properties.push("<dc:subject><rdf:Bag/></dc:subject>".to_owned());
+    }
     let names = words.people.iter().map(|it| element("rdf:li", &it.name));
     properties.push(list("Iptc4xmpExt:PersonInImage", "Bag", names.collect()));
     properties.extend(regions(words));

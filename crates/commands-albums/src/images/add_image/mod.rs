@@ -382,7 +382,12 @@ impl AddedImages {
                 }
             }
             FoundPath::PassedOver(path, reason) => {
-                self.passed_over.entry(reason.to_owned()).or_default().push(path.display().to_string());
+                let paths = self.passed_over.entry(reason.to_owned()).or_default();
+                let path = path.display().to_string();
+                // A folder of an archive comes once for each of its pictures.
+                if paths.last() != Some(&path) {
+                    paths.push(path);
+                }
             }
             FoundPath::OtherFile => self.skipped += 1,
             FoundPath::SideFile(path) => {

@@ -325,7 +325,7 @@ impl<'a> Telling<'a> {
     /// The facts for what the album does not show yet.
     fn facts_of(&mut self, ToldFile { path, hash, told }: &ToldFile) -> Vec<Fact> {
         let (album, words, now) = (self.album, &told.words, self.now);
-        let caption = words.caption.as_deref().or(words.title.as_deref());
+        let caption = words.shown_caption();
         let caption =
             caption.and_then(|text| self.checked(path, "its caption", note::words(&printable(text))));
         let known = album.images_of_blob(hash).into_iter().next();

@@ -69,9 +69,20 @@ impl Sidecar {
         let own_name = file_name.rsplit('/').next()?;
         // So a file that the user renames later keeps its new name.
         exported.name.take_if(|name| name == own_name);
-        if exported.turn != 0 || words.people.iter().any(|it| it.area.is_some()) {
-            let file = copy.or_else(|| blobs.path(&image.hash.0)).and_then(|path| File::open(path).ok());
-            let stored = file.and_then(|file| metadata::read_embedded(file).orientation).unwrap_or_default();
+
+        let needs_orientation = exported.turn != 0 || words.people.iter().any(|it| it.area.is_some());
+        let needs_file = needs_orientation || words.taken.is_some();
+        let path = copy.or_else(|| blobs.path(&image.hash.0)).filter(|path| needs_file && path.is_file());
+        let file = path.and_then(|path| File::open(path).ok());
+        let embedded = file.map(metadata::read_embedded).unwrap_or_default();
+
+        // An album keeps no zones. The file's own still holds if nobody has corrected its date.
+        let is_unchanged = |own: &String| words.taken.as_ref().is_some_and(|taken| own.starts_with(taken));
+        if let Some(own) = embedded.taken_with_zone.filter(is_unchanged) {
+            words.taken = Some(own);
+        }
+        if needs_orientation {
+            let stored = embedded.orientation.unwrap_or_default();
             // Programs take the sidecar's orientation in place of the file's, so it has to include that.
             words.orientation = (exported.turn != 0).then(|| stored.turned(exported.turn));
             words.size = words.size.map(|size| stored.stored_size(size));

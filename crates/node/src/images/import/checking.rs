@@ -120,7 +120,7 @@ impl Import {
             let (width, height) = poster.size.filter(|_| kind.is_stream()).unwrap_or((width, height));
             return Ok(DecodedFile {
                 shape: Shape { media: kind.mime().into(), width, height },
-                taken: if is_utc { taken.map(dating::local_time) } else { taken },
+                taken: if is_utc { taken.map(|utc| dating::clock_of_film(utc, path)) } else { taken },
                 changed: None,
                 damaged: damaged.is_some() || stated_bytes.is_some_and(|stated| stated > file_bytes),
                 no_preview: poster

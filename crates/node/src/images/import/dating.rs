@@ -1,9 +1,11 @@
 //! Dates a photo or film that does not say what the camera's clock showed: by a time in UTC, or by the name that a known program gave
 //! its file. Other names are not read: their numbers may be anything.
 
+use std::ops::RangeInclusive;
 use std::path::Path;
 
 use codec::Moment;
+use jiff::Timestamp;
 
 /// How the names begin that go on with a day and a time, in lower case.
 const PREFIXES: [&str; 26] = [
@@ -35,8 +37,52 @@ const MORNING_WORDS: [&str; 8] = ["am", "오전", "上午", "凌晨", "清晨", 
 const AFTERNOON_WORDS: [&str; 8] = ["pm", "오후", "下午", "中午", "晚上", "午後", "ös", "μμ"];
 const SEPARATORS: [char; 6] = [' ', '_', '-', '.', '\u{a0}', '\u{202f}'];
 
-/// What the clock of this machine showed at a time in UTC.
-pub(crate) fn local_time(utc: Moment) -> Moment {
+/// By how many seconds a clock is ahead of UTC: from Baker Island to Kiritimati, with a minute for times that were rounded.
+pub(crate) const ZONES: RangeInclusive<i64> = -12 * 3600 - 60..=14 * 3600 + 60;
+/// All zones are whole quarters of an hour.
+const ZONE_STEP: i64 = 15 * 60;
+
+/// What a name says of when its file was made.
+enum NamedTime {
+    /// The time by the clock of the camera or phone.
+    Clock(Moment),
+    Day(Moment),
+    Utc(Moment),
+}
+
+/// Whether a clock that is so many seconds ahead of UTC shows the time of some zone, give or take a minute.
+pub(crate) fn is_zone_offset(ahead: i64) -> bool {
+    ZONES.contains(&ahead) && (ahead + 60).rem_euclid(ZONE_STEP) < 120
+}
+
+/// The seconds since 1970 of a time such as `2024-07-14T18:30:05` in a zone such as `+02:00`.
+pub(crate) fn seconds(time: &str, zone: &str) -> Option<i64> {
+    format!("{time}{zone}").parse::<Timestamp>().ok().map(|time| time.as_second())
+}
+
+/// What the camera's clock showed when this photo was taken at a time in UTC. `zone` is the one that the file states.
+pub(crate) fn clock_of_photo(utc: Moment, path: &Path, zone: Option<&str>) -> Moment {
+    let in_own_zone =
+        || Moment::from_unix(seconds(&utc.second, "Z")? - seconds("1970-01-01T00:00:00", zone?)?);
+    let known = clock_in_name(path, &utc, is_zone_offset).or_else(in_own_zone);
+    known.unwrap_or_else(|| local_time(utc))
+}
+
+/// The same for the time in a film's header. Many phones note the end of the film there, and its start in the name. So the two
+/// need not differ by whole quarters of an hour.
+pub(crate) fn clock_of_film(utc: Moment, path: &Path) -> Moment {
+    clock_in_name(path, &utc, |ahead| ZONES.contains(&ahead)).unwrap_or_else(|| local_time(utc))
+}
+
+/// The time in a name, if that is by the camera's clock and `fits` the seconds by which it is ahead of `utc`.
+fn clock_in_name(path: &Path, utc: &Moment, fits: impl Fn(i64) -> bool) -> Option<Moment> {
+    let NamedTime::Clock(clock) = date_in_name(path)? else { return None };
+    let ahead = seconds(&clock.second, "Z")? - seconds(&utc.second, "Z")?;
+    fits(ahead).then_some(clock)
+}
+
+/// What the clock of this machine showed at a time in UTC. The photo may have been taken anywhere, so this is the last resort.
+fn local_time(utc: Moment) -> Moment {
     let time = format!("{}Z", utc.second);
     let local = format!("{}T{}", terminal::time::date(&time), terminal::time::time_of_day(&time));
     Moment::read(local.as_bytes()).map_or(utc.clone(), |local| Moment { micros: utc.micros, ..local })
@@ -44,12 +90,16 @@ pub(crate) fn local_time(utc: Moment) -> Moment {
 
 /// The date in the name of a file.
 pub(crate) fn by_name(path: &Path) -> Option<Moment> {
-    date_in_name(&super::name_as_text(path.file_name()?))
+    Some(match date_in_name(path)? {
+        NamedTime::Clock(moment) | NamedTime::Day(moment) => moment,
+        NamedTime::Utc(moment) => local_time(moment),
+    })
 }
 
-fn date_in_name(name: &str) -> Option<Moment> {
+fn date_in_name(path: &Path) -> Option<NamedTime> {
     use unicode_normalization::UnicodeNormalization as _;
 
+    let name = super::name_as_text(path.file_name()?);
     // Names in Hebrew have invisible marks for the direction of writing.
     let is_visible = |sign: &char| !matches!(sign, '\u{200e}' | '\u{200f}');
     let name = name.nfc().filter(is_visible).collect::<String>().to_lowercase();
@@ -62,11 +112,11 @@ fn date_in_name(name: &str) -> Option<Moment> {
 }
 
 /// The date at the beginning of `rest`, if the text before it names a known program.
-fn date_behind(before: &str, rest: &str) -> Option<Moment> {
+fn date_behind(before: &str, rest: &str) -> Option<NamedTime> {
     let prefix =
         before.trim_matches(|sign: char| sign.is_ascii_digit() || sign == '@' || SEPARATORS.contains(&sign));
     if MILLISECOND_PREFIXES.contains(&prefix) {
-        return date_of_milliseconds(rest);
+        return date_of_milliseconds(rest).map(NamedTime::Utc);
     }
 
     // Samsung's cameras and Dropbox begin with the date itself.
@@ -83,7 +133,7 @@ fn date_behind(before: &str, rest: &str) -> Option<Moment> {
 
     // WhatsApp counts the files of a day: `IMG-20240203-WA0001`.
     if behind_day.starts_with("wa") {
-        return Moment::read(day.as_bytes());
+        return Moment::read(day.as_bytes()).map(NamedTime::Day);
     }
 
     // Programs put words only behind a day that has separators. In other names a person wrote them, and any number may follow.
@@ -96,14 +146,14 @@ fn date_behind(before: &str, rest: &str) -> Option<Moment> {
 
     let moment = Moment::read(format!("{day} {}", read_time(joiner, time)?).as_bytes())?;
     // Google's phones name their files in UTC.
-    Some(if prefix == "pxl" { local_time(moment) } else { moment })
+    Some(if prefix == "pxl" { NamedTime::Utc(moment) } else { NamedTime::Clock(moment) })
 }
 
 fn date_of_milliseconds(text: &str) -> Option<Moment> {
     let ms: i64 = text[..digit_count(text)].parse().ok()?;
     // From 2001 until now. Any other number is an id.
     let is_time = (1_000_000_000_000..=crate::run::clock_ms() as i64).contains(&ms);
-    Moment::from_unix(ms / 1000).filter(|_| is_time).map(local_time)
+    Moment::from_unix(ms / 1000).filter(|_| is_time)
 }
 
 /// Returns the day as `2023-7-14`, and the text behind it.

@@ -14,6 +14,7 @@ use super::side_files::{
     is_unfinished, reason_to_pass_over,
 };
 use super::{FailedFile, failed_file};
+use crate::images::library::NOT_OF_PHOTOS;
 
 /// File name endings of the supported photos and videos, without those that other files have too.
 pub const IMAGE_ENDINGS: [&str; 43] = [
@@ -247,9 +248,12 @@ pub(crate) fn judge_by_name(archive: &Path, inside: &Path) -> Option<FoundPath> 
         return Some(FoundPath::OtherFile);
     }
 
-    let reason = inside.ancestors().find_map(|path| reason_to_pass_over(path, path != inside))?;
+    let judge = |path| Some((path, reason_to_pass_over(path, path != inside)?));
+    let (left_out, reason) = inside.ancestors().find_map(judge)?;
+    // `Drive` says more than the names of its thousand pictures.
+    let named = if reason == NOT_OF_PHOTOS { left_out } else { inside };
     Some(match is_named_as_picture(inside) {
-        true => FoundPath::PassedOver(archive.join(inside), reason),
+        true => FoundPath::PassedOver(archive.join(named), reason),
         false => FoundPath::OtherFile,
     })
 }

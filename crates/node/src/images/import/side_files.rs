@@ -1,9 +1,10 @@
 //! Knows the files and folders that hold pictures, but not those that people mean when they add a folder: small copies that cameras and
-//! programs make for themselves, deleted files, and hidden ones. It goes by names alone.
+//! programs make for themselves, deleted files, hidden ones, and those of other services in Google's export. It goes by names alone.
 
 use std::path::Path;
 
 use super::libraries::{APPLE_LIBRARY, is_named_as_apple_library, is_named_as_immich_copies};
+use crate::images::library::{NOT_OF_PHOTOS, is_other_google_service};
 
 /// Folders of thumbnails and deleted files, which NAS devices and Windows put beside the photos.
 const STORAGE_FOLDERS: [&str; 8] = [
@@ -54,7 +55,8 @@ pub(super) fn reason_to_pass_over(path: &Path, is_folder: bool) -> Option<&'stat
         _ if name.ends_with(".download") => Some(UNFINISHED),
         _ if is_named_as_apple_library(path) => Some(APPLE_LIBRARY),
         _ if is_named_as_immich_copies(path) || name.ends_with(".lrdata") => Some(PROGRAM_COPY),
-        _ => STORAGE_FOLDERS.contains(&&name[..]).then_some(STORAGE_FILES),
+        _ if STORAGE_FOLDERS.contains(&&name[..]) => Some(STORAGE_FILES),
+        _ => is_other_google_service(path).then_some(NOT_OF_PHOTOS),
     }
 }
 

@@ -42,7 +42,7 @@ pub(super) const APPLE_HIDDEN: &[&str] = &[
 /// What tells Google Photos and iCloud Photos from the other services of these firms.
 const PHOTOS: &[&str] = &[
     "photo", "foto", "fotó", "bilder", "kuvat", "zdjęcia", "фото", "フォト", "写真", "포토", "사진", "相册",
-    "相簿", "照片",
+    "相簿", "照片", "fotk", "φωτο", "снимки", "תמונות", "صور", "ảnh", "รูปภาพ",
 ];
 
 /// Why a photo is not for others to see.
@@ -50,10 +50,13 @@ const PHOTOS: &[&str] = &[
 pub enum Withheld {
     AtGoogle,
     AtApple,
+    /// It is in Google's export, but of another service than Photos.
+    NotOfPhotos,
     /// The list that would tell cannot be read: its name, and why.
     Unknown(String),
 }
 
+pub(crate) const NOT_OF_PHOTOS: &str = "not from Google Photos";
 const IN_IMMICHS_TRASH: &str = "in Immich's trash";
 
 impl Withheld {
@@ -67,6 +70,7 @@ impl Withheld {
         match self {
             Withheld::AtGoogle => Failure::new(Code::Denied, WITHHELD, hint),
             Withheld::AtApple => Failure::new(Code::Denied, "hidden or deleted in iCloud", hint),
+            Withheld::NotOfPhotos => Failure::new(Code::Denied, NOT_OF_PHOTOS, hint),
             Withheld::Unknown(why) if why == IN_IMMICHS_TRASH => {
                 Failure::new(Code::Denied, IN_IMMICHS_TRASH, hint)
             }
@@ -80,7 +84,7 @@ impl Withheld {
 
     /// Whether a failure with this message follows the owner's wish, so that nothing went wrong.
     pub fn is_wish(message: &str) -> bool {
-        [Withheld::AtGoogle, Withheld::AtApple, Withheld::at_immich()]
+        [Withheld::AtGoogle, Withheld::AtApple, Withheld::NotOfPhotos, Withheld::at_immich()]
             .iter()
             .any(|it| it.failure().message == message)
     }
@@ -139,6 +143,17 @@ fn is_photos_of(firm: &str, name: &str) -> bool {
 pub(super) fn is_google_photos(folder: &Path) -> bool {
     let name = name_of(folder);
     is_photos_of("google", &name) && name.split_whitespace().count() == 2
+}
+
+/// Whether it is the folder of Drive, Contacts or the like in Google's export of a whole account.
+///
+/// Their names are translated and Google adds new ones, so every folder counts that is not known as that of Photos.
+pub(crate) fn is_other_google_service(folder: &Path) -> bool {
+    let is_in_part = folder.parent().is_some_and(|parent| letters(&name_of(parent)) == "takeout");
+    let name = name_of(folder);
+    // People also collect the numbered parts of an export in a folder that they call `takeout`.
+    let is_part = is_google_part(&name) || name.contains(|sign: char| sign.is_ascii_digit());
+    is_in_part && !is_part && !is_photos_of("google", &name)
 }
 
 /// `takeout`, `takeout (2)`, `takeout-20240102t030405z-001`

@@ -97,6 +97,10 @@ impl Folders {
         }
     }
 
+    pub(super) fn are_sent(&self) -> bool {
+        matches!(self.surroundings, Surroundings::Sent(_))
+    }
+
     /// A folder, and after it the same folder in the other parts of its export. Elsewhere the same path is that of other photos.
     pub(super) fn in_all_parts(&self, folder: &Path) -> Arc<[Arc<Listing>]> {
         self.in_all_parts.get_or(folder, || {

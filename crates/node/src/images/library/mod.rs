@@ -30,6 +30,7 @@ pub use album_words::album_words;
 use apple_lists::AppleLists;
 pub use apple_lists::lacks_apple_list;
 pub use archives::{Archives, Batch, archives_at};
+pub(crate) use exports::{NOT_OF_PHOTOS, is_other_google_service};
 pub use exports::{Withheld, is_in_export};
 use exports::{is_google_photos, letters, name_of};
 use folders::{ByFolder, Folders};
@@ -37,7 +38,7 @@ pub use folders::{SentFolders, Surroundings};
 use namesakes::{Claim, names_ending};
 pub use rules::FileWords;
 use rules::{OfExport, OfSidecars, stated_date};
-use sidecar_files::{caseless, google_sidecar, is_of_another};
+use sidecar_files::{GoogleSidecars, caseless, is_of_another};
 
 /// Why a photo of Google's export is not added.
 pub(crate) const WITHHELD: &str = "in Google's trash or Locked Folder";
@@ -70,6 +71,7 @@ impl FoundWords {
 pub struct WordsReader {
     folders: Folders,
     apple_lists: AppleLists,
+    google_sidecars: GoogleSidecars,
     album_titles: ByFolder<Option<String>>,
     checked_for_library: ByFolder<()>,
     found: Mutex<FoundWords>,
@@ -121,7 +123,17 @@ impl WordsReader {
     fn read_export(&self, origin: &Path) -> Result<OfExport, Withheld> {
         let mut told = OfExport::default();
         let Some((folder, name)) = origin.parent().zip(origin.file_name()) else { return Ok(told) };
-        if let Some(sidecar) = google_sidecar(&self.folders.in_all_parts(folder), name) {
+        // A search has left such folders out already. A browser sends all that was dropped, with paths that begin there.
+        if self.folders.are_sent() && folder.ancestors().any(is_other_google_service) {
+            return Err(Withheld::NotOfPhotos);
+        }
+
+        let read_title = |json: &Path| {
+            let bytes = self.folders.read(json, JSON_BYTES_MAX + 1).ok()?;
+            metadata::read_google(&bytes).ok()?.about.filter(|title| title.len() <= KEPT_BYTES_MAX)
+        };
+        let parts = self.folders.in_all_parts(folder);
+        if let Some(sidecar) = self.google_sidecars.find(&parts, name, read_title) {
             told.google = self.read_sidecar(&sidecar, |bytes| {
                 if let Some(mut words) = metadata::read_immich_go(bytes) {
                     if words.taken.take().is_some() {

@@ -12,23 +12,17 @@
 //! within [`SAME_PLACE_DEGREES`]. Google's date yields to the file's if it is that of the upload. The sidecar of an export has no
 //! gaps to fill. `namesakes` decides which files a sidecar is about.
 
-use std::ops::RangeInclusive;
 use std::path::Path;
 
 use codec::Moment;
 use crdt::note::Source;
-use jiff::Timestamp;
 use metadata::{Embedded, Words};
 
 use super::{KEPT_BYTES_MAX, KEPT_ITEMS_MAX};
-use crate::images::import::dating;
+use crate::images::import::dating::{self, ZONES, seconds};
 
 /// Programs round a position when they copy it. This is about 30 m, or a second of arc.
 const SAME_PLACE_DEGREES: f64 = 0.0003;
-/// By how many seconds a clock is ahead of UTC: from Baker Island to Kiritimati, with a minute for times that were rounded.
-const ZONES: RangeInclusive<i64> = -12 * 3600 - 60..=14 * 3600 + 60;
-/// All zones are whole quarters of an hour.
-const ZONE_STEP: i64 = 15 * 60;
 
 /// What the XMP sidecars of a file say.
 #[derive(Clone, Default)]
@@ -40,6 +34,10 @@ pub(super) struct OfSidecars {
 
 impl OfSidecars {
     pub(super) fn or(self, less_specific: OfSidecars) -> OfSidecars {
+        // An export has no gaps. The other sidecar is that of a namesake.
+        if self.words.exported.is_some() {
+            return self;
+        }
         OfSidecars {
             words: self.words.or(less_specific.words),
             other_date: self.other_date.or(less_specific.other_date),
@@ -70,8 +68,8 @@ pub struct FileWords {
     pub dated_by: Source,
     /// What the sidecars say of when it was taken.
     taken: Option<(Moment, Source)>,
-    /// Whether the time in UTC may be one that its owner has set, and so counts against the file's.
-    utc_mends: bool,
+    /// The time in UTC by the camera's clock, if its owner may have set it, so that it counts against the file's.
+    mending_time: Option<Moment>,
     /// Where that time is from.
     json_source: Source,
     is_film: bool,
@@ -91,13 +89,15 @@ impl FileWords {
         let (xmp, google) = (sidecars.words, export.google.clone());
         let stated = xmp.taken.as_deref().and_then(stated_date).map(|(date, _)| date);
         let json_source = if export.is_of_immich { Source::Sidecar } else { Source::Google };
+        let local_time =
+            |utc: i64| Some(dating::clock_of_photo(Moment::from_unix(utc)?, path, file.zone.as_deref()));
+        let json_time = google.taken_utc.and_then(local_time);
         let dates = [
             (stated.or(sidecars.other_date), Source::Sidecar),
-            (google.taken_utc.and_then(local_time), json_source),
+            (json_time.clone(), json_source),
             (export.icloud.taken_utc.and_then(local_time), Source::Icloud),
         ];
         let place = first([(xmp.position, Source::Sidecar), (google.position, json_source)]);
-        let utc_mends = google.taken_utc.is_some() && !export.is_dated_by_upload;
         let mut words = xmp.or(google).or(export.icloud.clone()).or(file.words.clone());
         words.cut_to(KEPT_BYTES_MAX, KEPT_ITEMS_MAX);
         for area in words.people.iter_mut().filter_map(|it| it.area.as_mut()) {
@@ -116,7 +116,7 @@ impl FileWords {
             place,
             dated_by: Source::File,
             taken: first(dates),
-            utc_mends,
+            mending_time: json_time.filter(|_| !export.is_dated_by_upload),
             json_source,
             is_film,
         }
@@ -153,9 +153,9 @@ impl FileWords {
         };
         let text = self.words.taken.as_deref().unwrap_or_default();
         let Some((date, known_len)) = stated_date(text) else {
-            let utc = self.words.taken_utc.filter(|_| self.utc_mends)?;
+            let (utc, date) = self.words.taken_utc.zip(self.mending_time.clone())?;
             let is_same = ZONES.contains(&seconds(taken, "Z")?.saturating_sub(utc));
-            return local_time(utc).filter(|_| !is_same).map(|date| (date.second, self.json_source));
+            return (!is_same).then_some((date.second, self.json_source));
         };
         let is_same = taken.get(..known_len) == date.second.get(..known_len)
             || self.is_same_moment(taken, &date.second, text).unwrap_or(false);
@@ -180,17 +180,12 @@ impl FileWords {
         // Whoever mends a photo's clock by hours leaves a time with a zone too. So only UTC is taken for a mere conversion.
         let is_converted = self.is_film || seconds(stated, "Z")? == moment;
         let ahead = seconds(taken, "Z")? - moment;
-        // A film's two dates may be some seconds apart.
-        Some(is_converted && ZONES.contains(&ahead) && (ahead + 60).rem_euclid(ZONE_STEP) < 120)
+        Some(is_converted && dating::is_zone_offset(ahead))
     }
 }
 
 fn first<T>(told: impl IntoIterator<Item = (Option<T>, Source)>) -> Option<(T, Source)> {
     told.into_iter().find_map(|(value, source)| Some((value?, source)))
-}
-
-fn seconds(time: &str, zone: &str) -> Option<i64> {
-    format!("{time}{zone}").parse::<Timestamp>().ok().map(|time| time.as_second())
 }
 
 /// Reads a date of XMP. Also tells how many bytes of `YYYY-MM-DDTHH:MM:SS` it states.
@@ -199,9 +194,4 @@ pub(super) fn stated_date(text: &str) -> Option<(Moment, usize)> {
     let date = Moment::read(format!("{text}{rest}").as_bytes())?;
     let has_seconds = text.as_bytes().get(16) == Some(&b':');
     Some((date, text.len().min(if has_seconds { 19 } else { 16 })))
-}
-
-/// What the clock of this machine showed so many seconds after 1970 began.
-fn local_time(seconds: i64) -> Option<Moment> {
-    Moment::from_unix(seconds).map(dating::local_time)
 }

@@ -8,8 +8,13 @@ use std::sync::Arc;
 
 use unicode_normalization::UnicodeNormalization as _;
 
-/// After this many characters Google's export cuts the name of a JSON file, the ending not counted. That of a photo keeps one more.
-const GOOGLE_NAME_CHARS_MAX: usize = 46;
+use super::folders::ByFolder;
+use crate::images::import::IMAGE_ENDINGS;
+
+/// Google's export cuts the name of a file to this many units of UTF-16. The ending counts and stays whole; a number comes on top.
+const GOOGLE_NAME_UNITS_MAX: usize = 51;
+/// The name of a JSON file that was cut has at least this many bytes before its ending, however its letters were counted.
+const CUT_STEM_BYTES_MIN: usize = GOOGLE_NAME_UNITS_MAX - ".json".len() - char::MAX.len_utf8();
 const GOOGLE_SUFFIX: &str = ".supplemental-metadata";
 /// What Google's export puts behind the name of an edited copy, in the language of the account.
 const EDITED: [&str; 30] = [
@@ -32,7 +37,9 @@ pub(super) fn is_sidecar(name: &OsStr) -> bool {
 /// The same for names that differ by letter case, or as macOS and other systems compose their accents.
 pub(super) fn caseless(name: &OsStr) -> String {
     let escaped = || name.as_encoded_bytes().escape_ascii().to_string();
-    name.to_str().map_or_else(escaped, |name| name.nfc().collect()).to_lowercase()
+    let composed = name.to_str().map_or_else(escaped, |name| name.nfc().collect());
+    // Letter by letter, because `str::to_lowercase` spells a sigma by what follows it, and names get cut.
+    composed.chars().flat_map(char::to_lowercase).collect()
 }
 
 pub(super) fn split_ending(name: &str) -> (&str, &str) {
@@ -131,16 +138,90 @@ impl Listing {
     }
 }
 
-/// The JSON of a photo. `parts` has its folder in each part of the export.
-pub(super) fn google_sidecar(parts: &[Arc<Listing>], photo: &OsStr) -> Option<PathBuf> {
-    if parts.iter().all(|part| part.sidecars.is_empty()) {
-        return None;
+/// JSON files whose names are the same but for their numbers, in the order of these. Each has its title, if that can be read.
+type Series = Arc<[(PathBuf, Option<String>)]>;
+
+/// Finds the JSON of photos. It keeps the titles that it has read, since a thousand long names may begin alike.
+#[derive(Default)]
+pub(super) struct GoogleSidecars(ByFolder<Series>);
+
+impl GoogleSidecars {
+    /// The JSON of a photo. `parts` has its folder in each part of the export.
+    pub(super) fn find(
+        &self,
+        parts: &[Arc<Listing>],
+        photo: &OsStr,
+        read_title: impl Fn(&Path) -> Option<String>,
+    ) -> Option<PathBuf> {
+        if parts.iter().all(|part| part.sidecars.is_empty()) {
+            return None;
+        }
+        let find_named = |stem: &str, number: &str| {
+            let name = format!("{stem}{number}.json");
+            parts.iter().find_map(|part| Some(part.folder.join(part.find(&name, photo)?)))
+        };
+        // It ends at a missing number. That file may have been of any photo, so the later ones cannot be counted.
+        let read_series = |stem: &str| -> Series {
+            let numbers = [String::new()].into_iter().chain((1..).map(|number| format!("({number})")));
+            let paths = numbers.map_while(|number| find_named(stem, &number));
+            paths.map(|path| (path.clone(), read_title(&path))).collect()
+        };
+
+        let name = caseless(photo);
+        let stem_units_max = GOOGLE_NAME_UNITS_MAX.saturating_sub(split_ending(&name).1.len() + 1);
+        let find_with_stem = |original: &str, number: &str, stem: &str| {
+            if !may_be_cut_within(original, stem) {
+                return find_named(stem, number);
+            }
+
+            // Photos and JSON files are numbered apart, each among those whose cut names are the same. So the photo with the
+            // number 2 has the third JSON whose title gives its name, whatever number that file has.
+            find_named(stem, "")?;
+            let series = self.0.get_or(&parts[0].folder.join(stem), || read_series(stem));
+            let is_named_alike = |title: &Option<String>| match title {
+                Some(title) => gives_name(title, original, stem, stem_units_max),
+                None => split_number(split_ending(original).0).1.is_empty() || stem == original,
+            };
+            let position = number.trim_matches(['(', ')']).parse().unwrap_or(0);
+            let (path, _) = series.iter().filter(|(_, title)| is_named_alike(title)).nth(position)?;
+            Some(path.clone())
+        };
+        google_originals(&name).iter().find_map(|(original, number)| {
+            json_stems(original).iter().find_map(|stem| find_with_stem(original, number, stem))
+        })
     }
-    let find_named = |name: String| parts.iter().find_map(|it| Some(it.folder.join(it.find(&name, photo)?)));
-    let find = |(original, number): &(String, String)| {
-        json_stems(original).iter().find_map(|stem| find_named(format!("{stem}{number}.json")))
+}
+
+/// Whether other photos than `original` may have a JSON with this stem too.
+fn may_be_cut_within(original: &str, stem: &str) -> bool {
+    let is_whole_name = stem == original && IMAGE_ENDINGS.contains(&split_ending(original).1);
+    (CUT_STEM_BYTES_MIN..=original.len()).contains(&stem.len()) && !is_whole_name
+}
+
+/// Whether the export calls the photo with this title `name`. Both are known to begin as `json_stem` does.
+fn gives_name(title: &str, name: &str, json_stem: &str, stem_units_max: usize) -> bool {
+    let (stem, ending) = split_ending(name);
+    let title_stem = match split_ending(title) {
+        (title_stem, own) if own.eq_ignore_ascii_case(ending) => title_stem,
+        (_, other) if IMAGE_ENDINGS.contains(&&other.to_ascii_lowercase()[..]) => return false,
+        // Some uploads had no ending.
+        _ => title,
     };
-    google_originals(&caseless(photo)).iter().find_map(find)
+
+    let mut units = 0;
+    let has_room = |sign: &char| {
+        units += sign.len_utf16();
+        units <= stem_units_max
+    };
+    let cut_stem: String = title_stem.chars().take_while(has_room).collect();
+
+    // The export writes `_` for the signs that some systems forbid in names.
+    let rest = |text: &str| {
+        let rest: String = caseless(text.as_ref()).chars().skip(json_stem.chars().count()).collect();
+        rest.trim_end().replace(|sign| "\"%&'*/:;<>?\\|".contains(sign), "_")
+    };
+    let own_rest = rest(stem);
+    rest(&cut_stem) == own_rest || rest(title_stem) == own_rest
 }
 
 /// Whether the title in one of Google's JSON files names another photo than that file is named after. The export cuts names, numbers
@@ -150,8 +231,8 @@ pub(super) fn is_of_another(json: &Path, title: &str) -> bool {
     let key = |name: &str| -> String {
         name.chars().take_while(|c| !".(".contains(*c)).filter(char::is_ascii_alphanumeric).collect()
     };
-    let is_cut = name.find(['.', '(']) >= Some(GOOGLE_NAME_CHARS_MAX - char::MAX.len_utf8());
-    crate::images::import::IMAGE_ENDINGS.contains(&split_ending(&title).1)
+    let is_cut = name.find(['.', '(']) >= Some(CUT_STEM_BYTES_MIN);
+    IMAGE_ENDINGS.contains(&split_ending(&title).1)
         && key(&title) != key(&name)
         && !(is_cut && key(&title).starts_with(&key(&name)))
 }
@@ -185,24 +266,19 @@ fn google_originals(name: &str) -> Vec<(String, String)> {
     originals
 }
 
-/// The names without `.json` that the export makes of a photo's name: with the suffix, without it, and cut.
-fn json_stems(original: &str) -> [String; 5] {
+/// The names without `.json` that the export may make of a photo's name: with the suffix, cut, and without the suffix.
+///
+/// Each length is tried, the longest first. Google has counted before the letter case and the accents were made alike.
+fn json_stems(original: &str) -> Vec<String> {
     let whole = format!("{original}{GOOGLE_SUFFIX}");
-    let cut_to = |chars| whole.chars().take(chars).collect();
-    let cut_by_bytes = whole[..whole.floor_char_boundary(GOOGLE_NAME_CHARS_MAX)].to_owned();
-    [
-        whole.clone(),
-        cut_to(GOOGLE_NAME_CHARS_MAX),
-        original.to_owned(),
-        cut_to(GOOGLE_NAME_CHARS_MAX + 1),
-        cut_by_bytes,
-    ]
+    let cut_stems = (CUT_STEM_BYTES_MIN..whole.len()).rev().filter_map(|len| whole.get(..len));
+    [&whole[..]].into_iter().chain(cut_stems).chain([original]).map(str::to_owned).collect()
 }
 
 /// `a` for `a-edited`. In a name that was cut, a beginning of the word is enough.
 fn without_edited(stem: &str) -> Option<&str> {
     let (original, word) = stem.rsplit_once('-')?;
-    let is_cut = stem.chars().count() >= GOOGLE_NAME_CHARS_MAX;
+    let is_cut = stem.encode_utf16().count() >= GOOGLE_NAME_UNITS_MAX - ".jpeg".len();
     EDITED.iter().any(|edited| *edited == word || is_cut && edited.starts_with(word)).then_some(original)
 }
 

@@ -1,0 +1,100 @@
+//! What was taken off stays off, and what nobody has changed stays as it is: in sidecars and in files, coming and going.
+
+use serde_json::{Value, json};
+
+use super::{album, exiftool, known, put, sample, xmp};
+use crate::readers::are_installed;
+use crate::world::{Home, World, bmp};
+
+const OLD_WORDS: [&str; 6] = [
+    "-XMP:Description=at the clinic",
+    "-XMP:Title=ward 4",
+    "-XMP:Subject=diagnosis",
+    "-IPTC:Caption-Abstract=at the clinic",
+    "-IPTC:Keywords=diagnosis",
+    "-EXIF:ImageDescription=at the clinic",
+];
+
+fn picture(world: &World, home: &Home<'_>, name: &str, seed: u8, tags: &[&str]) {
+    put(world, "in/.plain.bmp", bmp(seed));
+    home.ok(&["apply", "in/.plain.bmp", name, "invert"]);
+    if !tags.is_empty() {
+        exiftool(world, &[&["-overwrite_original", name], tags].concat());
+    }
+}
+
+fn read(world: &World, name: &str, keys: &[&str]) -> Value {
+    let all: Value = serde_json::from_slice(&exiftool(world, &["-j", "-n", name])).unwrap();
+    keys.iter().map(|key| all[0][key].clone()).collect()
+}
+
+#[test]
+fn an_empty_property_clears_and_a_missing_one_does_not() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    let sidecars = [("a", "dc:description=''"), ("b", "dc:subject=''"), ("c", "xmp:Rating='2'")];
+    for (seed, (stem, properties)) in (1..).zip(sidecars) {
+        picture(&world, &home, &format!("in/{stem}.jpg"), seed, &OLD_WORDS);
+        put(&world, &format!("in/{stem}.jpg.xmp"), xmp(properties));
+    }
+    picture(&world, &home, "in/d.jpg", 4, &["-XMP:Description^=", "-EXIF:ImageDescription=at the clinic"]);
+
+    home.ok(&["add-image", "in"]);
+    let expected = json!({
+        "a.jpg": [null, ["diagnosis"]],
+        "b.jpg": ["at the clinic", []],
+        "c.jpg": ["at the clinic", ["diagnosis"]],
+        "d.jpg": [null, []],
+    });
+    assert_eq!(json!(known(&home, &["caption", "tags"])), expected);
+}
+
+#[test]
+fn words_dates_and_places_of_an_export_are_read_back() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    let with_zone = ["-DateTimeOriginal=2019:03:10 12:00:00", "-OffsetTimeOriginal=+08:00"];
+    picture(&world, &home, "in/a.jpg", 1, &[&OLD_WORDS[..], &with_zone].concat());
+    picture(&world, &home, "in/a.png", 2, &[]);
+    picture(&world, &home, "in/corrected.jpg", 3, &[&OLD_WORDS[..], &with_zone].concat());
+    picture(&world, &home, "in/scan.png", 4, &["-XMP:DateTimeOriginal=2019:03:11 12:00:00.25-03:30"]);
+    put(&world, "in/film.mov", sample("hevc-rotated.mov"));
+    home.ok(&["add-image", "in"]);
+    home.ok(&["caption", "a.jpg", "--clear"]);
+    home.ok(&["untag", "diagnosis", "a.jpg", "corrected.jpg"]);
+    home.ok(&["caption", "corrected.jpg", "a day out"]);
+    home.ok(&["tag", "sea", "corrected.jpg"]);
+    home.ok(&["set-date", "corrected.jpg", "--to", "1965-07-14 18:30"]);
+    home.ok(&["set-place", "corrected.jpg", "--to", "41.5,12.25"]);
+    home.ok(&["export", "out", "--sidecars", "--lightroom"]);
+
+    let keys = ["Description", "Subject", "DateTimeOriginal", "GPSLatitude", "Warning"];
+    assert_eq!(read(&world, "out/a.xmp", &keys), json!(["", "", "2019:03:10 12:00:00+08:00", null, null]));
+    assert_eq!(
+        read(&world, "out/corrected.xmp", &keys),
+        json!(["a day out", "sea", "1965:07:14 18:30:00", 41.5, null])
+    );
+    assert_eq!(read(&world, "out/scan.xmp", &keys)[2], "2019:03:11 12:00:00-03:30");
+    assert_eq!(read(&world, "out/film.xmp", &keys)[2], "2024:07:14 18:30:05+02:00");
+
+    let look = || known(&home, &["caption", "tags", "taken"]);
+    let before = look();
+    assert_eq!(before["a.png"], json!([null, [], null]));
+    home.ok(&["create-album", "again"]);
+    home.ok(&["add-image", "out"]);
+    assert_eq!(look(), before);
+
+    home.ok(&["export", "second", "--sidecars", "--lightroom"]);
+    for name in ["a.xmp", "a.png.xmp", "corrected.xmp", "scan.xmp", "film.xmp"] {
+        assert_eq!(
+            read(&world, &format!("second/{name}"), &keys),
+            read(&world, &format!("out/{name}"), &keys)
+        );
+    }
+}
