@@ -8,6 +8,7 @@
 //!
 //! Either way the caller states the edit's [`Origin`], because a bare `undo` takes back only what a person did.
 
+use std::cell::Cell;
 use std::ops::ControlFlow;
 
 use messages::ELSEWHERE;
@@ -63,6 +64,19 @@ pub struct PlannedEdit {
     turn: EditTurn,
 }
 
+/// Refuses an edit by what the albums hold at the moment at which it is planned.
+pub type EditGuard = Box<dyn FnOnce(&Snapshot) -> Result<()> + Send>;
+
+tokio::task_local! {
+    static GUARD: Cell<Option<EditGuard>>;
+}
+
+/// Runs a command, whose first [`plan_edit`] has to pass `guard` on the snapshot that the plan reads. A check before the command
+/// would miss what arrives while it waits for its turn.
+pub async fn with_edit_guard<T>(guard: Option<EditGuard>, command: impl Future<Output = T>) -> T {
+    GUARD.scope(Cell::new(guard), command).await
+}
+
 /// Calls `plan` off the loop. It returns whatever the command needs later, the album, and what to write there.
 pub async fn plan_edit<T: Send + 'static>(
     node: &Handle,
@@ -70,7 +84,10 @@ pub async fn plan_edit<T: Send + 'static>(
     plan: impl FnOnce(&Snapshot) -> Result<(T, AlbumId, Wish)> + Send + 'static,
 ) -> Result<(T, PlannedEdit)> {
     let turn = node.edit_turns.wait().await;
+    let guard = GUARD.try_with(Cell::take).ok().flatten();
+
     let read = move |node: &Snapshot| {
+        guard.map_or(Ok(()), |guard| guard(node))?;
         let (outcome, album, wish) = plan(node)?;
         let (seen, author) =
             (Box::new(album_here(node, album)?.clone()), node.engine.me().map(|me| me.author.clone()));

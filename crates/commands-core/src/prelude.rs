@@ -26,12 +26,12 @@ pub use terminal::{
 };
 
 pub use crate::arguments::check;
-pub use crate::arguments::context::Context;
+pub use crate::arguments::context::{Context, Layout};
 pub use crate::arguments::paths;
 pub use crate::arguments::slots::{Thing, arguments_are};
 pub use crate::command::{
-    Access, Command, DoorTask, Otherwise, PartlyDone, PasswordCommand, Question, Reply, Request, Result,
-    Show, Typed, Warnings,
+    Access, Command, Consent, DoorTask, Otherwise, PartlyDone, PasswordCommand, Question, Reply, Request,
+    Result, Show, Typed, Warnings,
 };
 pub use crate::command::{
     AlbumInHints, TypedFile, asks_as_typed, asks_in_album, changes_album, completes_names_in,

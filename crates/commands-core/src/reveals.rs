@@ -1,5 +1,5 @@
 //! What a request can reveal that the user may have wanted to keep to themselves. Each command has to declare it
-//! (`Command::REVEALS`), and a person is asked before such a request is carried out.
+//! (`Command::REVEALS`), and the node carries such a request out only with consent.
 
 use node::run::Snapshot;
 use serde::{Deserialize, Serialize};

@@ -30,8 +30,8 @@ pub use commands_albums::notes::writing::NotedImages;
 pub use commands_core::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, RemovedEntry};
 pub use commands_core::changes::notes::{NamedNote, Notes};
 pub use commands_core::command::{
-    Access, Command, Otherwise, PartlyDone, Question, Reply, ReplyType, Request, Result, SentRequest, Show,
-    WatchedFolder,
+    Access, Agreed, Command, Consent, Otherwise, PartlyDone, Question, Reply, ReplyType, Request, Result,
+    SentRequest, Show, WatchedFolder, unanswered,
 };
 pub use commands_core::common::holders::Holder;
 pub use commands_core::entrances::announcements::Publication;

@@ -48,7 +48,6 @@ pub use commands_members::account::RECOVERY_WORDS_HEADING;
 pub use commands_upkeep::system::notices::start_notifier;
 pub use commands_upkeep::system::{central, demo, fsck, up};
 
-pub use cli::parse::parse_interactive_line;
 pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 pub use cli::properties::{commands_asking_for_password, commands_taking_images};
 pub use cli::{Cli, ParsedLine, PromptCommand, PromptLine, ShellCommand};

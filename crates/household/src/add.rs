@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use commands::api::{
-    AddUser, AlbumEntry, Code, EnterAlbum, Failure, GetMetadata, Metadata, PassOnVaults, Register, Result,
-    SelectFlags, SetName,
+    AddUser, AlbumEntry, Code, EnterAlbum, Failure, GetMetadata, Metadata, PassOnVaults, Register, Request,
+    Result, SelectFlags, SetName,
 };
 use commands::control::Control;
 use commands::host::run_blocking;
@@ -26,7 +26,8 @@ pub struct AddedPerson {
     pub vault_error: Option<String>,
 }
 
-/// Gives a person an account and a home, and lets them add to these albums. `first` reaches the node of the first home.
+/// Gives a person an account and a home, and lets them add to these albums. `first` reaches the node of the first home. The
+/// caller has asked the user about the phones that add to the albums.
 pub async fn add(
     settings: &Settings,
     first: &Control,
@@ -117,7 +118,7 @@ async fn prepare(
 
     for album in albums {
         let grant = AddUser { album: Some(album.album_id.clone()), ..AddUser::new(&name) };
-        first.ask_at_once(grant.into()).await?;
+        first.ask_at_once(Request::from(grant).agreed_to()).await?;
         own.ask_at_once(EnterAlbum::new(&album.album_id).into()).await?;
     }
 

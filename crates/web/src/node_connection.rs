@@ -76,7 +76,7 @@ impl NodeConnection {
         self.ask_any(command.into()).await?.take()
     }
 
-    async fn ask_any(&self, request: Request) -> Result<Reply> {
+    pub(crate) async fn ask_any(&self, request: Request) -> Result<Reply> {
         self.sender.require(request.access())?;
         let answer = self.control().ask_at_once(request.clone()).await;
         let is_lost = matches!(&answer, Err(failure) if failure.code == Code::Unreachable);

@@ -3,7 +3,7 @@
 use tokio_util::sync::CancellationToken;
 
 use super::password::{self, NoPassword};
-use super::perform::ask_with_progress;
+use super::perform::{CommandError, ask_with_progress};
 use super::question::ask_and_confirm;
 use commands::PasswordSource;
 use commands::api::{AddedLibrary, AddedVault, Reply, Request, Result};
@@ -14,27 +14,24 @@ use commands::ui::Ui;
 const WHY: &str =
     "The vault has files from before this computer joined your account. Your password opens them.";
 
-/// `None` if the person has said no to a question.
 pub(super) async fn run(
     mut request: Request,
     password_from: Option<PasswordSource>,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
-) -> Result<Option<Reply>> {
-    let Some(reply) = Box::pin(ask_and_confirm(&mut request, control, ui, stop)).await? else {
-        return Ok(None);
-    };
+) -> Result<Reply, CommandError> {
+    let reply = Box::pin(ask_and_confirm(&mut request, control, ui, stop)).await?;
 
     let closed_in_vault = reply.get::<AddedVault>().map(|added| added.vault.closed);
     let closed_files = closed_in_vault.or(reply.get::<AddedLibrary>().map(|added| added.closed)).unwrap_or(0);
-    let Some(from) = password_from.filter(|_| closed_files > 0) else { return Ok(Some(reply)) };
+    let Some(from) = password_from.filter(|_| closed_files > 0) else { return Ok(reply) };
 
     match run_blocking(move || password::read_own_password(&from, WHY)).await? {
         Ok(password) => request.set_password(password),
-        Err(NoPassword::Failure(failure)) => return Err(failure),
+        Err(NoPassword::Failure(failure)) => return Err(failure.into()),
         // The vault is added all the same, and the reply says what is unread.
-        Err(NoPassword::Cancelled) => return Ok(Some(reply)),
+        Err(NoPassword::Cancelled) => return Ok(reply),
     }
-    ask_with_progress(request, control, ui, stop).await.map(Some)
+    Ok(ask_with_progress(request, control, ui, stop).await?)
 }

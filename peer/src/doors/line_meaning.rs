@@ -1,11 +1,10 @@
 //! Finds out what a line asks for, without doing it. A line that begins with `/` is a command, and any other is chat.
 //!
-//! The prompt, stories and scripts all read their lines here. What differs depends on whether a person types:
+//! The prompt, stories and scripts all read their lines here. A command means the same for all. What differs is what
+//! becomes of a line that is no command:
 //!
 //! | | a person | a script |
 //! |---|---|---|
-//! | a recipe such as `sepia` | is the gentle look, with lengths that grow with the photo | gives the same pixels in every release |
-//! | a name that several images have | is refused | means the first of them |
 //! | a command that does not exist | is guessed, if the guess only reads | fails |
 //! | `# text` | is chat | is a comment |
 
@@ -15,13 +14,12 @@ use super::repl::own_album::OwnAlbum;
 use super::script::passwords::{self, Question};
 use super::second_reading::{Place, parse_again};
 use commands::ParsedLine;
-use commands::api::{AddClassic, Code, Failure, Request, Result, SharedNames};
+use commands::api::{AddClassic, Code, Failure, Request, Result};
 use commands::command_line::{self, TypedLine};
-use commands::control::Control;
 use commands::names::Spelling;
 use commands::ui::help::{self, HelpPages};
 use commands::ui::{Ui, clean, quote_if_needed};
-use commands::{Context, DoorTask, PromptCommand};
+use commands::{DoorTask, PromptCommand};
 
 /// The request for the next page of a list, with the `--album` and the typed line of that list.
 pub(crate) type NextPage = (Request, Option<String>, ParsedLine);
@@ -141,11 +139,7 @@ impl LineReader<'_> {
             return Ok(LineMeaning::Task(DoorTask::Ask(entry.into()), ui, ParsedLine::default()));
         }
 
-        let parsed = match self.source.is_person() {
-            true => commands::parse_interactive_line(words),
-            false => commands::parse_line(words),
-        };
-        let (line, parsed_line) = match parsed {
+        let (line, parsed_line) = match commands::parse_line(words) {
             Ok(parsed) => parsed,
             // clap reports `--help` as an error.
             Err(error) if commands::usage::is_answer(&error) => {
@@ -161,12 +155,12 @@ impl LineReader<'_> {
         if let Source::Prompt { album, .. } = self.source {
             flags = album.fill_in(flags, named_album);
         }
-        let words_at_prompt = parsed_line.is_interactive.then_some(words);
-        let context = Context { words_at_prompt, ..invocation.context(&flags) };
+        let context = invocation.context(&flags).with_words(words);
         let ui = Ui {
             json: flags.json,
             is_verbose: line.verbose || self.ui.is_verbose,
-            wants_no_questions: flags.yes || flags.no_input,
+            says_yes: flags.yes,
+            no_input: flags.no_input,
             ..self.ui.clone()
         };
 
@@ -182,7 +176,7 @@ impl LineReader<'_> {
                 // Long lists come in pages that fit the screen. A graph takes two lines for each entry.
                 let lines_per_entry = if words.iter().any(|word| word == "--graph") { 2 } else { 1 };
                 let lines = commands::ui::lines_per_page().map(|lines| lines.div_ceil(lines_per_entry));
-                command.into_task(&Context { lines, ..context })?
+                command.into_task(&context.with_pages(lines))?
             }
             (PromptCommand::Common(command), Source::Story | Source::Script) => {
                 let task = command.into_task(&context);
@@ -220,24 +214,5 @@ impl LineReader<'_> {
                 "leave \0/more out, or ask for a part with --limit and --offset",
             )),
         }
-    }
-}
-
-/// Fails if a person has typed the line, and its task would change an image by a name that several have.
-pub(crate) async fn refuse_shared_names(
-    task: &mut DoorTask,
-    line: &ParsedLine,
-    control: &Control,
-) -> Result<()> {
-    let DoorTask::Ask(request) = task else { return Ok(()) };
-    if !line.is_interactive {
-        return Ok(());
-    }
-    let Some(names) = SharedNames::before(request) else { return Ok(()) };
-
-    // The command itself reports whatever else is wrong.
-    match control.get(names).await {
-        Err(failure) if failure.code == Code::Ambiguous => Err(failure),
-        _ => Ok(()),
     }
 }

@@ -102,7 +102,8 @@ impl Invocation {
     fn ui(&self) -> Ui {
         Ui {
             is_verbose: self.is_verbose,
-            wants_no_questions: self.flags.yes || self.flags.no_input,
+            says_yes: self.flags.yes,
+            no_input: self.flags.no_input,
             scope: self.scope.clone(),
             ..Ui::new(self.flags.json, Spelling::Shell, self.settings.color.value)
         }
@@ -110,15 +111,9 @@ impl Invocation {
 
     /// What is needed to turn a parsed command into a task. `flags` are those of its line.
     fn context<'a>(&'a self, flags: &'a GlobalFlags) -> Context<'a> {
-        Context {
-            flags,
-            cwd: &self.cwd,
-            user_home: self.user_home.as_deref(),
-            has_terminal: std::io::stdin().is_terminal(),
-            settings: &self.settings,
-            lines: None,
-            words_at_prompt: None,
-        }
+        Context::new(flags, &self.settings, &self.cwd, self.user_home.as_deref())
+            .with_terminal(std::io::stdin().is_terminal())
+            .with_words(&self.parsed_line.typed_words)
     }
 
     /// The flags of a line in a script or at the prompt. Flags that it does not have are taken from the program's own.
@@ -323,6 +318,7 @@ fn report_failure(ui: &Ui, failure: &Failure) -> u8 {
 fn exit_code_of_output(printed: std::io::Result<()>) -> u8 {
     match printed.map_err(CommandError::from) {
         Ok(()) | Err(CommandError::BrokenPipe) => 0,
+        Err(CommandError::Declined) => CANCELLED,
         Err(CommandError::Failure(failure)) => {
             commands::ui::write_last_message(&commands::ui::failure::text(
                 &failure,

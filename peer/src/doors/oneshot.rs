@@ -147,6 +147,7 @@ pub(crate) fn sync_request(task: &DoorTask) -> Option<Request> {
 pub(crate) fn exit_code_of_command(result: Result<(), CommandError>, ui: &Ui) -> u8 {
     match result {
         Ok(()) | Err(CommandError::BrokenPipe) => 0,
+        Err(CommandError::Declined) => CANCELLED,
         Err(CommandError::Failure(failure)) => report_failure(ui, &failure),
     }
 }

@@ -1,19 +1,18 @@
 //! `calotype household`: has the crate `household` do the work, beside a node of the first home.
 
-use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 use commands::api::Feeders;
-use commands::api::{AddUser, Code, Failure, HouseholdAction, HouseholdArguments, Reply, Request, Result};
+use commands::api::{AddUser, HouseholdAction, HouseholdArguments, Reply, Request, Result};
 use commands::control::Control;
-use commands::host::{Host, run_blocking};
+use commands::host::Host;
 use commands::ui::{Meter, Paint, Ui, render_reply};
 use commands::up::Up;
 use commands::{DoorTask, NodeFlags};
 use household::Removal;
 
 use super::interrupt::Interrupt;
-use super::{CANCELLED, Invocation, block_on, exit_code_of_output, password, question, up};
+use super::{CANCELLED, Invocation, block_on, exit_code_of_output, question, up};
 
 pub(crate) fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Result<u8> {
     let action = arguments.action.unwrap_or(HouseholdAction::List);
@@ -95,14 +94,6 @@ async fn remove(
     let removal = Removal::begin(&invocation.settings, name).await?;
 
     if !invocation.flags.yes {
-        if !std::io::stdin().is_terminal() || invocation.flags.no_input {
-            let message = format!(
-                "this deletes the home of {}, and nobody can be asked here whether you are sure",
-                removal.name()
-            );
-            return Err(Failure::new(Code::Usage, message, "say so with --yes"));
-        }
-
         let mut text = format!(
             "This deletes the home of {} on this computer, and disconnects their phones.\n",
             removal.name()
@@ -115,7 +106,8 @@ async fn remove(
                 "Any links that they have published end. With --to DIR they would take their account, photos and links along.\n"
             }
         };
-        if !run_blocking(move || password::is_confirmed(&text, "Remove the home? Type yes: ")).await? {
+        let what_happens = format!("this deletes the home of {}", removal.name());
+        if !question::is_agreed(text, "Remove the home?", &what_happens, ui).await? {
             ui.print_message("nothing was changed\n");
             return Ok(None);
         }
@@ -136,10 +128,6 @@ async fn may_share(grant: &Request, control: &Control, ui: &Ui) -> Result<bool> 
     let Ok(connections) = control.get(feeders).await else { return Ok(true) };
     let Some(warning) = Feeders::warning(&connections) else { return Ok(true) };
 
-    let text = ui.spell_offers(&warning);
-    if !question::is_person_in_front(ui) {
-        ui.print_message(&text);
-        return Ok(true);
-    }
-    question::confirms(text, "Share it?").await
+    let what_happens = warning.lines().next().unwrap_or_default();
+    question::is_agreed(ui.spell_offers(&warning), "Share it?", what_happens, ui).await
 }

@@ -32,6 +32,8 @@ const REDRAW_INTERVAL: Duration = Duration::from_millis(50);
 #[derive(Debug)]
 pub(crate) enum CommandError {
     Failure(Box<Failure>),
+    /// The person has answered a question with no, and was told what that means.
+    Declined,
     /// Nobody reads the output any more (a broken pipe). This is no failure.
     BrokenPipe,
 }
@@ -119,9 +121,7 @@ async fn run_door_task(
         }
         DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
         DoorTask::AddVault { request, password_from } => {
-            if let Some(reply) = super::add_vault::run(request, password_from, control, ui, stop).await? {
-                ui.print_reply(&reply)?;
-            }
+            ui.print_reply(&super::add_vault::run(request, password_from, control, ui, stop).await?)?;
         }
         DoorTask::Open(request) => {
             let reply = ask_with_progress(request, control, ui, stop).await?;
@@ -138,7 +138,13 @@ async fn run_door_task(
             }
         }
         DoorTask::Browse(sheet) => Box::pin(super::browse::run(sheet.take()?, control, ui, stop)).await?,
-        DoorTask::Show { request, width } => drawing::show(request, width, control, ui, stop).await?,
+        DoorTask::Show { mut request, width } => {
+            // Whoever reads the path from JSON may write to the file, so they get a copy.
+            if let Some(picture) = request.get_mut::<Picture>() {
+                picture.copy = ui.json;
+            }
+            drawing::show(request, width, control, ui, stop).await?
+        }
         DoorTask::Preview { request, out, width, beside } => {
             let output = PreviewOutput { out, width, beside };
             let (reply, drawing) = drawing::preview(request, output, control, ui, stop).await?;
@@ -214,10 +220,13 @@ async fn ask_and_print(
 ) -> Result<(), CommandError> {
     let reply = match Box::pin(ask_and_confirm(&mut request, control, ui, stop)).await {
         // It was stopped before an account was made, so there is nothing to show.
-        Err(failure) if request.is::<Register>() && !failure.has_reply() && stop.is_cancelled() => None,
+        Err(CommandError::Failure(failure))
+            if request.is::<Register>() && !failure.has_reply() && stop.is_cancelled() =>
+        {
+            return Ok(());
+        }
         reply => reply?,
     };
-    let Some(reply) = reply else { return Ok(()) };
 
     ui.print_reply(&reply)?;
     if reply.get::<DeviceCode>().is_some() {

@@ -1,9 +1,9 @@
-//! Puts the node's questions to the person at the terminal. The node gives the words and the request for each answer, so nothing
-//! here knows a command.
+//! Answers the node's questions, by asking the person at the terminal or by `--yes`. The node gives the words and the request for
+//! each answer, so nothing here knows a command.
 
 use std::io::IsTerminal as _;
 
-use commands::api::{Otherwise, Question, Reply, Request, Result, SentRequest};
+use commands::api::{Agreed, Otherwise, Question, Reply, Request, Result, SentRequest, unanswered};
 use commands::control::Control;
 use commands::host::run_blocking;
 use commands::read_request;
@@ -11,68 +11,91 @@ use commands::ui::Ui;
 use tokio_util::sync::CancellationToken;
 
 use super::password;
-use super::perform::ask_with_progress;
+use super::perform::{CommandError, ask_with_progress};
 
 /// Sends a request, and then those that the answers select, until one has a result. `request` is afterwards the last one.
-/// Returns `None` if the person has said no, and cancels `stop` then.
 pub(super) async fn ask_and_confirm(
     request: &mut Request,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
-) -> Result<Option<Reply>> {
-    request.ask_before.sharing = is_person_in_front(ui);
-    request.ask_before.uncovering = is_person_in_front(ui);
+) -> Result<Reply, CommandError> {
+    if ui.says_yes {
+        *request = request.clone().agreed_to();
+    }
 
     loop {
         let failure = match ask_with_progress(request.clone(), control, ui, stop).await {
-            Ok(reply) => return Ok(Some(reply)),
+            Ok(reply) => return Ok(reply),
             Err(failure) => failure,
         };
-        let Some(question) = Question::<SentRequest>::of(&failure).filter(|_| can_ask(ui)).cloned() else {
-            return Err(failure);
+        let Some(question) = Question::<SentRequest>::of(&failure).cloned() else {
+            return Err(failure.into());
         };
+        let Some(answer) = answer(question, ui).await? else { return Err(failure.into()) };
 
-        let text = ui.spell_offers(&question.text);
-        let next = match question.otherwise {
-            Otherwise::Stop(_) if confirms(text.clone(), &question.prompt).await? => Some(question.confirmed),
-            Otherwise::Stop(sentence) => {
-                ui.print_message(&format!("{sentence}\n"));
-                None
-            }
-            Otherwise::Fail if is_person_in_front(ui) && confirms(text.clone(), &question.prompt).await? => {
-                Some(question.confirmed)
-            }
-            Otherwise::Fail => return Err(failure),
-            Otherwise::Send(declined) => {
-                let prompt = format!("{} [Y/n] ", question.prompt);
-                let answer = run_blocking(move || password::offer(&text, &prompt)).await?;
-                if answer.is_none() {
-                    ui.print_message("nothing was changed\n");
-                }
-                answer.map(|is_yes| if is_yes { question.confirmed } else { declined })
-            }
-        };
+        // A command's own question does not know of the answers that came before it.
+        let mut next = read_request(&answer)?;
+        if next.agreed == Agreed::default() {
+            next.agreed = request.agreed.clone();
+        }
 
-        let Some(next) = next else {
-            stop.cancel();
-            return Ok(None);
-        };
-        *request = read_request(&next)?;
+        // After Ctrl-C no answer counts. And `--yes` would give the same answer for ever.
+        if stop.is_cancelled() || next == *request {
+            return Err(failure.into());
+        }
+        *request = next;
     }
 }
 
-fn can_ask(ui: &Ui) -> bool {
-    !ui.wants_no_questions && std::io::stdin().is_terminal()
+/// The request to send next. `None` if the failure that carries the question stands.
+async fn answer(question: Question<SentRequest>, ui: &Ui) -> Result<Option<SentRequest>, CommandError> {
+    let Question { text, prompt, confirmed, otherwise, .. } = question;
+    let text = ui.spell_offers(&text);
+
+    match otherwise {
+        Otherwise::Fail => {
+            // A program that reads our JSON or our messages may have left us its terminal, and has the failure to go by.
+            let is_person_in_front = can_ask(ui) && ui.has_person && !ui.json;
+            Ok((is_person_in_front && confirms(text, &prompt).await?).then_some(confirmed))
+        }
+        _ if ui.says_yes => Ok(Some(confirmed)),
+        _ if !can_ask(ui) => Ok(None),
+        Otherwise::Stop(sentence) => match confirms(text, &prompt).await? {
+            true => Ok(Some(confirmed)),
+            false => Err(declined(&sentence, ui)),
+        },
+        Otherwise::Send(without_step) => {
+            let prompt = format!("{prompt} [Y/n] ");
+            let answer = run_blocking(move || password::offer(&text, &prompt)).await?;
+            let is_yes = answer.ok_or_else(|| declined("nothing was changed", ui))?;
+            Ok(Some(if is_yes { confirmed } else { without_step }))
+        }
+    }
 }
 
-/// A program that reads our JSON or our messages may have left us its terminal. It is spared the questions that a script never gets.
-pub(super) fn is_person_in_front(ui: &Ui) -> bool {
-    can_ask(ui) && ui.has_person && !ui.json
+fn declined(sentence: &str, ui: &Ui) -> CommandError {
+    ui.print_message(&format!("{sentence}\n"));
+    CommandError::Declined
+}
+
+fn can_ask(ui: &Ui) -> bool {
+    !ui.says_yes && !ui.no_input && std::io::stdin().is_terminal()
+}
+
+/// For a question that the node cannot ask. Errors: `usage`, with `what_happens`, if nobody can be asked.
+pub(super) async fn is_agreed(text: String, prompt: &str, what_happens: &str, ui: &Ui) -> Result<bool> {
+    if ui.says_yes {
+        return Ok(true);
+    }
+    if !can_ask(ui) {
+        return Err(unanswered(what_happens));
+    }
+    confirms(text, prompt).await
 }
 
 /// Shows a text, and asks a question that only `yes` confirms.
-pub(super) async fn confirms(text: String, prompt: &str) -> Result<bool> {
+async fn confirms(text: String, prompt: &str) -> Result<bool> {
     let prompt = format!("{prompt} Type yes: ");
     run_blocking(move || password::is_confirmed(&text, &prompt)).await
 }

@@ -7,7 +7,6 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use super::interrupt::Interrupt;
-use super::line_meaning::refuse_shared_names;
 use super::perform::{CommandError, run_until_interrupt};
 use super::{Invocation, block_on, read_invocation, report_failure};
 use commands::ParsedLine;
@@ -18,7 +17,7 @@ use commands::host::Host;
 use commands::names::Spelling;
 use commands::resolver::RefusedLine;
 use commands::ui::Ui;
-use commands::{Context, DoorTask, GlobalFlags, PromptCommand, ShellCommand};
+use commands::{DoorTask, GlobalFlags, PromptCommand, ShellCommand};
 
 /// How long a node may take to start if it is needed only for a hint.
 const START_WAIT: Duration = Duration::from_secs(30);
@@ -70,12 +69,7 @@ impl<'a> Place<'a> {
         tokio::time::timeout(START_WAIT, Box::pin(Host::open(settings))).await.ok()?.ok()
     }
 
-    fn parse(
-        &self,
-        words: &[String],
-        spelling: Spelling,
-        is_interactive: bool,
-    ) -> Option<(Result<DoorTask>, ParsedLine)> {
+    fn parse(&self, words: &[String], spelling: Spelling) -> Option<(Result<DoorTask>, ParsedLine)> {
         let (command, own_flags, parsed_line) = match spelling {
             Spelling::Shell => {
                 let (cli, parsed_line) = commands::parse_shell(with_program_name(words)).ok()?;
@@ -83,19 +77,14 @@ impl<'a> Place<'a> {
                 (command, cli.flags, parsed_line)
             }
             Spelling::Slash => {
-                let parsed = match is_interactive {
-                    true => commands::parse_interactive_line(words),
-                    false => commands::parse_line(words),
-                };
-                let (line, parsed_line) = parsed.ok()?;
+                let (line, parsed_line) = commands::parse_line(words).ok()?;
                 let PromptCommand::Common(command) = line.command else { return None };
                 (command, line.flags, parsed_line)
             }
         };
 
         let flags = self.flags(own_flags);
-        let words_at_prompt = is_interactive.then_some(words);
-        let context = Context { words_at_prompt, ..self.invocation.context(&flags) };
+        let context = self.invocation.context(&flags).with_words(words);
         Some((command.into_task(&context), parsed_line))
     }
 }
@@ -167,7 +156,7 @@ pub(crate) async fn next_try(
     let line = RefusedLine::new(&parsed_line.typed_words, spelling, failure)?.after_sending();
 
     let better_failure = match place.resolve(line, (**failure).clone()).await {
-        Ok(words) => match place.parse(&words, spelling, parsed_line.is_interactive)? {
+        Ok(words) => match place.parse(&words, spelling)? {
             (Ok(task), parsed_line) => return Some((task, parsed_line)),
             (Err(failure), _) => failure,
         },
@@ -190,11 +179,7 @@ pub(crate) async fn run_typed_task(
     let mut attempt = (task, parsed_line.clone());
 
     loop {
-        let (mut task, parsed_line) = attempt;
-        if let Err(failure) = Box::pin(refuse_shared_names(&mut task, &parsed_line, control)).await {
-            return Some(Err(failure.into()));
-        }
-
+        let (task, parsed_line) = attempt;
         let mut result = Box::pin(run_until_interrupt(task, control, ui, interrupt)).await;
 
         match Box::pin(next_try(&place, &parsed_line, &mut result)).await {

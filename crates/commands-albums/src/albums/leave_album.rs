@@ -22,7 +22,7 @@ impl Typed for LeaveAlbum {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Self { album: context.flags.prompt_album.clone() }.into()))
+        Ok(DoorTask::Ask(Self { album: context.prompt_album() }.into()))
     }
 }
 

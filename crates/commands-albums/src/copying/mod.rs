@@ -46,15 +46,14 @@ pub struct ImagesAndAlbum {
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
-    /// Whose comments go along (default: own at the interactive prompt, and all elsewhere)
+    /// Whose comments go along (default: own)
     #[arg(long, value_name = "WHOSE")]
     pub comments: Option<WhoseComments>,
 }
 
 impl ImagesAndAlbum {
-    fn whose_comments(&self, context: &Context<'_>) -> WhoseComments {
-        let usual = if context.words_at_prompt.is_some() { WhoseComments::Own } else { WhoseComments::All };
-        self.comments.unwrap_or(usual)
+    fn whose_comments(&self) -> WhoseComments {
+        self.comments.unwrap_or(WhoseComments::Own)
     }
 
     /// Returns the images and the other album. All words after `--to` are its name, unless then no image would be chosen.

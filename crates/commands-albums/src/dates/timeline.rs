@@ -35,7 +35,7 @@ pub struct Timeline {
 
 impl Typed for Timeline {
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        (self.album, self.select.stacks) = (self.all.label(context), self.stacks.in_list(context));
+        self.album = self.all.label(context);
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -68,6 +68,10 @@ impl Command for Timeline {
     selects_by!(select);
 
     type Reply = ImageCounts;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.select.stacks = self.stacks.or(layout.is_for_person);
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;

@@ -49,8 +49,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 /// folder again to update the page.
 ///
 /// To export only some images, use the selection flags, which get-images --help also describes. A selected photo is
-/// exported together with its RAW file, its Live Photo video and its versions. With --json, those files are included only
-/// if you add --stacks.
+/// exported together with its RAW file, its Live Photo video and its versions.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype export ~/trip-backup
@@ -138,7 +137,7 @@ impl Typed for Arguments {
         }
         let wishes = self.wishes();
         let (album, select) =
-            (context.album(), SelectFlags { stacks: self.stacks.in_action(context), ..self.select });
+            (context.album(), SelectFlags { stacks: self.stacks.are_taken(), ..self.select });
         let layout = self.layout;
         if let Some(zip) = self.zip {
             let export = ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout };

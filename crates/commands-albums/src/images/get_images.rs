@@ -49,7 +49,6 @@ pub struct GetImages {
 impl Typed for GetImages {
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = self.all.label(context);
-        self.select = self.select.for_list(self.stacks, context);
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -126,6 +125,10 @@ impl Command for GetImages {
     selects_by!(select);
 
     type Reply = Images;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.select.lay_out(self.stacks, layout);
+    }
 
     fn next_page(&self, page: &Images) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;

@@ -32,9 +32,7 @@ pub struct GetMetadata {
 
 impl Typed for GetMetadata {
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        let images_per_page = context.lines_per_page().map(|lines| (lines / LINES_PER_IMAGE).max(1));
         self.album = context.album();
-        self.select.limit = self.select.limit.or(images_per_page);
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -81,6 +79,11 @@ impl Command for GetMetadata {
     selects_by!(select);
 
     type Reply = Metadata;
+
+    fn lay_out(&mut self, layout: Layout) {
+        let images_per_page = layout.lines_per_page.map(|lines| (lines / LINES_PER_IMAGE).max(1));
+        self.select.limit = self.select.limit.or(images_per_page);
+    }
 
     fn next_page(&self, page: &Metadata) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;

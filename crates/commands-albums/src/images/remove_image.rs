@@ -23,8 +23,7 @@ use commands_core::selection::twins;
 /// removed or none, and one /undo restores them. An image stays in the album if another member adds it concurrently.
 ///
 /// Removing a photo also removes its RAW file, its Live Photo video and its versions, if you have permission to remove
-/// them. Removing one of those files does not remove the photo. With --json, only the selected files are removed, unless
-/// you add --stacks.
+/// them. Removing one of those files does not remove the photo.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype remove-image sunset.jpg
@@ -46,8 +45,7 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
-        let (stacks, which) =
-            (self.stacks.in_action(context), which.refuse_if_empty("\0/removeImage sunset.jpg")?);
+        let (stacks, which) = (self.stacks.are_taken(), which.refuse_if_empty("\0/removeImage sunset.jpg")?);
         Ok(DoorTask::Ask(RemoveImage { album, which: which.with_stacks(stacks) }.into()))
     }
 }

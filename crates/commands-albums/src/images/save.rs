@@ -24,8 +24,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 /// saved to a folder, which is created if it does not exist. To save a single image to a new folder, end the path with a
 /// slash.
 ///
-/// When you save a photo to a folder, its RAW file, its Live Photo video and its versions are saved too. With --json, those
-/// files are included only if you add --stacks.
+/// When you save a photo to a folder, its RAW file, its Live Photo video and its versions are saved too.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype save [OPTIONS] <NAME>... <PATH>")]
 #[command(after_help = "Example:
@@ -51,7 +50,7 @@ impl Typed for Arguments {
     arguments_are!([Many(Image), One(Target)]);
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        let (album, force, stacks) = (context.album(), self.force, self.stacks.in_action(context));
+        let (album, force, stacks) = (context.album(), self.force, self.stacks.are_taken());
         let typed_path = self.words.pop().unwrap_or_default();
         if self.words.is_empty() && !self.select.narrows() {
             // Only one word was typed. It is more likely an image than a path.

@@ -18,9 +18,8 @@ use commands_core::selection::select::SelectFlags;
 /// caption stay with the photo. If the version is removed, members see the original again. Guests and links get the
 /// original only after somebody has chosen it.
 ///
-/// If the picture that you name shows something that the current edit crops or hides, the command asks you first. With
-/// --yes, with --json or without a terminal, the output mentions it instead. If you select photos with a pattern or with
-/// flags, such photos are skipped and listed in the output.
+/// If the picture that you name shows something that the current edit crops or hides, the command asks you first. If you
+/// select photos with a pattern or with flags, such photos are skipped and listed in the output.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype set-top --filter enhance

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use messages::{Code, Failure};
 
 use super::flags::GlobalFlags;
-use crate::command::Result;
+use crate::command::{DoorTask, Result};
+use crate::printing::terminal_size::{can_fill_screen, is_for_person};
 use crate::settings::Settings;
 
 /// How somebody who sets a new password shows that the account is theirs.
@@ -34,21 +35,82 @@ pub enum PasswordSource {
     File(PathBuf),
 }
 
-/// What is known about the place where a command was typed: its flags, and the door that it came through.
+/// What the code that builds a request knows of the place where a command was typed.
+///
+/// A line means the same at every door. So the fields that tell the doors apart are private: a command cannot see whether a person
+/// is there, nor `--json` or `--yes`. It can only learn where a secret is read from, or have its line refused.
 #[derive(Debug, Clone, Copy)]
 pub struct Context<'a> {
-    pub flags: &'a GlobalFlags,
     /// Folder that relative paths start at.
     pub cwd: &'a Path,
     /// The user's home folder, for which `~` stands.
     pub user_home: Option<&'a Path>,
-    /// Whether a person sits at a terminal. See [`Context::can_ask`].
-    pub has_terminal: bool,
     pub settings: &'a Settings,
+    /// The words of the line, before everyday words were turned into a recipe.
+    pub typed_words: &'a [String],
+    flags: &'a GlobalFlags,
+    /// Whether a person sits at a terminal.
+    has_terminal: bool,
     /// Lines that fit on the prompt's terminal; `None`: print everything.
-    pub lines: Option<usize>,
-    /// The words of the line, if a person has typed it at the prompt.
-    pub words_at_prompt: Option<&'a [String]>,
+    lines: Option<usize>,
+}
+
+/// Where a list is shown (`Command::lay_out`).
+#[derive(Debug, Clone, Copy)]
+pub struct Layout {
+    pub is_json: bool,
+    /// Whether it goes to a terminal, as text.
+    pub is_for_person: bool,
+    /// `None`: print everything.
+    pub lines_per_page: Option<usize>,
+}
+
+/// What the doors call.
+impl<'a> Context<'a> {
+    /// For a line without a terminal.
+    pub fn new(
+        flags: &'a GlobalFlags,
+        settings: &'a Settings,
+        cwd: &'a Path,
+        user_home: Option<&'a Path>,
+    ) -> Self {
+        Context { cwd, user_home, settings, typed_words: &[], flags, has_terminal: false, lines: None }
+    }
+
+    pub fn with_terminal(self, has_terminal: bool) -> Self {
+        Context { has_terminal, ..self }
+    }
+
+    pub fn with_pages(self, lines: Option<usize>) -> Self {
+        Context { lines, ..self }
+    }
+
+    pub fn with_words(self, typed_words: &'a [String]) -> Self {
+        Context { typed_words, ..self }
+    }
+
+    /// Fits a task to this door, if it only looks.
+    pub fn lay_out(&self, task: &mut DoorTask) {
+        let (request, is_json) = match task {
+            DoorTask::Ask(request) if request.only_looks() => (request, self.flags.json),
+            DoorTask::Repeat { request, json, .. } => (request, *json || self.flags.json),
+            _ => return,
+        };
+
+        // A list in JSON names every entry.
+        if is_json && let Some((_, select)) = request.selection() {
+            select.twins = false;
+        }
+
+        let lines_per_page = self.lines.filter(|_| !is_json);
+        request.lay_out(Layout { is_json, is_for_person: !is_json && is_for_person(), lines_per_page });
+    }
+
+    /// Builds the task of a command that stands within another one's line, and may have an `--album` of its own.
+    pub fn for_inner_line<T>(&self, album: Option<String>, build: impl FnOnce(&Context<'_>) -> T) -> T {
+        let flags = GlobalFlags { album: album.or_else(|| self.album_flag()), ..self.flags.clone() };
+        build(&Context { flags: &flags, ..*self })
+    }
 }
 
 impl Context<'_> {
@@ -62,9 +124,39 @@ impl Context<'_> {
         self.flags.album.clone()
     }
 
-    /// Lines that a long list may show at once; `None`: print everything.
-    pub fn lines_per_page(&self) -> Option<usize> {
-        self.lines.filter(|_| !self.flags.json)
+    /// The album that the prompt is in, whatever `--album` says.
+    pub fn prompt_album(&self) -> Option<String> {
+        self.flags.prompt_album.clone()
+    }
+
+    /// Fails with `refusal` unless a person can type something.
+    pub fn require_person(&self, refusal: impl FnOnce() -> Failure) -> Result<()> {
+        if self.can_ask() { Ok(()) } else { Err(refusal()) }
+    }
+
+    /// Fails with `refusal` unless a person is there, and the whole terminal can be drawn on.
+    pub fn require_screen(&self, refusal: impl FnOnce() -> Failure) -> Result<()> {
+        if !self.flags.json && can_fill_screen() { self.require_person(refusal) } else { Err(refusal()) }
+    }
+
+    /// Where the recovery words come from if no file has them. Errors: `usage` if standard input has the password.
+    pub fn words_source(&self) -> Result<RecoveryWordsSource> {
+        if self.can_ask() {
+            return Ok(RecoveryWordsSource::Terminal);
+        }
+        if self.flags.password_stdin {
+            let message = "standard input cannot be both the words and the password";
+            return Err(Failure::new(Code::Usage, message, "give the words with --words-file FILE"));
+        }
+        Ok(RecoveryWordsSource::Stdin)
+    }
+
+    /// Where a password comes from that `--password-file` does not have; `None` if nobody can be asked for it.
+    pub fn typed_password_source(&self) -> Option<PasswordSource> {
+        if self.flags.password_stdin {
+            return Some(PasswordSource::Stdin);
+        }
+        self.can_ask().then_some(PasswordSource::Terminal)
     }
 
     /// Finds out where the password of `user` comes from. `line` is the command without the user's name, for the hint.
@@ -127,14 +219,11 @@ impl Context<'_> {
         if let Some(file) = &self.flags.password_file {
             return Some(PasswordSource::File(crate::arguments::paths::make_absolute(file, self)));
         }
-        if self.flags.password_stdin {
-            return Some(PasswordSource::Stdin);
-        }
-        self.can_ask().then_some(PasswordSource::Terminal)
+        self.typed_password_source()
     }
 
     /// Whether a person can be asked questions: there is one, and `--no-input` does not forbid it.
-    pub fn can_ask(&self) -> bool {
+    fn can_ask(&self) -> bool {
         self.has_terminal && !self.flags.no_input
     }
 }

@@ -14,7 +14,7 @@ pub struct GlobalFlags {
     /// Print one JSON object (JSON Lines for streams)
     #[arg(long, global = true)]
     pub json: bool,
-    /// Never ask questions
+    /// Never ask questions; a command that needs an answer fails
     #[arg(long, global = true)]
     pub no_input: bool,
     /// Answer yes to every question

@@ -256,15 +256,7 @@ mod tests {
     fn with_context(cwd: &Path, check: impl FnOnce(&Context<'_>)) {
         let (flags, settings) = (GlobalFlags::default(), Settings::default());
         let user_home = Some(Path::new("/home/alice"));
-        check(&Context {
-            flags: &flags,
-            cwd,
-            user_home,
-            has_terminal: false,
-            settings: &settings,
-            lines: None,
-            words_at_prompt: None,
-        });
+        check(&Context::new(&flags, &settings, cwd, user_home));
     }
 
     #[test]

@@ -38,6 +38,7 @@ pub enum DoorTask {
         /// The repeated command as it was typed, for the heading.
         line: String,
         request: Request,
+        /// Whether the repeated line has a `--json` of its own.
         json: bool,
     },
     /// Show an image with the system's viewer.
@@ -108,8 +109,6 @@ pub enum PasswordCommand {
     Recover {
         user: String,
         words: RecoveryWordsSource,
-        /// Whether to make the account again if the central server has lost it.
-        anew: bool,
         vault: Option<Box<node::vaults::Place>>,
         /// That of the certificate of the vault's server (`--fingerprint`).
         fingerprint: Option<String>,
@@ -128,12 +127,6 @@ pub enum PasswordCommand {
     OfAccount(Request),
     /// A request that takes the new password of a published link.
     OfLink(Request),
-    RevokeDevice {
-        /// Its label, or the first digits of its key.
-        device: String,
-        /// Whether the person has said already that they are sure (`--yes`).
-        is_confirmed: bool,
-    },
 }
 
 impl PasswordCommand {
@@ -143,9 +136,7 @@ impl PasswordCommand {
         match self {
             Self::Register(user) | Self::Login(user) | Self::Recover { user, .. } => Some(user),
             Self::Join { user, .. } => user.as_deref(),
-            Self::ChangePassword(_) | Self::OfAccount(_) | Self::OfLink(_) | Self::RevokeDevice { .. } => {
-                None
-            }
+            Self::ChangePassword(_) | Self::OfAccount(_) | Self::OfLink(_) => None,
         }
     }
 

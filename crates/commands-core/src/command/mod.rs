@@ -31,13 +31,14 @@ use serde::de::DeserializeOwned;
 
 pub use self::access::Access;
 pub use self::door_task::*;
-pub use self::question::{Otherwise, Question};
+pub use self::question::{Consent, Otherwise, Question, unanswered};
 pub use self::reply::reply_forms;
 pub use self::reply::{Form, PartlyDone, Reply, ReplyType, Show};
-pub use self::request::{AskBefore, Request, SentRequest};
+pub use self::request::{Agreed, Request, SentRequest};
 pub use self::table::{AlbumInHints, Entry, Group, RequestEntry, Typed, TypedEntry, TypedProperties, Words};
 pub use self::table::{asks_as_typed, asks_in_album};
 pub use self::warnings::{StillShown, Warnings, WrongExtension, uncovered_lines};
+use crate::arguments::context::Layout;
 use crate::reveals::Reveals;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
@@ -152,6 +153,14 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     /// Takes the password that the door has read, if the typed command has asked for one with a [`PasswordCommand`] that holds this
     /// request.
     fn set_password(&mut self, _password: Secret) {}
+
+    /// Takes `--yes` before the request is sent. Most commands do without this, since the door answers their [`Question`]. It is for
+    /// those to which a yes means something although they do not ask, and for those whose question takes long to work out.
+    fn agree(&mut self) {}
+
+    /// Fits a list to the place where it is shown. This is called only for a request that only looks, so a door has no say in what
+    /// a command changes.
+    fn lay_out(&mut self, _layout: Layout) {}
 
     /// Carries the command out. Only the node's loop may touch the node's state. So this method gives it closures, with
     /// `Handle::with`: one for each time that it reads or edits something. Slow work happens between them. Dropping the

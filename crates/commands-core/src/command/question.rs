@@ -1,8 +1,10 @@
 //! A question that the node has for a person, in place of a reply.
 //!
 //! A command that needs an answer changes nothing, and returns a failure that carries the question. A door with a person shows the
-//! text, asks, and sends the request that the answer selects. Any other door reports the failure, so no answer means no.
+//! text, asks, and sends the request that the answer selects. With `--yes` the door answers by itself. Any other door reports the
+//! failure, so no answer means no.
 
+use messages::marks::without_marks;
 use messages::{Attachment, Code, Failure};
 use serde::{Deserialize, Serialize};
 use terminal::Paint;
@@ -30,10 +32,42 @@ pub struct Question<R = Request> {
 pub enum Otherwise<R = Request> {
     /// The command ends as after Ctrl-C, with this sentence, such as `nothing was deleted`.
     Stop(String),
-    /// The failure that carries the question is reported.
+    /// The failure that carries the question is reported. Only a person can answer such a question, and `--yes` does not.
     Fail,
     /// The command goes on with this request. Such a question only offers a harmless step, so Enter means yes.
     Send(R),
+}
+
+/// What the user has agreed to, for a change that depends on what the album holds at that moment. The node compares it with what it
+/// is about to do, so a yes does not count for something that has arrived while the question was open.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Consent {
+    /// Nothing yet.
+    #[default]
+    Ask,
+    /// What the question with this fingerprint has listed.
+    Listed(String),
+    /// That at most this many last copies leave the album.
+    LastCopies(u64),
+    /// Whatever it comes to.
+    All,
+}
+
+impl Consent {
+    /// The consent to just these facts.
+    pub fn to(facts: &impl std::fmt::Debug) -> Self {
+        Consent::Listed(blake3::hash(format!("{facts:?}").as_bytes()).to_hex().to_string())
+    }
+
+    pub fn covers(&self, needed: &Consent) -> bool {
+        match (self, needed) {
+            (Consent::All, _) => true,
+            (Consent::Listed(given), Consent::Listed(needed)) => given == needed,
+            (Consent::LastCopies(given), Consent::LastCopies(needed)) => given >= needed,
+            _ => false,
+        }
+    }
 }
 
 impl Question {
@@ -52,6 +86,11 @@ impl Question {
         let page = render_reply(&facts, Paint::Plain, None);
 
         Question { facts: Some(facts), ..Self::new(page.notes + &page.out, prompt, confirmed, otherwise) }
+    }
+
+    /// The failure with this question. Where nobody can be asked, it says `what_happens`, as in `this deletes permanently`.
+    pub fn because(self, what_happens: &str) -> Failure {
+        self.attached_to(unanswered(what_happens))
     }
 
     /// The question as the node sends it.
@@ -86,10 +125,17 @@ impl<R: Send + Sync + 'static> Question<R> {
     }
 }
 
-/// Where nobody can be asked, most questions end with the advice to give `--yes`.
+/// The failure of a command that needs a yes, where nobody can be asked.
+pub fn unanswered(what_happens: &str) -> Failure {
+    let message = format!("{what_happens}, and nobody can be asked here whether you are sure");
+    Failure::new(Code::Usage, message, "say so with --yes")
+}
+
+/// As [`Question::because`], with the first line of the question's text.
 impl From<Question> for Failure {
     fn from(question: Question) -> Self {
-        let message = format!("nobody can be asked here, so nothing was done: {}", question.prompt);
-        question.attached_to(Failure::new(Code::Usage, message, "say so with --yes"))
+        let first_line = question.text.lines().next().unwrap_or("this cannot be taken back");
+        let what_happens = without_marks(first_line).trim_end_matches(['.', ':']).to_owned();
+        question.because(&what_happens)
     }
 }

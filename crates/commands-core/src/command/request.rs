@@ -11,7 +11,8 @@ use node::loading::OneAlbum;
 use node::run::Handle;
 use serde::{Deserialize, Serialize};
 
-use super::{Access, Command, Form, Reply, ReplyType, Result, TypedFile};
+use super::{Access, Command, Consent, Form, Reply, ReplyType, Result, TypedFile};
+use crate::arguments::context::Layout;
 use crate::reveals::Revealed;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
@@ -22,19 +23,16 @@ use crate::selection::short_names::TypedNames;
 #[derive(Debug)]
 pub struct Request {
     command: Box<dyn AnyCommand>,
-    pub ask_before: AskBefore,
+    pub agreed: Agreed,
 }
 
-/// What the node has to ask about, before it carries out a request that reveals something (`Command::REVEALS`). Where it does not
-/// ask, the reply warns.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-pub struct AskBefore {
-    /// Sharing an album that phones add to.
-    pub sharing: bool,
-    /// The person has agreed to that, and needs no warning either.
-    pub has_agreed_to_share: bool,
-    /// Showing what a crop or a `hide` has left out.
-    pub uncovering: bool,
+/// The answers to what the node asks before a request that reveals something (`Command::REVEALS`).
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Agreed {
+    /// To share an album that phones add to.
+    pub sharing: Consent,
+    /// To show what a crop or a `hide` has left out.
+    pub uncovering: Consent,
 }
 
 /// A request as it crosses the socket. The table of commands makes a [`Request`] of it again.
@@ -43,12 +41,12 @@ pub struct SentRequest {
     pub command: String,
     /// The text of a JSON object, which may contain a password.
     pub fields: Secret,
-    pub ask_before: AskBefore,
+    pub agreed: Agreed,
 }
 
 impl<C: Command> From<C> for Request {
     fn from(command: C) -> Self {
-        Request { command: Box::new(command), ask_before: AskBefore::default() }
+        Request { command: Box::new(command), agreed: Agreed::default() }
     }
 }
 
@@ -76,6 +74,13 @@ impl Request {
         command.downcast_mut()
     }
 
+    /// The request with a yes to all that the node could ask about it.
+    pub fn agreed_to(mut self) -> Self {
+        self.agreed = Agreed { sharing: Consent::All, uncovering: Consent::All };
+        self.command.agree();
+        self
+    }
+
     /// Errors: `usage` if JSON cannot hold a field, such as a path that is not Unicode.
     pub(crate) fn to_sent(&self) -> Result<SentRequest> {
         let fields = self.fields().map_err(|error| {
@@ -83,7 +88,7 @@ impl Request {
             Failure::new(Code::Usage, message, "use names that are plain text")
         })?;
 
-        Ok(SentRequest { command: self.name().to_owned(), fields, ask_before: self.ask_before })
+        Ok(SentRequest { command: self.name().to_owned(), fields, agreed: self.agreed.clone() })
     }
 
     /// The album that is enough for this request, so that a node which is started for it need not load the others.
@@ -120,7 +125,7 @@ impl DerefMut for Request {
 
 impl Clone for Request {
     fn clone(&self) -> Self {
-        Request { command: self.command.clone_boxed(), ask_before: self.ask_before }
+        Request { command: self.command.clone_boxed(), agreed: self.agreed.clone() }
     }
 }
 
@@ -154,6 +159,8 @@ pub trait AnyCommand: Any + Debug + Send + Sync {
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)>;
     fn next_page(&self, reply: &Reply) -> Option<Request>;
     fn set_password(&mut self, password: Secret);
+    fn agree(&mut self);
+    fn lay_out(&mut self, layout: Layout);
     fn reply_forms(&self) -> Vec<Form>;
     fn fields(&self) -> serde_json::Result<Secret>;
     fn clone_boxed(&self) -> Box<dyn AnyCommand>;
@@ -232,6 +239,14 @@ impl<C: Command> AnyCommand for C {
 
     fn set_password(&mut self, password: Secret) {
         Command::set_password(self, password);
+    }
+
+    fn agree(&mut self) {
+        Command::agree(self);
+    }
+
+    fn lay_out(&mut self, layout: Layout) {
+        Command::lay_out(self, layout);
     }
 
     fn reply_forms(&self) -> Vec<Form> {

@@ -1,7 +1,6 @@
 //! The warnings that the reply of any command may get. The registry looks for them before and after it runs a command.
 
 use crate::prelude::*;
-use crate::selection::shared_names::{self, SharedName};
 
 /// `--json` prints these keys after the reply's own, and leaves out those that are empty.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -10,9 +9,6 @@ pub struct Warnings {
     /// The photos of which more is seen than before.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub uncovered: Vec<UncoveredPhoto>,
-    /// The typed names that several images have.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub shared_names: Vec<SharedName>,
     /// That the user has followed an heir who was removed, or whom the owner did not name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heir_warning: Option<String>,
@@ -21,17 +17,12 @@ pub struct Warnings {
     /// The published links that still show what the command has taken away.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub still_shown: Vec<StillShown>,
-    /// Whole lines that name the phones which add to an album that was shared. They go to stderr also with `--json`, and are no key.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub feeders: String,
 }
 
 impl Warnings {
     /// Whole lines, which follow the notes of the reply's page.
     pub fn notes(&self) -> String {
-        let mut notes = self.feeders.clone();
-        notes += &shared_names::notes(&self.shared_names);
-        notes += &uncovered_lines(&self.uncovered, "shows");
+        let mut notes = uncovered_lines(&self.uncovered, "shows");
         notes.extend(self.still_shown.iter().map(StillShown::line));
         notes.extend(
             self.heir_warning
@@ -44,7 +35,7 @@ impl Warnings {
 
     /// Adds the keys to a line of `--json`.
     pub(crate) fn add_to_json(&self, line: String) -> String {
-        crate::printing::json_line::add_keys(line, &Warnings { feeders: String::new(), ..self.clone() })
+        crate::printing::json_line::add_keys(line, self)
     }
 }
 

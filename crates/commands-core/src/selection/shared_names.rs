@@ -1,10 +1,7 @@
 //! Names that several images have, as when two cameras both write `IMG_0001.JPG`.
 //!
-//! Such a name means the first of these images, and which that is can change with any sync. So before the prompt sends a request that
-//! changes something, it asks [`SharedNames`], which refuses the name and lists the images. For a script the name keeps its meaning,
-//! and the reply says whose image that was.
-//!
-//! Effects of `SharedNames`: none.
+//! In a list such a name means the first of these images, and which that is can change with any sync. So the node refuses it in a
+//! request that changes something, and lists the images.
 
 use std::cell::LazyCell;
 
@@ -15,11 +12,10 @@ use crate::prelude::*;
 use crate::selection::image_choice::view_of_removed;
 use crate::selection::short_names::Among;
 
-/// Most images that are listed for one name, and most names that a reply warns of.
+/// Most images that are listed for one name.
 const LISTED_MAX: usize = 8;
 
-/// Asks whether one of these names is shared. It fails with `ambiguous` if so.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+/// The names by which a request changes images.
 pub struct SharedNames {
     album: Option<String>,
     names: Vec<String>,
@@ -27,15 +23,6 @@ pub struct SharedNames {
     are_for_deletion: bool,
 }
 
-/// A typed name that several images have.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct SharedName {
-    name: String,
-    /// The image that the name means comes first.
-    images: Vec<Namesake>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Namesake {
     /// A name that means only this image.
     name: String,
@@ -46,7 +33,7 @@ struct Namesake {
 }
 
 impl SharedNames {
-    /// What has to be asked before this request, if it changes images that it names.
+    /// What has to be checked before this request, if it changes images that it names.
     pub fn before(request: &mut Request) -> Option<SharedNames> {
         let changes = request.changes();
         let typed = request.typed_names().filter(|typed| changes || typed.are_for_deletion)?;
@@ -56,8 +43,8 @@ impl SharedNames {
         (!names.is_empty()).then(|| SharedNames { album: album.clone(), names, among, are_for_deletion })
     }
 
-    /// What is wrong with the album is for the request itself to say.
-    pub async fn find(self, node: &Handle) -> Result<Vec<SharedName>> {
+    /// Fails with `ambiguous` if several images have one of the names. What is wrong with the album is for the request itself to say.
+    pub async fn refuse(self, node: &Handle) -> Result<()> {
         let read_names = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref()).ok()?;
             let trash = LazyCell::new(|| album.gone());
@@ -68,7 +55,7 @@ impl SharedNames {
                 views
             };
 
-            let shared = self.names.into_iter().filter_map(|name| {
+            self.names.into_iter().find_map(|name| {
                 let mut views = if self.among == Among::Trash { Vec::new() } else { album.namesakes(&name) };
                 match &views[..] {
                     [] if self.among != Among::Album => views = removed_as(&name),
@@ -84,31 +71,13 @@ impl SharedNames {
                 }
 
                 let describe = |view| Namesake::of(node, album, view);
-                (views.len() > 1).then(|| SharedName { name, images: views.iter().map(describe).collect() })
-            });
-            Some(shared.collect())
+                (views.len() > 1).then(|| (name, views.iter().map(describe).collect::<Vec<_>>()))
+            })
         };
+        let Some((name, images)) = node.read_snapshot(read_names).await? else { return Ok(()) };
 
-        Ok(node.read_snapshot(read_names).await?.unwrap_or_default())
-    }
-}
-
-impl Command for SharedNames {
-    const NAME: &str = "shared-names";
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const ONLY_LOOKS: bool = true;
-
-    type Reply = DoneMessage;
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Some(shared) = self.find(node).await?.into_iter().next() else {
-            return reply_done("each name means one image");
-        };
-
-        let message =
-            format!("{} images are named {:?}, so nothing was done", shared.images.len(), shared.name);
-        Err(Failure::new(Code::Ambiguous, message, format!("give one of: {}", list(&shared.images))))
+        let message = format!("{} images are named {name:?}, so nothing was done", images.len());
+        Err(Failure::new(Code::Ambiguous, message, format!("give one of: {}", list(&images))))
     }
 }
 
@@ -148,16 +117,4 @@ fn list(images: &[Namesake]) -> String {
         texts.push(format!("and {} more", images.len() - LISTED_MAX));
     }
     texts.join(", ")
-}
-
-/// One warning for each name, as whole lines.
-pub fn notes(shared_names: &[SharedName]) -> String {
-    let mut notes = String::new();
-    for SharedName { name, images } in shared_names.iter().take(LISTED_MAX) {
-        if let Some((meant, others)) = images.split_first() {
-            let name = shorten(name, IMAGE_NAME_COLUMNS);
-            notes += &format!("warning: {name} was taken to mean {}, not {}\n", meant.text(), list(others));
-        }
-    }
-    notes
 }

@@ -51,8 +51,6 @@ impl Typed for Duplicates {
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = self.all.label(context);
-        let groups_per_page = context.lines_per_page().map(|lines| lines.div_ceil(LINES_PER_GROUP));
-        self.select.limit = self.select.limit.or(groups_per_page);
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -88,6 +86,11 @@ impl Command for Duplicates {
     selects_by!(select);
 
     type Reply = DuplicateGroups;
+
+    fn lay_out(&mut self, layout: Layout) {
+        let groups_per_page = layout.lines_per_page.map(|lines| lines.div_ceil(LINES_PER_GROUP));
+        self.select.limit = self.select.limit.or(groups_per_page);
+    }
 
     fn next_page(&self, page: &DuplicateGroups) -> Option<Self> {
         Some(Self { select: self.select.next_page(page.groups.len(), page.total)?, ..self.clone() })

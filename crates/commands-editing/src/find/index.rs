@@ -54,8 +54,7 @@ impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let index = Index {
             album: if self.faces { context.album() } else { context.album_flag() },
-            download: context.flags.yes,
-
+            download: false,
             models: self.models.map(|folder| paths::resolve_path(&folder, context)).transpose()?,
             remove_model: self.remove_model,
             route: Route::own(),

@@ -58,7 +58,6 @@ impl Typed for Search {
         self.words = dashed_words::restore(self.words);
         node::find::words::parse(&self.words.join(" "))?;
         self.album = self.all.label(context);
-        self.select = self.select.for_list(self.stacks, context);
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -72,6 +71,10 @@ impl Command for Search {
     selects_by!(select);
 
     type Reply = FoundImages;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.select.lay_out(self.stacks, layout);
+    }
 
     fn next_page(&self, reply: &FoundImages) -> Option<Self> {
         Some(Self { select: found::next_page(&self.select, reply)?, ..self.clone() })

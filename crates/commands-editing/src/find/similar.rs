@@ -38,7 +38,6 @@ impl Typed for Similar {
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
-        self.select = self.select.for_list(self.stacks, context);
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -53,6 +52,10 @@ impl Command for Similar {
     selects_by!(select);
 
     type Reply = FoundImages;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.select.lay_out(self.stacks, layout);
+    }
 
     fn next_page(&self, reply: &FoundImages) -> Option<Self> {
         Some(Self { select: found::next_page(&self.select, reply)?, ..self.clone() })

@@ -49,23 +49,15 @@ impl Typed for Arguments {
     arguments_are!([Many(Image)]);
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        if !has_full_terminal(context) {
+        context.require_screen(|| {
             let why = "browse needs a person at a terminal that can move its cursor, and prints no JSON";
-            return Err(Failure::new(
-                Code::Usage,
-                why,
-                "\0/getImages lists the images, and \0/show NAME draws one",
-            ));
-        }
+            Failure::new(Code::Usage, why, "\0/getImages lists the images, and \0/show NAME draws one")
+        })?;
 
         let select = SelectFlags { twins: true, ..self.stacks.apply(self.select) };
         let which = ImageChoice { names: self.names, select };
         Ok(DoorTask::Browse(ContactSheet { album: context.album(), which, ..ContactSheet::default() }.into()))
     }
-}
-
-pub(crate) fn has_full_terminal(context: &Context<'_>) -> bool {
-    !context.flags.json && context.can_ask() && commands_core::printing::terminal_size::can_fill_screen()
 }
 
 /// Asks for the part of a list of images that lies around one of them.

@@ -45,21 +45,12 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(name) = self.name else {
-            if !browse_album::has_full_terminal(context) {
-                let hint = "name it, as in \0/show sunset.jpg; only at a terminal does it open \0/browse";
-                return Err(Failure::new(Code::Usage, "no image is named", hint));
-            }
+            let hint = "name it, as in \0/show sunset.jpg; only at a terminal does it open \0/browse";
+            context.require_screen(|| Failure::new(Code::Usage, "no image is named", hint))?;
             return browse_album::Arguments::default().into_task(context);
         };
 
-        let picture = Picture {
-            album: context.album(),
-            name,
-            source: self.source,
-            // Whoever reads the path from JSON may write to the file, so they get a copy.
-            copy: context.flags.json,
-            ..Picture::default()
-        };
+        let picture = Picture { album: context.album(), name, source: self.source, ..Picture::default() };
         Ok(DoorTask::Show { request: picture.into(), width: self.width })
     }
 }

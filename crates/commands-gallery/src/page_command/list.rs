@@ -92,9 +92,9 @@ use commands_sharing::published::view_link::ViewLink;
 use commands_sharing::published::web_space::{ManageWebSpace, WebSpaceDeed};
 use commands_sharing::tv::{AdmitTv, InviteTv};
 use commands_upkeep::history::log::Log;
-use commands_upkeep::purge::purge_images::{Consent, Purge};
+use commands_upkeep::purge::purge_images::Purge;
 use commands_upkeep::purge::purges::{CallBack, Purges};
-use commands_upkeep::quitting::quit_album::{QuitAlbum, QuitConsent};
+use commands_upkeep::quitting::quit_album::QuitAlbum;
 use commands_upkeep::succession::continue_album::ContinueAlbum;
 use commands_upkeep::succession::enter_album::EnterAlbum;
 use commands_upkeep::succession::follow_albums::FollowAlbums;
@@ -357,7 +357,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
         // Before this and `remove-user`, the page itself asks about last copies.
         "revoke-device" => at_home(|page| {
             let (device, password) = (page.get("device")?, page.get("password")?);
-            Ok(RevokeDevice { device, password, last_copies: LastCopiesConsent::GoOn })
+            Ok(RevokeDevice { device, password, is_confirmed: true, last_copies: LastCopiesConsent::GoOn })
         }),
         "recover" => at_home(|page| {
             Ok(Recover {
@@ -402,9 +402,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
             at_home(|page| Ok(SetCover { album: page.album()?, name: page.if_chosen(Input::one_image)? }))
         }
         "delete-album" => at_home(|page| Ok(DeleteAlbum { album: page.album()? })),
-        "quit-album" => at_home(|page| {
-            Ok(QuitAlbum { album: page.album()?, consent: page.get_or("consent", QuitConsent::Ask)? })
-        }),
+        "quit-album" => at_home(|page| Ok(QuitAlbum { album: page.album()?, consent: page.get("consent")? })),
         "hand-over" => at_home(|page| {
             Ok(HandOver {
                 album: page.album()?,
@@ -596,7 +594,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
                 delete: page.power_over_vault("delete")?,
                 all_albums: page.power_over_vault("all_albums")?,
                 only_copies: page.power_over_vault("anyway")?.then_some(OnlyCopies::GiveUp),
-                asks_first: false,
+                is_confirmed: true,
             })
         }),
         "trust-vault" => at_home(|page| {
@@ -642,7 +640,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
             Ok(Purge {
                 album: page.album()?,
                 which: page.if_chosen(Input::stacks_or_trash)?,
-                consent: page.get_or("consent", Consent::Ask)?,
+                consent: page.get("consent")?,
             })
         }),
         "purges" => anywhere(|page| Ok(Purges { album: page.album()?, limit: page.limit(20)? })),

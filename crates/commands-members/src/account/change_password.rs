@@ -65,15 +65,17 @@ impl Typed for Arguments {
             (Some(file), _) => {
                 OwnerProof::Words(RecoveryWordsSource::File(paths::make_absolute(&file, context)))
             }
-            (None, true) if context.can_ask() => OwnerProof::Words(RecoveryWordsSource::Terminal),
-            (None, true) => return Err(cannot_ask("the recovery words", "--words-file")),
+            (None, true) => {
+                context.require_person(|| cannot_ask("the recovery words", "--words-file"))?;
+                OwnerProof::Words(RecoveryWordsSource::Terminal)
+            }
             (None, false) => OwnerProof::Password(context.own_password_source("\0/changePassword")?),
         };
         let from = match self.new_password_file {
             Some(file) => PasswordSource::File(paths::make_absolute(&file, context)),
-            None if context.flags.password_stdin => PasswordSource::Stdin,
-            None if context.can_ask() => PasswordSource::Terminal,
-            None => return Err(cannot_ask("the new password", "--new-password-file")),
+            None => context
+                .typed_password_source()
+                .ok_or_else(|| cannot_ask("the new password", "--new-password-file"))?,
         };
         Ok(DoorTask::NeedsPassword { command: PasswordCommand::ChangePassword(proof), from })
     }

@@ -31,10 +31,12 @@ impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let source = match self.words_file {
             Some(file) => RecoveryWordsSource::File(paths::make_absolute(&file, context)),
-            None if context.can_ask() => RecoveryWordsSource::Terminal,
             None => {
                 let message = "the recovery words are needed, and nobody can be asked for them here";
-                return Err(Failure::new(Code::Usage, message, "give them with --words-file FILE"));
+                context.require_person(|| {
+                    Failure::new(Code::Usage, message, "give them with --words-file FILE")
+                })?;
+                RecoveryWordsSource::Terminal
             }
         };
 

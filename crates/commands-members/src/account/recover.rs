@@ -69,13 +69,7 @@ impl Typed for Arguments {
         let user = check::user_name(&self.user)?;
         let words = match self.words_file {
             Some(file) => RecoveryWordsSource::File(paths::make_absolute(&file, context)),
-            None if context.can_ask() => RecoveryWordsSource::Terminal,
-            None if context.flags.password_stdin => {
-                let message = "standard input cannot be both the words and the password";
-                let hint = "give the words with --words-file FILE";
-                return Err(Failure::new(Code::Usage, message, hint));
-            }
-            None => RecoveryWordsSource::Stdin,
+            None => context.words_source()?,
         };
         let vault =
             self.place.map(|place| self.flags.place(&place, false, context).map(Box::new)).transpose()?;
@@ -84,7 +78,6 @@ impl Typed for Arguments {
             command: PasswordCommand::Recover {
                 user,
                 words,
-                anew: context.flags.yes,
                 vault,
                 fingerprint: self.certificate.fingerprint,
             },
@@ -115,6 +108,10 @@ impl Command for Recover {
     const MAY_MAKE_HOME: bool = true;
 
     type Reply = RecoveredAccount;
+
+    fn agree(&mut self) {
+        self.anew = true;
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         reaching::run(self, node, progress_sender).await

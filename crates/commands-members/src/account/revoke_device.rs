@@ -29,13 +29,13 @@ use commands_core::prelude::*;
 /// already reached this computer are kept. The vaults are read first, so that what it has stored there is kept too. The
 /// data that is already on its disk cannot be taken back.
 ///
-/// The command asks you to confirm, and asks for your password. It lists the images that only the revoked computer has, and
-/// in a terminal you can download them first. The output also lists the members' computers that have not learned of the
+/// The command asks for your password, and asks you to confirm. If only that computer has some images, it offers to
+/// download them first, and --yes does so. The output also lists the members' computers that have not learned of the
 /// revocation yet.
 ///
 /// The accounts of your household on that computer are revoked too. If one of them is not revoked, it is listed in the
 /// output, and the exit code is 7.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype revoke-device laptop --yes
   /revokeDevice laptop")]
@@ -45,15 +45,9 @@ pub struct RevokeDevice {
     #[arg(skip)]
     pub password: Secret,
     #[arg(skip)]
+    pub is_confirmed: bool,
+    #[arg(skip)]
     pub last_copies: LastCopiesConsent,
-}
-
-impl RevokeDevice {
-    /// Unless it `is_confirmed`, the node first asks about the images that only this device has.
-    pub fn new(device: String, password: Secret, is_confirmed: bool) -> Self {
-        let last_copies = if is_confirmed { LastCopiesConsent::GoOn } else { LastCopiesConsent::Ask };
-        Self { device, password, last_copies }
-    }
 }
 
 impl Typed for RevokeDevice {
@@ -61,16 +55,8 @@ impl Typed for RevokeDevice {
     const MAY_ASK_FOR_PASSWORD: bool = true;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let is_confirmed = context.flags.yes;
-        if !is_confirmed && !context.can_ask() {
-            let why =
-                "a device cannot come back from this, and nobody can be asked here whether you are sure";
-            return Err(Failure::new(Code::Usage, why, "say so with --yes"));
-        }
         let from = context.own_password_source("\0/revokeDevice DEVICE")?;
-        // Whoever runs this task asks whether the user is sure, unless that is confirmed, and then for the password.
-        let command = PasswordCommand::RevokeDevice { device: self.device, is_confirmed };
-        Ok(DoorTask::NeedsPassword { command, from })
+        Ok(DoorTask::NeedsPassword { command: PasswordCommand::OfAccount(self.into()), from })
     }
 }
 
@@ -99,7 +85,24 @@ impl Command for RevokeDevice {
 
     type Reply = RevokedDevice;
 
+    fn set_password(&mut self, password: Secret) {
+        self.password = password;
+    }
+
+    fn agree(&mut self) {
+        self.is_confirmed = true;
+        self.last_copies = LastCopiesConsent::FetchAndGoOn;
+    }
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if !self.is_confirmed {
+            let prompt = format!("Revoke {}? It cannot come back as that device.", clean(&self.device));
+            let confirmed = RevokeDevice { is_confirmed: true, ..self };
+            let otherwise = Otherwise::Stop("nothing was changed".to_owned());
+            let question = Question::new(String::new(), &prompt, confirmed, otherwise);
+            return Err(question.because("a device cannot come back from this"));
+        }
+
         let who = CutOff::Device(self.device.clone());
         let request_with = |last_copies| RevokeDevice { last_copies, ..self.clone() }.into();
         secure_last_copies(who, self.last_copies, request_with, node, progress_sender).await?;

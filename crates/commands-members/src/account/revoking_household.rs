@@ -331,8 +331,12 @@ impl OtherAccounts {
                 Err(failed(Some(device), "it needs their password"))
             };
         };
-        let is_confirmed = true;
-        let request = RevokeDevice::new(device.device.clone(), Secret(password), is_confirmed);
+        let mut request = RevokeDevice {
+            device: device.device.clone(),
+            password: Secret(password),
+            ..RevokeDevice::default()
+        };
+        request.agree();
         let reply = covering::ask(person, request, progress_sender).await;
 
         // That home names the accounts that it cannot revoke, which are those that this one is about to.

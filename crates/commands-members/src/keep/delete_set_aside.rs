@@ -32,9 +32,9 @@ pub struct Arguments {
 impl Typed for Arguments {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let folder = Some(self.folder.join(" ")).filter(|_| !self.folder.is_empty());
-        Ok(DoorTask::Ask(DeleteSetAside { folder, is_confirmed: context.flags.yes }.into()))
+        Ok(DoorTask::Ask(DeleteSetAside { folder, is_confirmed: false }.into()))
     }
 }
 
@@ -163,6 +163,10 @@ impl Command for DeleteSetAside {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     type Reply = DeletedSetAside;
+
+    fn agree(&mut self) {
+        self.is_confirmed = true;
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // What an album shows must not go with the rest.

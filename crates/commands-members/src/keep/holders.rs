@@ -40,8 +40,7 @@ impl Typed for Holders {
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
-        self.select.limit = self.select.limit.or(context.lines_per_page());
-        self.select.by_computer = self.select.copies.is_some() && !context.flags.json;
+        self.select.by_computer = self.select.copies.is_some();
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -140,6 +139,10 @@ impl Command for Holders {
     selects_by!(select);
 
     type Reply = HolderList;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.select.limit = self.select.limit.or(layout.lines_per_page);
+    }
 
     fn next_page(&self, page: &HolderList) -> Option<Self> {
         Some(Self { select: self.select.next_page(page.images.len(), page.total)?, ..self.clone() })

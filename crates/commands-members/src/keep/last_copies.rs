@@ -31,13 +31,15 @@ pub enum CutOff {
 #[serde(rename_all = "kebab-case")]
 pub enum LastCopiesConsent {
     /// They have not been asked yet.
+    #[default]
     Ask,
     /// They want what is within reach fetched first.
     Fetch,
     /// They have seen the list, and want nothing fetched.
     DoNotFetch,
-    /// They do without the last copies, or nobody can be asked.
-    #[default]
+    /// They want what is within reach fetched first, and do without the rest. This is what `--yes` means.
+    FetchAndGoOn,
+    /// They do without the last copies.
     GoOn,
 }
 
@@ -130,9 +132,11 @@ impl LastCopy {
         let is_last = |view: &ImageView| {
             let file = &view.image.hash;
 
-            // An entry can come by way of a third member, without any word from the machine that has its file.
+            // An entry can come by way of a third member, without any word from the machine that has its file. But one that was
+            // added by name, hash and size alone may never have had a file.
+            let is_from_there = view.image.shape.is_some() && was_added_there(view);
             !custody.verdict_of(file, |place| stays(place, &is_cut_off)).exists()
-                && (custody.holders(file).any(|home| is_cut_off(&home)) || was_added_there(view))
+                && (custody.holders(file).any(|home| is_cut_off(&home)) || is_from_there)
         };
         let trash = album.gone().into_iter().map(|gone| (view_of_removed(&gone), true));
         let views = album.images().map(|view| (view, false)).chain(trash).filter(|(view, _)| is_last(view));
@@ -225,22 +229,27 @@ pub(crate) async fn secure_last_copies(
         return Ok(());
     }
 
-    let is_first = consent == LastCopiesConsent::Ask;
-    let listing = LastCopies { of: who, fetch: consent == LastCopiesConsent::Fetch };
+    let is_first = matches!(consent, LastCopiesConsent::Ask | LastCopiesConsent::FetchAndGoOn);
+    let fetch = matches!(consent, LastCopiesConsent::Fetch | LastCopiesConsent::FetchAndGoOn);
+    let listing = LastCopies { of: who, fetch };
     let list = match Box::pin(listing.run(node, progress_sender)).await {
         // A device may be known only to the central. The command itself reports a wrong name.
         Err(failure) if is_first && matches!(failure.code, Code::Usage | Code::NotFound) => return Ok(()),
         list => list?,
     };
 
+    let has_nothing_left = list.last_copies.is_empty() && list.unread_vaults.is_empty();
+    if has_nothing_left || consent == LastCopiesConsent::FetchAndGoOn {
+        return Ok(());
+    }
+
     if is_first && list.within_reach > 0 {
         let count = human::count(list.within_reach, "image", "images");
         let prompt = format!("Fetch and pin {count} ({}) first?", human::bytes(list.bytes));
         let otherwise = Otherwise::Send(request_with(LastCopiesConsent::DoNotFetch));
-        return Err(Question::about(list, &prompt, request_with(LastCopiesConsent::Fetch), otherwise).into());
-    }
-    if list.last_copies.is_empty() && list.unread_vaults.is_empty() {
-        return Ok(());
+        let question = Question::about(list, &prompt, request_with(LastCopiesConsent::Fetch), otherwise);
+        let hint = "--yes fetches what is within reach, and then goes on".to_owned();
+        return Err(Failure { hint, ..question.into() });
     }
 
     let otherwise = Otherwise::Stop("nobody was shut out".to_owned());
@@ -259,6 +268,10 @@ async fn pin_and_download(
     files: Vec<BlobHash>,
     progress_sender: &ProgressSender,
 ) -> Result<()> {
+    if files.is_empty() {
+        return Ok(());
+    }
+
     let pinned = files.clone();
     node::keep::change_policy(node, move |policy: &mut engine::Policy| policy.pinned.extend(pinned)).await?;
     for (index, part) in files.chunks(FETCHED_AT_ONCE).enumerate() {

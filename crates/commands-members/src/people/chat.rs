@@ -43,8 +43,7 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(Chat::removing(album, lines).into()));
         }
 
-        let limit = self.limit.or(context.lines_per_page());
-        Ok(DoorTask::Ask(Chat { album, limit, since: self.since, remove: None }.into()))
+        Ok(DoorTask::Ask(Chat { album, limit: self.limit, since: self.since, remove: None }.into()))
     }
 }
 
@@ -95,6 +94,10 @@ impl Command for Chat {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     type Reply = ChatReply;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.limit = self.limit.or(layout.lines_per_page);
+    }
 
     fn one_album(&self) -> Option<OneAlbum> {
         self.only_looks().then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::ReadsFacts })

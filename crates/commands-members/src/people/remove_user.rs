@@ -18,7 +18,7 @@ const ALBUMS_NAMED: usize = 10;
 /// What the member has added so far stays in the album, if it has already reached this computer. What they add from now on
 /// has no effect. They keep their own copies.
 ///
-/// The command lists the images that only this member has, and in a terminal you can download them first. The output also
+/// If only this member has some images, the command offers to download them first, and --yes does so. The output
 /// lists the members' computers that have not learned of the removal yet, and your other albums that the member is still in.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
@@ -57,13 +57,7 @@ struct FurtherRemoval {
 impl Typed for RemoveUser {
     arguments_are!([One(Member)].deleting());
 
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
-        if !context.flags.yes && context.can_ask() {
-            self.last_copies = LastCopiesConsent::Ask;
-        }
-        Ok(DoorTask::Ask(self.into()))
-    }
+    asks_in_album!();
 }
 
 impl RemoveUser {
@@ -81,6 +75,10 @@ impl Command for RemoveUser {
     changes_album!();
 
     type Reply = Membership;
+
+    fn agree(&mut self) {
+        self.last_copies = LastCopiesConsent::FetchAndGoOn;
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let label = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { self.album.clone() };

@@ -42,9 +42,8 @@ impl Typed for VerifyUser {
     arguments_are!([One(Member)]);
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, _context: &Context<'_>) -> Result<DoorTask> {
         self.user = check::user_name(&check::without_spaces(&self.user))?;
-        self.confirm = context.flags.yes;
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -80,6 +79,10 @@ impl Command for VerifyUser {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     type Reply = SafetyWords;
+
+    fn agree(&mut self) {
+        self.confirm = true;
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let user_at_central = match central::wait_for_client(node, LOOKUP_WAIT).await {

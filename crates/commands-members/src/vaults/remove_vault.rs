@@ -38,18 +38,13 @@ pub struct RemoveVault {
     pub all_albums: bool,
     #[arg(skip)]
     pub only_copies: Option<OnlyCopies>,
-    /// Whether a person has yet to confirm that the files are deleted.
+    /// Whether the user has confirmed that the files are deleted.
     #[arg(skip)]
-    pub asks_first: bool,
+    pub is_confirmed: bool,
 }
 
 impl Typed for RemoveVault {
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
-        self.only_copies = context.flags.yes.then_some(OnlyCopies::GiveUp);
-        self.asks_first = self.delete && !context.flags.yes && context.can_ask();
-        Ok(DoorTask::Ask(self.into()))
-    }
+    asks_in_album!();
 }
 
 /// What `remove-vault` does about originals that only the vault has. Without this it refuses.
@@ -79,15 +74,17 @@ impl Command for RemoveVault {
 
     type Reply = DoneMessage;
 
+    fn agree(&mut self) {
+        self.only_copies = Some(OnlyCopies::GiveUp);
+        self.is_confirmed = true;
+    }
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        if self.asks_first {
-            return Err(self.question().into());
-        }
         if node.with(|node| node.is_revoked()).await? {
             return Err(edit_failure(EditError::Author(crdt::AuthorError::Revoked)));
         }
 
-        let Self { album, name, delete, all_albums, only_copies, .. } = self;
+        let Self { album, name, delete, all_albums, only_copies, is_confirmed } = self.clone();
         let library = if all_albums { Some(super::library_named(node, &name)?) } else { None };
         let name = library.as_ref().map_or(name, |library| library.name.clone());
         let vaults = match &library {
@@ -120,6 +117,9 @@ impl Command for RemoveVault {
         }
         if only_copies == Some(OnlyCopies::CheckOnly) {
             return reply_done("it can be removed");
+        }
+        if delete && !is_confirmed {
+            return Err(self.question().because("this deletes the vault's files"));
         }
 
         // The other homes stop first, or they would write anew into the vault of a shared album while it is deleted.
@@ -194,7 +194,7 @@ impl RemoveVault {
         let name = clean(&self.name);
         let text = format!("This deletes the files of the vault {name} for {scope}. That cannot be undone.");
 
-        let confirmed = RemoveVault { asks_first: false, ..self };
+        let confirmed = RemoveVault { is_confirmed: true, ..self };
         Question::new(text, "Go on?", confirmed, Otherwise::Stop("nothing was changed".to_owned()))
     }
 }
@@ -245,7 +245,7 @@ async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()
     // The gallery offers "Remove anyway" when the hint names `--yes`.
     let message = format!("the vault may have the only copy of {count}: {}", human::list_names(&names, 5));
     let hint = "add another vault first, which gets them from this one; --yes removes it anyway";
-    Err(Failure::new(Code::Denied, message, hint))
+    Err(Failure::new(Code::Usage, message, hint))
 }
 
 fn originals_of(album: &Album) -> Vec<crdt::id::BlobHash> {

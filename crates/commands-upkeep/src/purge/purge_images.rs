@@ -42,8 +42,7 @@ const IN_ALBUM_SHOWN: usize = 20;
 /// You can purge the images that you were the first to add. Curators and the owner can purge any image. The command asks
 /// you to confirm. If another member first added an image, the command says whether a copy is set aside for that member.
 ///
-/// Purging a photo also purges its RAW file or Live Photo video. With --yes, those files are included only if you add
-/// --stacks.
+/// Purging a photo also purges its RAW file or Live Photo video.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype purge 'IMG_00*' --by bob --yes
@@ -63,9 +62,8 @@ impl Typed for Arguments {
     arguments_are!([Many(ImageOrRemoved)].deleting());
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        // A file that was not named is deleted for good only if somebody has seen it listed, or has asked for it.
-        let stacks = self.stacks.or(!context.flags.yes);
-        let which = ImageChoice { names: self.names, select: self.select }.with_stacks(stacks);
+        let which =
+            ImageChoice { names: self.names, select: self.select }.with_stacks(self.stacks.are_taken());
         Purge::task(Some(which.refuse_if_empty("\0/purge sunset.jpg")?), context)
     }
 }
@@ -76,17 +74,6 @@ pub struct Purge {
     /// `None`: the trash.
     pub which: Option<ImageChoice>,
     pub consent: Consent,
-}
-
-/// What the user has agreed to.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Consent {
-    /// Nothing yet.
-    Ask,
-    /// What the question with this fingerprint has listed.
-    Listed(String),
-    All,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -136,12 +123,7 @@ pub struct PurgedImage {
 
 impl Purge {
     pub(super) fn task(which: Option<ImageChoice>, context: &Context<'_>) -> Result<DoorTask> {
-        if !context.flags.yes && !context.can_ask() {
-            let why = "this deletes permanently, and nobody can be asked here whether you are sure";
-            return Err(Failure::new(Code::Usage, why, "say so with --yes"));
-        }
-        let consent = if context.flags.yes { Consent::All } else { Consent::Ask };
-        Ok(DoorTask::Ask(Purge { album: context.album(), which, consent }.into()))
+        Ok(DoorTask::Ask(Purge { album: context.album(), which, consent: Consent::Ask }.into()))
     }
 
     /// Asks whether to purge what `facts` lists.
@@ -206,7 +188,7 @@ impl Purge {
                 let question = PurgeQuestion { album, images, last_copies, delay, fingerprint, remarks };
                 return Ok((Planned::Question(question), id, Wish::draft(Vec::new(), Vec::new())));
             }
-            Consent::Listed(listed) if listed != fingerprint => {
+            consent if !plans.is_empty() && !consent.covers(&Consent::Listed(fingerprint.clone())) => {
                 let message = "these images changed while you were asked; nothing was deleted";
                 return Err(Failure::new(Code::Busy, message, "type the command again"));
             }
@@ -275,6 +257,10 @@ impl Command for Purge {
 
     type Reply = PurgedImages;
 
+    fn agree(&mut self) {
+        self.consent = Consent::All;
+    }
+
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Some((self.album.as_deref(), &mut self.which.as_mut()?.select))
     }
@@ -295,7 +281,7 @@ impl Command for Purge {
                 let files = facts.images.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
                 facts.remarks.former_vaults =
                     Box::pin(commands_members::vaults::continued::keeping(node, album, files)).await?;
-                return Err(self.question(facts).into());
+                return Err(self.question(facts).because("this deletes permanently"));
             }
         };
 

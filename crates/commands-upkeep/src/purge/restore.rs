@@ -27,8 +27,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 /// Select the images by name, with patterns such as 'IMG*', or with the flags of get-images. Either all selected images are
 /// restored or none. During the purge delay, giving the name of a purged image cancels its purge.
 ///
-/// Restoring a photo also restores the RAW file, the Live Photo video and the versions that were removed with it. With
-/// --json, those files are included only if you add --stacks.
+/// Restoring a photo also restores the RAW file, the Live Photo video and the versions that were removed with it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype restore sunset.jpg
@@ -51,7 +50,7 @@ impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which = ImageChoice { names: self.names, select: self.select }
             .refuse_if_empty("\0/restore sunset.jpg")?;
-        let which = which.with_stacks(self.stacks.in_action(context));
+        let which = which.with_stacks(self.stacks.are_taken());
         Ok(DoorTask::Ask(RestoreImages { album: context.album(), which }.into()))
     }
 }

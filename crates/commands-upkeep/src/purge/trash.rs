@@ -16,7 +16,7 @@ use commands_core::selection::select::parse_count;
 /// The most recently removed image comes first. Nothing is deleted from the trash automatically, unless the album's owner
 /// has set --expire. /emptyTrash and /purge delete images permanently.
 ///
-/// The interactive prompt only counts the edits that newer ones have replaced.
+/// In a terminal, the edits that newer ones have replaced are only counted.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype trash --json
@@ -38,9 +38,7 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(ExpireTrash::new(album, &time)?.into()));
         }
 
-        let limit = self.list.limit.or(context.lines_per_page());
-        let counts_earlier_edits = context.words_at_prompt.is_some() && !context.flags.json;
-        Ok(DoorTask::Ask(Trash { album, limit, counts_earlier_edits, ..self.list }.into()))
+        Ok(DoorTask::Ask(Trash { album, ..self.list }.into()))
     }
 }
 
@@ -105,6 +103,11 @@ impl Command for Trash {
     const ONLY_LOOKS: bool = true;
 
     type Reply = TrashList;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.limit = self.limit.or(layout.lines_per_page);
+        self.counts_earlier_edits = layout.is_for_person;
+    }
 
     fn next_page(&self, page: &TrashList) -> Option<Self> {
         let offset = self.offset + page.images.len();

@@ -42,26 +42,14 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = commands_albums::albums::named_album(&self.name, context)?;
-        let consent = if context.flags.yes { QuitConsent::All } else { QuitConsent::Ask };
-        Ok(DoorTask::Ask(QuitAlbum { album, consent }.into()))
+        Ok(DoorTask::Ask(QuitAlbum { album, consent: Consent::Ask }.into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct QuitAlbum {
     pub album: Option<String>,
-    pub consent: QuitConsent,
-}
-
-/// What the user has agreed to.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum QuitConsent {
-    /// Nothing yet.
-    Ask,
-    /// That this many last copies go.
-    LastCopies(u64),
-    All,
+    pub consent: Consent,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -115,6 +103,10 @@ impl Command for QuitAlbum {
 
     type Reply = QuitReport;
 
+    fn agree(&mut self) {
+        self.consent = Consent::All;
+    }
+
     fn album(&self) -> Option<&str> {
         self.album.as_deref()
     }
@@ -130,7 +122,7 @@ impl Command for QuitAlbum {
         }
 
         let (id, is_shared) = find_album(node, self.album).await?;
-        if is_shared && !matches!(self.consent, QuitConsent::LastCopies(_)) {
+        if is_shared && !matches!(self.consent, Consent::LastCopies(_)) {
             let sync = Sync { album: Some(id.hex()), timeout_ms: SYNC_MS, quiet: true, one_copy: false };
             Box::pin(sync.run(node, progress_sender)).await?;
         }
@@ -139,11 +131,11 @@ impl Command for QuitAlbum {
         node.vaults.loaded_for(id).await?;
         let question = node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
-            QuitConsent::Ask => {
+            Consent::Ask => {
                 let only_here = OnlyHere::read(node, id).await?;
                 return Err(QuitQuestion { only_here, ..question }.into_failure());
             }
-            QuitConsent::LastCopies(count) if count < question.last_copies.len() as u64 => {
+            consent if !consent.covers(&Consent::LastCopies(question.last_copies.len() as u64)) => {
                 let message = "more last copies have come while you were asked; nothing was changed";
                 return Err(Failure::new(Code::Busy, message, "type the command again"));
             }
@@ -306,7 +298,7 @@ impl QuitQuestion {
         let offer = self.only_here.offer(&self.album);
         failure.hint.extend(offer.lines().map(|line| format!("; {line}")));
 
-        let consent = QuitConsent::LastCopies(self.last_copies.len() as u64);
+        let consent = Consent::LastCopies(self.last_copies.len() as u64);
         let confirmed = QuitAlbum { album: Some(self.album_id.clone()), consent };
         let otherwise = Otherwise::Stop("nothing was changed".to_owned());
         Question::about(self, "Quit the album?", confirmed, otherwise).attached_to(failure)

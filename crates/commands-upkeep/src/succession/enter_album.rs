@@ -8,13 +8,12 @@ use messages::ELSEWHERE;
 use node::images::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
 
-use super::follow_albums::{FollowAlbums, FollowConsent, FollowQuestion};
+use super::follow_albums::{FollowAlbums, FollowQuestion};
 use commands_albums::albums::entering::{ENTER_WAIT, EnteredAlbum, open_album, refresh_album_list};
 use commands_albums::albums::list::{known_albums, pick_known_album};
 use commands_core::prelude::*;
 
-/// How long a script waits for the news that it was let in, which may be on its way. A person at a terminal does not
-/// wait: the name may be misspelt.
+/// How long the command waits for the news that the user was let in, which may be on its way.
 const GRANT_WAIT: Duration = Duration::from_millis(1500);
 /// Replaces [`GRANT_WAIT`] in tests, in milliseconds.
 const TEST_WAIT_VARIABLE: &str = "CALOTYPE_TEST_GRANT_MS";
@@ -23,7 +22,7 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Make an album the current album, and download its images
 ///
-/// Commands act on the current album, unless you choose another album with --album. In a script, if you were added to the
+/// Commands act on the current album, unless you choose another album with --album. If you were added to the
 /// album only a moment ago, the command waits until your membership arrives.
 ///
 /// If a member has taken over one of your albums, NAME@MEMBER switches to that member's new album. The command first shows
@@ -47,33 +46,30 @@ impl Typed for Arguments {
     arguments_are!([One(Album)]);
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let album = self.album.join(" ");
-        let says_yes = context.flags.yes;
-        let at_once = context.can_ask();
 
         if self.all_albums {
             let albums = if self.album.is_empty() { Vec::new() } else { vec![album] };
-            let consent = FollowConsent::of(says_yes, at_once);
-            return Ok(DoorTask::Ask(FollowAlbums { albums, all_albums: true, consent }.into()));
+            return Ok(DoorTask::Ask(
+                FollowAlbums { albums, all_albums: true, consent: Consent::Ask }.into(),
+            ));
         }
 
         let is_unquoted = self.album.len() > 1;
-        Ok(DoorTask::Ask(EnterAlbum { album, at_once, may_return: true, is_unquoted, says_yes }.into()))
+        Ok(DoorTask::Ask(EnterAlbum { may_return: true, is_unquoted, ..EnterAlbum::new(album) }.into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EnterAlbum {
     pub album: String,
-    /// Whether an unknown name fails at once, without waiting for the news that this user was let in.
-    pub at_once: bool,
     /// Whether it may be an album that the user has quit. A service that starts with `--album` must not bring that back.
     pub may_return: bool,
     /// Whether `album` was typed as several words. If they name no album, they were too many.
     pub is_unquoted: bool,
-    /// Whether the user follows the album without a question, if it replaces another.
-    pub says_yes: bool,
+    /// Whether the user agrees to follow the album, if it replaces another.
+    pub consent: Consent,
 }
 
 reply_forms! {
@@ -87,7 +83,7 @@ reply_forms! {
 
 impl EnterAlbum {
     pub fn new(album: impl Into<String>) -> Self {
-        Self { album: album.into(), at_once: false, may_return: false, is_unquoted: false, says_yes: false }
+        Self { album: album.into(), may_return: false, is_unquoted: false, consent: Consent::Ask }
     }
 }
 
@@ -97,6 +93,10 @@ impl Command for EnterAlbum {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     type Reply = EnterReply;
+
+    fn agree(&mut self) {
+        self.consent = Consent::All;
+    }
 
     // It writes nothing, but a node that runs for this command alone has to stay until images have come.
     fn changes(&self) -> bool {
@@ -115,8 +115,7 @@ impl Command for EnterAlbum {
 /// The two halves of the command. `entering.rs` puts the question about following between them.
 impl EnterAlbum {
     pub(super) async fn find(&self, node: &Handle) -> Result<AlbumId> {
-        let grant_wait = if self.at_once { Duration::ZERO } else { grant_wait_of_scripts() };
-        find_album(node, self, Instant::now() + grant_wait).await.map_err(|failure| match failure.code {
+        find_album(node, self, Instant::now() + grant_wait()).await.map_err(|failure| match failure.code {
             Code::NotFound if self.is_unquoted => Failure { code: Code::Usage, ..failure },
             _ => failure,
         })
@@ -132,7 +131,7 @@ impl EnterAlbum {
     }
 }
 
-fn grant_wait_of_scripts() -> Duration {
+fn grant_wait() -> Duration {
     let test_ms = std::env::var(TEST_WAIT_VARIABLE).ok().and_then(|ms| ms.parse().ok());
     test_ms.map_or(GRANT_WAIT, Duration::from_millis)
 }

@@ -4,7 +4,7 @@ use crdt::succession::Unfit;
 
 use super::enter_album::EnterAlbum;
 use super::exchange;
-use super::follow_albums::{FollowConsent, check_fit, explain, follow, replaced_by, wait_for_ops};
+use super::follow_albums::{check_fit, explain, follow, replaced_by, wait_for_ops};
 use commands_albums::albums::entering::EnteredAlbum;
 use commands_albums::albums::heir_warning;
 use commands_albums::albums::list::known_albums;
@@ -24,7 +24,6 @@ pub(super) async fn enter(request: EnterAlbum, node: &Handle) -> Result<EnteredA
         Box::pin(exchange::hear_about(node, namesakes)).await?;
     }
 
-    let consent = FollowConsent::of(request.says_yes, request.at_once);
     let read = move |node: &mut Node| {
         (replaced_by(node, id).is_some(), node.engine.albums().any(|album| album.id() == id))
     };
@@ -36,7 +35,7 @@ pub(super) async fn enter(request: EnterAlbum, node: &Handle) -> Result<EnteredA
         let (replaces_another, _) = node.with(read).await?;
         if !replaces_another {
             // A script may say yes to everything, so staying also takes the owner's name.
-            let stays = request.says_yes && request.may_return && request.album.contains('@');
+            let stays = request.consent == Consent::All && request.may_return && request.album.contains('@');
             let warning = match stays {
                 true => heir_warning::stay(node, id).await?,
                 false => heir_warning::warning_for(node, Some(id.hex())).await?,
@@ -44,7 +43,8 @@ pub(super) async fn enter(request: EnterAlbum, node: &Handle) -> Result<EnteredA
             return Ok(EnteredAlbum { heir_warning: warning, ..entered });
         }
 
-        if consent == FollowConsent::CannotAsk {
+        // Only a typed command leads to the question.
+        if !request.may_return {
             let is_disowned = node.with(move |node| check_fit(node, id) == Err(Unfit::Disowned)).await?;
             return Ok(if is_disowned { warn_of_disowned(entered) } else { entered });
         }
@@ -58,7 +58,7 @@ pub(super) async fn enter(request: EnterAlbum, node: &Handle) -> Result<EnteredA
         _ => {}
     }
 
-    let done = Box::pin(follow(node, vec![id], consent)).await?;
+    let done = Box::pin(follow(node, vec![id], request.consent.clone())).await?;
     let entered = request.open(node, id).await?;
     Ok(EnteredAlbum { followed: done.albums, ..entered })
 }

@@ -22,16 +22,7 @@ pub struct FollowAlbums {
     /// Labels or ids. With `all_albums` one of them says whose offers are meant.
     pub albums: Vec<String>,
     pub all_albums: bool,
-    pub consent: FollowConsent,
-}
-
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum FollowConsent {
-    #[default]
-    Ask,
-    CannotAsk,
-    Yes,
+    pub consent: Consent,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -60,7 +51,7 @@ impl FollowAlbums {
     /// The request after the user has said yes. It names just the albums that were shown.
     fn confirmed(question: &FollowQuestion) -> Self {
         let albums = question.albums.iter().map(|album| album.album_id.clone()).collect();
-        FollowAlbums { albums, all_albums: false, consent: FollowConsent::Yes }
+        FollowAlbums { albums, all_albums: false, consent: Consent::All }
     }
 
     fn find(&self, node: &Node) -> Result<Vec<AlbumId>> {
@@ -93,22 +84,16 @@ impl FollowAlbums {
     }
 }
 
-impl FollowConsent {
-    pub(super) fn of(says_yes: bool, can_ask: bool) -> Self {
-        match (says_yes, can_ask) {
-            (true, _) => FollowConsent::Yes,
-            (false, true) => FollowConsent::Ask,
-            (false, false) => FollowConsent::CannotAsk,
-        }
-    }
-}
-
 impl Command for FollowAlbums {
     const NAME: &str = "follow-albums";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     type Reply = FollowReply;
+
+    fn agree(&mut self) {
+        self.consent = Consent::All;
+    }
 
     fn changes(&self) -> bool {
         true
@@ -120,7 +105,7 @@ impl Command for FollowAlbums {
             Box::pin(exchange::hear_about(node, albums)).await?;
         }
 
-        let consent = self.consent;
+        let consent = self.consent.clone();
         let albums = node.with(move |node| self.find(node)).await??;
         wait_for_ops(node, albums.clone()).await?;
         Box::pin(follow(node, albums, consent)).await.map(FollowReply::Followed)
@@ -196,11 +181,7 @@ pub(super) async fn wait_for_ops(node: &Handle, albums: Vec<AlbumId>) -> Result<
 }
 
 /// Asks, or follows. Albums that the user follows already are passed over.
-pub(super) async fn follow(
-    node: &Handle,
-    albums: Vec<AlbumId>,
-    consent: FollowConsent,
-) -> Result<FollowedAlbums> {
+pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: Consent) -> Result<FollowedAlbums> {
     let mut moved = node.successions().turn().await;
     let mut question = FollowQuestion::default();
 
@@ -208,7 +189,7 @@ pub(super) async fn follow(
         match node.read_snapshot(move |node| describe(node, id)).await? {
             Ok(None) => {}
             Ok(Some((from, album))) => {
-                if consent == FollowConsent::Yes {
+                if consent == Consent::All {
                     let choice = node.with(move |node| succession::choose(node, from, id)).await?;
                     wait_until_stored(choice.map_err(edit_failure)?).await?;
                 }
@@ -219,18 +200,13 @@ pub(super) async fn follow(
         }
     }
 
-    match consent {
-        FollowConsent::Ask if !question.albums.is_empty() => {
-            let confirmed = FollowAlbums::confirmed(&question);
-            let otherwise = Otherwise::Stop("you have not followed".to_owned());
-            return Err(Question::about(question, "Follow?", confirmed, otherwise).into());
-        }
-        FollowConsent::CannotAsk if !question.albums.is_empty() => {
-            let why = "following needs your yes, and nobody can be asked here";
-            return Err(Failure::new(Code::Usage, why, "say so with --yes").with_reply(question));
-        }
-        _ => Box::pin(keeper::settle_in_turn(node, &mut moved)).await?,
+    if consent != Consent::All && !question.albums.is_empty() {
+        let confirmed = FollowAlbums::confirmed(&question);
+        let otherwise = Otherwise::Stop("you have not followed".to_owned());
+        let asking = Question::about(question.clone(), "Follow?", confirmed, otherwise);
+        return Err(asking.because("this follows another owner").with_reply(question));
     }
+    Box::pin(keeper::settle_in_turn(node, &mut moved)).await?;
 
     if let [only] = albums[..] {
         node.with(move |node| node.enter_album(only)).await?;

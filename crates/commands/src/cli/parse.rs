@@ -24,7 +24,7 @@ where
     let typed_words = arguments.clone();
     commands_core::arguments::recipe_words::refuse_dashed_filter(&arguments, || parser_for(Spelling::Shell))?;
     dashed_words::protect(&mut arguments, Cli::command);
-    commands_core::arguments::recipe_words::spell_out(&mut arguments, Lengths::Fixed, || {
+    commands_core::arguments::recipe_words::spell_out(&mut arguments, Lengths::Growing, || {
         parser_for(Spelling::Shell)
     });
     words.append(&mut arguments);
@@ -47,25 +47,14 @@ where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
 {
-    parse_words(words.into_iter().map(Into::into).collect(), Lengths::Fixed)
-}
+    let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
 
-/// As [`parse_line`], for a person at the prompt. A length that a recipe leaves out then grows with the photo.
-pub fn parse_interactive_line(words: &[String]) -> Result<(PromptLine, ParsedLine), clap::Error> {
-    let (parsed, line) = parse_words(words.iter().map(std::ffi::OsString::from).collect(), Lengths::Growing)?;
-    Ok((parsed, ParsedLine { is_interactive: true, ..line }))
-}
-
-fn parse_words(
-    mut words: Vec<std::ffi::OsString>,
-    lengths: Lengths,
-) -> Result<(PromptLine, ParsedLine), clap::Error> {
     // Making a parser for each line of a script would take longer than the line's command.
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
     let typed_words = words.clone();
     commands_core::arguments::recipe_words::refuse_dashed_filter(&words, built_prompt_parser)?;
-    commands_core::arguments::recipe_words::spell_out(&mut words, lengths, built_prompt_parser);
+    commands_core::arguments::recipe_words::spell_out(&mut words, Lengths::Growing, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock();
     let matches = parser.try_get_matches_from_mut(words)?;

@@ -13,8 +13,6 @@ pub struct ParsedLine {
     /// The words after the program's name or the slash.
     pub typed_words: Arc<[String]>,
     pub is_from_shell: bool,
-    /// Whether a person typed it at the prompt, and it is not a line of a script.
-    pub is_interactive: bool,
 }
 
 impl ParsedLine {

@@ -49,15 +49,11 @@ impl Typed for Arguments {
             failure
         })?;
         // The other flags are about questions and passwords. No command that can be repeated needs them.
-        let flags = commands_core::arguments::flags::GlobalFlags {
-            album: parsed.flags.album.or_else(|| context.album_flag()),
-            json: parsed.flags.json || context.flags.json,
-            ..context.flags.clone()
-        };
+        let (album, json) = (parsed.flags.album, parsed.flags.json);
         // Only a request to the node that changes nothing can be repeated.
         let repeatable_request = match parsed.command {
             PromptCommand::Common(command) => {
-                match command.into_task(&Context { flags: &flags, ..*context })? {
+                match context.for_inner_line(album, |context| command.into_meaning(context))? {
                     DoorTask::Ask(request) if request.only_looks() => Some(request),
                     _ => None,
                 }
@@ -68,7 +64,7 @@ impl Typed for Arguments {
             let message = format!("{} cannot be repeated: it may change something", clean(&typed_name));
             return Err(Failure::new(Code::Usage, message, "for example \0/watch 2s status"));
         };
-        Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
+        Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json })
     }
 }
 
@@ -87,15 +83,7 @@ mod tests {
         let (parsed, _) = crate::cli::parse::parse_line(line)
             .map_err(|wrong| crate::cli::usage::failure(&wrong, names::Spelling::Slash))?;
         let PromptCommand::Common(command) = parsed.command else { panic!("{line:?}") };
-        command.into_task(&Context {
-            flags: &flags,
-            cwd: dir,
-            user_home: None,
-            has_terminal: false,
-            settings: &settings.unwrap(),
-            lines: None,
-            words_at_prompt: None,
-        })
+        command.into_task(&Context::new(&flags, &settings.unwrap(), dir, None))
     }
 
     #[test]

@@ -7,25 +7,20 @@ use std::pin::Pin;
 
 use messages::{Code, Failure};
 use node::loading::{Need, OneAlbum};
-use node::run::{Handle, Snapshot};
+use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 use serde::Deserialize;
 
-use super::typed_extension;
+use super::{consent, typed_extension};
 use commands_albums::albums::heir_warning::WarningsBefore;
-use commands_core::command::uncovered_lines;
-use commands_core::command::{
-    Command as _, Otherwise, PartlyDone as _, Question, Reply, Request, Result, SentRequest,
-};
+use commands_core::command::{PartlyDone as _, Reply, Request, Result, SentRequest};
 use commands_core::control::{Watch, lines};
-use commands_core::outsiders::uncovering::uncovered_by_request;
-use commands_core::reveals::{Revealed, UncoveredPhoto};
+use commands_core::edits::with_edit_guard;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
 use commands_editing::editing::filter::merging;
 use commands_gallery::page_command::PageCommand;
 use commands_members::people::invite::Invite;
-use commands_sharing::phones::feeders::Feeders;
 use commands_sharing::published::still_shown::ShownBefore;
 use commands_upkeep::system::unsent::Unsent;
 
@@ -89,7 +84,9 @@ impl Requests for ReceivedRequest {
         match self.0.get::<PageCommand>().cloned() {
             // It makes an ordinary request, which takes the usual steps.
             Some(page_command) => {
-                Box::pin(page_command.run_with(carry_out, &node, &progress_sender)).await.map(Reply::new)
+                Box::pin(page_command.run_with(carry_out_for_page, &node, &progress_sender))
+                    .await
+                    .map(Reply::new)
             }
             None => carry_out(self.0, node, progress_sender).await,
         }
@@ -102,11 +99,27 @@ pub fn carry_out(
     node: Handle,
     progress_sender: ProgressSender,
 ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
-    Box::pin(async move { check_and_run(request, &node, &progress_sender).await })
+    Box::pin(async move { check_and_run(request, Sender::Door, &node, &progress_sender).await })
+}
+
+fn carry_out_for_page(
+    request: Request,
+    node: Handle,
+    progress_sender: ProgressSender,
+) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
+    Box::pin(async move { check_and_run(request, Sender::Page, &node, &progress_sender).await })
+}
+
+#[derive(PartialEq)]
+enum Sender {
+    Door,
+    /// The gallery's page points at photos by their hashes, and asks its user before it gives a command that reveals something.
+    Page,
 }
 
 async fn check_and_run(
     mut request: Request,
+    sender: Sender,
     node: &Handle,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
@@ -126,36 +139,31 @@ async fn check_and_run(
     }
     short_names::complete_names(&mut request, node).await?;
 
-    // 2. Ask before it reveals something.
-    let feeders = Box::pin(check_feeders(&request, node, progress_sender)).await?;
-    let uncovered = Box::pin(check_uncovering(&request, node)).await?;
+    // 2. Refuse a name that several images have, and ask before something is revealed.
+    let mut guard = None;
+    if sender == Sender::Door {
+        if let Some(names) = SharedNames::before(&mut request) {
+            Box::pin(names.refuse(node)).await?;
+        }
+        guard = Box::pin(consent::require(&request, node, progress_sender)).await?;
+    }
 
     // 3. Note what the warnings will be compared with.
-    let shared_names = match SharedNames::before(&mut request) {
-        Some(names) => Box::pin(names.find(node)).await?,
-        None => Vec::new(),
-    };
     let typed_file = request.typed_file();
     let shown_before = if changes { Box::pin(ShownBefore::read(node, progress_sender)).await } else { None };
     let heirs_before = if changes { Some(WarningsBefore::read(node).await?) } else { None };
 
     // 4. Run it. A failure may carry a reply about the part that was done.
-    let (mut reply, failure) = match request.run(node, progress_sender).await {
+    let (mut reply, failure) = match with_edit_guard(guard, request.run(node, progress_sender)).await {
         Ok(reply) => (reply, None),
         Err(failure) => {
-            let failure =
-                with_offline_hint(with_privacy_hint(with_uncovered_hint(failure, &uncovered)), node);
+            let failure = with_offline_hint(with_privacy_hint(failure), node);
             let Some(part) = failure.any_reply().cloned() else { return Err(failure) };
             (part, Some(failure))
         }
     };
 
     // 5. Add the warnings to those that the command has found itself.
-    reply.warnings.feeders = feeders;
-    if failure.is_none() {
-        reply.warnings.uncovered.extend(uncovered);
-    }
-    reply.warnings.shared_names = shared_names;
     if let Some(heirs_before) = heirs_before
         && let Some(warning) = Box::pin(heirs_before.of_written_album(node)).await
     {
@@ -172,57 +180,6 @@ async fn check_and_run(
         Some(failure) => Err(reply.attached_to(failure)),
         None => Ok(reply),
     }
-}
-
-/// The warning that phones add to the album which the request shares. A person is asked instead.
-async fn check_feeders(request: &Request, node: &Handle, progress_sender: &ProgressSender) -> Result<String> {
-    let Some(feeders) = Feeders::before(request).filter(|_| !request.ask_before.has_agreed_to_share) else {
-        return Ok(String::new());
-    };
-
-    // The command itself reports a wrong album.
-    let connections = feeders.run(node, progress_sender).await.ok();
-    let Some(warning) = connections.as_ref().and_then(Feeders::warning) else {
-        return Ok(String::new());
-    };
-    if !request.ask_before.sharing {
-        return Ok(warning);
-    }
-
-    let mut confirmed = request.clone();
-    confirmed.ask_before.has_agreed_to_share = true;
-    Err(Question::new(warning, "Share it?", confirmed, Otherwise::Stop("nothing was shared".to_owned()))
-        .into())
-}
-
-/// The photos of which the request shows more than is seen so far. A person is asked first. Where nobody can be asked, the name
-/// that was typed counts as the answer.
-async fn check_uncovering(request: &Request, node: &Handle) -> Result<Vec<UncoveredPhoto>> {
-    if matches!(request.revealed(), Revealed::Nothing) {
-        return Ok(Vec::new());
-    }
-
-    let judged = request.clone();
-    let uncovered = node.read_snapshot(move |node: &Snapshot| uncovered_by_request(&judged, node)).await?;
-    if uncovered.is_empty() || !request.ask_before.uncovering {
-        return Ok(uncovered);
-    }
-
-    let mut confirmed = request.clone();
-    confirmed.ask_before.uncovering = false;
-    let text = uncovered_lines(&uncovered, "would show");
-    Err(Question::new(text, "Uncover it?", confirmed, Otherwise::Stop("nothing was changed".to_owned()))
-        .into())
-}
-
-/// It is not known whether the part that was done has uncovered something.
-fn with_uncovered_hint(mut failure: Failure, uncovered: &[UncoveredPhoto]) -> Failure {
-    if failure.code == Code::Partial {
-        for line in uncovered_lines(uncovered, "may show").lines() {
-            failure.hint += &format!("; {line}");
-        }
-    }
-    failure
 }
 
 /// Whatever could not be reached, other advice does not help while the node is offline.

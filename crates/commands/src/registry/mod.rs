@@ -4,6 +4,7 @@
 //! 1. In the door, clap finds the typed command by its name, and fills its struct ([`CommonCommand`]).
 //! 2. In the node, the request is found by its name, and read from the socket ([`read_request`]). `in_node.rs` carries it out.
 
+mod consent;
 mod in_node;
 mod table;
 mod typed_extension;
@@ -68,7 +69,7 @@ pub fn read_request(sent: &SentRequest) -> Result<Request> {
 
     let mut request = (entry.read)(sent.fields.0.as_bytes())
         .map_err(|error| failure(format!("has other fields: {error}")))?;
-    request.ask_before = sent.ask_before;
+    request.agreed = sent.agreed.clone();
     Ok(request)
 }
 
@@ -91,15 +92,22 @@ impl CommonCommand {
         words.downcast_ref()
     }
 
-    /// What the typed command leads to. Paths are made absolute.
+    /// What the typed command leads to at this door.
     pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let mut task = self.into_meaning(context)?;
+        context.lay_out(&mut task);
+        Ok(task)
+    }
+
+    /// What the typed command means, which is the same at every door. Paths are made absolute.
+    pub fn into_meaning(self, context: &Context<'_>) -> Result<DoorTask> {
         let mut task = self.words.into_task(context)?;
 
-        // A typed command takes twins as one image, unless a script reads its JSON.
+        // A typed command takes twins as one image.
         if let DoorTask::Ask(request) = &mut task
             && let Some((_, select)) = request.selection()
         {
-            select.twins = !context.flags.json;
+            select.twins = true;
         }
         Ok(task)
     }

@@ -3,10 +3,6 @@
 use crate::cli::watch;
 use commands_core::command::{Entry, Group};
 use commands_core::control::Watch;
-use commands_core::selection::shared_names::SharedNames;
 
-pub(crate) static COMMANDS: &[Entry] = &[
-    Entry::typed::<watch::Arguments>("watch", Group::Sharing),
-    Entry::request::<Watch>(),
-    Entry::request::<SharedNames>(),
-];
+pub(crate) static COMMANDS: &[Entry] =
+    &[Entry::typed::<watch::Arguments>("watch", Group::Sharing), Entry::request::<Watch>()];

@@ -34,7 +34,6 @@ pub use commands_albums::notes::tag::*;
 pub use commands_albums::notes::tags::*;
 pub use commands_albums::notes::turn::*;
 pub use commands_core::control::Watch;
-pub use commands_core::selection::shared_names::*;
 pub use commands_editing::editing::apply::*;
 pub use commands_editing::editing::filter::*;
 pub use commands_editing::editing::filters::*;

@@ -46,8 +46,10 @@ pub struct Ui {
     pub has_person: bool,
     /// Whether replies come with their details (`-v`).
     pub is_verbose: bool,
-    /// Whether `--yes` or `--no-input` was given.
-    pub wants_no_questions: bool,
+    /// Whether `--yes` was given.
+    pub says_yes: bool,
+    /// Whether `--no-input` was given.
+    pub no_input: bool,
     /// The album and the home that offered commands have to name.
     pub scope: offers::LineScope,
 }
@@ -63,7 +65,8 @@ impl Ui {
             err: Paint::choose(color, io::stderr().is_terminal(), &var),
             has_person: io::stderr().is_terminal(),
             is_verbose: false,
-            wants_no_questions: false,
+            says_yes: false,
+            no_input: false,
             scope: offers::LineScope::default(),
         }
     }

@@ -193,7 +193,7 @@ export async function goAlong(albumIds) {
       // Photos may come to be left behind while the question is open. They are kept unless the user has said no to that.
       const isKept = (/** @type {Offer} */ offer) => offer.goes_back && albums.includes(offer.album_id) && (!offer.left_behind || values[keepField(offer.album_id)]);
       keptIn = await keepPhotos(question.albums.filter(isKept).map(({ album_id }) => album_id), options);
-      return albums.length ? home.run("follow-albums", { albums, consent: "yes" }, null, options) : null;
+      return albums.length ? home.run("follow-albums", { albums, consent: "all" }, null, options) : null;
     },
   });
   if (!answer) return;

@@ -27,7 +27,8 @@ use crate::json_body::read_json;
 use crate::responses::{Answer, json_response, or_failure, refuse_query, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{
-    Access, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinks, MakeGuestLink, Result,
+    Access, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinkEntry, GuestLinks, MakeGuestLink,
+    Request, Result,
 };
 use commands::host::run_blocking;
 use commands::sharing::{Browser, Holder};
@@ -131,7 +132,7 @@ async fn make_guest_link(
         let Wish { seconds, add, originals, names, comment, label } = read_json(body).await?;
         let bytes = add.then_some(GUEST_BYTES_DEFAULT);
         let no_lan = !gallery.node.settings().lan.value;
-        node.ask(MakeGuestLink {
+        let link = MakeGuestLink {
             album: Some(album),
             seconds,
             bytes,
@@ -141,8 +142,11 @@ async fn make_guest_link(
             comment,
             label,
             no_lan,
-        })
-        .await
+        };
+
+        // The page has asked its user about the phones that add to the album.
+        let request = Request::from(link).agreed_to();
+        node.ask_any(request).await?.take::<GuestLinkEntry>()
     };
     json_response(answer.await)
 }

@@ -16,7 +16,7 @@ use super::process::wait_until;
 use super::report::Report;
 use super::steps::compare_current_album;
 use super::world::{World, short};
-use commands::api::{Code, Failure, RemoveUser, Result};
+use commands::api::{Code, Failure, LastCopiesConsent, RemoveUser, Result};
 
 /// Mallory, who has read all of the album, sends ops that she may not send.
 pub(crate) async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
@@ -49,7 +49,8 @@ pub(crate) async fn cheat(world: &mut World, report: &mut Report) -> Result<()> 
         raft_at_bob.is_some_and(|image| image.hash == added.hash && image.local),
         "meanwhile alice's raft.jpg reached bob and carol",
     );
-    world.cast.peer("alice")?.ask(RemoveUser::new("mallory".to_owned())).await?;
+    let removal = RemoveUser { last_copies: LastCopiesConsent::GoOn, ..RemoveUser::new("mallory") };
+    world.cast.peer("alice")?.ask(removal).await?;
     mallory.shut_down().await;
     report.action("alice removed her");
     world.wait_for_agreement().await?;

@@ -21,8 +21,7 @@ pub(super) use self::recovery_words::read_recovery_words;
 use self::tty::{Echo, ask_line, print_line};
 use super::encoding;
 use commands::api::{
-    Begin, ChangeLink, ChangePassword, Code, Failure, Login, Recover, Register, Result, RevokeDevice,
-    RootKeySource, Secret,
+    Begin, ChangeLink, ChangePassword, Code, Failure, Login, Recover, Register, Result, RootKeySource, Secret,
 };
 use commands::ui::Ui;
 use commands::{DoorTask, OwnerProof, PasswordCommand, PasswordSource};
@@ -141,7 +140,6 @@ fn complete_task_from(task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorT
             let is_new = false;
             old_password = Some(read_password(source, "Your old password: ", is_new, read_input)?);
         }
-        PasswordCommand::RevokeDevice { device, is_confirmed: false } => confirm_revocation(device)?,
         PasswordCommand::Join { user, .. } if user.is_none() => {
             *user = Some(ask_name()?);
             was_asked_for_name = true;
@@ -163,8 +161,8 @@ fn complete_task_from(task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorT
     Ok(DoorTask::Ask(match command {
         PasswordCommand::Register(user) => Register { user, password }.into(),
         PasswordCommand::Login(user) => Login { user, password }.into(),
-        PasswordCommand::Recover { user, anew, vault, fingerprint, .. } => {
-            Recover { user, words, password, anew, vault, fingerprint, host: None }.into()
+        PasswordCommand::Recover { user, vault, fingerprint, .. } => {
+            Recover { user, words, password, anew: false, vault, fingerprint, host: None }.into()
         }
         PasswordCommand::Join { code, host, user, timeout_ms } => {
             let account = Register { user: user.unwrap_or_default(), password };
@@ -178,9 +176,6 @@ fn complete_task_from(task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorT
         PasswordCommand::OfAccount(mut request) | PasswordCommand::OfLink(mut request) => {
             request.set_password(password);
             request
-        }
-        PasswordCommand::RevokeDevice { device, is_confirmed } => {
-            RevokeDevice::new(device, password, is_confirmed).into()
         }
     }))
 }
@@ -251,16 +246,6 @@ pub(crate) fn is_confirmed(text: &str, question: &str) -> bool {
 /// As [`is_confirmed`], for something harmless: Enter alone is a yes. `None` after Ctrl-C or Ctrl-D.
 pub(super) fn offer(text: &str, question: &str) -> Option<bool> {
     ask_after(text, question).map(|answer| ["yes", "y", ""].contains(&&*answer))
-}
-
-fn confirm_revocation(device: &str) -> Result<(), NoPassword> {
-    let shown = commands::ui::clean(device);
-    let answer =
-        ask_line(&format!("Revoke {shown}? It cannot come back as that device. Type yes: "), Echo::On)?;
-    match answer.0.trim() {
-        "yes" | "y" => Ok(()),
-        _ => Err(NoPassword::Cancelled),
-    }
 }
 
 /// Normalises a new password to what a person types on any machine: in Unicode's form NFC, and without the byte-order mark that

@@ -6,7 +6,7 @@
 use super::news::TerminalUse;
 use super::{AfterLine, Prompt, own_album};
 use crate::doors::interrupt::Interrupt;
-use crate::doors::line_meaning::{LineMeaning, LineReader, Source, refuse_shared_names};
+use crate::doors::line_meaning::{LineMeaning, LineReader, Source};
 use crate::doors::password::{self, NoPassword};
 use crate::doors::perform::{CommandError, ask_with_progress, run_until_interrupt};
 use crate::doors::question::ask_and_confirm;
@@ -95,6 +95,7 @@ impl Prompt<'_> {
                 AfterLine::Stopped
             }
             Some(Ok(())) => AfterLine::Continue,
+            Some(Err(CommandError::Declined)) => AfterLine::Stopped,
             Some(Err(CommandError::BrokenPipe)) => AfterLine::End,
             Some(Err(CommandError::Failure(failure))) => report_and_stop(&ui, &failure),
         }
@@ -231,20 +232,13 @@ impl Prompt<'_> {
     /// prompt's own.
     async fn run_task(
         &mut self,
-        mut task: DoorTask,
+        task: DoorTask,
         ui: &Ui,
         is_chat: bool,
         interrupt: &mut Interrupt,
     ) -> Option<Result<(), CommandError>> {
         // `control` is the connection to the node. `ask_at_once` asks it without showing progress.
         let control = &self.host.control;
-        tokio::select! {
-            result = refuse_shared_names(&mut task, &self.parsed_line, control) => if let Err(failure) = result {
-                return Some(Err(failure.into()));
-            },
-            () = interrupt.pressed() => return None,
-        }
-
         match task {
             DoorTask::Ask(say) if is_chat && !ui.json => tokio::select! {
                 reply = control.ask_at_once(say) => Some(reply.map(drop).map_err(CommandError::from)),
@@ -270,7 +264,6 @@ impl Prompt<'_> {
     async fn enter_album(&mut self, mut request: Request, ui: &Ui) -> Result<(), CommandError> {
         let control = &self.host.control;
         let reply = ask_and_confirm(&mut request, control, ui, &CancellationToken::new()).await?;
-        let Some(reply) = reply else { return Ok(()) };
 
         match reply.get::<EnteredAlbum>() {
             Some(entered) => self.album.enter(entered.album_id.clone()),

@@ -141,9 +141,10 @@ pub struct PlaceChoice {
 }
 
 impl SelectFlags {
-    /// These flags for a list: with pages at the prompt, and with stacks on a terminal.
-    pub fn for_list(self, stacks: StackFlags, context: &Context<'_>) -> Self {
-        Self { limit: self.limit.or(context.lines_per_page()), stacks: stacks.in_list(context), ..self }
+    /// Gives a list pages at the prompt, and stacks on a terminal. Whatever reads it through a pipe gets every file.
+    pub fn lay_out(&mut self, stacks: StackFlags, layout: Layout) {
+        self.limit = self.limit.or(layout.lines_per_page);
+        self.stacks = stacks.or(layout.is_for_person);
     }
 
     /// The flags that select just these entries.

@@ -8,13 +8,12 @@ use node::stacks::{self, Part, PartCounts, Reach, Stacks};
 
 use super::SelectFlags;
 use crate::prelude::*;
-use crate::printing::terminal_size::is_for_person;
 use crate::selection::image_choice::ImageChoice;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args)]
 #[command(next_help_heading = "Stacks")]
 pub struct StackFlags {
-    /// Treat a photo, its RAW file, its Live Photo video and its versions as one image, even with --json
+    /// Treat a photo, its RAW file, its Live Photo video and its versions as one image (default, except in lists for scripts)
     #[arg(long)]
     stacks: bool,
     /// Treat each file as a separate image
@@ -28,14 +27,9 @@ impl StackFlags {
         self.stacks || (usual && !self.no_stacks)
     }
 
-    /// For a list. Whatever reads it through a pipe gets every file.
-    pub fn in_list(self, context: &Context<'_>) -> bool {
-        self.or(!context.flags.json && is_for_person())
-    }
-
-    /// For a command that removes, restores or writes files. To a script that reads JSON a name means one file.
-    pub fn in_action(self, context: &Context<'_>) -> bool {
-        self.or(!context.flags.json)
+    /// For a command that removes, restores or writes files.
+    pub fn are_taken(self) -> bool {
+        self.or(true)
     }
 }
 

@@ -178,7 +178,7 @@ impl Typed for Arguments {
         let request: Request = if show || separate {
             // `a bit brighter` after `brighter` must not replace the larger value by the smaller one.
             let is_absolute = |words: &[String]| !has_comparative(words.iter().map(String::as_str));
-            let replaces = show && context.words_at_prompt.is_some_and(is_absolute);
+            let replaces = show && is_absolute(context.typed_words);
 
             let kind = if show { EditKind::Show } else { EditKind::Separate };
             let which = ImageChoice { names, select };

@@ -34,7 +34,6 @@ const COMMANDS_WITH_DETAILS: &[&str] = &[
 const WARNINGS: &[(&str, Detail)] = &[
     ("still_shown", Detail::OfCommand),
     ("uncovered", Detail::ForVisitor),
-    ("shared_names", Detail::Full),
     ("heir_warning", Detail::Full),
     ("wrong_extension", Detail::Full),
 ];
@@ -142,7 +141,6 @@ mod tests {
             still_shown: vec![link],
             uncovered: vec![photo],
             heir_warning: Some("bob was removed".into()),
-            feeders: "a phone adds to it\n".into(),
             ..Warnings::default()
         };
 

@@ -100,9 +100,9 @@ impl Typed for Arguments {
         let with_central = codes::with_central(&code, host.as_deref());
         let line = format!("\0/join {} --user", if Link::is_meant(&code) { "LINK" } else { &with_central });
         let from = context.password_source(&line, user.as_deref().unwrap_or("NAME"))?;
-        if user.is_none() && !context.can_ask() {
+        if user.is_none() {
             let message = "you have no account yet, and nobody can be asked for a name here";
-            return Err(Failure::new(Code::Auth, message, format!("{line} NAME makes one")));
+            context.require_person(|| Failure::new(Code::Auth, message, format!("{line} NAME makes one")))?;
         }
         let command = PasswordCommand::Join { code, host, user, timeout_ms };
         Ok(DoorTask::NeedsPassword { command, from })

@@ -101,6 +101,11 @@ impl Command for Log {
 
     type Reply = History;
 
+    fn lay_out(&mut self, layout: Layout) {
+        self.limit = self.limit.or(layout.lines_per_page);
+        self.brief = !layout.is_json;
+    }
+
     fn next_page(&self, page: &History) -> Option<Self> {
         let has_next_page = page.more && !page.entries.is_empty();
         has_next_page.then(|| Self { offset: self.offset + page.entries.len(), ..self.clone() })
@@ -144,10 +149,7 @@ struct ReadHistory {
 }
 
 impl Typed for Log {
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let (album, limit) = (context.album(), self.limit.or(context.lines_per_page()));
-        Ok(DoorTask::Ask(Log { album, limit, brief: !context.flags.json, ..self }.into()))
-    }
+    asks_in_album!();
 }
 
 impl Log {

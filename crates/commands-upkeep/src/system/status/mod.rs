@@ -289,7 +289,7 @@ impl Typed for Status {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Status { album: context.flags.prompt_album.clone() }.into()))
+        Ok(DoorTask::Ask(Status { album: context.prompt_album() }.into()))
     }
 }
 

@@ -1,0 +1,63 @@
+//! Refuses a request that reveals something (`Command::REVEALS`), unless it carries the consent to just that. The refusal has the
+//! question, with the request to send after a yes.
+
+use node::ProgressSender;
+use node::run::{Handle, Snapshot};
+
+use commands_core::command::{Command as _, Consent, Otherwise, Question, Request, Result, uncovered_lines};
+use commands_core::edits::EditGuard;
+use commands_core::outsiders::uncovering::uncovered_by_request;
+use commands_core::reveals::Revealed;
+use commands_sharing::phones::feeders::Feeders;
+
+/// Returns the check that has to hold again when the command plans its edit, since a cut may arrive until then.
+pub(super) async fn require(
+    request: &Request,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<Option<EditGuard>> {
+    require_for_sharing(request, node, progress_sender).await?;
+
+    if matches!(request.revealed(), Revealed::Nothing) || request.agreed.uncovering == Consent::All {
+        return Ok(None);
+    }
+    let request = request.clone();
+    let check = move |node: &Snapshot| require_for_uncovering(request, node);
+
+    node.read_snapshot(check.clone()).await??;
+    Ok(Some(Box::new(check)))
+}
+
+/// Whoever sees an album also sees all that its phones send later.
+async fn require_for_sharing(
+    request: &Request,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    let Some(feeders) = Feeders::before(request) else { return Ok(()) };
+
+    // The command itself reports a wrong album.
+    let connections = feeders.run(node, progress_sender).await.ok();
+    let Some(text) = connections.as_ref().and_then(Feeders::warning) else { return Ok(()) };
+
+    let needed = Consent::to(&text);
+    if request.agreed.sharing.covers(&needed) {
+        return Ok(());
+    }
+
+    let mut confirmed = request.clone();
+    confirmed.agreed.sharing = needed;
+    Err(Question::new(text, "Share it?", confirmed, Otherwise::Stop("nothing was shared".to_owned())).into())
+}
+
+fn require_for_uncovering(mut request: Request, node: &Snapshot) -> Result<()> {
+    let uncovered = uncovered_by_request(&request, node);
+    let needed = Consent::to(&uncovered);
+    if uncovered.is_empty() || request.agreed.uncovering.covers(&needed) {
+        return Ok(());
+    }
+
+    request.agreed.uncovering = needed;
+    let text = uncovered_lines(&uncovered, "would show");
+    Err(Question::new(text, "Uncover it?", request, Otherwise::Stop("nothing was changed".to_owned())).into())
+}
