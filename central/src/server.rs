@@ -98,6 +98,8 @@ pub enum Listen {
     At(SocketAddr),
     /// As the embedded central: for this machine, and for the local network once somebody was invited.
     Embedded(Reach),
+    /// As `Embedded`, within a peer. Nobody has chosen to run a server then, so it takes no accounts from strangers.
+    BuiltIn(Reach),
 }
 
 /// Takes the folder and starts to serve. When this returns, clients can connect, and the folder's address file says
@@ -111,7 +113,7 @@ pub async fn serve(config: Config) -> Result<Server, ServeError> {
 /// the local network once that was requested ([`reach::request_lan`]).
 pub(crate) async fn serve_embedded(data_dir: PathBuf, reach: Reach) -> Result<Server, ServeError> {
     let relay_rate = None;
-    start(data_dir, Listen::Embedded(reach), relay_rate).await
+    start(data_dir, Listen::BuiltIn(reach), relay_rate).await
 }
 
 /// Like [`serve`], with any way to listen. With a `relay_rate` the central also relays: it joins the connections of
@@ -135,6 +137,9 @@ pub(crate) async fn start_admitting(
     let OpenedFolder { folder, identity, mut hub, allow_list, writer } =
         opened.map_err(|error| ServeError::System(error.to_string()))??;
     hub.relay = relay_rate.map(|rate| Arc::new(Relay::new(rate)));
+    if matches!(listen, Listen::BuiltIn(_)) {
+        hub.core.lock().registry.serve_as_built_in();
+    }
     let folder = Arc::new(folder);
     let fingerprint = identity.fingerprint;
     let listening = start_listening(listen, identity, &folder).await;
@@ -174,7 +179,7 @@ async fn start_listening(
     let key = identity.fingerprint;
     let (address, listeners) = match listen {
         Listen::At(address) => (address, Listeners::bind(folder.clone(), key, address).await),
-        Listen::Embedded(reach) => {
+        Listen::Embedded(reach) | Listen::BuiltIn(reach) => {
             let listeners = Listeners::bind_embedded(folder.clone(), key, reach).await;
             (reach::LOOPBACK_FREE_PORT, listeners)
         }

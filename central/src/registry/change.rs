@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use crdt::id::PublicKey;
+use crdt::id::{PublicKey, UserId};
 use crdt::keys::{Certificate, Revocation};
 use crdt::member_ops::MemberOp;
 
@@ -55,6 +55,13 @@ pub enum Change {
         name: String,
         /// The root key, encrypted by the user.
         sealed: Option<Vec<u8>>,
+    },
+    /// Whether a user has yet to prove a code (`strangers.rs`).
+    Stranger {
+        /// The user.
+        user: UserId,
+        /// False once they have proved one.
+        is_stranger: bool,
     },
     /// The list of members of a new album, or a newer list of a known one.
     List(Box<AlbumEntry>),
@@ -108,6 +115,8 @@ pub struct Rows {
     pub member_ops: Vec<Arc<MemberOp>>,
     /// Mailboxes.
     pub mailboxes: Vec<MailboxRow>,
+    /// The users who have yet to prove a code.
+    pub strangers: Vec<UserId>,
 }
 
 /// One account as stored.

@@ -3,6 +3,7 @@
 //! own:
 //!
 //! - `accounts`, `naming`, `devices`: the users and their devices.
+//! - `strangers`: who may have an account at the built-in central.
 //! - `sessions`: the connections on which a device is logged in.
 //! - `presence`: the addresses at which devices can be reached.
 //! - `albums`: the signed *lists* of albums' members, and the signed ops about them.
@@ -21,6 +22,7 @@ mod mailboxes;
 mod naming;
 mod presence;
 mod sessions;
+mod strangers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -32,6 +34,7 @@ use self::accounts::{Account, Device};
 use self::albums::{Album, KeptOps};
 use self::mailboxes::Mailboxes;
 use self::presence::Presence;
+use self::strangers::Strangers;
 use crate::bucket::{Buckets, Rate};
 use crate::limits::{
     ATTEMPTS_BURST, ATTEMPTS_INTERVAL_MS, ATTEMPTS_KEYS_MAX, REGISTRATIONS_BURST, REGISTRATIONS_INTERVAL_MS,
@@ -96,6 +99,7 @@ pub struct Registry {
     /// Limits new accounts, for each address.
     registrations: Buckets<IpAddr>,
     mailboxes: Mailboxes,
+    strangers: Strangers,
 }
 
 impl Registry {
@@ -123,6 +127,7 @@ impl Registry {
                 ATTEMPTS_KEYS_MAX,
             ),
             mailboxes: Mailboxes::new(rows.mailboxes),
+            strangers: Strangers::new(rows.strangers),
         };
         let mut left_out = 0;
         for account in rows.accounts {
@@ -189,6 +194,8 @@ impl Registry {
                     account.escrow = sealed;
                 }
             }
+            Change::Stranger { user, is_stranger: true } => _ = self.strangers.unproven.insert(user),
+            Change::Stranger { user, is_stranger: false } => _ = self.strangers.unproven.remove(&user),
             Change::MailboxOpen(row) => self.mailboxes.insert(*row),
             Change::MailboxAnswer { guess_id } => self.apply_answer(guess_id),
             Change::MailboxForget { numbers } => self.mailboxes.forget(&numbers),

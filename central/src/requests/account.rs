@@ -62,6 +62,7 @@ impl RequestHandler {
         self.check_device(&cert, sig)?;
         self.check_allowed(&name)?;
         self.count_registration()?;
+        self.check_newcomer(&cert).await?;
 
         // An account that was reclaimed gets its password by registering again.
         let has_account = self.hub.core.lock().registry.name_of(&cert.user()).is_some();
@@ -77,6 +78,12 @@ impl RequestHandler {
 
     fn check_allowed(&self, name: &str) -> Result<(), Failure> {
         self.hub.core.lock().check_allowed(name)
+    }
+
+    /// The mark of a stranger is stored before their account, so that a crash cannot leave the account without it.
+    async fn check_newcomer(&self, cert: &Certificate) -> Result<(), Failure> {
+        let (user, address, now) = (cert.user(), self.address, self.hub.core.now_ms());
+        self.make_change(move |registry| registry.plan_newcomer(user, address, now)).await.map(drop)
     }
 
     fn log_change(&self, what: &str, name: &str) {
@@ -167,6 +174,7 @@ impl RequestHandler {
         check_name(&name)?;
         self.check_allowed(&name)?;
         self.count_registration()?;
+        self.check_newcomer(&cert).await?;
         let (planned_name, planned_cert) = (name.clone(), cert.clone());
         self.make_change(move |registry| registry.plan_reclaim(&planned_name, &planned_cert).map(Some))
             .await?;

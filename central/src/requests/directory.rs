@@ -18,10 +18,7 @@ use crate::registry::{Delivery, ListPlan, Registry, VerifiedList, check_addresse
 
 impl RequestHandler {
     pub(super) fn on_lookup(&self, name: &str) -> AnswerResult {
-        let state = self.hub.core.lock();
-        // Fails without a session.
-        state.registry.session_user(self.id)?;
-        ok(&state.registry.lookup(name)?)
+        ok(&self.hub.core.lock().registry.lookup_for(self.id, name)?)
     }
 
     /// Notes where the device can be reached, and tells the members of its user's albums. `label` is the device's name.

@@ -104,6 +104,7 @@ impl RequestHandler {
             }
             Letter::Last { guess_id, end, deliveries } => {
                 self.make_change(move |registry| Ok(registry.plan_end(guess_id, end))).await?;
+                self.make_change(move |registry| Ok(registry.plan_proof(guess_id))).await?;
                 deliveries
             }
         };

@@ -122,6 +122,7 @@ impl Registry {
         now_ms: u64,
     ) -> Result<Change> {
         let opener = self.session_user(session)?;
+        self.refuse_stranger(&opener)?;
         if ttl_ms == 0 || ttl_ms > MAILBOX_TTL_MS_MAX {
             return Err(usage(format!("a code is good for 1 to {MAILBOX_TTL_MS_MAX} ms")));
         }
@@ -210,7 +211,20 @@ impl Registry {
         (!closed && self.guess(guess_id)?.end.is_none()).then_some(Change::MailboxEnd { guess_id, end })
     }
 
-    fn guess(&self, guess_id: GuessId) -> Option<&Guess> {
+    pub(super) fn has_open_album_code(&self, now_ms: u64) -> bool {
+        let unix_ms = self.mailboxes.unix_ms(now_ms);
+        self.mailboxes.rows.values().any(|row| row.kind == MailboxKind::Album && row.is_live(unix_ms))
+    }
+
+    /// Whether this session is answering a knock of this user just now.
+    pub(super) fn is_answering(&self, session: SessionId, user: &UserId) -> bool {
+        let answered =
+            self.mailboxes.exchanges.values().filter(|exchange| exchange.responder == Some(session));
+        let mut joiners = answered.filter_map(|exchange| self.sessions.get(&exchange.joiner?));
+        joiners.any(|joiner| joiner.user == *user)
+    }
+
+    pub(super) fn guess(&self, guess_id: GuessId) -> Option<&Guess> {
         self.mailboxes.rows.get(&guess_id.number)?.guesses.get(guess_id.nth)
     }
 
