@@ -162,7 +162,8 @@ fn run(words: Vec<OsString>) -> u8 {
             return exit_code_of_output(ui.print_text(&text));
         }
         Err(error) => {
-            let ui = Ui::new(wants_json, Spelling::Shell, Color::Auto);
+            let scope = offers::LineScope::of_words(&typed_words());
+            let ui = Ui { scope, ..Ui::new(wants_json, Spelling::Shell, Color::Auto) };
             let failure = commands::usage::failure_of_line(&error, &typed_words(), Spelling::Shell);
             return second_reading::run_again_in_shell(&typed_words(), failure, &ui);
         }

@@ -359,7 +359,11 @@ pub fn unlisted_text(count: u64) -> String {
 impl Show for StorageUse {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |name: String, bytes: u64, remark: String| {
-            vec![left(name), right(human::bytes(bytes)), left(remark).paint(|t| paint.dim(t))]
+            vec![
+                left(name),
+                right(human::bytes(bytes)),
+                terminal::table::sentence(remark).paint(|t| paint.dim(t)),
+            ]
         };
         let mut rows = Vec::new();
         for album in &self.albums {

@@ -56,7 +56,8 @@ impl RefusedLine {
     /// `words` are those after the program's name, or after the slash. `None` if they cannot be the cause of the failure.
     pub fn new(words: &[String], spelling: Spelling, failure: &Failure) -> Option<Self> {
         let has_done_nothing = matches!(failure.code, Code::Usage | Code::NotFound) && !failure.has_reply();
-        if !has_done_nothing {
+        // The node asks only about a line that it has understood.
+        if !has_done_nothing || failure.question.is_some() {
             return None;
         }
 

@@ -38,6 +38,19 @@ impl LineScope {
         LineScope(Arc::new(Mutex::new(Scope { album, home })))
     }
 
+    /// For a line of the shell that the parser has refused, so that its flags are known only as words.
+    pub fn of_words(words: &[String]) -> Self {
+        let flags = words.split(|word| word == "--").next().unwrap_or_default();
+        let value_of = |flag: &str| {
+            let apart = flags.windows(2).find(|pair| pair[0] == flag).map(|pair| pair[1].as_str());
+            let joined = || flags.iter().find_map(|word| word.strip_prefix(flag)?.strip_prefix('='));
+            apart.or_else(joined)
+        };
+
+        let album = value_of("--album").or_else(|| value_of("-a"));
+        Self::new(album.map(str::to_owned), value_of("--home").map(Path::new))
+    }
+
     pub fn get(&self) -> Scope {
         self.0.lock().clone()
     }
