@@ -73,7 +73,7 @@ pub use error::CodecError;
 pub use exif::Camera;
 pub use heic::THREADS_MAX as HEIC_THREADS_MAX;
 pub use large_size::long_side_for;
-pub use location::{Stripped, strip_location, without_location};
+pub use location::{FilmChanges, FilmNotes, Stripped, strip_location, without_location};
 pub use media::{HEAD_BYTES, Media, file_name_endings, refused_media_name};
 pub use moment::Moment;
 pub use preview::{PREVIEW_SIDE_MAX, preview, preview_with_profile, preview_within};
@@ -83,7 +83,6 @@ pub use row_encoder::RowEncoder;
 pub use selftest::{GOLDEN_FILES, GoldenFile, Inexact, SelfTest};
 pub use shot::{PIECE_BYTES_MAX, PIECES_MAX, Shot, ShotDetails};
 pub use undecoded::{
-    FilmChanges, FilmOutline, UndecodedFile, UndecodedHeader, UndecodedMedia, probe_undecoded,
-    read_undecoded_header,
+    FilmOutline, UndecodedFile, UndecodedHeader, UndecodedMedia, probe_undecoded, read_undecoded_header,
 };
 pub use xmp::capture_time as capture_time_in_xmp;

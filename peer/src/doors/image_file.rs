@@ -33,7 +33,7 @@ pub(crate) async fn read_file(
         let found =
             codec::strip_location(&bytes, &limits).map_err(|error| error.failure_of(from.display()))?;
         // `found.bytes` is `None` if there was nothing to remove.
-        Ok((found.bytes.unwrap_or(bytes), [found.unread, found.texts].concat()))
+        Ok((found.bytes.unwrap_or(bytes), found.unread))
     } else {
         Ok((bytes, Vec::new()))
     }

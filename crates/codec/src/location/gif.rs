@@ -9,7 +9,7 @@
 
 use std::ops::Range;
 
-use super::{Stripper, find, names, readable};
+use super::{Stripper, find, names};
 use crate::frames::{gif_colour_table_len, gif_data_end};
 
 // The first byte of a block.
@@ -55,21 +55,10 @@ impl Stripper {
                         Some(Credentials { range, mention_location: names::mentions_location(block) });
                     out.extend(block);
                 }
-                // Left out.
-                Some(_) if names::mentions_location(block) => {}
-                Some(id) => {
-                    if !GIF_PLAIN.contains(&id) {
-                        self.unread.insert(format!("the extension {}", readable(id)));
-                    }
-                    out.extend(block);
-                }
-                None if block.starts_with(&[EXTENSION, COMMENT]) => {
-                    let text = gif_text(&block[2..]);
-                    if !names::mentions_location(&text) {
-                        self.report_text("the comment", &text);
-                        out.extend(block);
-                    }
-                }
+                Some(id) if GIF_PLAIN.contains(&id) && !names::mentions_location(block) => out.extend(block),
+                // Other extensions and comments are left out.
+                Some(_) => {}
+                None if block.starts_with(&[EXTENSION, COMMENT]) => {}
                 None => out.extend(block),
             }
             start = end;
@@ -109,15 +98,4 @@ fn block_end(bytes: &[u8], start: usize) -> Option<usize> {
         TRAILER => Some(start + 1),
         _ => None,
     }
-}
-
-/// The text of a GIF's comment, which is cut into pieces. Each begins with its length.
-fn gif_text(mut blocks: &[u8]) -> Vec<u8> {
-    let mut text = Vec::new();
-    while let [len @ 1..=u8::MAX, rest @ ..] = blocks {
-        let (block, next_blocks) = rest.split_at(rest.len().min(usize::from(*len)));
-        text.extend(block);
-        blocks = next_blocks;
-    }
-    text
 }

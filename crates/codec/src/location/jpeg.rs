@@ -131,18 +131,13 @@ impl Stripper {
                     gathered.resources.push(behind(PHOTOSHOP_HEAD.len()))
                 }
                 markers::APP2 if data.starts_with(PICTURE_INDEX_HEAD) => {}
-                // Other formats are removed if they mention a location. If they stay and are not known, the user is told.
                 markers::APP0..=markers::APP15 => {
                     let is_plain = PLAIN_HEADS.iter().any(|head| data.starts_with(head));
                     let name = (!is_plain).then(|| segment_name(*marker, data));
                     self.strip_unknown(data, &mut out[body.clone()], name);
                 }
-                STRAY_BYTES | markers::COMMENT => {
-                    let is_wiped = wipe_if_location(data, &mut out[body.clone()]);
-                    if *marker == markers::COMMENT && !is_wiped {
-                        self.report_text("the comment", data);
-                    }
-                }
+                markers::COMMENT => out[body.clone()].fill(0),
+                STRAY_BYTES => _ = wipe_if_location(data, &mut out[body.clone()]),
                 _ => {}
             }
         }

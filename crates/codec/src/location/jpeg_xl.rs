@@ -32,7 +32,7 @@ impl Stripper {
                     bytes_left -= content.len();
                     Some(make_box(kind, &content))
                 });
-            // A box that stays packed is reported there.
+            // A box that stays packed is removed there.
             let plain = unpacked.as_deref().unwrap_or(whole);
             let mut stripped = plain.to_vec();
             self.strip_boxes(plain, 0..plain.len(), &mut stripped);
@@ -40,15 +40,10 @@ impl Stripper {
         }
         out.extend(&bytes[end..]);
         // `jbrd` has all else of the JPEG that the file was made of, such as its IPTC and the film of a motion photo. It is not read.
-        // The picture does not need it, so it goes if the photo is one that told its location.
-        let had_location = out != bytes;
+        // The picture does not need it.
         for (kind_start, body) in jpeg_remains {
-            if had_location {
-                out[kind_start..kind_start + 4].copy_from_slice(b"free");
-                out[body].fill(0);
-            } else {
-                self.unread.insert("the remains of the JPEG that it was made of".to_owned());
-            }
+            out[kind_start..kind_start + 4].copy_from_slice(b"free");
+            out[body].fill(0);
         }
         out
     }

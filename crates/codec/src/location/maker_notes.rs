@@ -106,7 +106,6 @@ impl Stripper {
             true => "notes of the camera".to_owned(),
             false => format!("notes of the camera ({maker})"),
         };
-        // Removes all of the notes if they mention a location. Otherwise they stay, and the user is told if a name is given.
         let name_to_report = if is_known { None } else { Some(name) };
         self.strip_unknown(bytes, out, name_to_report);
     }

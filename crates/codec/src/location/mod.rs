@@ -4,8 +4,8 @@
 //! Only metadata changes; the coded pixels stay byte for byte. In a JPEG, a TIFF and a WebP nothing moves either: the location is
 //! overwritten with zeros or blanks, so that all offsets stay right, also those of gain maps and maker notes.
 //!
-//! Some metadata cannot be read but could tell the location. It is removed as a whole if nobody will miss it. Otherwise it stays,
-//! and [`Stripped::unread`] names it. Comments may name a place in words that only people understand: see [`Stripped::texts`].
+//! Parts that are not known to be harmless are removed as a whole, and so are comments. Only in camera RAW do they stay, because
+//! the picture may need them. [`Stripped::unread`] then names them.
 //!
 //! [`strip_location`] chooses by the type of the file. To *strip* something is to remove the location from it, and each module adds
 //! the methods for one format to [`Stripper`]:
@@ -13,13 +13,16 @@
 //! | modules | format |
 //! |---|---|
 //! | `jpeg`, `png`, `gif`, `webp`, `jpeg_xl` | these files |
-//! | `boxed` | HEIC, AVIF, JPEG XL, CR3 and films |
+//! | `boxed` | HEIC, AVIF, JPEG XL and CR3 |
+//! | `film`, `film_tracks` | MP4 and MOV |
 //! | `tiff` | TIFF files, most camera RAW, and the EXIF block of any file |
 //! | `xmp`, `extended_xmp`, `photoshop`, `maker_notes`, `thermal` | other metadata within files |
 //! | `names` | the names and words that tell a location |
 
 mod boxed;
 mod extended_xmp;
+mod film;
+mod film_tracks;
 mod gif;
 mod jpeg;
 mod jpeg_segments;
@@ -46,6 +49,7 @@ use crate::media::Media;
 use crate::undecoded::UndecodedMedia;
 
 pub(crate) use boxed::HOLDERS;
+pub use film::{FilmChanges, FilmNotes};
 pub(crate) use photoshop::without_data_sets;
 
 /// How deep pictures within the metadata of pictures are searched.
@@ -59,9 +63,6 @@ pub struct Stripped {
     /// Parts that could not be read and were left in the file, such as `notes of the camera (Acme)`. They may still tell the
     /// location. The names come from the file: remove control characters before you show them.
     pub unread: Vec<String>,
-    /// Comments of a JPEG or GIF and texts of a PNG that were left in the file, each with its beginning, such as
-    /// `the comment "Our hut"`. They may name the place. A picture that is written anew does not have them.
-    pub texts: Vec<String>,
 }
 
 /// Removes the location from a file; `None` if nothing had to be removed. [`strip_location`] also says what could not be read.
@@ -74,16 +75,13 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
     // Films, AVIF and JPEG XL are stored without being decoded, so they have no `Media` of their own.
     let undecoded = UndecodedMedia::sniff(bytes);
     if let Some(kind) = undecoded.filter(|kind| kind.is_stream()) {
-        return Ok(Stripped {
-            bytes: None,
-            unread: vec![format!("the metadata of a {}", kind.name())],
-            texts: Vec::new(),
-        });
+        return Ok(Stripped { bytes: None, unread: vec![format!("the metadata of a {}", kind.name())] });
     }
     // An AVIF has the same form as a HEIC. The other undecoded types are handled by the first arms below.
     let media = if undecoded.is_some() { Media::Heic } else { sniff(bytes, limits)? };
     let mut stripper = Stripper {
         text_bytes_max: usize::try_from(limits.file_bytes_max).unwrap_or(usize::MAX),
+        is_raw: media.is_raw(),
         ..Stripper::default()
     };
     let mut out = bytes.to_vec();
@@ -93,8 +91,10 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
             Some(())
         }
         _ if undecoded.is_some_and(UndecodedMedia::is_film) => {
-            stripper.strip_boxes(bytes, 0..bytes.len(), &mut out);
-            Some(())
+            FilmChanges::find(std::io::Cursor::new(bytes), FilmNotes::Own).ok().map(|changes| {
+                changes.apply_to(&mut out);
+                stripper.unread.extend(changes.unread.map(str::to_owned));
+            })
         }
         Media::Heic => stripper.strip_heif(bytes, &mut out),
         raw if raw.is_raw() => stripper.strip_raw(raw, bytes, &mut out),
@@ -110,11 +110,7 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
         media: undecoded.map_or(media.name(), UndecodedMedia::name),
         reason: "its parts are not where it says, so the location cannot be taken out".to_owned(),
     })?;
-    Ok(Stripped {
-        bytes: (out != bytes).then_some(out),
-        unread: stripper.unread.into_iter().collect(),
-        texts: stripper.texts.into_iter().collect(),
-    })
+    Ok(Stripped { bytes: (out != bytes).then_some(out), unread: stripper.unread.into_iter().collect() })
 }
 
 /// Removes the location from one file. Its functions get a section of the original, and remove the location from `out`, which begins
@@ -123,8 +119,8 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
 struct Stripper {
     /// Names of data that could not be read: see [`Stripped::unread`].
     unread: BTreeSet<String>,
-    /// See [`Stripped::texts`].
-    texts: BTreeSet<String>,
+    /// Whether the file is camera RAW, whose picture may need parts that are unknown here.
+    is_raw: bool,
     /// How many pictures or boxes contain the section that is being stripped.
     depth: u32,
     /// Whether data behind the picture was cut off, which may be a film. Then properties that announce a film are removed, too.
@@ -175,24 +171,16 @@ impl Stripper {
         }
     }
 
-    /// Removes data of an unknown format if it mentions a location. Otherwise it stays, and is reported under `name`, unless that is
-    /// `None`.
+    /// Removes data that is not parsed here. Data of a format that is known to be harmless has no `name`, and stays unless it
+    /// mentions a location. In camera RAW other data stays too, and is reported under its name.
     fn strip_unknown(&mut self, data: &[u8], out: &mut [u8], name: Option<String>) {
+        if name.is_some() && !self.is_raw {
+            return out.fill(0);
+        }
+
         let is_wiped = wipe_if_location(data, out);
         let has_content = data.iter().any(|byte| *byte != 0);
         self.unread.extend(name.filter(|_| !is_wiped && has_content));
-    }
-
-    /// Reports a text that stays, with its beginning, so that people can judge whether it names a place.
-    fn report_text(&mut self, name: &str, text: &[u8]) {
-        /// Most characters of a text that are shown.
-        const SHOWN_MAX: usize = 40;
-        let text = String::from_utf8_lossy(text);
-        let text = text.trim_matches(|c: char| c.is_whitespace() || c.is_control());
-        if !text.is_empty() {
-            let beginning: String = text.chars().take(SHOWN_MAX).collect();
-            self.texts.insert(format!("{name} {beginning:?}"));
-        }
     }
 }
 

@@ -2,8 +2,7 @@
 //!
 //! A PNG is a sequence of *chunks*, each named by four letters. It has no offsets, so the chunks are copied to a new file, where
 //! they may be shorter or missing. The location may be in the chunk with EXIF, or in a text chunk: as XMP, as other metadata in
-//! hex digits, or in words. Any other chunk is left out if it mentions a location; if it stays and its kind is unknown, it is
-//! reported to the user.
+//! hex digits, or in words. Texts and chunks that are not known to be harmless are left out.
 //!
 //! *Content credentials* (C2PA) are signed statements about the picture. They are removed if they mention a location, and also
 //! if anything else was changed, because they sign the bytes of the file.
@@ -88,10 +87,8 @@ impl Stripper {
 
     /// The same for a text chunk.
     fn strip_png_text(&mut self, kind: [u8; 4], data: &[u8]) -> Option<([u8; 4], Vec<u8>)> {
-        let Ok(text_chunk) = TextChunk::read(&kind, data, self.text_bytes_max) else {
-            return (!names::mentions_location(data)).then(|| (kind, data.to_vec()));
-        };
-        let TextChunk { keyword, plain_head, text } = text_chunk;
+        let TextChunk { keyword, plain_head, text } =
+            TextChunk::read(&kind, data, self.text_bytes_max).ok()?;
         let mut new_text = text.clone();
         if keyword == XMP_KEYWORD {
             self.strip_xmp(&text, &mut new_text);
@@ -104,7 +101,7 @@ impl Stripper {
             return None;
         } else if !PLAIN_KEYWORDS.contains(&keyword) && !keyword.contains(&b':') {
             // Keywords with a colon are properties that programs write, as in `date:create`.
-            self.report_text(&format!("the text {}", readable(keyword)), &text);
+            return None;
         }
         if new_text == text {
             return Some((kind, data.to_vec()));

@@ -353,20 +353,19 @@ fn notes_of_cameras_lose_the_location() {
         let stripped = check(&bytes);
         assert!(has(&stripped, kept), "{}", maker.escape_ascii());
     }
-    // Notes in unknown formats are removed if they have words about a place. Otherwise they stay, and are reported. The same goes
-    // for notes of Nikon and Samsung whose directory cannot be read.
-    for (maker, data, goes, unread) in [
-        (&b"Acme\0"[..], &b"who knows what"[..], false, &["notes of the camera (Acme)"][..]),
-        (b"Acme\0", b"{\"Latitude\":46.948}", true, &[]),
-        (b"Canon\0", b"who knows what", false, &[]),
-        (b"NIKON CORP", b"Nikon\0\x02\x11\0\0who knows what", false, &["notes of the camera (NIKON CORP)"]),
-        (b"NIKON CORP", b"Nikon\0\x02\x11\0\0II*\0\xff\0\0\0", false, &["notes of the camera (NIKON CORP)"]),
-        (b"SAMSUNG\0", b"\0\0who knows what", false, &["notes of the camera (SAMSUNG)"]),
+    // Notes in unknown formats are removed. So are notes of Nikon and Samsung whose directory cannot be read.
+    for (maker, data, goes) in [
+        (&b"Acme\0"[..], &b"who knows what"[..], true),
+        (b"Canon\0", b"who knows what", false),
+        (b"Canon\0", b"{\"Latitude\":46.948, who knows what}", true),
+        (b"NIKON CORP", b"Nikon\0\x02\x11\0\0who knows what", true),
+        (b"NIKON CORP", b"Nikon\0\x02\x11\0\0II*\0\xff\0\0\0who knows", true),
+        (b"SAMSUNG\0", b"\0\0who knows what", true),
     ] {
         let bytes = jpeg(&[segment(0xe1, &[b"Exif\0\0", &notes(maker, data)[..]].concat())]);
         let stripped = strip(&bytes);
-        assert_eq!(stripped.unread, unread);
-        assert_eq!(stripped.bytes.is_some_and(|bytes| !has(&bytes, b"46.948")), goes);
+        assert_eq!(stripped.unread, [""; 0]);
+        assert_eq!(stripped.bytes.is_some_and(|bytes| !has(&bytes, b"who knows")), goes);
     }
 }
 
@@ -414,12 +413,12 @@ fn dngs_lose_the_location_in_their_private_data() {
         ],
     );
     let unread = ["data of Adobe's converter (Pano)", "the original RAW file in it"].map(str::to_owned);
-    assert_eq!(strip(&bytes), Stripped { bytes: None, unread: unread.into(), texts: Vec::new() });
+    assert_eq!(strip(&bytes), Stripped { bytes: None, unread: unread.into() });
 }
 
-/// Anything may stand in a comment. One with coordinates is removed; another stays, and is reported with its beginning.
+/// Anything may stand in a comment.
 #[test]
-fn comments_are_removed_or_reported() {
+fn comments_are_removed() {
     let gif = |text: &[u8]| {
         let (first, second) = text.split_at(4);
         let comment = [&b"!\xfe\x04"[..], first, &[second.len() as u8], second, b"\0"].concat();
@@ -431,16 +430,9 @@ fn comments_are_removed_or_reported() {
         [&plain[..33], &texts.concat(), &plain[33..]].concat()
     };
     let jpeg = |text: &[u8]| jpeg(&[segment(0xfe, text)]);
-    for (make, name) in [
-        (&gif as &dyn Fn(&[u8]) -> Vec<u8>, "the comment"),
-        (&png, "the text Comment"),
-        (&jpeg, "the comment"),
-    ] {
-        let stripped = strip(&make(b"Our hut in Bern\0"));
-        let texts = vec![format!("{name} \"Our hut in Bern\"")];
-        assert_eq!(stripped, Stripped { bytes: None, unread: Vec::new(), texts });
-        let stripped = strip(&make(b"latitude 46.948"));
-        assert!(stripped.texts.is_empty() && !has(&stripped.bytes.unwrap(), b"46.948"), "{name}");
+    for make in [&gif as &dyn Fn(&[u8]) -> Vec<u8>, &png, &jpeg] {
+        let stripped = strip(&make(b"Hut 46.9481, 7.4474"));
+        assert!(stripped.unread.is_empty() && !has(&stripped.bytes.unwrap(), b"46.9481"));
     }
 }
 
@@ -466,10 +458,9 @@ fn thermal_pictures_lose_the_location() {
     ]);
     let stripped = check(&bytes);
     assert!(has(&stripped, b"temperatures") && !has(&stripped, b"46.") && !has(&stripped, b"948"));
-    // Data of an unknown maker is reported.
-    let other = jpeg(&[segment(0xe5, b"RMETA\0 fields")]);
-    let unread = vec!["the maker's data APP5 (RMETA)".to_owned()];
-    assert_eq!(strip(&other), Stripped { bytes: None, unread, texts: Vec::new() });
+    // Data of an unknown maker is removed.
+    let other = strip(&jpeg(&[segment(0xe5, b"RMETA\0 fields")]));
+    assert!(other.unread.is_empty() && !has(&other.bytes.unwrap(), b"fields"));
 }
 
 fn chunk(kind: &[u8], data: &[u8]) -> Vec<u8> {

@@ -1,13 +1,13 @@
 //! Removes the location from a WebP (WebP container specification).
 //!
 //! A WebP is a sequence of *chunks*, each named by four letters. Nothing moves: the location is overwritten in EXIF and XMP, and
-//! any other chunk is overwritten as a whole if it mentions one. Chunks of unknown kinds that stay are reported to the user.
+//! any other chunk is overwritten as a whole if it mentions one, or if its kind is unknown.
 
 use containers::{in_memory, webp};
 
 use super::{Stripper, readable};
 
-/// The known kinds of chunks, which are not reported.
+/// The known kinds of chunks.
 const WEBP_PLAIN: [&[u8]; 8] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP", b"C2PA"];
 
 impl Stripper {

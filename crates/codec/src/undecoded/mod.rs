@@ -19,7 +19,7 @@ use crate::exif::Exif;
 use crate::moment::Moment;
 use film::probe_film;
 use jpeg_xl::probe_jpeg_xl;
-pub use outline::{FilmChanges, FilmOutline};
+pub use outline::FilmOutline;
 
 /// The types of files that are stored without being decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

@@ -1,8 +1,8 @@
 //! The quick ways of an import say the same as the thorough ones: the outline of a film, and a JPEG at a quarter of its size.
 
-use std::io::{Cursor, Read as _};
+use std::io::Cursor;
 
-use codec::{FilmOutline, Limits, check_for_preview, decode, probe_undecoded, strip_location};
+use codec::{FilmOutline, Limits, check_for_preview, decode, probe_undecoded};
 use filters::Samples;
 use jpeg_encoder::{ColorType, Encoder, SamplingFactor};
 
@@ -24,12 +24,6 @@ fn an_outline_stands_for_its_film_whole_or_cut_off() {
         let film = [sample(name), fragment.repeat(50), place.clone()].concat();
         let outline = outline_of(&film);
         assert!(outline.bytes().len() < 2_000, "{}", outline.bytes().len());
-        let strip = |bytes| strip_location(bytes, &Limits::default()).unwrap();
-        let (of_film, of_outline) = (strip(&film), strip(outline.bytes()));
-        assert_eq!(of_outline.unread, of_film.unread);
-        let changes = outline.changes(&of_outline.bytes.unwrap());
-        let byte_by_byte = std::io::BufReader::with_capacity(3, changes.apply(&film[..])).bytes();
-        assert!(byte_by_byte.map(Result::unwrap).eq(of_film.bytes.unwrap()));
 
         // Without its first box it has QuickTime's old format.
         let old = &film[usize::from(film[3])..];
@@ -51,10 +45,9 @@ fn an_outline_stands_for_its_film_whole_or_cut_off() {
 }
 
 #[test]
-fn an_outline_names_what_is_too_large_for_it() {
+fn an_outline_leaves_out_what_is_too_large_for_it() {
     let film = [iso_box(b"ftyp", b"isom"), iso_box(b"sefd", &vec![0; 5 << 20])].concat();
     let outline = outline_of(&film);
-    assert_eq!(outline.unread().collect::<Vec<_>>(), ["a large block of data (sefd)"]);
     assert_eq!(outline.bytes(), &film[..12]);
 }
 

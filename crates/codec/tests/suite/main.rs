@@ -17,3 +17,4 @@ mod shades;
 mod shots;
 #[path = "../../../../scripts/lib/skip.rs"]
 mod skip;
+mod stripped_films;

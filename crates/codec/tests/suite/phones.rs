@@ -183,6 +183,18 @@ fn a_heic_loses_its_place_alone() {
     assert!(latitude(before) && !latitude(after));
 }
 
+/// A Galaxy phone puts a whole MP4 behind the picture, with coordinates of its own.
+#[test]
+fn a_heic_loses_the_video_of_its_motion_photo() {
+    let strip = |bytes: &[u8]| strip_location(bytes, &Limits::default()).unwrap();
+    let photo = sample("420.heic");
+
+    for kind in [b"mpvd", b"sefd"] {
+        let video = containers::boxes::make_box(kind, &sample("hevc-rotated.mov"));
+        assert_eq!(strip(&[&photo[..], &video].concat()), strip(&photo));
+    }
+}
+
 #[test]
 fn places_are_taken_out_of_new_formats_and_the_gain_map_stays() {
     let limits = Limits::default();

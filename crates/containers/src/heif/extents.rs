@@ -44,6 +44,15 @@ impl Heif<'_> {
         item_range.filter(|range| extents == 1 && range.end <= self.file.len())
     }
 
+    /// Whether bytes of an item may lie in this range of the file.
+    pub fn has_item_in(&self, range: Range<usize>) -> bool {
+        let mut is_found = false;
+        let is_readable = self.for_each_extent(|_, extent| {
+            is_found |= extent.is_some_and(|extent| extent.start < range.end && range.start < extent.end);
+        });
+        is_found || is_readable.is_none()
+    }
+
     /// Whether the file has the bytes of all items.
     pub fn is_whole(&self) -> bool {
         let mut has_all_bytes = true;

@@ -50,7 +50,7 @@ fn a_packed_jpeg_xl_tells_date_place_and_words_and_can_lose_its_place() {
     let mut damaged = packed.clone();
     damaged[position(&packed, b"brobExif") + 8] = 0x11;
     let stripped = codec::strip_location(&damaged, &codec::Limits::default()).unwrap();
-    assert_eq!(stripped.unread, ["packed metadata"]);
+    assert!(stripped.unread.is_empty() && !stripped.bytes.unwrap().windows(8).any(|it| it == b"brobExif"));
 }
 
 /// A DNG on its side. Its first directory has the sensor's data, and its second a preview of 48×32 pixels.

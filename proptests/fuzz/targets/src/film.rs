@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Read};
 
-use codec::{FilmOutline, Limits, UndecodedMedia, read_undecoded_header, without_location};
+use codec::{FilmChanges, FilmNotes, FilmOutline, UndecodedMedia, read_undecoded_header};
 use containers::boxes::make_box;
 
 use crate::{Seed, camera, seed};
@@ -16,13 +16,9 @@ pub fn run(data: &[u8]) {
     // Only what has a picture is added.
     let Some(in_outline) = size(outline.bytes()).filter(|_| !kind.is_stream()) else { return };
     assert_eq!(size(data), Some(in_outline), "one film, two readings");
-    let stripped = without_location(outline.bytes(), &Limits::default()).unwrap();
     let mut film = Vec::new();
-    outline
-        .changes(stripped.as_deref().unwrap_or(outline.bytes()))
-        .apply(data)
-        .read_to_end(&mut film)
-        .unwrap();
+    let changes = FilmChanges::find(Cursor::new(data), FilmNotes::Own).unwrap();
+    changes.apply(data).read_to_end(&mut film).unwrap();
     assert_eq!((film.len(), camera::read_shot(&film).degrees), (data.len(), None));
 }
 

@@ -7,7 +7,7 @@ use std::io::Read;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use codec::{FilmChanges, FilmOutline, UndecodedMedia};
+use codec::{FilmChanges, FilmNotes, FilmOutline, UndecodedMedia};
 use crdt::id::BlobHash;
 use decoder::explain::{ExplainedError as _, read_failure};
 use messages::{Code, Failure};
@@ -28,9 +28,23 @@ pub(super) struct Film {
     pub changes: Option<FilmChanges>,
 }
 
-/// Reads the outline of a file. `None` if it is no video, or a short one, or cannot be opened.
-pub(super) fn read_outline(path: &Path) -> Result<Option<(Film, FilmOutline)>, Failure> {
-    let about = path.metadata().ok().filter(|about| about.is_file() && about.len() >= STREAMED_BYTES_MIN);
+impl Film {
+    /// Finds what removes the location of an MP4 or MOV. Returns the parts that stay although they may tell it.
+    pub(super) fn strip(&mut self, path: &Path) -> Result<Vec<String>, Failure> {
+        let changes = File::open(path).and_then(|file| FilmChanges::find(file, FilmNotes::Own));
+        let changes = changes.map_err(|error| read_failure(&error))?;
+
+        let unread = changes.unread.map(str::to_owned).into_iter().collect();
+        self.changes = (!changes.is_empty()).then_some(changes);
+        Ok(unread)
+    }
+}
+
+/// Reads the outline of a file. `None` if it is no video, or a short one that stays as it is, or cannot be opened.
+pub(super) fn read_outline(path: &Path, strips_place: bool) -> Result<Option<(Film, FilmOutline)>, Failure> {
+    // Some cameras state the date only in a part that is stripped. The outline still has it.
+    let size_min = if strips_place { 0 } else { STREAMED_BYTES_MIN };
+    let about = path.metadata().ok().filter(|about| about.is_file() && about.len() >= size_min);
     let Some(size) = about.map(|about| about.len()) else { return Ok(None) };
     let head = decoder::explain::read_head(path).unwrap_or_default();
     if !UndecodedMedia::sniff(&head).is_some_and(UndecodedMedia::is_film) {

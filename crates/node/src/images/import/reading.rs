@@ -109,24 +109,24 @@ impl Import {
         let name = self.name.clone().map_or_else(|| name_of(path), Ok)?;
         let limits = self.handle.decoder.limits().codec;
         let failed = |failure| file_failure(path, failure);
-        let mut film = read_outline(path).map_err(failed)?;
+        let mut film = read_outline(path, self.strip_gps).map_err(failed)?;
         let mut bytes = match &film {
             Some((_, outline)) => outline.bytes().to_vec(),
             None => explain::read_file(path, limits.file_bytes_max).map_err(failed)?,
         };
         let (mut stripped, mut unread) = (false, Vec::new());
-        if self.strip_gps {
+        let has_boxes = codec::UndecodedMedia::sniff(&bytes).is_some_and(|kind| !kind.is_stream());
+        if let Some((film, _)) = film.as_mut().filter(|_| self.strip_gps && has_boxes) {
+            unread = film.strip(path).map_err(failed)?;
+            stripped = film.changes.is_some();
+        } else if self.strip_gps {
             let without_location = codec::strip_location(&bytes, &limits).map_err(|error| ReadError {
                 may_be_copied: matches!(error, CodecError::Damaged { .. }),
                 failed: failed(error.failure()),
             })?;
             stripped = without_location.bytes.is_some();
             bytes = without_location.bytes.unwrap_or(bytes);
-            unread = [without_location.unread, without_location.texts].concat();
-            if let Some((film, outline)) = &mut film {
-                film.changes = stripped.then(|| outline.changes(&bytes));
-                unread.extend(outline.unread());
-            }
+            unread = without_location.unread;
         }
         let content = film.map_or_else(|| Content::Whole(hash_of(&bytes)), |(film, _)| Content::Film(film));
         Ok(UncheckedFile { path: path.into(), name, bytes, content, state_before, stripped, unread })
