@@ -13,13 +13,8 @@ pub enum Reveals<R> {
     /// (`outsiders/uncovering.rs`).
     CutParts(fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>),
     /// It lets others see an album, and so also what phones send there later. The function says which album, or `None` if these
-    /// arguments share nothing new (`phones/feeders.rs`). They also see what only other albums hide of its photos.
+    /// arguments share nothing new (`phones/feeders.rs`). Members also see what only other albums hide of its photos.
     Album(fn(&R) -> Option<SharedAlbum>),
-    /// As `Album`, for a link whose terms decide which pictures it shows. `uncovered` finds those that other albums hide a part of.
-    Link {
-        album: fn(&R) -> Option<String>,
-        uncovered: fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>,
-    },
     /// It carries out another request, which declares that itself.
     AsInnerRequest,
 }
@@ -28,6 +23,8 @@ pub enum Reveals<R> {
 pub enum SharedAlbum {
     /// `None` is the current album.
     Named(Option<String>),
+    /// The same for a new link or a TV.
+    ForOutsiders(Option<String>),
     /// That of the published link with this id.
     OfLink(String),
 }
@@ -50,7 +47,6 @@ pub enum Revealed<'a> {
     Nothing,
     CutParts(FindUncovered<'a>),
     Album(SharedAlbum),
-    Link(Option<String>, FindUncovered<'a>),
 }
 
 type FindUncovered<'a> = Box<dyn FnOnce(&Snapshot) -> Result<Vec<UncoveredPhoto>> + 'a>;
@@ -60,9 +56,6 @@ impl<R> Reveals<R> {
         match self {
             Reveals::CutParts(find) => Revealed::CutParts(Box::new(move |node| find(request, node))),
             Reveals::Album(which) => which(request).map_or(Revealed::Nothing, Revealed::Album),
-            Reveals::Link { album, uncovered } => {
-                Revealed::Link(album(request), Box::new(move |node| uncovered(request, node)))
-            }
             Reveals::Nothing | Reveals::AsInnerRequest => Revealed::Nothing,
         }
     }

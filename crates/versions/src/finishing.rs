@@ -10,7 +10,7 @@ use std::path::Path;
 use codec::{Media, Probe, Shot};
 use filters::Recipe;
 use messages::{Code, Failure};
-pub use metadata::rewrite::{Origin, Resolution};
+pub use metadata::rewrite::{ForOthers, Origin, Resolution};
 use metadata::rewrite::{header_len, wipe_second_pictures};
 
 /// The filters that take a part of the picture away for good.

@@ -75,6 +75,12 @@ impl Album {
         keys.value.map(|_| self.user_of(note))
     }
 
+    /// Who has taken the value away, if the newest note has none.
+    pub fn cleared_by(&self, file: &BlobHash, field: Field) -> Option<UserId> {
+        let (note, keys) = self.live.notes.starting_at(&self.graph, *file, field, "").next()?;
+        keys.value.is_none().then(|| self.user_of(note))
+    }
+
     /// When the note that [`Album::noted`] reads was written, by its author's clock.
     pub fn noted_at(&self, file: &BlobHash, field: Field) -> Option<u64> {
         let (note, _) = self.live.notes.starting_at(&self.graph, *file, field, "").next()?;

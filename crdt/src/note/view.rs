@@ -59,6 +59,11 @@ impl Album {
         self.unreplaced(slot).into_iter().map(|note| note_keys(&self.graph, note).value).collect()
     }
 
+    /// Whether the album has any note of this field. It takes no pass over the notes.
+    pub fn has_notes_in(&self, field: Field) -> bool {
+        self.live.notes.totals[field as usize].count > 0
+    }
+
     /// Those of these notes that none of the others has seen. They are of one slot, and the newest comes first.
     pub(super) fn unreplaced(&self, notes: impl Iterator<Item = FactPosition>) -> Vec<FactPosition> {
         let mut unreplaced: Vec<FactPosition> = Vec::new();

@@ -6,13 +6,12 @@ use std::ffi::OsString;
 
 use node::stacks::Reach;
 
-use crate::images::cut_warning::CutWarning;
 use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};
 use crate::images::export_shown::ExportShown;
 use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
 use crate::images::finished::{FileWishes, JpegWish};
-use crate::images::place_warning::PlaceWarning;
+use crate::images::purpose::Purpose;
 use crate::images::watched_output::WatchedForOthers;
 use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
 use commands_core::prelude::*;
@@ -28,8 +27,11 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 ///
 /// --shown exports the photos as the album shows them, for example for a print shop. Each photo becomes one upright,
 /// full-size file with its edit applied, under the photo's name. --jpeg does the same, and converts each picture that is no
-/// JPEG. --size also makes it small enough for a message. An animation gives its first frame, and videos stay as they are.
-/// The files keep their location, unless you add --strip-gps.
+/// JPEG. These files keep their location, unless you add --strip-gps.
+///
+/// --size makes small JPEGs for other people. They have only their date, the album's caption, and the photographer and
+/// copyright. Videos keep only their pictures, sound and date. --keep-gps also keeps the location. A photo is left out
+/// while another album hides a part of it.
 ///
 /// --sidecars writes an XMP file x.jpg.xmp next to each x.jpg. It contains the caption, tags, people, comments, rating,
 /// date, location and rotation, and who added the photo. Other photo programs can read these files, and so can add-image.
@@ -57,7 +59,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
   calotype export ~/prints --shown --tag print
-  calotype export ~/to-send --size 2048 --strip-gps
+  calotype export ~/to-send --size 2048
   calotype export ~/library --sidecars --by-date
   calotype export ~/Pictures/trip --follow --by-date
   calotype export --web /media/usb/trip --taken 2024
@@ -89,26 +91,37 @@ pub struct Arguments {
     /// As --shown, and write each picture as a JPEG
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     pub jpeg: bool,
-    /// As --jpeg, with at most this many pixels on the long side
+    /// As --jpeg, for other people: at most this many pixels on the long side, and no location
     #[arg(long, value_name = "PIXELS", conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     #[arg(value_parser = clap::value_parser!(u32).range(16..=65_535))]
     pub size: Option<u32>,
     /// As --shown, and remove the GPS location from each file
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     pub strip_gps: bool,
+    /// Keep the GPS location, also with --size
+    #[arg(long, conflicts_with_all = ["web", "strip_gps"])]
+    pub keep_gps: bool,
     /// Export each album to its own folder, with its metadata, comments and chat
     #[arg(long, conflicts_with_all = ["zip", "web", "follow", "shown", "jpeg", "size", "strip_gps", "lightroom"])]
     pub all_albums: bool,
 }
 
 impl Arguments {
-    /// What the user wants of finished files. `None` if the files are to be exact copies.
+    fn purpose(&self) -> Purpose {
+        // A converted photo is meant to be passed on, so it must not show what an edit leaves out.
+        if !(self.shown || self.jpeg || self.size.is_some() || self.strip_gps) {
+            return Purpose::Archive;
+        }
+
+        let keeps_place = (self.keep_gps || self.strip_gps).then_some(self.keep_gps);
+        Purpose::of_shown(self.size.is_some(), keeps_place)
+    }
+
+    /// What the user wants of finished files. `None` for an archive.
     fn wishes(&self) -> Option<FileWishes> {
         let jpeg = (self.jpeg || self.size.is_some()).then_some(JpegWish { long_side: self.size });
-        let wishes = FileWishes { jpeg, strip_gps: self.strip_gps };
-
-        // A converted photo is meant to be passed on, so it must not show what an edit leaves out.
-        (self.shown || wishes != FileWishes::default()).then_some(wishes)
+        let purpose = self.purpose();
+        (purpose != Purpose::Archive).then_some(FileWishes { purpose, jpeg })
     }
 }
 
@@ -203,10 +216,6 @@ pub struct ExportReport {
     /// Only for `--follow`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follow: Option<Box<Followed>>,
-    #[serde(flatten)]
-    pub cuts: CutWarning,
-    #[serde(flatten)]
-    pub places: PlaceWarning,
 }
 
 impl Command for Export {
@@ -265,16 +274,15 @@ async fn export<W: ImageWriter>(
     let find_images = move |node: &Snapshot| {
         let album = node.album(label.as_deref())?;
         let images = chosen_images(node, album, &select, layout)?;
-        let warning = CutWarning::of(node, album, images.iter().map(|image| (image.hash, &image.shown_name)));
-        Ok::<_, Failure>((album.name().to_owned(), images, warning))
+        Ok::<_, Failure>((album.name().to_owned(), images))
     };
-    let (album, images, warning) = node.read_snapshot(find_images).await??;
+    let (album, images) = node.read_snapshot(find_images).await??;
     if images.is_empty() && W::IS_ARCHIVE {
         return Err(nothing_to_pack(&album));
     }
 
     let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
-    warning.add_to(write_images(node, progress_sender, images, open, report).await)
+    write_images(node, progress_sender, images, open, report).await
 }
 
 /// An empty archive would pass for a copy of the photos, and its name could not be used for the next try.
@@ -314,7 +322,7 @@ impl Show for ExportReport {
             0 => String::new(),
             _ => format!("{reason}: {}\n", human::list_names(names, 10)),
         };
-        let mut notes = note(&self.missing, "no copy on this computer, so not written")
+        let notes = note(&self.missing, "no copy on this computer, so not written")
             + &note(&self.clashes, "another file of that name is there, so not written")
             + &note(
                 &cleared.kept,
@@ -323,9 +331,7 @@ impl Show for ExportReport {
             + &note(&cleared.waiting, WAITING_REMARK)
             + &note(&cleared.removed, REMOVED_REMARK)
             + &note(&cleared.recovered, RECOVERED_REMARK)
-            + &crate::images::save::turned_note(self.turned)
-            + &self.cuts.notes();
-        notes.extend(self.places.text().map(|warning| format!("{warning}\n")));
+            + &crate::images::save::turned_note(self.turned);
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }
 }

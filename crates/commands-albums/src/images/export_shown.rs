@@ -6,17 +6,14 @@ use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
 use node::storage::blobs::discard_if_damaged;
 
-use super::cut_warning::{CutWarning, with_warnings};
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
-use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing};
-use super::place_warning::{CheckingWriter, PlaceWarning};
+use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, no_jpeg};
+use super::own_picture::picture_for;
 use super::watched_output::WatchedForOthers;
-use super::writing::shown::{FinishedWriter, finished_images};
+use super::writing::shown::{FinishedWriter, ListedFile, finished_images};
 use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
 use commands_core::common::transfers;
-use commands_core::outsiders::cuts::Edits;
-use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::outsiders::left_out::undecoded_kind;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
@@ -35,12 +32,12 @@ pub(crate) struct ExportShown {
     wishes: FileWishes,
 }
 
-struct Listing {
-    report: ExportReport,
-    images: Vec<(ImageToWrite, Option<Finishing>)>,
+/// What a command is going to write.
+pub(super) struct Listing {
+    pub report: ExportReport,
+    pub images: Vec<ListedFile>,
     /// The photos that are not written, by their names.
-    refused: Vec<(String, Failure)>,
-    warning: CutWarning,
+    pub refused: Vec<(String, Failure)>,
 }
 
 impl Command for ExportShown {
@@ -102,53 +99,27 @@ impl ExportShown {
     fn list(&self, node: &Snapshot) -> Result<Listing> {
         let album = node.album(self.album.as_deref())?;
         let stacks = node::stacks::current(node, album);
-        let edits = Edits::of(album);
-        let hidden = HiddenParts::in_other_albums(node, album);
 
-        let mut photos: BTreeMap<BlobHash, Vec<BlobHash>> = BTreeMap::new();
-        for view in self.select.find(node, album)?.views {
-            let file = view.image.hash;
-            photos.entry(stacks.top_above(&file).unwrap_or(file)).or_default().push(file);
-        }
+        let views = self.select.find(node, album)?.views;
+        let top_of = |file: BlobHash| stacks.top_above(&file).unwrap_or(file);
+        let photos: BTreeSet<BlobHash> = views.iter().map(|view| top_of(view.image.hash)).collect();
 
         let mut pictures = Vec::new();
         let mut refused = Vec::new();
-        let mut warning = CutWarning::default();
-        for (photo, selected) in photos {
-            let picture = stacks.shown(album, &photo).map_or(photo, |edit| edit.image.hash);
-            let lineage = edits.lineage(picture);
-            let name = album.images_of_blob(&photo).pop().map(|view| view.name).unwrap_or_default();
-
-            // These files are made to be passed on, so a crop that was removed or overruled still counts.
-            if let Some(edit) = edits.undone_by(&stacks, photo, lineage.as_ref()) {
-                let refusal = edits.refusal(&name, edit);
-                refused.push((name, refusal));
-                continue;
+        for photo in photos.iter().filter_map(|photo| album.images_of_blob(photo).pop()) {
+            match picture_for(album, &stacks, &photo) {
+                Ok(picture) => pictures.push(picture.image.hash),
+                Err(refusal) => refused.push((photo.name, refusal)),
             }
-
-            // Whoever selects a crop that the album does not show may expect to get that crop.
-            let lacks_crop = selected.iter().all(|file| edits.shows_more(lineage.as_ref(), *file));
-            warning.note_file(&name, lacks_crop, hidden.shown_by(picture, lineage.as_ref()));
-            pictures.push(picture);
         }
 
-        let mut images = finished_images(album, &[album], &stacks, &pictures, self.wishes);
-        let as_stored = |(image, finishing): &mut (ImageToWrite, Option<Finishing>)| {
-            finishing.as_ref().is_none_or(Finishing::only_strips_place)
-                && !self.may_go_as_stored(album, &image.hash)
-        };
-        for (image, _) in images.extract_if(.., as_stored) {
-            let why = "calotype cannot make a JPEG of this type of file";
-            refused
-                .push((image.shown_name, Failure::new(Code::NotAnImage, why, "\0/save writes it as it is")));
-        }
-
-        let keeps_place = |(_, finishing): &mut (ImageToWrite, Option<Finishing>)| {
-            self.wishes.strip_gps && finishing.is_none()
-        };
-        for (image, _) in images.extract_if(.., keeps_place) {
-            let why = "calotype cannot remove the location from a file of this size or type";
-            refused.push((image.shown_name, Failure::new(Code::TooLarge, why, "\0/save writes it as it is")));
+        let mut images = finished_images(node, album, &[album], &stacks, &pictures, self.wishes);
+        for (image, finishing) in &mut images {
+            let is_as_stored =
+                matches!(finishing, Ok(it) if it.as_ref().is_none_or(Finishing::only_strips_place));
+            if is_as_stored && !self.may_go_as_stored(album, &image.hash) {
+                *finishing = Err(no_jpeg());
+            }
         }
 
         for (image, _) in &mut images {
@@ -160,30 +131,30 @@ impl ExportShown {
             dir: self.path.display().to_string(),
             ..ExportReport::default()
         };
-        Ok(Listing { report, images, refused, warning })
+        Ok(Listing { report, images, refused })
     }
 }
 
 /// Writes the files that have to be made, and then copies the others.
-async fn write(
+pub(super) async fn write(
     node: &Handle,
-    writer: impl FinishedWriter,
+    mut writer: impl FinishedWriter,
     listing: Listing,
     progress_sender: &ProgressSender,
 ) -> Result<ExportReport> {
-    let Listing { mut report, images, mut refused, warning } = listing;
+    let Listing { mut report, images, mut refused } = listing;
     let total = images.len() as u64;
 
     let mut as_stored = Vec::new();
     let mut to_make = Vec::new();
     for (image, finishing) in images {
         match finishing {
-            Some(finishing) => to_make.push((image, finishing)),
-            None => as_stored.push(image),
+            Ok(Some(finishing)) => to_make.push((image, finishing)),
+            Ok(None) => as_stored.push(image),
+            Err(refusal) => refused.push((image.shown_name, refusal)),
         }
     }
 
-    let (mut writer, files_with_place) = CheckingWriter::around(writer);
     let mut made = make_all(node.clone(), to_make, progress_sender.clone());
     loop {
         // If the user stops the command, the files that are under way are still written.
@@ -215,12 +186,7 @@ async fn write(
     }
 
     let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
-
-    let places = PlaceWarning { with_location: files_with_place.try_iter().collect() };
-    match warning.add_to(with_refused(result, &refused)) {
-        Ok(report) => Ok(ExportReport { places, ..report }),
-        Err(failure) => Err(with_warnings(failure, places.text())),
-    }
+    with_refused(result, &refused)
 }
 
 /// Makes several files at the same time, and gives them in their order. It begins no further one once the user has stopped.
@@ -233,21 +199,23 @@ fn make_all(
         let (node, progress_sender) = (node.clone(), progress_sender.clone());
 
         (!progress_sender.is_closed()).then_some(async move {
-            let outcome = Box::pin(make(&node, &image, finishing, &progress_sender)).await;
+            let made = make_finished(&node, image.hash, &image.shown_name, finishing, &progress_sender);
+            let outcome = Box::pin(made).await;
             (image, outcome)
         })
     };
     stream::iter(images.into_iter().map_while(begin)).buffered(PICTURES_AT_ONCE).boxed()
 }
 
-async fn make(
+pub(super) async fn make_finished(
     node: &Handle,
-    image: &ImageToWrite,
+    file: BlobHash,
+    name: &str,
     mut finishing: Finishing,
     progress_sender: &ProgressSender,
 ) -> Result<FinishedFile> {
-    let (blobs, file) = (node.blobs.clone(), image.hash);
-    finishing.prepare(node, file, &image.shown_name, progress_sender).await?;
+    let blobs = node.blobs.clone();
+    finishing.prepare(node, file, name, progress_sender).await?;
 
     let stored = blocking(move || blobs.read(&file.0)).await;
     transfers::end_use(node, vec![file]);

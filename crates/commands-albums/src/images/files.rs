@@ -24,6 +24,13 @@ pub struct LocalImage {
     pub turn: u16,
 }
 
+impl LocalImage {
+    pub(super) fn of(album: &Album, view: crdt::ImageView) -> Self {
+        let hash = view.image.hash;
+        LocalImage { name: view.name, file_name: view.image.name, hash, turn: album.turn(&hash) }
+    }
+}
+
 /// Finds an image of an album by its name.
 /// One that a connected member has is downloaded first. Errors: `not_found` also if the image is not downloaded yet.
 pub async fn find_local_image(
@@ -34,25 +41,23 @@ pub async fn find_local_image(
 ) -> Result<LocalImage> {
     let find_image = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
-        let view = image_named(album, &name)?;
-        let turn = album.turn(&view.image.hash);
-        Ok::<_, Failure>(LocalImage {
-            name: view.name,
-            file_name: view.image.name,
-            hash: view.image.hash,
-            turn,
-        })
+        image_named(album, &name).map(|view| LocalImage::of(album, view))
     };
     let image = node.read_snapshot(find_image).await??;
 
+    fetch(node, &image, progress_sender).await?;
+    Ok(image)
+}
+
+/// Downloads the file of an image, unless it is here.
+pub(super) async fn fetch(node: &Handle, image: &LocalImage, progress_sender: &ProgressSender) -> Result<()> {
     // A file that has vanished from the disk must stop counting as here, or it would not be fetched.
     let file = image.hash;
     if !node.blobs.has(&file.0) && node.with(move |node| node.engine.is_here(&file)).await? {
         discard_if_damaged(node, file).await;
     }
 
-    commands_core::common::transfers::require(node, image.hash, &image.name, progress_sender).await?;
-    Ok(image)
+    commands_core::common::transfers::require(node, image.hash, &image.name, progress_sender).await
 }
 
 /// Makes a read-only copy of an image's bytes, and returns its path.

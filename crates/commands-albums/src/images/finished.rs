@@ -1,23 +1,28 @@
-//! The *finished file* of a picture, which `export --shown` writes and the gallery's Download gives. It is upright, and has the date
-//! and the place that the album shows. An edit has the resolution of its original and no second picture. An original that is neither
-//! edited nor turned is not finished: it stays byte for byte.
+//! The *finished file* of a picture, which `save`, `open`, `export --shown` and the gallery's Download give. It is upright, and has
+//! the date and the place that the album shows. An edit has the resolution of its original and no second picture. An original that
+//! is neither edited, turned nor corrected is not finished: it stays byte for byte.
 //!
 //! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
 //! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG. If the user asks for JPEGs
-//! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large. An original then also gets the date
-//! and the place that a member has set. If the user asks for files without places, the place is removed last, from a file of any type.
+//! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large. If the user asks for files without
+//! places, the place is removed last, from a file of any type.
+//!
+//! A picture for others ([`Purpose`]) is always written anew, with only the metadata that [`ForOthers`] lists.
 
-use codec::Media;
+use codec::{FilmChanges, FilmNotes, Media, Metadata, UndecodedMedia};
 use crdt::fact::{Image, Shape};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use metadata::rewrite::turned_jpeg;
 use node::find::photo::Photo;
-use versions::finishing::{LastTouches, Origin, Resolution, SourceFacts};
+use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts};
 
+use super::purpose::Purpose;
 use super::turning::{shrunk, turned};
 use commands_core::common::transfers;
 use commands_core::prelude::*;
+
+const KEEP_GPS_HINT: &str = "--jpeg converts a photo; --keep-gps writes the file with its location";
 
 /// What has to be done with a stored file. It gives the same bytes each time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -41,27 +46,19 @@ pub struct Finishing {
     /// Present if the picture has to be written anew to fulfil this wish.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     conversion: Option<JpegWish>,
-    #[serde(default)]
-    stripping: Stripping,
-}
-
-/// Whether the place where a photo was taken is removed from its file.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-enum Stripping {
-    #[default]
-    No,
-    AfterOtherWork,
-    /// Apart from that, the file goes out as it is stored.
-    Only,
+    purpose: Purpose,
+    /// The album's caption, for a picture for others.
+    caption: Option<String>,
+    /// Whether the picture and its format stay as they are stored, and only metadata is removed.
+    only_strips: bool,
 }
 
 /// What the user wants of finished files.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct FileWishes {
+    pub purpose: Purpose,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub jpeg: Option<JpegWish>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub strip_gps: bool,
 }
 
 /// The wish that all pictures go out as JPEGs.
@@ -107,8 +104,9 @@ fn media_after_turn(stored: Media) -> Option<Media> {
 
 impl Finishing {
     /// For a picture in the stack of `photo`. It gets the date and the place of `named`, which is one of the two. `None` if the stored
-    /// file is finished, or nothing can be done with it. Such a file keeps its place, whatever the user wishes.
-    /// The turn is the one that the photo has `among` some albums.
+    /// file goes out as it is. The turn is the one that the photo has `among` some albums.
+    ///
+    /// Fails for a file that cannot be made fit for its purpose.
     pub(crate) fn of(
         album: &Album,
         among: &[&Album],
@@ -116,64 +114,86 @@ impl Finishing {
         photo: &Image,
         named: &Image,
         wishes: FileWishes,
-    ) -> Option<Self> {
-        let finishing = Self::with_place(album, among, picture, photo, named, wishes.jpeg);
-        if !wishes.strip_gps {
-            return finishing;
+    ) -> Result<Option<Self>> {
+        let purpose = wishes.purpose;
+        if purpose == Purpose::Archive {
+            return Ok(None);
+        }
+        if let Some(finishing) = Self::of_picture(album, among, picture, photo, named, wishes) {
+            return Ok(Some(finishing));
         }
 
-        match finishing {
-            Some(finishing) => {
-                Some(Finishing { stripping: Stripping::AfterOtherWork, loses_place: false, ..finishing })
-            }
-            None => Self::only_stripping(album, picture),
+        let kind = picture.shape.as_ref().and_then(|shape| UndecodedMedia::from_mime(&shape.media));
+        if purpose.is_for_others() && !kind.is_some_and(UndecodedMedia::is_film) {
+            return Err(no_jpeg());
         }
+        if purpose.keeps_place() {
+            return Ok(None);
+        }
+
+        let shape =
+            picture.shape.as_ref().filter(|_| picture.size <= codec::Limits::default().file_bytes_max);
+        let Some(shape) = shape else {
+            let why = "calotype cannot remove the location from a file of this size or type";
+            return Err(Failure::new(Code::TooLarge, why, KEEP_GPS_HINT));
+        };
+        Ok(Some(Finishing {
+            turn: album.turn(&picture.hash),
+            media: shape.media.clone(),
+            only_strips: true,
+            ..Self::unchanged(purpose)
+        }))
     }
 
-    /// `None` if the file is too large to be held in memory.
-    fn only_stripping(album: &Album, file: &Image) -> Option<Self> {
-        let shape = file.shape.as_ref().filter(|_| file.size <= codec::Limits::default().file_bytes_max)?;
-
-        Some(Finishing {
-            turn: album.turn(&file.hash),
+    fn unchanged(purpose: Purpose) -> Self {
+        Finishing {
+            turn: 0,
             original: None,
-            media: shape.media.clone(),
+            media: String::new(),
             changes_format: false,
             dots_per_inch: None,
             taken: None,
             place: None,
             loses_place: false,
             conversion: None,
-            stripping: Stripping::Only,
-        })
-    }
-
-    /// Whether the finished file has no place.
-    pub fn strips_place(&self) -> bool {
-        self.stripping != Stripping::No
+            purpose,
+            caption: None,
+            only_strips: false,
+        }
     }
 
     /// Whether the picture and its format stay as they are stored.
     pub(crate) fn only_strips_place(&self) -> bool {
-        self.stripping == Stripping::Only
+        self.only_strips
     }
 
-    fn with_place(
+    /// The same in another format, such as the one that a typed name promises.
+    pub(crate) fn in_format(self, format: Option<Media>, picture: &Image) -> Self {
+        let Some(media) = format else { return self };
+        Finishing { media: media.mime().to_owned(), changes_format: Some(media) != media_of(picture), ..self }
+    }
+
+    /// `None` if the picture needs no work, or none can be done on it.
+    fn of_picture(
         album: &Album,
         among: &[&Album],
         picture: &Image,
         photo: &Image,
         named: &Image,
-        wish: Option<JpegWish>,
+        FileWishes { purpose, jpeg }: FileWishes,
     ) -> Option<Self> {
         let turn = Photo::among(among, photo.hash).turn_of(album, &picture.hash);
-        let conversion = wish.filter(|wish| !wish.is_met_by(picture));
+        let conversion = match purpose.is_for_others() {
+            true => Some(jpeg.unwrap_or(JpegWish { long_side: None })),
+            false => jpeg.filter(|wish| !wish.is_met_by(picture)),
+        };
 
-        // Of the JPEGs of one export, the small ones must not tell another date or place than those that are written anew.
+        // A corrected date or place is worth no conversion, so it is written only into a file that can keep its format.
         let is_corrected = |file: &BlobHash| {
             Photo::among(among, *file).corrected_date().is_some() || album.place(file).is_some()
         };
-        let needs_corrections = wish.is_some() && (is_corrected(&named.hash) || is_corrected(&photo.hash));
+        let is_writable = matches!(media_of(picture), Some(Media::Jpeg | Media::Png | Media::Webp));
+        let needs_corrections = is_writable && (is_corrected(&named.hash) || is_corrected(&photo.hash));
         if turn == 0 && picture.version.is_none() && conversion.is_none() && !needs_corrections {
             return None;
         }
@@ -203,18 +223,19 @@ impl Finishing {
             _ => media_after_turn(stored)?,
         };
         let original = picture.version.as_ref().map(|_| photo.hash.hex());
-        let loses_place = media_of(photo) == Some(Media::Tiff) || node::stacks::is_raw(photo);
+        let loses_exif = media_of(photo) == Some(Media::Tiff) || node::stacks::is_raw(photo);
+        let caption = album.caption(&named.hash).or_else(|| album.caption(&photo.hash));
         Some(Finishing {
             turn,
             original,
             media: media.mime().to_owned(),
             changes_format: media != stored,
-            dots_per_inch: None,
             taken,
             place,
-            loses_place,
+            loses_place: loses_exif && purpose.keeps_place(),
             conversion,
-            stripping: Stripping::No,
+            caption: caption.filter(|_| purpose.is_for_others()).map(str::to_owned),
+            ..Self::unchanged(purpose)
         })
     }
 
@@ -240,15 +261,10 @@ impl Finishing {
 
         Some(Finishing {
             turn,
-            original: None,
             media: media.mime().to_owned(),
             changes_format: media != stored,
             dots_per_inch: dots_per_inch(Resolution::read(std::io::Cursor::new(file))),
-            taken: None,
-            place: None,
-            loses_place: false,
-            conversion: None,
-            stripping: Stripping::No,
+            ..Self::unchanged(Purpose::OWN_PICTURE)
         })
     }
 
@@ -299,16 +315,36 @@ impl Finishing {
         bytes: Vec<u8>,
         recipient: FileRecipient,
     ) -> Result<FinishedFile> {
-        let file = match self.stripping {
-            Stripping::Only => FinishedFile { bytes, lacks_turn: self.turn != 0 },
-            _ => self.finish_picture(decoder, bytes, recipient).await?,
+        let file = match (self.only_strips, self.purpose) {
+            (true, _) => FinishedFile { bytes, lacks_turn: self.turn != 0 },
+            (false, Purpose::ForOthers { .. }) => return self.finish_for_others(decoder, bytes).await,
+            (false, _) => self.finish_picture(decoder, bytes, recipient).await?,
         };
-        if !self.strips_place() {
+        if self.purpose.keeps_place() {
             return Ok(file);
         }
 
-        let bytes = blocking(move || without_place(file.bytes)).await?;
+        let purpose = self.purpose;
+        let bytes = blocking(move || without_place(file.bytes, purpose)).await?;
         Ok(FinishedFile { bytes, lacks_turn: file.lacks_turn })
+    }
+
+    async fn finish_for_others(&self, decoder: &Decoder, bytes: Vec<u8>) -> Result<FinishedFile> {
+        let origin =
+            Origin { taken: self.taken.clone(), place: self.place.filter(|_| self.purpose.keeps_place()) };
+        let said = ForOthers { origin, caption: self.caption.clone(), ..ForOthers::credits_in(&bytes) };
+
+        let listed = move |own: &Metadata| Metadata {
+            icc: own.icc.clone(),
+            exif: said.to_exif(),
+            xmp: said.to_xmp(),
+            iptc: None,
+        };
+        let bytes = self.write_anew(decoder, &bytes, listed).await?;
+
+        let touches =
+            LastTouches { resolution: self.dots_per_inch.map(Resolution), ..LastTouches::default() };
+        Ok(FinishedFile { bytes: touches.give_to(bytes), lacks_turn: false })
     }
 
     async fn finish_picture(
@@ -324,12 +360,12 @@ impl Finishing {
         }
 
         if self.conversion.is_some() {
-            bytes = self.write_anew(decoder, &bytes).await?;
+            bytes = self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
         } else if self.turn != 0 || self.changes_format {
-            if let Some(jpeg) = turned_jpeg(&bytes, self.turn) {
+            if let Some(jpeg) = turned_jpeg(&bytes, self.turn).filter(|_| !self.changes_format) {
                 bytes = jpeg;
             } else if !is_clip(decoder, &bytes).await? {
-                bytes = self.write_anew(decoder, &bytes).await?;
+                bytes = self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
             } else if self.original.is_some() {
                 lacks_turn = self.turn != 0;
             } else {
@@ -338,7 +374,7 @@ impl Finishing {
             }
         }
 
-        let place = self.place.filter(|_| recipient == FileRecipient::Member && !self.strips_place());
+        let place = self.place.filter(|_| recipient == FileRecipient::Member && self.purpose.keeps_place());
         let touches = LastTouches {
             resolution: self.dots_per_inch.map(Resolution),
             origin: Origin { taken: self.taken.clone(), place },
@@ -347,7 +383,13 @@ impl Finishing {
         Ok(FinishedFile { bytes: touches.give_to(bytes), lacks_turn })
     }
 
-    async fn write_anew(&self, decoder: &Decoder, bytes: &[u8]) -> Result<Vec<u8>> {
+    /// `new_metadata` makes the metadata of the new file from that of the old one.
+    async fn write_anew(
+        &self,
+        decoder: &Decoder,
+        bytes: &[u8],
+        new_metadata: impl FnOnce(&Metadata) -> Metadata + Send + 'static,
+    ) -> Result<Vec<u8>> {
         let picture = decoder.decode(bytes).await.map_err(|error| error.failure())?;
         let (media, turn) = (self.media(), self.turn);
         let long_side = self.conversion.and_then(|wish| wish.long_side);
@@ -357,33 +399,38 @@ impl Finishing {
             let picture = picture;
             let small = shrunk(&picture.decoded.raster, long_side)?;
             let raster = turned(&small, turn)?;
-            let encoded = codec::encode_file(media, &raster, &picture.decoded.metadata.without_face_boxes());
+            let encoded = codec::encode_file(media, &raster, &new_metadata(&picture.decoded.metadata));
             encoded.map(|file| file.bytes).map_err(|error| error.failure())
         })
         .await
     }
 }
 
-/// Fails if a part of the file cannot be read, and so may still tell the place.
-fn without_place(file: Vec<u8>) -> Result<Vec<u8>> {
-    let strip =
-        |file: &[u8]| codec::strip_location(file, &codec::Limits::default()).map_err(|error| error.failure());
-    let stripped = strip(&file)?;
-    let mut file = stripped.bytes.unwrap_or(file);
-    if stripped.unread.is_empty() {
-        return Ok(file);
-    }
+/// The refusal of a picture that cannot be decoded, for whoever has asked for JPEGs.
+pub(super) fn no_jpeg() -> Failure {
+    let why = "calotype cannot make a JPEG of this type of file";
+    Failure::new(Code::NotAnImage, why, "\0/save writes it as it is")
+}
 
-    // Mostly that part is the maker's notes, which go with the second pictures.
-    file = LastTouches { wipes_second_pictures: true, ..LastTouches::default() }.give_to(file);
-    let stripped = strip(&file)?;
-    match stripped.unread.first() {
-        None => Ok(stripped.bytes.unwrap_or(file)),
-        Some(part) => {
-            let why = format!("calotype cannot check {}, which may tell the location", clean(part));
-            Err(Failure::new(Code::NotAnImage, why, "convert a photo to JPEG, or leave this file out"))
-        }
-    }
+/// Fails if a part of the file cannot be read, and so may still tell the place.
+fn without_place(mut file: Vec<u8>, purpose: Purpose) -> Result<Vec<u8>> {
+    let has_boxes = UndecodedMedia::sniff(&file).is_some_and(|kind| kind.is_film() && !kind.is_stream());
+
+    let unread = if has_boxes && purpose.is_for_others() {
+        let changes = FilmChanges::find(std::io::Cursor::new(&file), FilmNotes::None);
+        let changes = changes.map_err(|error| decoder::explain::read_failure(&error))?;
+        changes.apply_to(&mut file);
+        changes.unread.map(str::to_owned)
+    } else {
+        let stripped =
+            codec::strip_location(&file, &codec::Limits::default()).map_err(|error| error.failure())?;
+        file = stripped.bytes.unwrap_or(file);
+        stripped.unread.into_iter().next()
+    };
+
+    let Some(part) = unread else { return Ok(file) };
+    let why = format!("calotype cannot check {}, which may tell the location", clean(&part));
+    Err(Failure::new(Code::NotAnImage, why, KEEP_GPS_HINT))
 }
 
 async fn is_clip(decoder: &Decoder, bytes: &[u8]) -> Result<bool> {

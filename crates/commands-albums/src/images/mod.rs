@@ -2,7 +2,6 @@
 
 pub mod add_image;
 pub mod adding;
-pub mod cut_warning;
 pub mod details;
 pub mod export;
 pub mod export_follow;
@@ -19,7 +18,8 @@ pub mod get_metadata;
 mod grown_file;
 pub mod importing;
 pub mod info;
-mod place_warning;
+pub mod own_picture;
+pub mod purpose;
 pub mod rate_image;
 pub mod remove_image;
 pub mod replaced_edits;

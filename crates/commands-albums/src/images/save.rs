@@ -5,26 +5,36 @@
 use std::ffi::OsString;
 use std::path::Path;
 
+use node::images::import::IMAGE_ENDINGS;
 use node::stacks::{self, Reach};
 use node::storage::blobs::{discard_if_damaged, reporting_bytes};
+use platform::disk::Destination;
 use store::BlobError;
 
-use crate::images::cut_warning::CutWarning;
 use crate::images::export::ExportReport;
+use crate::images::export_shown::{Listing, write};
 use crate::images::file_names::file_name_of_one;
-use crate::images::files::{LocalImage, find_local_image, write_failure};
-use crate::images::writing::{FolderWriter, create_folder, images_to_write, write_images};
+use crate::images::files::{LocalImage, write_failure};
+use crate::images::finished::FileWishes;
+use crate::images::own_picture::{OnePicture, picture_for};
+use crate::images::purpose::Purpose;
+use crate::images::writing::shown::finished_images;
+use crate::images::writing::{FolderWriter, create_folder, images_to_write, io_failure};
+use commands_core::outsiders::is_edited;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::{ImageChoice, means_one_image};
 use commands_core::selection::select::{SelectFlags, StackFlags};
 
-/// Save exact copies of images to a file or folder
+/// Save images to a file or folder, as the album shows them
+///
+/// A photo is saved with its edit, upright, and with the date and the place that the album shows. An untouched photo is
+/// saved byte for byte. --original saves the stored files instead.
 ///
 /// You can select several images by name, with patterns such as 'IMG*', or with the flags of get-images. They are then
 /// saved to a folder, which is created if it does not exist. To save a single image to a new folder, end the path with a
 /// slash.
 ///
-/// When you save a photo to a folder, its RAW file, its Live Photo video and its versions are saved too.
+/// When you save an unedited photo to a folder, its RAW file, its Live Photo video and its versions are saved too.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype save [OPTIONS] <NAME>... <PATH>")]
 #[command(after_help = "Example:
@@ -39,6 +49,9 @@ pub struct Arguments {
     /// Overwrite existing files
     #[arg(long)]
     pub force: bool,
+    /// Save the files exactly as they are stored, without edits and rotations
+    #[arg(long)]
+    pub original: bool,
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
@@ -74,9 +87,10 @@ impl Typed for Arguments {
         };
         let names = self.words.into_iter().map(to_image_name).collect::<Result<_>>()?;
         let which = ImageChoice { names, select: self.select };
+        let purpose = if self.original { Purpose::Archive } else { Purpose::OWN_PICTURE };
         Ok(DoorTask::Ask(match which.single_name() {
-            Some(name) => Save { album, name: name.to_owned(), path, force, stacks }.into(),
-            None => SaveImages { album, which: which.with_stacks(stacks), dir: path, force }.into(),
+            Some(name) => Save { album, name: name.to_owned(), path, force, stacks, purpose }.into(),
+            None => SaveImages { album, which: which.with_stacks(stacks), dir: path, force, purpose }.into(),
         }))
     }
 }
@@ -97,6 +111,7 @@ pub(crate) struct Save {
     /// Whether what lies beneath it in its stack is wanted too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
+    pub purpose: Purpose,
 }
 
 /// The request for several images, which go into a folder.
@@ -106,6 +121,7 @@ pub(crate) struct SaveImages {
     pub which: ImageChoice,
     pub dir: PathBuf,
     pub force: bool,
+    pub purpose: Purpose,
 }
 
 /// The answer to `save`. Also the answer to `open`, with the path of the copy for another program.
@@ -120,8 +136,6 @@ pub struct SavedFile {
     /// Names of the files of its stack that were left out, because the path is that of one file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
-    #[serde(flatten)]
-    pub cuts: CutWarning,
 }
 
 reply_forms! {
@@ -148,41 +162,82 @@ impl Command for Save {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
         let request = self.clone();
-        let StackOfOne { beneath: left, name_in_pair, warning } = match is_pattern {
+        let StackOfOne { beneath: left, name_in_pair } = match is_pattern {
             true => StackOfOne::default(),
             false => node.read_snapshot(move |node| request.find_stack(node)).await??,
         };
         if is_pattern || (self.is_into_folder() && !left.is_empty()) {
             let select = SelectFlags { stacks: self.stacks, twins: self.stacks, ..SelectFlags::default() };
             let which = ImageChoice { names: vec![self.name], select };
-            let request = SaveImages { album: self.album, which, dir: self.path, force: self.force };
+            let Save { album, path: dir, force, purpose, .. } = self;
+            let request = SaveImages { album, which, dir, force, purpose };
             return request.run(node, progress_sender).await.map(SaveReply::Many);
         }
+
         let is_into_folder = self.is_into_folder();
-        let LocalImage { name, file_name, hash, turn } =
-            find_local_image(node, self.album, self.name, progress_sender).await?;
+        let typed_format = versions::finishing::media_for(&self.path).ok().filter(|_| !is_into_folder);
+        let image = (self.album, self.name);
+        let picture = OnePicture::find(node, image, self.purpose, typed_format, progress_sender).await?;
+
         let mut path = self.path;
         if is_into_folder {
             create_folder(&path)?;
-            path.push(name_in_pair.unwrap_or_else(|| file_name_of_one(&name, &file_name)));
+            let LocalImage { name, file_name, .. } = &picture.image;
+            path.push(name_in_pair.unwrap_or_else(|| file_name_of_one(name, file_name)));
         }
-        let blobs = reporting_bytes(&node.blobs, progress_sender.clone(), format!("saving {name}"));
-        let target_path = path.clone();
-        let written_bytes = blocking(move || blobs.export(&hash.0, &target_path, self.force)).await;
-        if matches!(written_bytes, Err(BlobError::Corrupt { .. })) {
-            // Sets the damaged bytes aside, and has members send them again.
-            discard_if_damaged(node, hash).await;
-        }
-        let saved = SavedFile {
-            name,
-            path: path.display().to_string(),
-            size: written_bytes.map_err(|error| write_failure(&error))?,
-            lacks_turn: turn != 0,
-            left,
-            cuts: warning,
+
+        let size = match &picture.finished {
+            Some(file) => {
+                path = with_ending_for(&file.bytes, path);
+                let (destination, bytes) = (Destination::new(&path, self.force), file.bytes.clone());
+                let written = blocking(move || destination.write(&bytes)).await;
+                written.map_err(|error| save_failure(&path, error))?;
+                file.bytes.len() as u64
+            }
+            None => copy_stored(node, &picture.image, path.clone(), self.force, progress_sender).await?,
         };
-        Ok(saved.into())
+
+        let lacks_turn = picture.lacks_turn();
+        Ok(SavedFile { name: picture.image.name, path: path.display().to_string(), size, lacks_turn, left }
+            .into())
     }
+}
+
+/// A turned HEIC becomes a JPEG, for example. A name that promises no format stays.
+fn with_ending_for(file: &[u8], path: PathBuf) -> PathBuf {
+    let ending = path.extension().map(|ending| ending.to_string_lossy().to_ascii_lowercase());
+    let promised = ending.as_deref().filter(|ending| IMAGE_ENDINGS.contains(ending));
+
+    match promised.zip(codec::file_name_endings(file)) {
+        Some((promised, fitting @ [usual, ..])) if !fitting.contains(&promised) => path.with_extension(usual),
+        _ => path,
+    }
+}
+
+fn save_failure(path: &Path, error: std::io::Error) -> Failure {
+    match error.kind() {
+        std::io::ErrorKind::AlreadyExists => write_failure(&BlobError::Exists { path: path.to_owned() }),
+        _ => io_failure(path, error),
+    }
+}
+
+/// Returns the size of the file.
+async fn copy_stored(
+    node: &Handle,
+    image: &LocalImage,
+    path: PathBuf,
+    force: bool,
+    progress_sender: &ProgressSender,
+) -> Result<u64> {
+    let hash = image.hash;
+    let blobs = reporting_bytes(&node.blobs, progress_sender.clone(), format!("saving {}", image.name));
+    let written_bytes = blocking(move || blobs.export(&hash.0, &path, force)).await;
+
+    if matches!(written_bytes, Err(BlobError::Corrupt { .. })) {
+        // Sets the damaged bytes aside, and has members send them again.
+        discard_if_damaged(node, hash).await;
+    }
+    written_bytes.map_err(|error| write_failure(&error))
 }
 
 /// What its stack means for a single image that is saved.
@@ -192,7 +247,6 @@ struct StackOfOne {
     beneath: Vec<String>,
     /// For a file of a pair, its name with the stem that both have.
     name_in_pair: Option<String>,
-    warning: CutWarning,
 }
 
 impl Save {
@@ -204,11 +258,11 @@ impl Save {
         let album = node.album(self.album.as_deref())?;
         let (view, stacks) = (image_named(album, &self.name)?, stacks::current(node, album));
         let beneath = stacks.extend(album, vec![view.clone()], Reach::Beneath).into_iter().skip(1);
-        let beneath = beneath.filter(|_| self.stacks).map(|view| view.name).collect();
-        let warning = CutWarning::of(node, album, [(view.image.hash, &view.name)]);
+        let is_edit = self.purpose != Purpose::Archive && is_edited(album, &view.image.hash);
+        let beneath = beneath.filter(|_| self.stacks && !is_edit).map(|view| view.name).collect();
         let in_pair =
             stacks.photo_of_pair(&view.image.hash).and_then(|_| images_to_write(album, vec![view]).pop());
-        Ok(StackOfOne { beneath, name_in_pair: in_pair.map(|image| image.file.name), warning })
+        Ok(StackOfOne { beneath, name_in_pair: in_pair.map(|image| image.file.name) })
     }
 }
 
@@ -228,19 +282,55 @@ impl Command for SaveImages {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (album_label, which) = (self.album, self.which);
-        let find_images = move |node: &Snapshot| {
-            let album = node.album(album_label.as_deref())?;
-            let chosen = which.find_stacked(node, album, Reach::Beneath)?;
-            let images = images_to_write(album, chosen);
-            let warning =
-                CutWarning::of(node, album, images.iter().map(|image| (image.hash, &image.shown_name)));
-            Ok::<_, Failure>((album.name().to_owned(), images, warning))
-        };
-        let (album, images, warning) = node.read_snapshot(find_images).await??;
-        let report = ExportReport { album, dir: self.dir.display().to_string(), ..ExportReport::default() };
-        let open = move || FolderWriter::open(self.dir, self.force);
-        warning.add_to(write_images(node, progress_sender, images, open, report).await)
+        let (dir, force) = (self.dir.clone(), self.force);
+        let listing = node.read_snapshot(move |node| self.list(node)).await??;
+
+        let writer = blocking(move || FolderWriter::open(dir, force)).await?;
+        Box::pin(write(node, writer, listing, progress_sender)).await
+    }
+}
+
+impl SaveImages {
+    fn list(&self, node: &Snapshot) -> Result<Listing> {
+        let album = node.album(self.album.as_deref())?;
+        let stacks = stacks::current(node, album);
+        let mut chosen = self.which.find_stacked(node, album, Reach::Beneath)?;
+
+        let (mut images, mut refused) = (Vec::new(), Vec::new());
+        if self.purpose != Purpose::Archive {
+            // An edit stands for its whole stack, whose other files may show what it leaves out.
+            let files = chosen.iter().map(|view| view.image.hash);
+            let edited: BTreeSet<BlobHash> = files.filter(|file| is_edited(album, file)).collect();
+            chosen
+                .retain(|view| !stacks.top_above(&view.image.hash).is_some_and(|top| edited.contains(&top)));
+
+            let mut pictures = Vec::new();
+            for view in &chosen {
+                match picture_for(album, &stacks, view) {
+                    Ok(picture) => pictures.push((view.image.hash, picture.image.hash)),
+                    Err(refusal) => refused.push((view.name.clone(), refusal)),
+                }
+            }
+
+            let wishes = FileWishes { purpose: self.purpose, jpeg: None };
+            let shown: Vec<BlobHash> = pictures.iter().map(|(_, picture)| *picture).collect();
+            images = finished_images(node, album, &[album], &stacks, &shown, wishes);
+
+            // An untouched file keeps the name that it has in an archive, and so the stem of its pair.
+            let unedited: BTreeSet<BlobHash> = pictures
+                .iter()
+                .filter(|(named, picture)| named == picture)
+                .map(|(named, _)| *named)
+                .collect();
+            let untouched = images
+                .extract_if(.., |(image, work)| matches!(work, Ok(None)) && unedited.contains(&image.hash));
+            let untouched: BTreeSet<BlobHash> = untouched.map(|(image, _)| image.hash).collect();
+            chosen.retain(|view| untouched.contains(&view.image.hash));
+        }
+        images.extend(images_to_write(album, chosen).into_iter().map(|image| (image, Ok(None))));
+
+        let (album, dir) = (album.name().to_owned(), self.dir.display().to_string());
+        Ok(Listing { report: ExportReport { album, dir, ..ExportReport::default() }, images, refused })
     }
 }
 
@@ -251,7 +341,6 @@ impl Show for SavedFile {
         if !self.left.is_empty() {
             notes += &format!("a folder as the path would also take {}\n", human::list_names(&self.left, 5));
         }
-        notes += &self.cuts.notes();
 
         Page { out: format!("saved {name} as {path} ({})\n", human::bytes(self.size)), notes, next: None }
     }

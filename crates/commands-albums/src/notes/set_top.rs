@@ -8,6 +8,7 @@ use node::stacks::{self, Stacks};
 use super::writing::{NotedImages, write_notes};
 use commands_core::entrances::announcements::HideWarning;
 use commands_core::outsiders::cuts::Edits;
+use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::SelectFlags;
@@ -16,7 +17,7 @@ use commands_core::selection::select::SelectFlags;
 ///
 /// All members and guests then see the chosen picture in the gallery. No file changes, and the ratings, comments and
 /// caption stay with the photo. If the version is removed, members see the original again. Guests and links get the
-/// original only after somebody has chosen it.
+/// original only after somebody has chosen it. That includes a photo of which another of your albums hides a part.
 ///
 /// If the picture that you name shows something that the current edit crops or hides, the command asks you first. If you
 /// select photos with a pattern or with flags, such photos are skipped and listed in the output.
@@ -43,7 +44,12 @@ impl Command for SetTop {
         let edits = Edits::of(album);
 
         let pictures = request.picked_pictures(node, album)?.into_iter();
-        Ok(pictures.filter_map(|file| edits.uncovered_by_file(&stacks, file)).collect())
+        let elsewhere = HiddenParts::in_other_albums(node, album);
+        let released = |file| (!stacks.is_beneath(&file)).then(|| elsewhere.withheld_by(file, file))?;
+
+        Ok(pictures
+            .filter_map(|file| edits.uncovered_by_file(&stacks, file).or_else(|| released(file)))
+            .collect())
     });
     selects_by!(select);
     completes_names_in!(names);
@@ -58,15 +64,16 @@ impl Command for SetTop {
         write_notes(node, self.album, Field::Top, move |node, album, plan| {
             let stacks = stacks::current(node, album);
             let edits = Edits::of(album);
+            let elsewhere = HiddenParts::in_other_albums(node, album);
             let picked = picked_files(album, &which);
             let mut skipped = BTreeSet::new();
             let mut chosen = BTreeMap::new();
             for view in which.find(node, album)? {
                 let file = view.image.hash;
                 let top = top_for(album, &stacks, &view)?;
-                if !picked.contains(&file)
-                    && edits.undone_by(&stacks, top, edits.lineage(file).as_ref()).is_some()
-                {
+                let is_released = file == top && elsewhere.withheld_by(file, top).is_some();
+                let undoes_cut = || edits.undone_by(&stacks, top, edits.lineage(file).as_ref()).is_some();
+                if !picked.contains(&file) && (is_released || undoes_cut()) {
                     skipped.insert(top);
                     continue;
                 }
@@ -79,7 +86,10 @@ impl Command for SetTop {
                 }
                 if let Some(photo) = album.images_of_blob(&top).first() {
                     let has_alternative = || !stacks.others([top], stacks::Reach::Beneath).is_empty();
-                    if file == top && picked.contains(&file) && has_alternative() {
+                    if is_released {
+                        // The time of this note lets outsiders see the photo, although another album hides a part of it.
+                        plan.write(photo, "", None);
+                    } else if file == top && picked.contains(&file) && has_alternative() {
                         plan.choose_none(album, photo);
                     } else {
                         plan.set(album, photo, (file != top).then(|| file.hex()));

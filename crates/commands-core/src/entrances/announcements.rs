@@ -15,7 +15,6 @@ use crdt::note::{Field, Note, NoteView};
 use super::time_text;
 use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
 use crate::outsiders::cuts::Lineage;
-use crate::outsiders::hidden_parts::albums_without_boxes;
 use crate::outsiders::is_edited;
 use crate::prelude::*;
 
@@ -329,9 +328,6 @@ pub struct HideWarning {
     /// Set if a picture with a `hide` is shown now: the links of other members, whose programs may not know that filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub links_of_others: Option<Vec<MembersLink>>,
-    /// The user's other albums that have such a photo, and show it without that box.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub not_hidden_in: Vec<String>,
 }
 
 impl HideWarning {
@@ -339,7 +335,6 @@ impl HideWarning {
     pub fn of(node: &Snapshot, album: &Album, covered: &[Lineage]) -> Self {
         HideWarning {
             links_of_others: (!covered.is_empty()).then(|| Publication::names_of_others(node, album)),
-            not_hidden_in: albums_without_boxes(node, album, covered),
         }
     }
 
@@ -354,11 +349,6 @@ impl HideWarning {
                 "these links may give it out too, if an older calotype serves them: {}",
                 clean(&links)
             ));
-        }
-
-        if !self.not_hidden_in.is_empty() {
-            let albums = human::list_names(&self.not_hidden_in, 5);
-            warnings.push(format!("the box counts only in this album, and not in {albums} or their links"));
         }
         warnings
     }

@@ -1,13 +1,15 @@
 //! Whether a picture that leaves one album shows a part which another album of the user hides.
 //!
-//! An edit is saved in one album, but whoever hides a face means the photo. So copies, added files, links, invitations, downloads
-//! and exports all ask [`HiddenParts`]. A crop does not count here, since each album may frame a photo in its own way.
+//! An edit is saved in one album, but whoever hides a face means the photo. So outsiders do not get such a picture
+//! ([`HiddenParts::withheld_by`]), and a person is asked before members of another album do. A crop does not count here, since each
+//! album may frame a photo in its own way.
 
+use crdt::note::Field;
 use node::find::photo::Photo;
 use node::stacks;
 
-use super::cuts::{Edits, Lineage, has_hide};
-use super::{Grant, OutgoingPhoto, Outside};
+use super::cuts::{Edits, Lineage};
+use super::{Grant, Outside};
 use crate::command::uncovered_lines;
 use crate::prelude::*;
 use crate::selection::all_albums::library_with;
@@ -34,6 +36,23 @@ impl<'a> HiddenParts<'a> {
         parts
     }
 
+    /// Names the first album for whose box outsiders do not get this file of the stack of `photo`.
+    ///
+    /// A box does not count if the user has chosen to show the original here since. `set-top` has then asked about that box.
+    /// Another member's choice is no such consent, because they may know nothing of the box.
+    pub fn withheld_by(&self, file: BlobHash, photo: BlobHash) -> Option<UncoveredPhoto> {
+        let album = self.origin.album;
+        // Whole timelines are put through this, and in most homes no other album shows an edit.
+        if !self.albums.iter().any(|other| other.has_notes_in(Field::Top)) {
+            return None;
+        }
+
+        let is_own_choice =
+            self.node.user().is_some_and(|me| album.cleared_by(&photo, Field::Top) == Some(me));
+        let chosen_at = album.noted_at(&photo, Field::Top).filter(|_| is_own_choice);
+        self.find_box(file, self.origin.lineage(file).as_ref(), chosen_at)
+    }
+
     /// Names the first album that hides a part which this file shows.
     pub fn shown_by_file(&self, file: BlobHash) -> Option<UncoveredPhoto> {
         self.shown_by(file, self.origin.lineage(file).as_ref())
@@ -41,6 +60,16 @@ impl<'a> HiddenParts<'a> {
 
     /// The same for a picture that is made of this file. One of unknown lineage may show anything.
     pub fn shown_by(&self, file: BlobHash, picture: Option<&Lineage>) -> Option<UncoveredPhoto> {
+        self.find_box(file, picture, None)
+    }
+
+    /// Passes over the edits that were chosen before the time `released_at`.
+    fn find_box(
+        &self,
+        file: BlobHash,
+        picture: Option<&Lineage>,
+        released_at: Option<u64>,
+    ) -> Option<UncoveredPhoto> {
         let traced = picture.map(|picture| self.traced_back(picture));
         let picture = traced.as_ref();
         let original = picture.map_or(file, |picture| picture.original);
@@ -54,6 +83,11 @@ impl<'a> HiddenParts<'a> {
             let stacks = stacks::current(self.node, album);
             let edits = Edits::of(album);
             let photo = stacks.top_above(&file).unwrap_or(file);
+
+            let covered_at = album.noted_at(&photo, Field::Top);
+            if covered_at.is_some() && covered_at < released_at {
+                return None;
+            }
 
             let uncovered = edits.uncovered_by(&stacks, photo, picture)?;
             let hides = uncovered.hides || edits.lost_cut(&photo).is_some_and(|edit| edits.hides(edit));
@@ -73,33 +107,22 @@ impl<'a> HiddenParts<'a> {
             None => picture.clone(),
         }
     }
-
-    /// A guest who may download originals gets more than the picture.
-    fn shown_to_outsiders(&self, photo: &OutgoingPhoto) -> Option<UncoveredPhoto> {
-        let mut files = [photo.view.image.hash, photo.file()].into_iter().filter(|file| photo.gives(file));
-        files.find_map(|file| self.shown_by_file(file))
-    }
 }
 
-/// What people would see although another album hides it, if the selected photos of this album were shared with them.
-pub fn uncovered_by_sharing(
-    node: &Snapshot,
-    album_label: Option<&str>,
-    select: &SelectFlags,
-    grant: Grant,
-) -> Result<Vec<UncoveredPhoto>> {
+/// What new members would see of an album's photos although another album hides it.
+pub fn uncovered_by_sharing(node: &Snapshot, album_label: Option<&str>) -> Result<Vec<UncoveredPhoto>> {
     let album = node.album(album_label)?;
     let hidden = HiddenParts::in_other_albums(node, album);
     if hidden.albums.is_empty() {
         return Ok(Vec::new());
     }
 
-    let outside = Outside::of(node, album, grant);
-    let mut views = SelectFlags { stacks: true, ..select.clone() }.find(node, album)?.views;
+    let outside = Outside::with_stacks(album, stacks::current(node, album), Grant::default());
+    let mut views = SelectFlags { stacks: true, ..SelectFlags::default() }.find(node, album)?.views;
     outside.sift(&mut views);
 
     let photos = views.into_iter().filter_map(|view| outside.photo(view).ok());
-    Ok(photos.filter_map(|photo| hidden.shown_to_outsiders(&photo)).collect())
+    Ok(photos.filter_map(|photo| hidden.shown_by_file(photo.view.image.hash)).collect())
 }
 
 /// What these files of an album show although another album hides it, with each photo once.
@@ -142,24 +165,17 @@ pub async fn uncovered_by_adding(
     node.read_snapshot(move |node| Ok(uncovered_by_files(node, album_here(node, id)?, shared))).await?
 }
 
-/// The names of the user's other albums that have the photo of one of these pictures, and show it without one of its boxes.
-pub(crate) fn albums_without_boxes(node: &Snapshot, album: &Album, pictures: &[Lineage]) -> Vec<String> {
-    let lacks_box = |other: &Album, picture: &Lineage| {
-        let edits = Edits::of(other);
-        let shown = edits.choices(&picture.original).first().and_then(|file| edits.lineage(*file));
-        let steps = shown.map(|lineage| lineage.steps).unwrap_or_default();
-
-        picture.steps.iter().any(|step| has_hide(step) && !steps.contains(step))
-    };
-    let shows_otherwise = |other: &&Album| {
-        pictures.iter().any(|picture| other.has_file(&picture.original) && lacks_box(other, picture))
-    };
-
-    let others = library_with(node, album).into_iter().filter(|other| other.id() != album.id());
-    others.filter(shows_otherwise).map(|other| other.name().to_owned()).collect()
-}
-
 impl UncoveredPhoto {
+    /// Refuses to make a picture for others of this photo.
+    pub fn withholding(self) -> Failure {
+        let album = clean(self.album.as_deref().unwrap_or_default());
+        let hint = format!(
+            "hide that part in this album too, or show it with \0/setTop {}",
+            as_argument(&self.photo)
+        );
+        Failure::new(Code::Denied, format!("withheld, as the album {album} hides a part of it"), hint)
+    }
+
     /// Refuses to make a new photo of this one. No album would know later that it shows the hidden part.
     pub fn refusal(self) -> Failure {
         let message = uncovered_lines(&[self], "would show");

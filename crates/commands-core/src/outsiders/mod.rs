@@ -3,7 +3,8 @@
 //!
 //! People crop a photo to leave somebody out, but the album keeps the whole of it: in the original, in its RAW, in the film of a Live
 //! Photo. So an outsider gets the picture that the album shows, and nothing that lies beneath it. Where that picture is in doubt, as
-//! when an edit was removed or a crop has lost against an edit made apart, the photo is withheld.
+//! when an edit was removed or a crop has lost against an edit made apart, the photo is withheld. So is a photo
+//! of which another album on this computer hides a part.
 //!
 //! [`Outside::photo`] is the one function that decides this, and nothing else can make an [`OutgoingPhoto`].
 
@@ -24,6 +25,7 @@ use node::stacks::{self, Part, PhotoPeople, Reach, Stacks};
 
 pub use self::chosen::ChosenPhotos;
 use self::cuts::Edits;
+use self::hidden_parts::HiddenParts;
 use crate::outsiders::left_out::{LeftOut, undecoded_kind};
 use crate::prelude::*;
 
@@ -54,6 +56,8 @@ pub enum Withheld {
     /// It is the RAW, the film or another version of an edited photo, and may show what the edit leaves out.
     /// Or it is a photo whose crop has lost against a choice that was made apart.
     BeneathEdit,
+    /// Another album hides a part that its picture shows.
+    HiddenElsewhere,
     /// A visitor has sent it, and no member has let it out yet.
     Waiting,
     /// The link is for chosen photos, and this is none of them. It is in no reply, as such a photo is not listed as withheld.
@@ -73,6 +77,9 @@ impl Withheld {
             Self::EditRemoved => "withheld, as its edit was removed; \0/setTop NAME shows it unedited",
             Self::BeneathEdit => {
                 "withheld, as it may show what an edit leaves out; after edits made apart, choose one with \0/setTop NAME"
+            }
+            Self::HiddenElsewhere => {
+                "withheld, as another album hides a part of it; hide that here too, or \0/setTop NAME shows it"
             }
             Self::Waiting => "withheld until a member approves it; see \0/answers",
         }
@@ -128,13 +135,16 @@ pub struct Outside<'a> {
     stacks: Arc<Stacks>,
     edits: Edits<'a>,
     grant: Grant,
+    /// What the user's other albums hide.
+    elsewhere: Option<HiddenParts<'a>>,
     /// The albums that it continues and in which photos were purged, each with its stacks. A successor has no trace of those photos.
     archives: Vec<(Album, Arc<Stacks>)>,
 }
 
 impl<'a> Outside<'a> {
-    pub fn of(node: &Snapshot, album: &'a Album, grant: Grant) -> Self {
+    pub fn of(node: &'a Snapshot, album: &'a Album, grant: Grant) -> Self {
         let mut outside = Self::with_stacks(album, stacks::current(node, album), grant);
+        outside.elsewhere = Some(HiddenParts::in_other_albums(node, album));
 
         for id in node.predecessors_of(album.id()) {
             if let Some(archive) = node.engine.album(&id).filter(|archive| archive.knows_purges()) {
@@ -144,9 +154,9 @@ impl<'a> Outside<'a> {
         outside
     }
 
-    /// For the node's loop, which cannot wait until the stacks are found. If they are out of date, a new edit withholds its photo.
+    /// Judges by this album alone. It is for questions about the album, and not for what outsiders get.
     pub fn with_stacks(album: &'a Album, stacks: Arc<Stacks>, grant: Grant) -> Self {
-        Outside { album, stacks, edits: Edits::of(album), grant, archives: Vec::new() }
+        Outside { album, stacks, edits: Edits::of(album), grant, elsewhere: None, archives: Vec::new() }
     }
 
     /// What outsiders get for an entry that a link or an export has chosen.
@@ -175,6 +185,7 @@ impl<'a> Outside<'a> {
             originals = self.stacks.others([highest], Reach::Beneath);
             originals.retain(|other| self.may_go_with(other, &file));
             originals.push(highest);
+            originals.retain(|other| !self.is_hidden_elsewhere(*other, &file));
         }
 
         Ok(OutgoingPhoto {
@@ -229,6 +240,19 @@ impl<'a> Outside<'a> {
 
     /// The first step of [`Outside::photo`]. It reads no entry of an unedited photo, so a whole timeline can be put through it.
     pub fn withholds(&self, file: &BlobHash) -> Option<Withheld> {
+        self.withholds_by_itself(file).or_else(|| {
+            let picture = self.stacks.shown(self.album, file).map_or(*file, |edit| edit.image.hash);
+            self.is_hidden_elsewhere(picture, file).then_some(Withheld::HiddenElsewhere)
+        })
+    }
+
+    /// Whether another album hides a part of a file that goes out for this entry.
+    fn is_hidden_elsewhere(&self, file: BlobHash, entry: &BlobHash) -> bool {
+        self.elsewhere.as_ref().is_some_and(|hidden| hidden.withheld_by(file, self.top_of(entry)).is_some())
+    }
+
+    /// What this album's own edits and tags say.
+    fn withholds_by_itself(&self, file: &BlobHash) -> Option<Withheld> {
         if !self.is_chosen(file) {
             return Some(Withheld::NotChosen);
         }
@@ -291,7 +315,8 @@ impl<'a> Outside<'a> {
         let is_film = |file: &BlobHash| self.stacks.place(file).is_some_and(|place| place.part == Part::Film);
         let mut films = self.stacks.others([photo], Reach::PairBeneath).into_iter().filter(is_film);
 
-        let film = films.find(|film| self.may_go_with(film, &photo))?;
+        let film =
+            films.find(|film| self.may_go_with(film, &photo) && !self.is_hidden_elsewhere(*film, &photo))?;
         self.album.images_of_blob(&film).into_iter().next()
     }
 

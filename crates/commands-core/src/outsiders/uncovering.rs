@@ -7,24 +7,22 @@ use crdt::ImageView;
 use crdt::fact::Image;
 use node::stacks::Stacks;
 
-use super::Grant;
 use super::cuts::{Edits, Lineage};
 use super::hidden_parts::uncovered_by_sharing;
 use super::places::Places;
 use crate::prelude::*;
 use crate::reveals::Revealed;
-use crate::selection::select::SelectFlags;
 
 /// The photos of which a request would show more than is seen now. What is wrong with the request is for the request itself to say,
 /// so here that counts as uncovering nothing.
 pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<UncoveredPhoto> {
     let found = match request.revealed() {
-        Revealed::CutParts(find_photos) | Revealed::Link(_, find_photos) => find_photos(node),
-        Revealed::Album(SharedAlbum::Named(album)) => {
-            uncovered_by_sharing(node, album.as_deref(), &SelectFlags::default(), Grant::default())
+        Revealed::CutParts(find_photos) => find_photos(node),
+        Revealed::Album(SharedAlbum::Named(album)) => uncovered_by_sharing(node, album.as_deref()),
+        // Outsiders do not get what another album hides.
+        Revealed::Album(SharedAlbum::OfLink(_) | SharedAlbum::ForOutsiders(_)) | Revealed::Nothing => {
+            Ok(Vec::new())
         }
-        // The change of a link finds out by itself which photos it adds.
-        Revealed::Album(SharedAlbum::OfLink(_)) | Revealed::Nothing => Ok(Vec::new()),
     };
     found.unwrap_or_default()
 }

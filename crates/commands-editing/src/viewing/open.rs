@@ -3,15 +3,10 @@
 //!
 //! Effects of `open`: none.
 
-use codec::Media;
-
-use crate::editing::versions::{open_clip, read_image_bytes};
-use commands_albums::images::cut_warning::CutWarning;
-use commands_albums::images::files::{
-    LocalImage, find_local_image, lend_copy, with_fitting_ending, write_failure,
-};
+use commands_albums::images::files::{lend_copy, write_failure};
+use commands_albums::images::own_picture::OnePicture;
+use commands_albums::images::purpose::Purpose;
 use commands_albums::images::save::SavedFile;
-use commands_albums::images::turning::turned;
 use commands_core::prelude::*;
 
 /// Show an image in the system's viewer
@@ -19,7 +14,7 @@ use commands_core::prelude::*;
 /// The viewer gets a copy, so nothing that you do there changes the album. The copy is deleted after a day. To edit a
 /// picture, save it with /save, edit the saved file, and add that file with /addImage.
 ///
-/// For a rotated photo, the viewer gets a rotated JPEG or PNG file. Videos and animations open as they were added.
+/// The photo opens as the album shows it, with its edit and upright. Videos and animations open as they were added.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype open sunset.jpg
@@ -29,6 +24,9 @@ pub struct Locate {
     pub album: Option<String>,
     /// Name of the image
     pub name: String,
+    /// Open the file exactly as it is stored, without its edit and rotation
+    #[arg(long)]
+    pub original: bool,
 }
 
 impl Typed for Locate {
@@ -50,18 +48,16 @@ impl Command for Locate {
     type Reply = SavedFile;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let image = find_local_image(node, self.album, self.name, progress_sender).await?;
-        let turned_copy = match image.turn {
-            0 => None,
-            _ => Box::pin(turned_file(node, &image, progress_sender)).await,
-        };
-        let lacks_turn = image.turn != 0 && turned_copy.is_none();
-        let path = match turned_copy {
-            Some((name, bytes)) => {
+        let purpose = if self.original { Purpose::Archive } else { Purpose::OWN_PICTURE };
+        let picture = OnePicture::find(node, (self.album, self.name), purpose, None, progress_sender).await?;
+        let (lacks_turn, fitting_name) = (picture.lacks_turn(), picture.fitting_name());
+        let OnePicture { image, finished } = picture;
+
+        let path = match finished.zip(fitting_name) {
+            Some((file, name)) => {
                 let (blobs, hash) = (node.blobs.clone(), image.hash);
-                blocking(move || blobs.lend_made(&hash.0, &name, &bytes))
-                    .await
-                    .map_err(|error| write_failure(&error))?
+                let lend = move || blobs.lend_made(&hash.0, &name, &file.bytes);
+                blocking(lend).await.map_err(|error| write_failure(&error))?
             }
             None => lend_copy(node, &image.file_name, image.hash, Some(progress_sender)).await?,
         };
@@ -71,28 +67,6 @@ impl Command for Locate {
             size: path.metadata().map_or(0, |about| about.len()),
             lacks_turn,
             left: Vec::new(),
-            cuts: CutWarning::default(),
         })
     }
-}
-
-/// Name and bytes of a new file with the turned picture; `None` if it moves or cannot be decoded.
-async fn turned_file(
-    node: &Handle,
-    image: &LocalImage,
-    progress_sender: &ProgressSender,
-) -> Option<(String, Vec<u8>)> {
-    let bytes = read_image_bytes(node, image.hash).await.ok()?;
-    if open_clip(node, &bytes, progress_sender).await.ok()?.is_some() {
-        return None;
-    }
-    let (picture, turn) = (node.decoder.decode(&bytes).await.ok()?, image.turn);
-    let media = if picture.decoded.raster.channels.has_alpha() { Media::Png } else { Media::Jpeg };
-    let encode = move || {
-        let raster = turned(&picture.decoded.raster, turn).ok()?;
-        codec::encode_file(media, &raster, &picture.decoded.metadata.without_face_boxes()).ok()
-    };
-    let stem = image.file_name.rsplit_once('.').map_or(&*image.file_name, |(stem, _)| stem);
-    let name = with_fitting_ending(&format!("{stem}.turned-{turn}"), &[media.extension()]);
-    Some((name, blocking(encode).await?.bytes))
 }

@@ -12,11 +12,9 @@ use commands_core::entrances::{
     Audience, Guest, Holder, Record, THIS_MACHINE, change_record, lan_address, new_secret, time_text,
     unserved_note,
 };
-use commands_core::outsiders::hidden_parts::uncovered_by_sharing;
 use commands_core::outsiders::left_out::LeftOut;
 use commands_core::outsiders::{Grant, Outside, Withheld};
 use commands_core::prelude::*;
-use commands_core::selection::select::SelectFlags;
 
 /// Number of guest links that are open at once.
 const GUEST_LINKS_MAX: usize = 100;
@@ -195,13 +193,8 @@ impl GuestLinkEntry {
 impl Command for MakeGuestLink {
     const NAME: &str = "make-guest-link";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Link {
-        album: |request| request.album.clone(),
-        uncovered: |request, node| {
-            let grant = Grant { originals: request.originals, names: false, chosen: request.chosen.clone() };
-            uncovered_by_sharing(node, request.album.as_deref(), &SelectFlags::default(), grant)
-        },
-    };
+    const REVEALS: Reveals<Self> =
+        Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
 
     type Reply = GuestLinkEntry;
 

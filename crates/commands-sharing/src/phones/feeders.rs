@@ -23,7 +23,7 @@ impl Feeders {
     /// What has to be asked before this request, if it lets others see an album.
     pub fn before(request: &Request) -> Option<Feeders> {
         match request.revealed() {
-            Revealed::Album(SharedAlbum::Named(album)) | Revealed::Link(album, _) => {
+            Revealed::Album(SharedAlbum::Named(album) | SharedAlbum::ForOutsiders(album)) => {
                 Some(Feeders { album, link: None })
             }
             Revealed::Album(SharedAlbum::OfLink(link)) => Some(Feeders { album: None, link: Some(link) }),

@@ -26,7 +26,6 @@ use commands_core::arguments::when;
 use commands_core::entrances::announcements::Extent;
 use commands_core::entrances::{Record, checked_label, new_secret};
 use commands_core::outsiders::OutgoingPhoto;
-use commands_core::outsiders::hidden_parts::uncovered_by_files;
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
 
@@ -175,9 +174,6 @@ pub struct ChangedLink {
     pub replaces: Option<String>,
     /// Whether the files at its former address are still to be deleted.
     pub is_former_open: bool,
-    /// The photos of which visitors get to see more. They are reported among the shared warnings.
-    #[serde(skip)]
-    pub uncovered: Vec<UncoveredPhoto>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -231,11 +227,6 @@ impl Command for ChangeLink {
             ..ChangedLink::default()
         };
 
-        let gained: Vec<BlobHash> = shown_after.difference(&shown_before).copied().collect();
-        let find_uncovered = move |node: &Snapshot| {
-            album_here(node, album).map(|album| uncovered_by_files(node, album, gained))
-        };
-        report.uncovered = node.read_snapshot(find_uncovered).await??;
         if self.dry_run {
             return Ok(report);
         }
@@ -484,9 +475,5 @@ impl Show for ChangedLink {
 
     fn warning(&self) -> Option<String> {
         self.link.warning()
-    }
-
-    fn shared_warnings(&self) -> Warnings {
-        Warnings { uncovered: self.uncovered.clone(), ..Warnings::default() }
     }
 }

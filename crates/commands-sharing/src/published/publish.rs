@@ -20,9 +20,7 @@ use super::update::{Care, update};
 use commands_core::arguments::when;
 use commands_core::entrances::shared_album::require_right;
 use commands_core::entrances::{Record, checked_label, folder_of, new_secret};
-use commands_core::outsiders::Grant;
 use commands_core::outsiders::chosen::ChosenPhotos;
-use commands_core::outsiders::hidden_parts::uncovered_by_sharing;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
 use commands_core::selection::select::SelectFlags;
@@ -136,7 +134,7 @@ impl Command for Publish {
     const NAME: &str = "publish";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> =
-        Reveals::Link { album: |request| request.album.clone(), uncovered: Self::uncovered };
+        Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     changes_album!();
@@ -221,12 +219,6 @@ impl Command for Publish {
 }
 
 impl Publish {
-    /// The originals of a published link are the files of its pictures, so they show nothing more.
-    fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-        let grant = Grant { chosen: self.chosen.clone(), ..Grant::default() };
-        uncovered_by_sharing(node, self.album.as_deref(), &self.select, grant)
-    }
-
     /// Checks the request. Also returns the album's name.
     async fn into_link(self, node: &Handle, destination: Destination) -> Result<(Link, String)> {
         let Publish { album, chosen, password, originals, names, seconds, label, select, .. } = self;

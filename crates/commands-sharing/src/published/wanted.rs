@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use codec::UndecodedMedia;
 use crdt::ImageView;
+use crdt::note::Field;
 use publish::{About, Contents, Heading, Step, Wish};
 
 use super::edition::Edition;
@@ -18,9 +19,10 @@ use commands_core::entrances::shared_album::shared_album;
 use commands_core::outsiders::left_out::{LeftOut, has_large_picture, undecoded_kind};
 use commands_core::outsiders::{Grant, OutgoingPhoto, Outside, Withheld};
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::library_with;
 use commands_core::selection::select::SelectFlags;
 
-/// An entry is large, and the node waits while it is read.
+/// An entry is large.
 const ENTRIES_AT_ONCE: usize = 500;
 
 pub(super) struct Wanted {
@@ -37,7 +39,8 @@ pub(super) struct Wanted {
     pub problem: Option<Failure>,
 }
 
-/// The album of a link, and a number that grows with each op of the album and each change of the link.
+/// The album of a link, and a number that changes with each op of the album, each change of the link, and each op of another
+/// album that may hide a part of its photos.
 ///
 /// `None` if the link has to go: its time is over, its maker has lost the right, or the
 /// album no longer tells its members of it. Errors say that this cannot be told now.
@@ -49,7 +52,11 @@ pub(super) async fn standing(node: &Handle, link: &Link) -> Result<Option<(Album
     let link_changes = link.changes.made;
     node.with(move |node| match shared_album(node, &album, &maker) {
         Ok(album) => {
-            Ok(has_permit(album, &id, &maker).then(|| (album.id(), album.received() + link_changes)))
+            let albums = library_with(node, album).into_iter();
+            let relevant = albums.filter(|it| it.id() == album.id() || it.has_notes_in(Field::Top));
+            let ops: u64 = relevant.map(Album::received).sum();
+
+            Ok(has_permit(album, &id, &maker).then(|| (album.id(), ops + link_changes)))
         }
         Err(failure) if failure.code == Code::Denied => Ok(None),
         Err(failure) => Err(failure),
@@ -158,10 +165,9 @@ impl Outgoing {
                 answers: link.as_ref().map(|link| link.answer_kinds()).unwrap_or_default(),
                 until: link.and_then(|link| link.until).map(rfc3339),
             };
-            Ok::<_, Failure>((heading, selection, withheld, node::stacks::current(node, album), grant))
+            Ok::<_, Failure>((heading, selection, withheld, grant))
         };
-        let (heading, Selection { mut views, problem }, withheld, stacks, grant) =
-            node.read_snapshot(read).await??;
+        let (heading, Selection { mut views, problem }, withheld, grant) = node.read_snapshot(read).await??;
         views.sort_unstable_by(|a, b| {
             (&a.image.taken, &a.name, a.image.hash).cmp(&(&b.image.taken, &b.name, b.image.hash))
         });
@@ -169,14 +175,13 @@ impl Outgoing {
         while !views.is_empty() {
             let newest = views.split_off(views.len().saturating_sub(ENTRIES_AT_ONCE));
             views.shrink_to_fit();
-            let stacks = stacks.clone();
             let grant = grant.clone();
-            let read = move |node: &mut Node| {
-                let outside = Outside::with_stacks(album_here(node, id)?, stacks, grant);
+            let read = move |node: &Snapshot| {
+                let outside = Outside::of(node, album_here(node, id)?, grant);
                 let photos = newest.into_iter().rev().filter_map(|view| outside.photo(view).ok());
                 Ok::<_, Failure>(photos.collect::<Vec<_>>())
             };
-            for photo in node.with(read).await?? {
+            for photo in node.read_snapshot(read).await?? {
                 take(photo);
             }
         }

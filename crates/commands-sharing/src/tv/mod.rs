@@ -202,7 +202,8 @@ impl TvEntry {
 impl Command for AdmitTv {
     const NAME: &str = "admit-tv";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const REVEALS: Reveals<Self> =
+        Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
 
     type Reply = TvEntry;
 

@@ -4,6 +4,7 @@
 
 mod exif_block;
 mod exif_fields;
+mod for_others;
 mod origin;
 mod resolution;
 mod second_pictures;
@@ -14,6 +15,7 @@ use containers::blocks::Container;
 use containers::{Budget, Pieces, Source as _, jpeg, png};
 
 pub use exif_fields::{turned_jpeg, with_image_id};
+pub use for_others::ForOthers;
 pub use origin::Origin;
 pub use resolution::Resolution;
 pub(crate) use second_pictures::covers;

@@ -24,6 +24,11 @@ const LONGITUDE: u16 = 4;
 
 /// The properties of XMP that programs take for the date of a photo, without their prefixes.
 const XMP_DATES: [&str; 4] = ["DateTimeOriginal", "DateCreated", "DateTimeDigitized", "CreateDate"];
+/// The same for the names of its place.
+const XMP_PLACES: [&str; 7] =
+    ["Location", "City", "State", "Country", "CountryCode", "LocationCreated", "LocationShown"];
+/// IPTC's data sets for the town, the part of it, the province, and the code and the name of the country.
+const IPTC_PLACES: [[u8; 2]; 5] = [[2, 90], [2, 92], [2, 95], [2, 100], [2, 101]];
 /// IPTC's data sets for the day and for the time, each of taking and of digitising (IIM 4.2, chapter 6).
 const IPTC_DAYS: [[u8; 2]; 2] = [[2, 55], [2, 62]];
 const IPTC_TIMES: [[u8; 2]; 2] = [[2, 60], [2, 63]];
@@ -121,8 +126,9 @@ impl Origin {
     /// An XMP packet of the same length, without the properties that EXIF now contradicts.
     fn without_outdated(&self, packet: &[u8]) -> Vec<u8> {
         let is_outdated = |name: &str| {
-            let is_date = name.rsplit(':').next().is_some_and(|name| XMP_DATES.contains(&name));
-            (is_date && self.taken.is_some()) || (name.starts_with("exif:GPS") && self.place.is_some())
+            let local_name = name.rsplit(':').next().unwrap_or(name);
+            let is_place = name.starts_with("exif:GPS") || XMP_PLACES.contains(&local_name);
+            (XMP_DATES.contains(&local_name) && self.taken.is_some()) || (is_place && self.place.is_some())
         };
 
         let mut rest = xmp::without_properties(packet, is_outdated).unwrap_or_else(|| packet.to_vec());
@@ -130,23 +136,25 @@ impl Origin {
         rest
     }
 
-    /// Overwrites the dates in the IPTC of a JPEG. They are digits of a fixed length, so nothing moves.
+    /// Overwrites the dates in the IPTC of a JPEG, and blanks the names of the old place. Nothing moves.
     fn correct_iptc(&self, file: &mut [u8]) -> Option<()> {
-        let digits: Vec<u8> = self.taken.as_ref()?.bytes().filter(u8::is_ascii_digit).collect();
-        let (day, time) = digits.split_at_checked("19740817".len())?;
+        let digits: Vec<u8> =
+            self.taken.iter().flat_map(|it| it.bytes()).filter(u8::is_ascii_digit).collect();
+        let (day, time) = digits.split_at_checked("19740817".len()).unwrap_or_default();
         let sets = iptc_in_jpeg(file)?;
 
         let mut corrections = Vec::new();
         let mut set_end = sets.start;
         for set in photoshop::data_sets(&file[sets]) {
             set_end += set.bytes.len();
-            let new_digits = match set.kind {
-                kind if IPTC_DAYS.contains(&kind) => day,
-                kind if IPTC_TIMES.contains(&kind) => time,
+            let new_value = match set.kind {
+                kind if IPTC_DAYS.contains(&kind) => day.to_vec(),
+                kind if IPTC_TIMES.contains(&kind) => time.to_vec(),
+                kind if IPTC_PLACES.contains(&kind) && self.place.is_some() => vec![b' '; set.value.len()],
                 _ => continue,
             };
-            if set.value.len() >= new_digits.len() {
-                corrections.push(((set_end - set.value.len()) as u64, new_digits.to_vec()));
+            if set.value.len() >= new_value.len() {
+                corrections.push(((set_end - set.value.len()) as u64, new_value));
             }
         }
 

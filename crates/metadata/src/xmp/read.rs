@@ -102,6 +102,17 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
     if words.tags.len() > VALUES_MAX { Err(Unreadable::TooLarge("XMP")) } else { Ok(words) }
 }
 
+/// The creators and the copyright that a packet states. What it does not state is empty.
+pub(crate) fn read_credits(bytes: &[u8]) -> Option<(String, String)> {
+    const CREATOR: Property = (DC, "creator");
+    const RIGHTS: Property = (DC, "rights");
+
+    let text = (bytes.len() <= XMP_BYTES_MAX).then(|| decode_text(bytes))?;
+    let packet = Packet(tree::parse(text.trim_end_matches('\0'), &[CREATOR, RIGHTS]).ok()?);
+    let creators: Vec<&str> = packet.texts(CREATOR).collect();
+    Some((creators.join("; "), packet.main_text(RIGHTS).unwrap_or_default().to_owned()))
+}
+
 struct Packet(Vec<(Property, Value)>);
 
 impl Packet {

@@ -5,6 +5,7 @@ use quick_xml::escape::partial_escape;
 
 use super::{CALOTYPE, DC, EXIF, IPTC, MWG, PHOTOSHOP, RDF, TIFF, XMP};
 use crate::position::{LATITUDE, LONGITUDE};
+use crate::rewrite::ForOthers;
 use crate::{Exported, Named, Words};
 
 /// The sidecar for these words. Their title and their time in UTC are not written.
@@ -22,6 +23,28 @@ pub fn write_xmp_with_author(words: &Words, added_by: &str, added_at: &str) -> S
         element("calotype:AddedAt", added_at),
     ];
     write_after(properties, words)
+}
+
+/// The packet inside a picture for others. `None` if it would be empty.
+pub(crate) fn write_for_others(said: &ForOthers) -> Option<String> {
+    let creators = said.creator.iter().map(|creator| element("rdf:li", creator)).collect();
+    let properties = [
+        said.caption.as_deref().map(|caption| in_any_language("dc:description", caption)).unwrap_or_default(),
+        list("dc:creator", "Seq", creators),
+        said.copyright.as_deref().map(|rights| in_any_language("dc:rights", rights)).unwrap_or_default(),
+    ]
+    .concat();
+
+    let description =
+        format!(r#"<rdf:Description rdf:about="" xmlns:dc="{DC}">{properties}</rdf:Description>"#);
+    let packet = format!(
+        r#"<x:xmpmeta xmlns:x="adobe:ns:meta/"><rdf:RDF xmlns:rdf="{RDF}">{description}</rdf:RDF></x:xmpmeta>"#
+    );
+    (!properties.is_empty()).then_some(packet)
+}
+
+fn in_any_language(name: &str, text: &str) -> String {
+    list(name, "Alt", vec![format!("<rdf:li xml:lang=\"x-default\">{}</rdf:li>", escape(text))])
 }
 
 /// A sidecar with these properties, and then those of the words.

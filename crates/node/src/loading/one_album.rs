@@ -67,11 +67,6 @@ impl OneAlbum {
             return false;
         }
 
-        // Whoever writes a file out is warned of what another album hides of it.
-        if self.usage == AlbumUse::ReadsFiles && node.may_be_hidden_in_left_out(album) {
-            return false;
-        }
-
         // Vaults run only on the whole home, and an edit has to reach them.
         if self.usage == AlbumUse::Edits && node.handle.vaults.may_take(album) {
             return false;

@@ -136,19 +136,6 @@ impl Snapshot {
         self.left_out.iter().any(|(_, stub)| stub.covered_photos.contains(file))
     }
 
-    /// Whether that holds for any picture of this album.
-    pub(super) fn may_be_hidden_in_left_out(&self, album: &Album) -> bool {
-        let covered: BTreeSet<&BlobHash> =
-            self.left_out.iter().flat_map(|(_, stub)| &stub.covered_photos).collect();
-        if covered.is_empty() {
-            return false;
-        }
-
-        // An album may have a version without its original.
-        covered.iter().any(|file| album.has_file(file))
-            || versions_in(album).any(|(_, version)| covered.contains(&version.source))
-    }
-
     /// Who may link and read, by all albums of the home.
     pub(crate) fn access_of_home(&self) -> Access {
         let mut access = self.engine.access();

@@ -8,7 +8,6 @@ import { t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
 import { isAtLeast } from "../core/rights.js";
 import { listed } from "../core/text.js";
-import { mayGiveFiles } from "../core/uncovering.js";
 import { guestActions } from "../guest/save.js";
 
 /**
@@ -130,8 +129,6 @@ async function takeHeartBack({ images }) {
  */
 async function download(targets, form) {
   const groups = byOwnAlbum(targets).map(({ api, images }) => ({ api, images: idsOf(form.stacks ? images : images.map(asShown)) }));
-  if (!(await mayGiveFiles(groups, form.stacks).catch(showError))) return;
-
   const [first, ...rest] = groups;
   const others = rest.length > 0 ? Object.fromEntries(rest.map(({ api, images }) => [api.id, images])) : undefined;
 

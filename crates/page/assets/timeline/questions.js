@@ -93,9 +93,12 @@ export function askJpegSize(what) {
     choice(String(SMALL_SIDE), t("Small"), t("For a message: at most {n} pixels on the long side", { n: SMALL_SIDE })),
   ];
   const withoutPlace = tickBox(t("Remove the place from photos and videos"));
+  // A small picture is meant for others.
+  sizes[1].addEventListener("change", () => (withoutPlace.input.checked = true));
+
   return formDialog({
     title: `${t("Download")} · ${what}`,
-    fields: [h("div", null, sizes), h("p", { class: "muted" }, t("The JPEGs keep their date and place. Videos stay as they are.")), withoutPlace.element],
+    fields: [h("div", null, sizes), withoutPlace.element],
     yes: t("Download"),
     submit: async ({ side }) => ({ jpegs: { long_side: Number(side) || null }, strip_gps: withoutPlace.input.checked }),
   });

@@ -30,8 +30,8 @@ use super::responses::{Answer, QUERY_HINT, or_failure, response, set_header};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{
-    Borrow, Code, Failure, FileRecipient, FinishedList, Finishing, JpegWish, ListFinished, OriginalFile,
-    OriginalFiles, Originals, PageImage, Result,
+    Borrow, Code, Failure, FileRecipient, FileWishes, FinishedList, JpegWish, ListFinished, OriginalFile,
+    OriginalFiles, Originals, PageImage, Purpose, Result,
 };
 use commands::sharing::Guest;
 use commands::ui::json;
@@ -74,9 +74,9 @@ struct DownloadRequest {
     /// Only for finished files.
     #[serde(default)]
     jpegs: Option<JpegWish>,
-    /// Only for finished files: removes where they were taken.
+    /// Only for finished files: whether they lose their place. Without it, small ones do and others do not.
     #[serde(default)]
-    strip_gps: bool,
+    strip_gps: Option<bool>,
     /// Only for finished files: they are turned and dated as among all photos.
     #[serde(default)]
     among_all: bool,
@@ -193,13 +193,6 @@ impl Download {
                 finishings.extend(list.finishings.remove_entry(&file));
                 other_albums.insert(file, album.clone());
             }
-        }
-
-        let keeps_place =
-            |file: &&OriginalFile| !finishings.get(&file.hash).is_some_and(Finishing::strips_place);
-        if let Some(file) = originals.files.iter().find(keeps_place).filter(|_| wish.strip_gps) {
-            let why = format!("calotype cannot remove the location from {}", file.name);
-            return Err(Failure::new(Code::TooLarge, why, "choose the images without it"));
         }
 
         let false_ones = originals.files.extract_if(.., |file| file.size > FILE_BYTES_MAX);
@@ -338,6 +331,15 @@ impl Download {
 }
 
 impl DownloadRequest {
+    fn purpose(&self) -> Purpose {
+        if !self.finished && self.strip_gps != Some(true) {
+            return Purpose::Archive;
+        }
+
+        let is_made_small = self.jpegs.is_some_and(|jpegs| jpegs.long_side.is_some());
+        Purpose::of_shown(is_made_small, self.strip_gps.map(|strips| !strips))
+    }
+
     /// The files of these images of one album, in the form that the request asks for.
     async fn list_files(&self, gallery: &Gallery, album: &str, images: &[PageImage]) -> Result<FinishedList> {
         let originals =
@@ -346,9 +348,11 @@ impl DownloadRequest {
         if self.jpegs.is_some_and(|jpegs| jpegs.long_side == Some(0)) {
             return Err(Failure::new(Code::Usage, "a picture needs at least one pixel", QUERY_HINT));
         }
-        if self.finished {
-            let Self { jpegs, strip_gps, among_all, .. } = *self;
-            return gallery.node.ask(ListFinished { originals, jpegs, strip_gps, among_all }).await;
+
+        let purpose = self.purpose();
+        if purpose != Purpose::Archive {
+            let wishes = FileWishes { purpose, jpeg: self.jpegs };
+            return gallery.node.ask(ListFinished { originals, wishes, among_all: self.among_all }).await;
         }
 
         let stored = gallery.node.ask(originals).await?;

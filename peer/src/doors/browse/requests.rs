@@ -179,7 +179,7 @@ impl BrowsedAlbum {
                 wording: Default::default(),
             }
             .into(),
-            Action::Open(_) => Locate { album, name: names.remove(0) }.into(),
+            Action::Open(_) => Locate { album, name: names.remove(0), original: false }.into(),
             Action::Say(text) => Say::new(album, text.clone()).into(),
             Action::Undo => Undo { album, command: self.last_change() }.into(),
         }

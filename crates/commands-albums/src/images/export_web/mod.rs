@@ -21,7 +21,6 @@ use self::making::{Maker, Outcome};
 use self::page::Heading;
 use crate::images::export::ExportReport;
 use commands_core::common::holders::holders_hint;
-use commands_core::outsiders::hidden_parts::uncovered_by_sharing;
 use commands_core::outsiders::left_out::LeftOut;
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
@@ -59,9 +58,7 @@ pub struct WebPage {
 impl Command for ExportWeb {
     const NAME: &str = "export-web";
     const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        uncovered_by_sharing(node, request.album.as_deref(), &request.select, Grant::default())
-    });
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 

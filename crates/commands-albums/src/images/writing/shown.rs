@@ -7,6 +7,8 @@ use node::stacks::Stacks;
 use super::{ImageToWrite, ImageWriter, WriteOutcome};
 use crate::images::file_names::file_names;
 use crate::images::finished::{FileWishes, Finishing};
+use commands_core::outsiders::cuts::Edits;
+use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 
 /// A destination that also takes files which the album does not store.
@@ -14,15 +16,28 @@ pub(crate) trait FinishedWriter: ImageWriter {
     fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome>;
 }
 
+/// A file with what has to be done with it, or with the reason why it cannot go out.
+pub type ListedFile = (ImageToWrite, Result<Option<Finishing>>);
+
 /// Lists these files, each once. The names depend on all photos of the album, so that a photo has the same one in each export.
 /// Each file gets the turn and the date that it has `among` some albums, of which this is one.
 pub fn finished_images(
+    node: &Snapshot,
     album: &Album,
     among: &[&Album],
     stacks: &Stacks,
     pictures: &[BlobHash],
     wishes: FileWishes,
-) -> Vec<(ImageToWrite, Option<Finishing>)> {
+) -> Vec<ListedFile> {
+    let edits = Edits::of(album);
+    let hidden = HiddenParts::in_other_albums(node, album);
+    let check_for_others = |picture: BlobHash, photo: &ImageView| {
+        if let Some(edit) = edits.undone_by(stacks, photo.image.hash, edits.lineage(picture).as_ref()) {
+            return Err(edits.refusal(&photo.name, edit));
+        }
+        hidden.withheld_by(picture, photo.image.hash).map_or(Ok(()), |uncovered| Err(uncovered.withholding()))
+    };
+
     let with_newest_date = |mut view: ImageView| {
         if among.len() > 1 {
             view.image.taken = Photo::among(among, view.image.hash).taken();
@@ -35,9 +50,14 @@ pub fn finished_images(
     let mut listed = Vec::new();
 
     let mut list = |picture: &ImageView, photo: &ImageView, named: &ImageView, is_wanted: bool| {
-        let finishing = Finishing::of(album, among, &picture.image, &photo.image, &named.image, wishes);
-        let name = Finishing::file_name(finishing.as_ref(), &picture.image, &named.image);
+        let mut finishing = Finishing::of(album, among, &picture.image, &photo.image, &named.image, wishes);
+        let name =
+            Finishing::file_name(finishing.as_ref().unwrap_or(&None).as_ref(), &picture.image, &named.image);
+
         if is_wanted {
+            if wishes.purpose.is_for_others() {
+                finishing = check_for_others(picture.image.hash, photo).and(finishing);
+            }
             listed.push((names.len(), picture.image.hash, picture.image.size, named.clone(), finishing));
         }
         names.push((name, named.image.hash));

@@ -3,8 +3,8 @@
 //! Effects of `ListFinished`: none.
 
 use super::{OriginalFile, OriginalFiles, Originals};
-use commands_albums::images::finished::FileWishes;
-pub use commands_albums::images::finished::{FileRecipient, FinishedFile, Finishing, JpegWish};
+pub use commands_albums::images::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, JpegWish};
+pub use commands_albums::images::purpose::Purpose;
 use commands_albums::images::writing::shown::finished_images;
 use commands_core::common::transfers;
 use commands_core::prelude::*;
@@ -15,11 +15,7 @@ use commands_core::selection::all_albums::library_with;
 pub struct ListFinished {
     #[serde(flatten)]
     pub originals: Originals,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub jpegs: Option<JpegWish>,
-    /// Whether the files lose their location.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub strip_gps: bool,
+    pub wishes: FileWishes,
     /// Whether the photos get the turns and dates that they have among all photos, and not those of their album.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub among_all: bool,
@@ -41,8 +37,7 @@ impl Command for ListFinished {
     type Reply = FinishedList;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let ListFinished { originals, jpegs, strip_gps, among_all } = self;
-        let wishes = FileWishes { jpeg: jpegs, strip_gps };
+        let ListFinished { originals, wishes, among_all } = self;
         let label = originals.album.clone();
         let mut stored = originals.run(node, progress_sender).await?;
 
@@ -56,12 +51,15 @@ impl Command for ListFinished {
             let album = node.album(label.as_deref())?;
             let among = if among_all { library_with(node, album) } else { vec![album] };
             let stacks = node::stacks::current(node, album);
-            Ok::<_, Failure>(finished_images(album, &among, &stacks, &pictures, wishes))
+            Ok::<_, Failure>(finished_images(node, album, &among, &stacks, &pictures, wishes))
         };
 
         let mut finishings = BTreeMap::new();
         for (image, finishing) in node.read_snapshot(list).await?? {
-            if let Some(mut finishing) = finishing {
+            let with_name =
+                |why: Failure| Failure { message: format!("{}: {}", image.shown_name, why.message), ..why };
+
+            if let Some(mut finishing) = finishing.map_err(with_name)? {
                 let prepared = finishing.prepare(node, image.hash, &image.shown_name, progress_sender).await;
                 transfers::end_use(node, vec![image.hash]);
                 if prepared.is_err() {

@@ -3,5 +3,7 @@
 mod finished;
 mod originals;
 
-pub use self::finished::{FileRecipient, FinishedFile, FinishedList, Finishing, JpegWish, ListFinished};
+pub use self::finished::{
+    FileRecipient, FileWishes, FinishedFile, FinishedList, Finishing, JpegWish, ListFinished, Purpose,
+};
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};

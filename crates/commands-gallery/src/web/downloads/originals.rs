@@ -44,7 +44,7 @@ pub struct OriginalFile {
 }
 
 impl Originals {
-    /// What the files show although another album hides it. The page asks about that before a download.
+    /// What the files show although another album hides it. The page asks about that before it shares a photo.
     pub(crate) fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
         let album = node.album(self.album.as_deref())?;
         let (views, _) = self.find_entries(node, album);

@@ -542,7 +542,6 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 size: 1_250_000,
                 lacks_turn: false,
                 left: vec![],
-                cuts: Default::default(),
             }),
         ),
         (
