@@ -100,15 +100,15 @@ impl FilmChanges {
     }
 }
 
-struct Sifter<'a> {
-    film: &'a Pieces<'a>,
+struct Sifter<'a, 'file> {
+    film: &'a Pieces<'file>,
     notes: FilmNotes,
     /// Where the pictures and the sound are, in order. `None` if that is unknown, and so all media data has to stay.
     played: Option<&'a [Range<u64>]>,
     fills: Vec<Fill>,
 }
 
-impl Sifter<'_> {
+impl Sifter<'_, '_> {
     /// Judges each box in a range of the film.
     fn sift(&mut self, range: Range<u64>, depth: u32) {
         let mut end = range.start;
