@@ -23,6 +23,7 @@ pub static COMMANDS: &[Entry] = &[
     Entry::request::<images::add_image::AddClassic>(),
     Entry::request::<images::add_image::AddClassics>(),
     Entry::request::<images::add_image::AddImage>(),
+    Entry::request::<images::add_image::AddVersion>(),
     Entry::typed::<images::watch_folder::Arguments>("watch-folder", Group::Images),
     Entry::request::<images::watch_folder::Appeared>(),
     Entry::request::<images::watched_album::FindWatchedAlbum>(),

@@ -11,6 +11,9 @@ pub const TEXT_FOR_ALGORITHM: &str = "the text for";
 /// Follows the name of an algorithm that has read its text and refused it.
 pub const ALGORITHM_REFUSES: &str = "refuses this";
 
+/// Stands in an entry for the code that made a version by an algorithm. No calotype has such code, so none tries to verify it.
+pub const ALGORITHM_ENGINE: &str = "algorithm";
+
 /// No filter has this name, so a stored recipe that begins with it never means one.
 const PREFIX: &str = "algorithm:";
 const NAME_BYTES_MAX: usize = 32;

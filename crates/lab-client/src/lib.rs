@@ -24,7 +24,7 @@ use hyper_util::rt::TokioIo;
 use messages::{Code, Failure, Secret};
 use tokio::time::timeout;
 
-pub use algorithm::{ALGORITHM_REFUSES, AlgorithmCall, TEXT_FOR_ALGORITHM};
+pub use algorithm::{ALGORITHM_ENGINE, ALGORITHM_REFUSES, AlgorithmCall, TEXT_FOR_ALGORITHM};
 pub use answer::{Answer, Event};
 pub use api::{File, FileStatus, Image, Login, Version, Workload, WorkloadStatus};
 pub use api::{FileNews, WaitReason};

@@ -137,7 +137,7 @@ pub fn version_text(image: &ImageEntry) -> Option<String> {
     Some(format!("{recipe} of {source}{}", unverifiable_mark(image)))
 }
 
-/// Marks a version that an algorithm of a job service has made. Empty for other images.
+/// Marks a version that another program has made, such as an algorithm of a job service. Empty for other images.
 pub fn unverifiable_mark(image: &ImageEntry) -> &'static str {
     let is_video = image.media.as_deref().is_some_and(|media| media.starts_with("video/"));
 

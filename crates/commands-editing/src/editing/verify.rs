@@ -105,7 +105,7 @@ impl Command for Verify {
             ..VersionVerdict::default()
         };
         if AlgorithmCall::is_in(&version.recipe) {
-            verdict.why = Some("a program at a job service made it, so it is not verifiable".into());
+            verdict.why = Some("another program made it, so it is not verifiable".into());
             return Ok(verdict);
         }
         if is_video {

@@ -15,6 +15,7 @@ mod removed;
 mod report;
 mod sources;
 pub mod stated;
+mod version;
 mod words;
 
 use std::ffi::OsString;
@@ -29,6 +30,7 @@ pub use self::removed::{FoundBy, RemovedFile};
 
 pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use self::sources::Sources;
+pub use self::version::AddVersion;
 pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
@@ -55,6 +57,9 @@ use commands_core::rights::will_contribute;
 /// cannot be read and might still contain the location, the file is listed in the output. To always remove locations, use
 /// the setting strip_gps = true.
 ///
+/// --version-of adds a picture that you have edited in another program as a version of its photo. Nobody can verify such a
+/// version. If the photo has a crop or a box that hides something, --show asks first.
+///
 /// With exactly three arguments, NAME HASH SIZE, the command adds an entry without a file. HASH is the file's BLAKE3 hash
 /// in 64 hex digits, and SIZE is its size in bytes. Another member can supply the file later. For experiments, you can use
 /// any word as the hash.
@@ -63,6 +68,7 @@ use commands_core::rights::will_contribute;
   calotype add-image ~/trip/*.jpg ~/more
   calotype add-image ~/Pictures/*/ --as-albums
   calotype add-image ~/Downloads/takeout-*.zip --tag-folders
+  calotype add-image retouched.jpg --version-of IMG_0042.JPG --show
   /addImage ~/trip/*.jpg ~/more")]
 pub struct Arguments {
     /// Files, folders, patterns such as *.jpg; or NAME HASH SIZE
@@ -80,12 +86,30 @@ pub struct Arguments {
     /// Add each folder to a private album of its name, which is created and entered if it is missing
     #[arg(long, conflicts_with = "name")]
     pub as_albums: bool,
+    /// Add a single picture as a version of this photo
+    #[arg(long, value_name = "IMAGE", conflicts_with_all = ["as_albums", "tag_folders"])]
+    pub version_of: Option<String>,
+    /// Show that version in the album, in place of the photo
+    #[arg(long, requires = "version_of")]
+    pub show: bool,
 }
 
 impl Typed for Arguments {
     arguments_are!([Many(Path)]);
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        if let Some(photo) = self.version_of {
+            paths::refuse_split_path(&self.paths, context)?;
+            let paths = paths::resolve_paths(&self.paths, context)?;
+            if paths.len() != 1 || paths[0].is_dir() {
+                return Err(version::one_file_only());
+            }
+            let name = self.name.map(|name| check::image_name(&name)).transpose()?;
+            let strip_gps = self.strip_gps || context.settings.strip_gps.value;
+            let add = AddVersion { album: context.album(), paths, photo, name, strip_gps, show: self.show };
+            return Ok(DoorTask::Ask(add.into()));
+        }
+
         if let Some(classic) = AddClassic::of_words(&self.paths, context.album())? {
             return Ok(DoorTask::Ask(classic.into()));
         }

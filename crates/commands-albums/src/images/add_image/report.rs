@@ -9,6 +9,7 @@ use crate::images::adding::KnownEntry;
 use commands_core::entrances::announcements::{Publication, audience_line};
 use commands_core::prelude::*;
 use commands_core::printing::page::{self, unremoved_place_note};
+use commands_core::selection::entries::unverifiable_mark;
 
 /// How many files a line names.
 const NAMED_MAX: usize = 3;
@@ -62,6 +63,9 @@ pub struct AddedImages {
     /// The name of an image that the album had already, and that has got a new entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub added_again: Option<String>,
+    /// For `--version-of` with `--show`: the name of the photo in whose place the version is shown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shown_for: Option<String>,
     /// As in [`Warnings`].
     #[serde(skip)]
     pub uncovered: Vec<UncoveredPhoto>,
@@ -176,6 +180,13 @@ impl AddedImages {
                     shorten(&image.name, IMAGE_NAME_COLUMNS),
                     human::bytes(image.size)
                 ));
+                if let Some(photo) = &image.source {
+                    lines.push(format!(
+                        "a version of {}{}",
+                        shorten(photo, IMAGE_NAME_COLUMNS),
+                        unverifiable_mark(image)
+                    ));
+                }
             }
             images => {
                 let names: Vec<String> = images.iter().map(|image| image.name.clone()).collect();
@@ -195,6 +206,9 @@ impl AddedImages {
                 lines.push(format!("already here: {}", human::list_names(&names, NAMED_MAX)));
             }
         }
+        let shown =
+            |photo: &String| format!("the album shows it in place of {}", shorten(photo, IMAGE_NAME_COLUMNS));
+        lines.extend(self.shown_for.iter().map(shown));
         lines.iter().map(|line| format!("  {line}\n")).collect()
     }
 

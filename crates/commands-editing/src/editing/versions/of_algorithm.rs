@@ -6,11 +6,9 @@ use std::borrow::Cow;
 use codec::{Decoded, Media};
 use decoder::explain::ExplainedError as _;
 use filters::{Raster, Samples};
+use lab_client::ALGORITHM_ENGINE;
 
 use commands_core::prelude::*;
-
-/// Stands in an entry for the code that made a version by an algorithm. No calotype has such code, so none tries to verify it.
-const ALGORITHM_ENGINE: &str = "algorithm";
 
 /// `result` is the decoded `file`, and `source` the format of the photo, if it is known.
 pub(crate) fn version_of_algorithm(
