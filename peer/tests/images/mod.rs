@@ -7,7 +7,8 @@ mod as_others_show;
 mod background;
 mod bring;
 mod by_rating;
-pub(crate) mod clips;
+pub(crate) mod cameras;
+mod clips;
 mod decoder;
 #[cfg(target_os = "linux")]
 pub(crate) mod exfat;
@@ -24,6 +25,7 @@ mod many;
 mod notes;
 pub(crate) mod open;
 mod other_programs;
+mod outside_versions;
 mod purging;
 pub(crate) mod read_back;
 mod recipe_words;

@@ -2,6 +2,7 @@
 //!
 //! Effects of `set-date`: none.
 
+use crdt::ImageView;
 use crdt::note::Field;
 use jiff::Span;
 use jiff::civil::DateTime;
@@ -20,13 +21,15 @@ const DAY_LENGTH: usize = 10;
 /// Correct the date on which photos were taken
 ///
 /// --to sets the date, for example of a scan. If you give a day without a time, each image keeps its time of day, so the
-/// images stay in order. --shift corrects the dates from a camera whose clock was wrong.
+/// images stay in order. --shift corrects the dates from a camera whose clock was wrong. --align works that shift out: name
+/// one of the selected photos, and then a photo of another camera that shows the same moment.
 ///
 /// The files do not change. export --sidecars writes the dates to sidecar files.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
-#[command(group = clap::ArgGroup::new("change").required(true).args(["to", "shift", "clear"]))]
+#[command(group = clap::ArgGroup::new("change").required(true).args(["to", "shift", "align", "clear"]))]
 #[command(after_help = "Example:
   calotype set-date --by bob --taken 2024-07 --shift -7h
+  /setDate --by ben --align IMG_0007.JPG DSC_0012.JPG
   /setDate 'scan_*' --to 1974-08-17")]
 pub struct SetDate {
     #[arg(skip)]
@@ -40,6 +43,9 @@ pub struct SetDate {
     /// Shift the dates by this amount: -7h, 30m, '1d 2h', 2mo, -1y
     #[arg(long, value_name = "TIME", value_parser = check_shift, allow_hyphen_values = true)]
     pub shift: Option<String>,
+    /// Shift the dates so that the first of these images gets the time of the second
+    #[arg(long, value_names = ["IMAGE", "IMAGE"], num_args = 2, action = clap::ArgAction::Set)]
+    pub align: Vec<String>,
     /// Use the dates that are stored in the files again
     #[arg(long)]
     pub clear: bool,
@@ -71,17 +77,21 @@ impl Command for SetDate {
     const NAME: &str = "set-date";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(select);
+    selects_by!(select, harmless);
     needs_one_album!(Edits);
-    completes_names_in!(names);
     changes_album!();
 
     type Reply = NotedImages;
 
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&self.album, self.names.iter_mut().chain(&mut self.align)))
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         // clap has checked these, but anything can be written to the socket.
-        let refusal =
-            |hint| Failure::new(Code::Usage, "the date cannot be read", hint).because(Reason::UnreadableDate);
+        let refusal = |hint: String| {
+            Failure::new(Code::Usage, "the date cannot be read", hint).because(Reason::UnreadableDate)
+        };
         let to = self.to.as_deref().map(parse_date).transpose().map_err(refusal)?;
         let shift = self.shift.as_deref().map(parse_shift).transpose().map_err(refusal)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
@@ -96,6 +106,11 @@ impl Command for SetDate {
                 });
             }
             let views = which.select.add_stacked(node, album, views, Reach::Beneath);
+            let shift = match &self.align[..] {
+                [moved, fixed] => Some(shift_to_align(album, &views, moved, fixed)?),
+                [] => shift,
+                _ => return Err(refusal("--align takes two images".to_owned())),
+            };
             let times: BTreeMap<_, _> =
                 views.iter().map(|it| (it.image.hash, it.image.taken.as_deref())).collect();
             for view in &views {
@@ -129,6 +144,31 @@ impl Command for SetDate {
         })
         .await
     }
+}
+
+/// The shift that gives the image `moved` the time of the image `fixed`. Only the first may be among the `selected` ones, or else the
+/// two would not meet.
+fn shift_to_align(album: &Album, selected: &[ImageView], moved: &str, fixed: &str) -> Result<Span> {
+    let time_of = |name: &str, has_to_be_selected: bool| {
+        let image = image_named(album, name)?.image;
+        if selected.iter().any(|view| view.image.hash == image.hash) != has_to_be_selected {
+            let fault = if has_to_be_selected { "is not" } else { "is itself" };
+            let hint = "name one of the selected images first, and then one whose time is right";
+            return Err(Failure::new(
+                Code::Usage,
+                format!("{name:?} {fault} among the images to shift"),
+                hint,
+            ));
+        }
+        let time = image.taken.and_then(|taken| taken.parse::<DateTime>().ok());
+        time.ok_or_else(|| Failure::new(Code::Usage, format!("{name:?} has no date"), "name another image"))
+    };
+    let (from, to) = (time_of(moved, true)?, time_of(fixed, false)?);
+
+    // In seconds, since months and years differ in length.
+    Span::new().try_seconds(to.duration_since(from).as_secs()).map_err(|_| {
+        Failure::new(Code::Usage, "the two dates are too far apart", "set one of them with --to first")
+    })
 }
 
 fn shifted(time: DateTime, shift: Span, name: &str) -> Result<String> {

@@ -8,19 +8,18 @@ use commands_core::selection::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved}
 use commands_core::selection::entries::{
     ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with,
 };
-use commands_core::selection::select::{SelectFlags, SelectedImages, StackFlags, stack_remark};
+use commands_core::selection::select::{SelectFlags, SelectedImages, Sort, StackFlags, stack_remark};
 
 /// List the images with their date and average rating
 ///
-/// The oldest images come first. If two images have the same name, the second is shown as NAME~1a2b3c. At the prompt, a
-/// command that changes something refuses the plain name if several images share it, and lists them for you to choose from.
-/// In the shell and in scripts, the plain name means the first image.
+/// The oldest images come first. Images that have the same name are shown as NAME~1a2b3c. You can type that, or
+/// NAME~MEMBER for the one that this member added.
 ///
 /// The prompt shows one page at a time, and /more shows the next page. In a terminal, a photo shares one line with its RAW
 /// file, its Live Photo video and its versions.
 ///
 /// --sort lists the best rating or the largest file first, names and members from A to Z, and dates from oldest to newest.
-/// Images without a rating or without a date come last, even with --reverse.
+/// Images without a rating or without a date come last, even with --reverse. A list that is sorted by time shows the time of day.
 ///
 /// The pattern of --name must match the whole name. In a pattern, * stands for any characters, ? for one character, and
 /// [ab] for one of the characters in the brackets.
@@ -66,6 +65,9 @@ pub struct Images<Entry = ImageEntry> {
     /// If stacks count as one: the number of images that the album then has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stacked: Option<u64>,
+    /// What the images are sorted by, if that was asked for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sort: Option<Sort>,
     /// Number of images on hold: their authors had no right to add them.
     pub held: u64,
     /// The originals that no member has, but a backup, an export or another computer's vault.
@@ -88,6 +90,7 @@ impl Images {
             offset: selected.offset,
             in_album: (album.image_count() - hidden.count()) as u64,
             stacked: select.stacks.then(|| count_stacked() as u64),
+            sort: select.sort,
             held: album.held_images(),
             recoverable: Vec::new(),
         }
@@ -102,6 +105,7 @@ impl Images {
             offset: select.offset as u64,
             in_album: shelf.file_count() as u64,
             stacked: select.stacks.then(|| shelf.tops().len() as u64),
+            sort: select.sort,
             held: shelf.albums.iter().map(|album| album.held_images()).sum(),
             recoverable: Vec::new(),
         }
@@ -109,9 +113,9 @@ impl Images {
 
     /// The same list, with other entries.
     pub fn map<Entry>(self, make_entry: impl FnMut(ImageEntry) -> Entry) -> Images<Entry> {
-        let Images { album, images, total, offset, in_album, stacked, held, recoverable } = self;
+        let Images { album, images, total, offset, in_album, stacked, sort, held, recoverable } = self;
         let images = images.into_iter().map(make_entry).collect();
-        Images { album, images, total, offset, in_album, stacked, held, recoverable }
+        Images { album, images, total, offset, in_album, stacked, sort, held, recoverable }
     }
 }
 
@@ -167,7 +171,7 @@ impl Show for Images {
         let remarks_of =
             |image: &ImageEntry| remarks_with(image, || Recoverable::remark(recoverable, &image.hash));
         Page {
-            out: table_with_remarks(None, images, &remarks_of, is_stacked, paint, columns),
+            out: table_with_remarks(None, images, &remarks_of, is_stacked, self.sort, paint, columns),
             notes: note + &hold_note(self.held) + &Recoverable::notes(recoverable),
             next,
         }
@@ -181,7 +185,7 @@ pub(crate) fn image_table<'a>(
     paint: Paint,
     columns: Option<usize>,
 ) -> String {
-    image_table_with(None, images.into_iter().map(|image| (image, None)), is_stacked, paint, columns)
+    image_table_with(None, images.into_iter().map(|image| (image, None)), is_stacked, None, paint, columns)
 }
 
 /// As `image_table`, with a further column before the remarks.
@@ -189,10 +193,26 @@ pub fn image_table_with<'a>(
     further_head: Option<&str>,
     images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,
     is_stacked: bool,
+    sort: Option<Sort>,
     paint: Paint,
     columns: Option<usize>,
 ) -> String {
-    table_with_remarks(further_head, images, &remarks, is_stacked, paint, columns)
+    table_with_remarks(further_head, images, &remarks, is_stacked, sort, paint, columns)
+}
+
+/// The day on which an image was taken. In a list that is sorted by a time, it is that time to the second.
+fn time_text(image: &ImageEntry, sort: Option<Sort>) -> String {
+    match (sort, &image.taken) {
+        (Some(Sort::Date), _) => clean(&format!(
+            "{} {}",
+            terminal::time::date(&image.added),
+            terminal::time::time_of_day(&image.added)
+        )),
+        (Some(Sort::Taken), Some(taken)) => {
+            shorten(&taken.replacen('T', " ", 1), "YYYY-MM-DD HH:MM:SS".len())
+        }
+        (_, taken) => day_text(taken.as_deref()).to_owned(),
+    }
 }
 
 fn table_with_remarks<'a>(
@@ -200,6 +220,7 @@ fn table_with_remarks<'a>(
     images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,
     remarks_of: &dyn Fn(&ImageEntry) -> String,
     is_stacked: bool,
+    sort: Option<Sort>,
     paint: Paint,
     columns: Option<usize>,
 ) -> String {
@@ -216,7 +237,7 @@ fn table_with_remarks<'a>(
             left(rating_text(&image.rating)).paint(|t| paint.good(t)),
             right(human::bytes(image.size)),
             left(shorten(&image.author, USER_NAME_COLUMNS)).paint(|t| paint.dim(t)),
-            left(day_text(image.taken.as_deref())),
+            left(time_text(image, sort)),
         ];
         cells.extend(further.map(left));
         cells.push(left(remarks.join(", ")).paint(|t| paint.dim(t)));
@@ -225,7 +246,8 @@ fn table_with_remarks<'a>(
     let mut rows: Vec<_> = images.map(row).collect();
     // Scripts that read the lines through a pipe take each for an image.
     if !rows.is_empty() && columns.is_some() {
-        let usual_heads = [left("name"), left("stars"), right("size"), left("by"), left("taken")];
+        let time_head = if sort == Some(Sort::Date) { "added" } else { "taken" };
+        let usual_heads = [left("name"), left("stars"), right("size"), left("by"), left(time_head)];
         rows.insert(0, heads(paint, usual_heads.into_iter().chain(further_head.map(left))));
     }
     lay_out_rows("", &rows)

@@ -1,11 +1,12 @@
 //! Names that several images have, as when two cameras both write `IMG_0001.JPG`.
 //!
-//! In a list such a name means the first of these images, and which that is can change with any sync. So the node refuses it in a
+//! To the album such a name means the first of these images, and which that is can change with any sync. So the node refuses it in a
 //! request that changes something, and lists the images.
 
 use std::cell::LazyCell;
 
-use crdt::{Found, ImageView};
+use crdt::ImageView;
+use node::images::view::unique_name;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::prelude::*;
@@ -83,19 +84,9 @@ impl SharedNames {
 
 impl Namesake {
     fn of(node: &Snapshot, album: &Album, view: &ImageView) -> Self {
-        let mut name = view.name.clone();
-        if name == view.image.name {
-            name = crdt::name_with_digits(&name, &view.image.hash);
-        }
-
-        // If the album has this very file twice, that name is the second entry's.
-        if matches!(album.image_named(&name), Found::One(other) if other.id != view.id) {
-            name = human::short_id(&view.image.hash.hex());
-        }
-
         let date = view.image.taken.clone().unwrap_or_else(|| rfc3339(view.image.at));
         Namesake {
-            name,
+            name: unique_name(album, view),
             author: node.name_of(&view.added_by),
             date,
             in_trash: album.image(&view.id).is_none(),

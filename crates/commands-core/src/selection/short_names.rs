@@ -2,6 +2,7 @@
 //!
 //! Commands themselves know only whole names. Before a request runs, [`complete_names`] puts them in, if the command
 //! has declared its names (`Command::typed_names`). That is never done for commands that delete images or files.
+//! All commands get the image that `NAME~MEMBER` means (`name_suffixes.rs`).
 
 use crdt::{Found, ImageView, ShownNames};
 use node::images::view::ambiguous_name_failure;
@@ -12,6 +13,7 @@ use crate::arguments::spaced_names::{
 };
 use crate::prelude::*;
 use crate::selection::image_choice::{looks_like_pattern, removed_image_named};
+use crate::selection::name_suffixes::name_by_member;
 use crate::selection::select::SelectFlags;
 
 /// Where a command looks for the images that it is given.
@@ -93,7 +95,7 @@ pub async fn complete_names(request: &mut Request, node: &Handle) -> Result<()> 
     else {
         return Ok(());
     };
-    if names.is_empty() || are_for_deletion {
+    if names.is_empty() || (are_for_deletion && !names.iter().any(|name| name.contains('~'))) {
         return Ok(());
     }
 
@@ -103,6 +105,12 @@ pub async fn complete_names(request: &mut Request, node: &Handle) -> Result<()> 
     let look_up = move |node: &Snapshot| -> Result<Vec<Option<String>>> {
         // What is wrong with the album is for the command to say.
         let Ok(album) = node.album(label.as_deref()) else { return Ok(Vec::new()) };
+
+        if are_for_deletion {
+            let by_member =
+                |typed: &String| name_by_member(node, album, &typed.nfc().collect::<String>(), among);
+            return typed_names.iter().map(by_member).collect();
+        }
 
         let spaced_name = match &words_with_text {
             Some(words) => spaced_name_before_text(node, album, words),
@@ -165,6 +173,9 @@ fn spaced_name_before_text(node: &Snapshot, album: &Album, words: &[String]) -> 
 /// The name that `typed` is short for; `None` if it means something as it is, or nothing.
 pub fn whole_name(node: &Snapshot, album: &Album, typed: &str, among: Among) -> Result<Option<String>> {
     let typed: String = typed.nfc().collect();
+    if let Some(name) = name_by_member(node, album, &typed, among)? {
+        return Ok(Some(name));
+    }
     if looks_like_pattern(&typed) || !matches!(album.image_named(&typed), Found::None) {
         return Ok(None);
     }

@@ -135,6 +135,10 @@ impl Show for FoundImages {
         }
         notes.extend(self.content_note().map(|note| note + "\n"));
         let rows = images.iter().map(|found| (&found.image, Some(shorten(&found.matched.join(", "), 60))));
-        Page { out: image_table_with(Some("matched"), rows, stacked.is_some(), paint, columns), notes, next }
+        Page {
+            out: image_table_with(Some("matched"), rows, stacked.is_some(), self.list.sort, paint, columns),
+            notes,
+            next,
+        }
     }
 }

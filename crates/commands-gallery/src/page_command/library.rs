@@ -31,7 +31,17 @@ pub(super) fn set_date(page: &mut Input<'_>) -> Result<SetDate> {
     }
 
     let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
-    Ok(SetDate { album, names: Vec::new(), to, shift, clear, select, stacks: Default::default(), in_sight })
+    Ok(SetDate {
+        album,
+        names: Vec::new(),
+        to,
+        shift,
+        align: Vec::new(),
+        clear,
+        select,
+        stacks: Default::default(),
+        in_sight,
+    })
 }
 
 /// The chosen photos, or with `only_here` those that are in no other album.

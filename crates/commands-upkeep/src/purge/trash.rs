@@ -139,6 +139,10 @@ impl Trash {
         let total = removed_images.len() as u64;
         let removers = Removers::new(node, album);
 
+        // The first image of such a name has no digits, but commands refuse that name.
+        let with_digits = removed_images.iter().filter(|view| view.name != view.image.name);
+        let shared_names: BTreeSet<String> = with_digits.map(|view| view.image.name.clone()).collect();
+
         let mut inherited = BTreeSet::new();
         let limit = self.limit.unwrap_or(usize::MAX);
         let images = removed_images.into_iter().skip(self.offset).take(limit).map(|view| {
@@ -147,7 +151,10 @@ impl Trash {
                 inherited.insert(view.removal.hex());
             }
 
-            let name = commands_core::selection::image_choice::shown_name_of_removed(album, &view);
+            let mut name = commands_core::selection::image_choice::shown_name_of_removed(album, &view);
+            if shared_names.contains(&name) {
+                name = crdt::name_with_digits(&name, &view.image.hash);
+            }
             let (version_of, recipe) =
                 view.image.version.map(|version| (version.source.hex(), version.recipe)).unzip();
             TrashEntry {

@@ -177,6 +177,7 @@ fn long_texts_of_others_stay_short_in_tables() {
         album: "trip".into(),
         images: vec![entry],
         stacked: None,
+        sort: None,
         total: 1,
         offset: 0,
         in_album: 1,

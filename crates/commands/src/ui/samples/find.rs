@@ -31,6 +31,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 offset: 0,
                 in_album: 1_204,
                 stacked: None,
+                sort: None,
                 held: 0,
                 recoverable: Vec::new(),
             },

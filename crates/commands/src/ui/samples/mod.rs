@@ -168,6 +168,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             hint: "it takes JPEG, PNG, GIF, WebP, BMP and TIFF".into(),
         };
         Reply::new(AddedImages {
+            shown_for: None,
             waiting: None,
             seen_by: Vec::new(),
             album: album(),
@@ -297,6 +298,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             offset,
             in_album,
             stacked: None,
+            sort: None,
             held: 0,
             recoverable: Vec::new(),
         })

@@ -182,6 +182,20 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
     }
 }
 
+/// A name that means this entry's file and no other, whichever images have the same name.
+pub fn unique_name(album: &Album, view: &ImageView) -> String {
+    if view.name != view.image.name {
+        return view.name.clone();
+    }
+
+    // If the album has this very file twice, the name with its digits is that of the second entry alone.
+    let name = crdt::name_with_digits(&view.name, &view.image.hash);
+    match album.image_named(&name) {
+        Found::One(other) if other.id != view.id => terminal::human::short_id(&view.image.hash.hex()),
+        _ => name,
+    }
+}
+
 /// A hint with the most similar of these names of images, or else `otherwise`. A camera numbers its photos, so a name that differs
 /// only in digits is that of another photo, and is never suggested.
 pub fn similar_image_hint(typed: &str, mut names: Vec<String>, otherwise: &str) -> messages::Hint {

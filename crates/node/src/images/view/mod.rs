@@ -19,8 +19,8 @@ use crate::stacks::StackPlace;
 
 #[doc(inline)]
 pub use crate::custody::Losses;
-pub use lookup::similar_image_hint;
 pub use lookup::{NO_ALBUM, NamedAlbum, ambiguous_name_failure, image_named, pick_album, pick_album_here};
+pub use lookup::{similar_image_hint, unique_name};
 pub use words::{CommentEntry, comment_entries, describe};
 
 /// An image in a reply. A *version* is an image that was made from another one, its original, by a recipe of filters.
