@@ -43,7 +43,7 @@ pub use commands_core::selection::all_albums::ALL_ALBUMS;
 pub use commands_core::selection::camera_facts::{Place, PlaceAndCamera};
 pub use commands_core::selection::image_choice::ImageChoice;
 pub use commands_core::selection::page_image::PageImage;
-pub use commands_core::selection::select::{FilterChoice, SelectFlags, Sort};
+pub use commands_core::selection::select::{FilterChoice, SelectFlags, Sort, is_selecting_flag};
 pub use commands_editing::editing::versions::upright::Wording;
 pub use commands_editing::find::found::{FoundImage, FoundImages};
 pub use commands_editing::find::ranking::Indexed;

@@ -135,6 +135,11 @@ impl ShownNames {
         self.0.get(&entry.entry).map(String::as_str)
     }
 
+    /// The names that several entries have, without digits. A name may come more than once.
+    pub fn repeated<'a>(&'a self, album: &'a Album) -> impl Iterator<Item = &'a str> {
+        self.0.keys().map(|entry| album.name_now(*entry))
+    }
+
     /// As [`EntryRef::view`].
     pub fn view(&self, entry: EntryRef<'_>) -> Option<ImageView> {
         entry.album.image_view(entry.entry, self.name(entry).to_owned())
@@ -170,11 +175,30 @@ impl Album {
                 self.words_of(notes).any(|(of, _, tag)| of == file && is_wanted(tag)).then_some(entry),
             );
         }
+        self.by_age(tagged)
+    }
+
+    /// The live entries with this file, the first added first.
+    pub fn entry_refs_of(&self, file: &BlobHash) -> impl Iterator<Item = EntryRef<'_>> + use<'_> {
+        self.live.images.of_file(&self.graph, file).into_iter().map(|entry| EntryRef { album: self, entry })
+    }
+
+    /// Those of [`Album::entry_refs`] that have one of these files. No file may be given twice.
+    pub fn entries_of_files(&self, files: &mut dyn Iterator<Item = &BlobHash>) -> Vec<EntryRef<'_>> {
+        let mut entries: Vec<FactPosition> =
+            files.flat_map(|file| self.live.images.of_file(&self.graph, file)).collect();
+        // This is nearly the order of age, and needs no look at any op.
+        entries.sort_by_key(|entry| u64::from(entry.op) << 16 | u64::from(entry.index));
+        self.by_age(entries)
+    }
+
+    fn by_age(&self, mut entries: Vec<FactPosition>) -> Vec<EntryRef<'_>> {
+        let graph = &self.graph;
         let lamport = |entry: &FactPosition| graph.node(entry.op).lamport;
-        tagged.sort_by(|one, other| {
+        entries.sort_by(|one, other| {
             lamport(one).cmp(&lamport(other)).then_with(|| graph.order(*one).cmp(&graph.order(*other)))
         });
-        tagged.into_iter().map(|entry| EntryRef { album: self, entry }).collect()
+        entries.into_iter().map(|entry| EntryRef { album: self, entry }).collect()
     }
 
     /// The live entries that were added with this preview.

@@ -125,6 +125,12 @@ impl Album {
         notes.iter().fold(files, |mark, total| mark.wrapping_add(total.mark))
     }
 
+    /// As [`Album::entries_mark`], and it also changes with every note, such as a tag. Ratings and chat lines leave it as it is.
+    pub fn notes_mark(&self) -> u64 {
+        let notes = self.live.notes.totals.iter().fold(0, |mark: u64, total| mark.wrapping_add(total.mark));
+        notes ^ self.entries_mark().rotate_left(32)
+    }
+
     pub(crate) fn glance(&self, entry: FactPosition) -> Glance<'_> {
         let file = self.graph.packed(entry).file();
         let mended = self.noted(&file, Field::Taken).map(Cow::Borrowed);

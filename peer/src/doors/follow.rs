@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::folder_job::FolderJob;
 use super::perform::{CommandError, ask_with_progress};
+use super::question::ask_and_confirm;
 
 /// Files arrive, and get deleted from the folder, without a change of the album. So there is a round after this time anyway.
 const IDLE_SECONDS: u16 = 300;
@@ -57,14 +58,18 @@ async fn follow(
     let (mut round, mut told) = (ExportRound { export, run: rand::random(), is_first: true }, Vec::new());
     while !stop.is_cancelled() {
         let start = Instant::now();
-        let mut report: ExportReport = match ask_with_progress(round.clone().into(), control, ui, stop).await
-        {
-            Err(failure) if !round.is_first && has_node_ended(&failure) => {
-                wait_for_node(control, ui).await;
-                continue;
+        let reply = if round.is_first {
+            ask_and_confirm(&mut round.clone().into(), control, ui, stop).await?
+        } else {
+            match ask_with_progress(round.clone().into(), control, ui, stop).await {
+                Err(failure) if has_node_ended(&failure) => {
+                    wait_for_node(control, ui).await;
+                    continue;
+                }
+                reply => reply?,
             }
-            reply => reply?.take()?,
         };
+        let mut report: ExportReport = reply.take()?;
         let Some(followed) = report.follow.clone() else { break };
         let seconds_max = if report.missing.is_empty() { IDLE_SECONDS } else { IDLE_SECONDS_WHILE_MISSING };
         let troubles = [&report.missing[..], &report.clashes, &followed.cleared.waiting].concat();

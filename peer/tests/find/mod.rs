@@ -7,6 +7,7 @@ mod faces;
 mod hub;
 mod index;
 mod large;
+mod matching;
 mod model;
 mod people;
 pub(crate) mod places;

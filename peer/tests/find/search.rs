@@ -57,7 +57,7 @@ fn album(world: &World) -> (Home<'_>, Up) {
     (alice, up)
 }
 
-fn install_model(world: &World, home: &Home<'_>) {
+pub(super) fn install_model(world: &World, home: &Home<'_>) {
     std::fs::create_dir(world.path("model")).unwrap();
     siglip::tiny::write(&world.path("model")).unwrap();
     home.ok(&["index", "--models", "model"]);
@@ -207,7 +207,7 @@ fn a_model_that_fails_leaves_the_hits_by_words() {
 
 /// A command that forgot `selects_by!` would not look the place up, and fail as `internal`.
 #[test]
-fn every_command_that_selects_looks_up_the_place() {
+fn every_command_that_selects_looks_up_the_place_and_the_search() {
     let world = World::new();
     let (alice, _up) = album(&world);
     // Nothing can listen on port 0.
@@ -216,7 +216,7 @@ fn every_command_that_selects_looks_up_the_place() {
 
     let arguments = |name: &str| match name {
         "rate-image" => "4",
-        "filter" => "--all sepia",
+        "filter" => "sepia",
         "save" | "export" => "out/",
         "copy-image" | "move-image" => "--to trip",
         "caption" | "comment" | "tag" | "untag" | "search" | "rename-image" => "word",
@@ -244,6 +244,14 @@ fn every_command_that_selects_looks_up_the_place() {
             error["code"] == "not_found" && error["hint"].as_str().unwrap().contains("Italy"),
             "{line}: {error}"
         );
+
+        // Those that neither share nor delete go on after a typo. `--min-rating` leaves them nothing to change.
+        let harmless = "get-images get-metadata timeline search similar duplicates holders rate-image caption comment \
+            tag untag rename-image name-person unname-person split-person set-place set-date set-top turn filter pin unpin";
+        let run = alice.run(&words(&format!("{} --match -bets --min-rating 5 --json", line.trim())), "");
+        let is_asked = run.code == 2 && run.out.contains("bets") && run.out.contains("--yes");
+        let is_harmless = harmless.split_whitespace().any(|name| line.starts_with(&format!("{name} ")));
+        assert!(is_asked != is_harmless && !run.out.contains("internal"), "{line}: {run:?}");
     }
 
     assert_eq!(names(&alice, "get-images --place rome"), "a b d");

@@ -61,6 +61,11 @@ impl Command for ExportRound {
         self.export.selection()
     }
 
+    fn bears_mistyped_selection(&self) -> bool {
+        // The first round has asked, and nobody is there to be asked later.
+        !self.is_first
+    }
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { export: Export { album, dir, select, layout }, run, is_first } = self;
         let choose = move |node: &Snapshot| {

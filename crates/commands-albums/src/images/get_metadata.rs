@@ -82,7 +82,7 @@ impl Command for GetMetadata {
 
     fn lay_out(&mut self, layout: Layout) {
         let images_per_page = layout.lines_per_page.map(|lines| (lines / LINES_PER_IMAGE).max(1));
-        self.select.limit = self.select.limit.or(images_per_page);
+        self.select.limit_to_page(images_per_page);
     }
 
     fn next_page(&self, page: &Metadata) -> Option<Self> {

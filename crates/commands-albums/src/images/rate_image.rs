@@ -128,7 +128,7 @@ impl Command for RateImage {
     const NAME: &str = "rate-image";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(which.select);
+    selects_by!(which.select, harmless);
     needs_one_album!(Edits);
     completes_names_in!(which.names);
     changes_album!();

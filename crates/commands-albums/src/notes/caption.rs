@@ -45,7 +45,7 @@ impl Command for Caption {
     const NAME: &str = "caption";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(select);
+    selects_by!(select, harmless);
     needs_one_album!(Edits);
     changes_album!();
 

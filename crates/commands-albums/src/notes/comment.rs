@@ -36,7 +36,7 @@ impl Command for Comment {
     const NAME: &str = "comment";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(select);
+    selects_by!(select, harmless);
     needs_one_album!(Edits);
     changes_album!();
 

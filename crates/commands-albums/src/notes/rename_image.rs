@@ -61,7 +61,7 @@ impl Command for RenameImage {
     const NAME: &str = "rename-image";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(which.select);
+    selects_by!(which.select, harmless);
     needs_one_album!(Edits);
     completes_names_in!(which.names);
     changes_album!();

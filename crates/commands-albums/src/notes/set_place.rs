@@ -55,7 +55,7 @@ impl Command for SetPlace {
     const NAME: &str = "set-place";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(select);
+    selects_by!(select, harmless);
     needs_one_album!(Edits);
     completes_names_in!(names);
     changes_album!();

@@ -51,7 +51,7 @@ impl Command for SetTop {
             .filter_map(|file| edits.uncovered_by_file(&stacks, file).or_else(|| released(file)))
             .collect())
     });
-    selects_by!(select);
+    selects_by!(select, harmless);
     completes_names_in!(names);
     changes_album!();
 

@@ -11,6 +11,7 @@ use filters::{Draft, FilterInfo, RecipeError};
 use messages::{Code, Failure};
 
 use super::spaced_names::{NAME_WORDS_MAX, file_extension};
+use crate::selection::select::is_selecting_flag;
 
 /// The commands that take recipes.
 const COMMANDS: [&str; 4] = ["filter", "preview", "apply", "stage"];
@@ -43,7 +44,8 @@ pub fn spell_out(
     let arguments: Vec<&str> = positions.iter().map(|position| texts[*position].as_str()).collect();
 
     // From the end, so that removing words leaves the earlier positions right.
-    for recipe in find_recipes(&arguments, has_word("--all")).into_iter().rev() {
+    for recipe in find_recipes(&arguments, texts.iter().any(|text| is_selecting_flag(text))).into_iter().rev()
+    {
         for position in positions[recipe.start + 1..recipe.end].iter().rev() {
             words.remove(*position);
         }
@@ -87,6 +89,10 @@ pub fn refuse_dashed_filter(
     let Some(position) = texts.iter().take_while(|text| *text != "--").position(is_dashed_filter) else {
         return Ok(());
     };
+    // There `-blur` leaves out the images with that word.
+    if texts[..position].last().is_some_and(|flag| flag == "--match") {
+        return Ok(());
+    }
 
     let command = argument_positions(&texts, parser()).first().map(|position| texts[*position].as_str());
     if !matches!(command, Some("filter" | "preview" | "apply")) {
@@ -224,13 +230,13 @@ pub fn is_read_as_one(words: &[&str]) -> bool {
 }
 
 /// `arguments` begin with the command's name.
-fn find_recipes(arguments: &[&str], has_all_flag: bool) -> Vec<TypedRecipe> {
+fn find_recipes(arguments: &[&str], needs_no_names: bool) -> Vec<TypedRecipe> {
     let earliest_start = match arguments {
         ["stage", "propose" | "vote", ..] => {
             let next = |before: &TypedRecipe| TypedRecipe::read_one_of_several(arguments, before.end);
             return std::iter::successors(TypedRecipe::read_one_of_several(arguments, 2), next).collect();
         }
-        ["filter", ..] if has_all_flag => 1,
+        ["filter", ..] if needs_no_names => 1,
         ["filter" | "preview", ..] => 2,
         ["apply", ..] => 3,
         _ => return Vec::new(),

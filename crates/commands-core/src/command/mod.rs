@@ -145,6 +145,12 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
         None
     }
 
+    /// Whether no harm is done if `--match` selects more than was meant, because the command neither shares nor deletes anything.
+    /// Otherwise it asks first where the search is in doubt. `selects_by!(…, harmless)` writes this method.
+    fn bears_mistyped_selection(&self) -> bool {
+        self.only_looks()
+    }
+
     /// The request for the next part of a list, if the reply has only a part of it.
     fn next_page(&self, _reply: &Self::Reply) -> Option<Self> {
         None
@@ -231,9 +237,17 @@ macro_rules! deletes_by_names_in {
 }
 pub use deletes_by_names_in;
 
-/// Says in an `impl Command` which field has the flags that select images. `--place` and `--rating` are looked up before it runs.
+/// Says in an `impl Command` which field has the flags that select images. `--place` and `--match` are looked up before it runs.
+/// A second argument `harmless` says that the command neither shares nor deletes the images.
 #[macro_export]
 macro_rules! selects_by {
+    ($($field:ident).+, harmless) => {
+        $crate::selects_by!($($field).+);
+
+        fn bears_mistyped_selection(&self) -> bool {
+            true
+        }
+    };
     ($($field:ident).+) => {
         fn selection(&mut self) -> Option<(Option<&str>, &mut $crate::selection::select::SelectFlags)> {
             Some((self.album.as_deref(), &mut self.$($field).+))

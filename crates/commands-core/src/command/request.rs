@@ -33,6 +33,8 @@ pub struct Agreed {
     pub sharing: Consent,
     /// To show what a crop or a `hide` has left out.
     pub uncovering: Consent,
+    /// To go on although `--match` may select more than was meant.
+    pub selecting: Consent,
 }
 
 /// A request as it crosses the socket. The table of commands makes a [`Request`] of it again.
@@ -76,7 +78,7 @@ impl Request {
 
     /// The request with a yes to all that the node could ask about it.
     pub fn agreed_to(mut self) -> Self {
-        self.agreed = Agreed { sharing: Consent::All, uncovering: Consent::All };
+        self.agreed = Agreed { sharing: Consent::All, uncovering: Consent::All, selecting: Consent::All };
         self.command.agree();
         self
     }
@@ -95,9 +97,12 @@ impl Request {
     pub fn only_album(&self) -> Option<OneAlbum> {
         let album = self.one_album()?;
 
-        // `--copies` counts vaults too, and `--place` brings the index up to date.
+        // `--copies` counts vaults too, and `--place` and `--match` bring the index up to date.
         let mut request = self.clone();
-        if request.selection().is_some_and(|(_, select)| select.copies.is_some() || select.place.is_some()) {
+        let needs_more = |select: &SelectFlags| {
+            select.copies.is_some() || select.place.is_some() || select.matching.is_some()
+        };
+        if request.selection().is_some_and(|(_, select)| needs_more(select)) {
             return None;
         }
         Some(album)
@@ -157,6 +162,7 @@ pub trait AnyCommand: Any + Debug + Send + Sync {
     fn changes(&self) -> bool;
     fn album(&self) -> Option<&str>;
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)>;
+    fn bears_mistyped_selection(&self) -> bool;
     fn next_page(&self, reply: &Reply) -> Option<Request>;
     fn set_password(&mut self, password: Secret);
     fn agree(&mut self);
@@ -230,6 +236,10 @@ impl<C: Command> AnyCommand for C {
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Command::selection(self)
+    }
+
+    fn bears_mistyped_selection(&self) -> bool {
+        Command::bears_mistyped_selection(self)
     }
 
     fn next_page(&self, reply: &Reply) -> Option<Request> {

@@ -1,6 +1,7 @@
 //! The warnings that the reply of any command may get. The registry looks for them before and after it runs a command.
 
 use crate::prelude::*;
+use crate::selection::select::Tie;
 
 /// `--json` prints these keys after the reply's own, and leaves out those that are empty.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -9,6 +10,12 @@ pub struct Warnings {
     /// The photos of which more is seen than before.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub uncovered: Vec<UncoveredPhoto>,
+    /// Why `--match` may have selected more than was meant, as sentences.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub match_doubts: Vec<String>,
+    /// The images that rank the same where `--limit` ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tie: Option<Tie>,
     /// That the user has followed an heir who was removed, or whom the owner did not name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heir_warning: Option<String>,
@@ -23,6 +30,8 @@ impl Warnings {
     /// Whole lines, which follow the notes of the reply's page.
     pub fn notes(&self) -> String {
         let mut notes = uncovered_lines(&self.uncovered, "shows");
+        notes.extend(self.match_doubts.iter().map(|doubt| format!("warning: {}\n", clean(doubt))));
+        notes.extend(self.tie.iter().map(Tie::line));
         notes.extend(self.still_shown.iter().map(StillShown::line));
         notes.extend(
             self.heir_warning

@@ -1,5 +1,6 @@
 //! The flag `--place`. Commands select their images in one step on the node's loop, where nothing may wait, and places may have
-//! to be read first. So the registry looks up the files of the place before it runs a request with this flag.
+//! to be read first. So the registry looks up the files of the place before it runs a request with this flag. So it does for
+//! `--match`.
 
 use std::sync::Arc;
 
@@ -11,7 +12,21 @@ use crate::prelude::*;
 use crate::selection::select::{PlaceChoice, SelectFlags};
 
 impl SelectFlags {
-    pub async fn look_up_place(
+    /// Finds the files of `--place` and of `--match`.
+    pub async fn look_up(
+        &mut self,
+        node: &Handle,
+        album: Option<String>,
+        progress_sender: &ProgressSender,
+    ) -> Result<()> {
+        if let Some(matching) = &mut self.matching {
+            let meant = Meant::by(node, album.clone()).await?;
+            Box::pin(matching.look_up(node, &meant, progress_sender)).await?;
+        }
+        self.look_up_place(node, album, progress_sender).await
+    }
+
+    async fn look_up_place(
         &mut self,
         node: &Handle,
         album: Option<String>,

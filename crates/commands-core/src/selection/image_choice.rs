@@ -47,12 +47,11 @@ impl ImageChoice {
     /// Finds the chosen images of an album, at least one.
     /// Errors: `not_found`, also if only one of several names matches nothing; `ambiguous`.
     pub fn find(&self, node: &Snapshot, album: &Album) -> Result<Vec<ImageView>> {
-        let list_all = || self.select.possible_images(album);
         if self.names.is_empty() {
-            // Some flags have narrowed that list already, so its length is not that of the album.
-            return self.apply_flags(node, album, list_all(), album.image_count());
+            return at_least_one(self.select.find(node, album)?.views, album.image_count());
         }
 
+        let list_all = || self.select.possible_images(album);
         self.find_among(node, album, list_all, |name| image_named(album, name))
     }
 
@@ -85,27 +84,7 @@ impl ImageChoice {
             views.retain(|view| seen_ids.insert(view.id));
         }
         let named_count = views.len();
-        self.apply_flags(node, album, views, named_count)
-    }
-
-    /// Keeps the images that the flags choose, at least one. `total` is how many there were to choose from.
-    fn apply_flags(
-        &self,
-        node: &Snapshot,
-        album: &Album,
-        views: Vec<ImageView>,
-        total: usize,
-    ) -> Result<Vec<ImageView>> {
-        let selected = self.select.select_from(node, album, views)?.views;
-        if selected.is_empty() {
-            let message = format!("none of {} matches", human::count(total as u64, "image", "images"));
-            return Err(Failure::new(
-                Code::NotFound,
-                message,
-                "\0/getImages shows all; leave out some of the flags",
-            ));
-        }
-        Ok(selected)
+        at_least_one(self.select.select_from(node, album, views)?.views, named_count)
     }
 
     /// Finds the images that the names and patterns mean. An image may be found several times.
@@ -137,6 +116,19 @@ impl ImageChoice {
         views.append(&mut named);
         Ok(views)
     }
+}
+
+/// `total` is how many images there were to choose from.
+fn at_least_one(selected: Vec<ImageView>, total: usize) -> Result<Vec<ImageView>> {
+    if selected.is_empty() {
+        let message = format!("none of {} matches", human::count(total as u64, "image", "images"));
+        return Err(Failure::new(
+            Code::NotFound,
+            message,
+            "\0/getImages shows all; leave out some of the flags",
+        ));
+    }
+    Ok(selected)
 }
 
 /// Whether a name has a character that patterns use. An image may have such a name all the same.

@@ -2,9 +2,11 @@
 
 pub mod all_albums;
 pub mod at_place;
+pub mod by_words;
 pub mod camera_facts;
 pub mod entries;
 pub mod image_choice;
+pub mod name_suffixes;
 pub mod page_image;
 pub mod person;
 pub mod select;

@@ -89,7 +89,7 @@ impl Command for Duplicates {
 
     fn lay_out(&mut self, layout: Layout) {
         let groups_per_page = layout.lines_per_page.map(|lines| lines.div_ceil(LINES_PER_GROUP));
-        self.select.limit = self.select.limit.or(groups_per_page);
+        self.select.limit_to_page(groups_per_page);
     }
 
     fn next_page(&self, page: &DuplicateGroups) -> Option<Self> {

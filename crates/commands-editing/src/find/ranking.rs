@@ -4,11 +4,11 @@ use std::collections::{HashMap, HashSet};
 
 use node::find::content;
 pub use node::find::content::Indexed;
-use node::find::index::Kind;
 use node::find::words::{self, Explanation, Fields};
 
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{Meant, Shelf};
+use commands_core::selection::by_words::search_words;
 
 /// So many weaker guesses are offered whatever their cosines. For a broad word such as `people`, even the right photos stay below
 /// any cut-off that suits other words.
@@ -61,7 +61,7 @@ pub async fn search(
     query: &Query,
     progress_sender: &ProgressSender,
 ) -> Result<Ranking> {
-    let found = search_words(node, meant, &query.text, progress_sender).await?;
+    let (found, _) = search_words(node, meant, &query.text, progress_sender).await?;
     let words::Found {
         hits, subjects, within, explanation, unwanted, unwanted_subjects, mut left_out, ..
     } = found;
@@ -149,29 +149,6 @@ async fn unreadable_words(node: &Handle, text: &str) -> Vec<String> {
         }
     }
     unreadable
-}
-
-/// Brings the index up to date as far as the words need it, and searches by them.
-async fn search_words(
-    node: &Handle,
-    meant: &Meant,
-    text: &str,
-    progress_sender: &ProgressSender,
-) -> Result<words::Found> {
-    let query = words::parse(text)?;
-
-    // The other words are found even if places and cameras cannot be stored, as on a full disk.
-    let _ = meant.scope.update_index(node, Kind::Camera, progress_sender).await;
-    let found = words::search(node, meant.scope.clone(), query.clone()).await?;
-    if !words::may_need_lenses(&query, &found) {
-        return Ok(found);
-    }
-
-    // Lenses are read with the cameras, so they are lacking only where an earlier program has read those.
-    let lenses_mark = || node::find::index::of(node).lenses.mark();
-    let before = lenses_mark();
-    let _ = meant.scope.update_index(node, Kind::Lens, progress_sender).await;
-    if lenses_mark() == before { Ok(found) } else { words::search(node, meant.scope.clone(), query).await }
 }
 
 /// Each file that is not to be passed over, once and with its highest cosine; the best first.

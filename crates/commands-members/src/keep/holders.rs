@@ -141,7 +141,7 @@ impl Command for Holders {
     type Reply = HolderList;
 
     fn lay_out(&mut self, layout: Layout) {
-        self.select.limit = self.select.limit.or(layout.lines_per_page);
+        self.select.limit_to_page(layout.lines_per_page);
     }
 
     fn next_page(&self, page: &HolderList) -> Option<Self> {

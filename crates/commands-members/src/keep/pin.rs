@@ -53,7 +53,7 @@ impl Command for Pin {
     const NAME: &str = "pin";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(which.select);
+    selects_by!(which.select, harmless);
     completes_names_in!(which.names);
 
     type Reply = PinnedImages;

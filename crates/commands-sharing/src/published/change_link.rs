@@ -207,6 +207,10 @@ impl Command for ChangeLink {
         self.password = Some(password);
     }
 
+    fn bears_mistyped_selection(&self) -> bool {
+        self.dry_run
+    }
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let changing = CHANGING.lock().await;
         let (files, mut before) = LinkFiles::find_live(node, &self.id).await?;
@@ -277,6 +281,16 @@ impl Command for ChangeLink {
 }
 
 impl ChangeLink {
+    /// The doubts about its `--match`. The registry cannot look that up by itself, as only the link knows its album.
+    pub async fn match_doubts(&self, node: &Handle, progress_sender: &ProgressSender) -> Result<Vec<String>> {
+        let mut search = SelectFlags { matching: self.select.matching.clone(), ..SelectFlags::default() };
+        if search.matching.is_some() {
+            let (_, link) = LinkFiles::find_live(node, &self.id).await?;
+            search.look_up(node, Some(link.album), progress_sender).await?;
+        }
+        Ok(search.doubts())
+    }
+
     /// Checks the request, and returns the link with its new terms. Its keys stay.
     async fn applied_to(
         &self,
@@ -295,7 +309,7 @@ impl ChangeLink {
 
         // A mistyped name or place fails here, and does not empty the link.
         let mut told = self.select.clone();
-        told.look_up_place(node, Some(album.hex()), progress_sender).await?;
+        told.look_up(node, Some(album.hex()), progress_sender).await?;
         let check = move |node: &Snapshot| {
             let album = album_here(node, album)?;
             told.find(node, album)?;

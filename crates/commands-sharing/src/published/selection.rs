@@ -7,6 +7,7 @@ use crdt::ImageView;
 
 use super::link::{Link, LinkFiles};
 use commands_core::prelude::*;
+use commands_core::selection::by_words::MatchChoice;
 use commands_core::selection::select::SelectFlags;
 
 /// The keys of the people whom the flags name now. A name that nobody has or had gets a key that stands for nobody.
@@ -43,7 +44,7 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    /// `looked_up` has the link's flags after the look-up of their place.
+    /// `looked_up` has the link's flags after the look-up of their place and their search.
     pub(crate) fn find(
         node: &Snapshot,
         album: &Album,
@@ -56,7 +57,11 @@ impl Selection {
             select => select,
         };
 
-        let found = select.and_then(|select| {
+        let found = select.and_then(|mut select| {
+            if let Some(matching) = &mut select.matching {
+                refuse_lost_names(album, matching)?;
+                matching.leave_out_unread();
+            }
             let people = present_names(album, link)?;
             SelectFlags { people, ..select }.find(node, album)
         });
@@ -71,6 +76,20 @@ impl Selection {
             }
             Err(failure) => Err(failure),
         }
+    }
+}
+
+/// A search knows a person only by the present name, and not while they are hidden. Their photos must not appear on a link that
+/// excludes them by a name which has stopped working.
+fn refuse_lost_names(album: &Album, matching: &MatchChoice) -> Result<()> {
+    let people = album.people();
+    let is_lost = |name: &&String| match people.named(name) {
+        Some(person) => person.is_hidden,
+        None => people.once_named(name).is_some(),
+    };
+    match matching.excluded().iter().find(is_lost) {
+        Some(name) => Err(Failure::new(Code::NotFound, format!("{name:?} was renamed or hidden"), "")),
+        None => Ok(()),
     }
 }
 

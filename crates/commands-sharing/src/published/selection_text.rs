@@ -14,6 +14,7 @@ pub(super) fn merged(kept: SelectFlags, told: SelectFlags) -> SelectFlags {
         reverse: told.reverse || (kept.reverse && told.sort.is_none()),
         min_rating: if is_rating_told { told.min_rating } else { kept.min_rating },
         rating: if is_rating_told { told.rating } else { kept.rating },
+        matching: told.matching.or(kept.matching),
         by: told.by.or(kept.by),
         name: told.name.or(kept.name),
         since: told.since.or(kept.since),
@@ -43,6 +44,7 @@ pub(super) fn flags_text(select: &SelectFlags) -> String {
     });
 
     let mut flags = vec![
+        ("match", select.matching.as_ref().map(|matching| matching.search.clone())),
         ("min-rating", select.min_rating.map(|stars| stars.to_string())),
         ("rating", select.rating.map(|rating| rating.to_string())),
         ("by", select.by.clone()),

@@ -159,10 +159,10 @@ impl StuckLink {
     }
 }
 
-/// A link's flags, with the files that are at their `--place` now.
+/// A link's flags, with the files that their `--place` and `--match` find now.
 async fn look_up_flags(node: &Handle, link: &Link, progress_sender: &ProgressSender) -> Result<SelectFlags> {
     let mut flags = link.select.clone();
-    flags.look_up_place(node, Some(link.album.clone()), progress_sender).await?;
+    flags.look_up(node, Some(link.album.clone()), progress_sender).await?;
     Ok(flags)
 }
 

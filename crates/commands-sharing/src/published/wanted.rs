@@ -150,7 +150,7 @@ impl Outgoing {
             Some(link) => link.select.clone(),
             None => SelectFlags { stacks: true, ..SelectFlags::default() },
         };
-        let looked_up = select.look_up_place(node, Some(id.hex()), progress_sender).await.map(|()| select);
+        let looked_up = select.look_up(node, Some(id.hex()), progress_sender).await.map(|()| select);
 
         let read = move |node: &Snapshot| {
             let album = album_here(node, id)?;

@@ -1,5 +1,5 @@
 //! Refuses a request that reveals something (`Command::REVEALS`), unless it carries the consent to just that. The refusal has the
-//! question, with the request to send after a yes.
+//! question, with the request to send after a yes. The same goes for a selection that may be mistyped.
 
 use node::ProgressSender;
 use node::run::{Handle, Snapshot};
@@ -26,6 +26,20 @@ pub(super) async fn require(
 
     node.read_snapshot(check.clone()).await??;
     Ok(Some(Box::new(check)))
+}
+
+/// A typo in an excluding word of `--match` selects just the images that were to be left out.
+pub(super) fn require_for_doubts(request: &Request, doubts: &[String]) -> Result<()> {
+    let needed = Consent::to(&doubts);
+    if doubts.is_empty() || request.bears_mistyped_selection() || request.agreed.selecting.covers(&needed) {
+        return Ok(());
+    }
+
+    let mut confirmed = request.clone();
+    confirmed.agreed.selecting = needed;
+    let text = doubts.iter().map(|doubt| format!("{doubt}\n")).collect();
+    let question = Question::new(text, "Go on?", confirmed, Otherwise::Stop("nothing was done".to_owned()));
+    Err(question.because(&doubts.join("; ")))
 }
 
 /// Whoever sees an album also sees all that its phones send later.

@@ -16,11 +16,13 @@ use commands_albums::albums::heir_warning::WarningsBefore;
 use commands_core::command::{PartlyDone as _, Reply, Request, Result, SentRequest};
 use commands_core::control::{Watch, lines};
 use commands_core::edits::with_edit_guard;
+use commands_core::selection::select::TieReport;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
 use commands_editing::editing::filter::merging;
 use commands_gallery::page_command::PageCommand;
 use commands_members::people::invite::Invite;
+use commands_sharing::published::change_link::ChangeLink;
 use commands_sharing::published::still_shown::ShownBefore;
 use commands_upkeep::system::unsent::Unsent;
 
@@ -129,9 +131,14 @@ async fn check_and_run(
         *album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
     }
     Box::pin(commands_upkeep::succession::before_edit::follow_hand_overs(node, &request)).await?;
+    let (mut match_doubts, mut tie_report) = (Vec::new(), TieReport::default());
     if let Some((album, select)) = request.selection() {
         let album = album.map(str::to_owned);
-        Box::pin(select.look_up_place(node, album, progress_sender)).await?;
+        Box::pin(select.look_up(node, album, progress_sender)).await?;
+        (match_doubts, tie_report) = (select.doubts(), select.listen_for_tie());
+    }
+    if let Some(change) = request.get::<ChangeLink>() {
+        match_doubts = Box::pin(change.match_doubts(node, progress_sender)).await?;
     }
     let changes = request.changes();
     if changes {
@@ -145,6 +152,7 @@ async fn check_and_run(
         if let Some(names) = SharedNames::before(&mut request) {
             Box::pin(names.refuse(node)).await?;
         }
+        consent::require_for_doubts(&request, &match_doubts)?;
         guard = Box::pin(consent::require(&request, node, progress_sender)).await?;
     }
 
@@ -164,6 +172,8 @@ async fn check_and_run(
     };
 
     // 5. Add the warnings to those that the command has found itself.
+    reply.warnings.match_doubts = match_doubts;
+    reply.warnings.tie = tie_report.tie();
     if let Some(heirs_before) = heirs_before
         && let Some(warning) = Box::pin(heirs_before.of_written_album(node)).await
     {

@@ -6,6 +6,7 @@ use super::line::Line;
 use crate::cli::properties::signature;
 use commands_core::arguments::slots::Signature;
 pub(super) use commands_core::arguments::slots::{Slot, Thing};
+use commands_core::selection::select::SELECTING_FLAGS;
 use commands_upkeep::system::meanings::NamedKind;
 
 /// The kinds of names that fit, the most likely first.
@@ -22,12 +23,6 @@ pub(super) fn kinds_of(thing: Thing) -> &'static [NamedKind] {
         NewName | Recipe | Stars | Degrees | Role | Word | Text => &[],
     }
 }
-
-/// With one of these flags, a command needs no names of images.
-const SELECTING_FLAGS: &[&str] = &[
-    "all", "by", "name", "tag", "person", "place", "taken", "since", "rating", "min-rating", "filter",
-    "copies",
-];
 
 pub(super) struct Grammar {
     pub slots: Vec<Slot>,

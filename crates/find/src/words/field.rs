@@ -99,7 +99,8 @@ impl Fields {
         Field::ALL.into_iter().filter(move |field| self.0 & Self::from(*field).0 != 0)
     }
 
-    pub(super) fn add(&mut self, others: Self) {
+    /// Adds the fields of another set.
+    pub fn add(&mut self, others: Self) {
         self.0 |= others.0;
     }
 }

@@ -4,7 +4,7 @@ use super::dates::{Date, is_plain_word_too};
 use super::periods::Period;
 use super::spans::Span;
 use super::vocabulary::{is_among, look_up};
-use super::{Field, chinese};
+use super::{Field, chinese, fold};
 
 const QUALITIES: [(&str, Quality); 6] = [
     ("video|videos|film|films|filme|filmes|movie|movies|pelicula|peliculas", Quality::Film),
@@ -24,6 +24,11 @@ const QUALITIES: [(&str, Quality); 6] = [
 const STARS: &str = "star|stars|stern|sterne|sternen|estrella|estrellas|etoile|etoiles|estrela|estrelas|★|⭐";
 const UNRATED: &str =
     "unrated|unbewertet|unbewertete|sin valorar|non note|non notee|non notes|non notees|sem avaliacao";
+const RATED_WORDS: &str =
+    "rated|bewertet|bewertete|valorada|valoradas|note|notee|notes|notees|avaliada|avaliadas";
+/// These stand before the member who has rated.
+const BY: [&str; 4] = [" by ", " von ", " por ", " par "];
+const ME: &str = "me|mir|mi|moi|mim";
 const NUMBERS: [(&str, u8); 5] = [
     ("1|one", 1),
     ("2|two|zwei|dos|deux|duas", 2),
@@ -41,6 +46,8 @@ pub enum Quality {
     Raw,
     /// Its average rating is at least this.
     Stars(u8),
+    /// It has a rating, even one of no stars.
+    Rated(Rater),
     /// It was taken with the front camera of a phone.
     Selfie,
     /// It is much longer than the photos of any camera.
@@ -49,21 +56,50 @@ pub enum Quality {
     Screenshot,
 }
 
-/// What every picture has that somebody has rated.
-pub(super) const RATED: Quality = Quality::Stars(0);
+/// Whose ratings count.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rater {
+    /// Those of all members.
+    Anybody,
+    /// Those of the person who searches.
+    Me,
+    /// Those of the member at this position among the names given to [`super::Query::among_members`].
+    Member(usize),
+}
+
+impl Rater {
+    /// `members` are their names as they are shown.
+    fn read(folded: &str, members: &[String]) -> Option<Self> {
+        let member = members.iter().position(|name| fold(name).trim_start() == folded);
+        is_among(folded, ME).then_some(Self::Me).or(member.map(Self::Member))
+    }
+
+    fn text(self, members: &[String]) -> &str {
+        match self {
+            Self::Anybody => "anybody",
+            Self::Me => "you",
+            Self::Member(position) => &members[position],
+        }
+    }
+}
 
 pub(super) enum Meaning {
     Date(Date),
     Period(Period),
     Span(Span),
     Quality(Quality),
-    /// It lacks the quality [`RATED`].
-    Unrated,
+    /// It lacks the quality [`Quality::Rated`].
+    Unrated(Rater),
 }
 
 impl Meaning {
     /// Reads folded words, which were typed as `typed_count` words.
-    pub(super) fn read(folded: &str, typed_count: usize, today: Option<u32>) -> Option<Self> {
+    pub(super) fn read(
+        folded: &str,
+        typed_count: usize,
+        today: Option<u32>,
+        members: &[String],
+    ) -> Option<Self> {
         let translated = chinese::in_english(folded, today);
         let folded = translated.as_deref().unwrap_or(folded);
         let words = folded.trim_start();
@@ -76,17 +112,40 @@ impl Meaning {
 
         quality
             .map(Self::Quality)
-            .or_else(|| is_among(words, UNRATED).then_some(Self::Unrated))
+            .or_else(|| is_among(words, UNRATED).then_some(Self::Unrated(Rater::Anybody)))
+            .or_else(|| Self::read_with_rater(words, members))
             .or_else(|| Date::read(folded, typed_count == 1).map(Self::Date))
             .or_else(|| Period::read(folded, today).map(Self::Period))
             .or_else(|| Span::read(folded, typed_count, today).map(Self::Span))
+    }
+
+    /// Reads `rated by ben` and `unrated by me`.
+    fn read_with_rater(words: &str, members: &[String]) -> Option<Self> {
+        let (verb, name) = BY.iter().find_map(|by| words.split_once(by))?;
+        if is_among(verb, RATED_WORDS) {
+            Rater::read(name, members).map(|rater| Self::Quality(Quality::Rated(rater)))
+        } else if is_among(verb, UNRATED) {
+            Rater::read(name, members).map(Self::Unrated)
+        } else {
+            None
+        }
+    }
+
+    /// Whether its words say nothing one by one. Otherwise "after 2019" would find an afternoon in 2019, and "rated by ben" a photo
+    /// of Ben's with the tag `rated`.
+    pub(super) fn is_phrase(&self) -> bool {
+        match self {
+            Self::Span(_) | Self::Quality(Quality::Rated(_)) => true,
+            Self::Unrated(rater) => *rater != Rater::Anybody,
+            Self::Date(_) | Self::Period(_) | Self::Quality(_) => false,
+        }
     }
 
     /// What has to be known of a picture to tell whether it is meant.
     pub(super) fn quality(&self) -> Option<Quality> {
         match self {
             Self::Quality(quality) => Some(*quality),
-            Self::Unrated => Some(RATED),
+            Self::Unrated(rater) => Some(Quality::Rated(*rater)),
             Self::Date(_) | Self::Period(_) | Self::Span(_) => None,
         }
     }
@@ -94,7 +153,7 @@ impl Meaning {
     pub(super) fn field(&self) -> Field {
         match self {
             Self::Date(_) | Self::Period(_) | Self::Span(_) => Field::Date,
-            Self::Quality(Quality::Stars(_)) | Self::Unrated => Field::Stars,
+            Self::Quality(Quality::Stars(_) | Quality::Rated(_)) | Self::Unrated(_) => Field::Stars,
             Self::Quality(_) => Field::Kind,
         }
     }
@@ -104,14 +163,16 @@ impl Meaning {
         match self {
             Self::Date(_) => is_plain_word_too(folded),
             Self::Period(period) => period.is_of_every_year(),
-            Self::Span(_) | Self::Unrated => false,
+            Self::Span(_) | Self::Unrated(_) => false,
             // Not every file tells that it is a selfie or a screenshot, and a panorama is also a view.
-            Self::Quality(quality) => !matches!(quality, Quality::Film | Quality::Stars(_)),
+            Self::Quality(quality) => {
+                !matches!(quality, Quality::Film | Quality::Stars(_) | Quality::Rated(_))
+            }
         }
     }
 
     /// For people. `has_south` is whether any picture is from south of the equator.
-    pub(super) fn text(&self, has_south: bool) -> String {
+    pub(super) fn text(&self, has_south: bool, members: &[String]) -> String {
         match self {
             Self::Date(date) => format!("taken {}", date.text()),
             Self::Period(period) => match (period.text(false), period.text(has_south)) {
@@ -126,7 +187,9 @@ impl Meaning {
             Self::Quality(Quality::Raw) => "RAW files".to_owned(),
             Self::Quality(Quality::Stars(5)) => "rated 5".to_owned(),
             Self::Quality(Quality::Stars(stars)) => format!("rated {stars} or better"),
-            Self::Unrated => "rated by nobody".to_owned(),
+            Self::Quality(Quality::Rated(rater)) => format!("has stars from {}", rater.text(members)),
+            Self::Unrated(Rater::Anybody) => "rated by nobody".to_owned(),
+            Self::Unrated(rater) => format!("not rated by {}", rater.text(members)),
         }
     }
 }

@@ -20,6 +20,6 @@ mod vocabulary;
 pub use catalog::{Catalog, Texts};
 pub use field::{Field, Fields};
 pub use fold::fold;
-pub use meaning::Quality;
+pub use meaning::{Quality, Rater};
 pub use query::{Query, QueryError};
 pub use search::{Answer, Explanation, Found, Hit, Reading};

@@ -42,6 +42,8 @@ pub struct Query {
     /// Whether a dash stands by itself. It leaves nothing out, since titles have such dashes.
     pub(super) has_lone_dash: bool,
     today: Option<u32>,
+    /// The names that may follow `rated by`.
+    pub(super) members: Vec<String>,
 }
 
 /// What was typed between spaces or commas. Folded, it may be several words, which must then follow each other: `IMG_2041`.
@@ -128,7 +130,7 @@ impl Query {
         }
         match words.len() {
             0 => Err(QueryError::Empty),
-            1..=WORDS_MAX => Ok(Self { words, has_lone_dash, today: None }),
+            1..=WORDS_MAX => Ok(Self { words, has_lone_dash, today: None, members: Vec::new() }),
             _ => Err(QueryError::TooLong),
         }
     }
@@ -136,6 +138,16 @@ impl Query {
     /// Says on which day it is asked, as the number `YYYYMMDD`. Without that, `last year` is two plain words.
     pub fn asked_on(self, today: u32) -> Self {
         Self { today: YEARS.contains(&calendar::parts(today).0).then_some(today), ..self }
+    }
+
+    /// Says which members there are. Without that, `rated by ben` is three plain words.
+    pub fn among_members(self, members: Vec<String>) -> Self {
+        Self { members, ..self }
+    }
+
+    /// Whether a dash stands by itself, where it leaves nothing out.
+    pub fn has_lone_dash(&self) -> bool {
+        self.has_lone_dash
     }
 
     /// What `super::Catalog::search_with` will ask about.
@@ -179,7 +191,7 @@ impl Query {
         if words.len() > MEANING_WORDS_MAX {
             return None;
         }
-        let read = |folded: String| Meaning::read(&folded, words.len(), self.today);
+        let read = |folded: String| Meaning::read(&folded, words.len(), self.today, &self.members);
         read(self.folded(words.clone())).or_else(|| read(self.folded_owner(words.clone())?))
     }
 }

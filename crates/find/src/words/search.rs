@@ -15,7 +15,7 @@ use super::clauses::{Clause, Term, clauses};
 use super::dates::Date;
 use super::field::Fit;
 use super::forms::{other_forms, plurals};
-use super::meaning::{Meaning, Quality, RATED};
+use super::meaning::{Meaning, Quality};
 use super::query::Word;
 use super::{Catalog, Field, Fields, Query};
 
@@ -350,15 +350,16 @@ impl Catalog {
         has: &dyn Fn(u32, Quality) -> bool,
         purpose: Purpose,
     ) -> (Vec<Score>, Vec<String>) {
-        // Word by word, "after 2019" would find an afternoon in 2019.
-        let mut scores = match term.meaning {
-            Some(Meaning::Span(_)) => self.scores_of_text(&query.folded(term.words.clone()), purpose),
+        let mut scores = match &term.meaning {
+            Some(meaning) if meaning.is_phrase() => {
+                self.scores_of_text(&query.folded(term.words.clone()), purpose)
+            }
             _ => self.scores_of_words(query, term.words.clone(), has, purpose),
         };
         let mut readings = Vec::new();
         if let Some(meaning) = &term.meaning {
             self.note_meaning(&mut scores, meaning, has);
-            readings.push(meaning.text(self.southern.contains(&true)));
+            readings.push(meaning.text(self.southern.contains(&true), &query.members));
         }
         for label in &term.labels {
             note_label(&mut scores, label);
@@ -412,7 +413,7 @@ impl Catalog {
                 Meaning::Period(period) => period.has(day, self.southern[picture]),
                 Meaning::Span(span) => span.has(day),
                 Meaning::Quality(quality) => has(picture as u32, *quality),
-                Meaning::Unrated => !has(picture as u32, RATED),
+                Meaning::Unrated(rater) => !has(picture as u32, Quality::Rated(*rater)),
             };
             if is_meant {
                 score.note(meaning.field(), Fit::Whole);

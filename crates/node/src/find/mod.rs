@@ -11,6 +11,7 @@ mod kept;
 mod kinds;
 pub mod photo;
 pub mod places;
+pub mod pool;
 pub mod scope;
 pub(crate) mod sharing;
 pub mod words;

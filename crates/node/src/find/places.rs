@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::sync::{Arc, LazyLock};
 
+use crdt::Album;
 use crdt::id::BlobHash;
 use crdt::story::Undos;
-use crdt::{Album, FileNumbers};
 use find::places::{Address, Gazetteer, Level, Names, Town};
 pub use find::places::{Area, Position};
 use find::words::fold;
@@ -61,6 +61,9 @@ pub struct TownLabel {
     pub name: String,
     pub position: Position,
 }
+
+/// Gives the number that a file has in a search, unless the search does not look at it.
+pub(super) type NumberOf<'a> = dyn Fn(&BlobHash) -> Option<u32> + 'a;
 
 /// The tables are unpacked at their first use, so an album without positions never pays for them.
 type LazyTowns = LazyLock<Gazetteer>;
@@ -274,10 +277,10 @@ impl Atlas {
     }
 
     /// The names of each town, region and country that has files, with the numbers of these.
-    pub(super) fn files_by_names(&self, numbers: &FileNumbers) -> BTreeMap<Names<'_>, Vec<u32>> {
+    pub(super) fn files_by_names(&self, number_of: &NumberOf<'_>) -> BTreeMap<Names<'_>, Vec<u32>> {
         let mut by_names = BTreeMap::<_, Vec<_>>::new();
         for (address, files) in self.files_by_address() {
-            let files = Vec::from_iter(files.iter().filter_map(|file| numbers.number_of(file)));
+            let files = Vec::from_iter(files.iter().filter_map(number_of));
             for (_, names) in self.towns.parts(address) {
                 by_names.entry(names).or_default().extend(&files);
             }
@@ -285,9 +288,9 @@ impl Atlas {
         by_names
     }
 
-    pub(super) fn southern_files(&self, numbers: &FileNumbers) -> Vec<u32> {
+    pub(super) fn southern_files(&self, number_of: &NumberOf<'_>) -> Vec<u32> {
         let southern = self.located.iter().filter(|it| it.position.latitude() < 0.0);
-        southern.filter_map(|it| numbers.number_of(&it.file)).collect()
+        southern.filter_map(|it| number_of(&it.file)).collect()
     }
 
     fn files_by_address(&self) -> BTreeMap<&Address, Vec<BlobHash>> {

@@ -3,23 +3,25 @@
 //! The texts are folded in one pass beside the loop, and kept until the album or the camera facts change. Files are known by their
 //! numbers, since their hashes would take as much memory as all the rest.
 //!
-//! The first search after a change of the album, or after two minutes without a search, reads all words anew.
+//! The first search after a change of the album's entries or notes, or after two minutes without a search, reads all words anew.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::OnceLock;
 
-use crdt::id::BlobHash;
+use crdt::id::{BlobHash, UserId};
 use crdt::{Album, FileNumbers, Outline, note};
-use find::words::{Answer, Catalog, Quality, QueryError, Texts};
+use find::words::{Answer, Catalog, Quality, QueryError, Rater, Texts};
 pub use find::words::{Explanation, Field, Fields, Query, Reading};
 use messages::{Code, Failure};
 
 use super::index::LensFacts;
 use super::photo::Photo;
+use super::places::NumberOf;
+use super::pool::{Pool, has_stars};
 use super::scope::{Marks, Scope, files_of, marks};
 use super::{Kept, kinds, places};
 use crate::run::{Handle, Snapshot, clock_ms, rfc3339};
-use crate::stacks::{self, PhotoPeople, Reach};
+use crate::stacks::{self, Reach};
 
 /// If more than one in so many files is a hit, a list of all hashes is made sooner than each is looked up.
 const FILES_PER_LOOKUP: usize = 16;
@@ -50,10 +52,23 @@ pub struct Found {
     pub unwanted_subjects: Vec<String>,
     /// The files that are left out by their words, with what belongs to them.
     pub left_out: HashSet<BlobHash>,
+    /// Where the words that leave them out were found.
+    pub left_out_by: Fields,
 }
 
-/// The words of the scope that was searched last, with the number of each album's ops and the marks of the camera and lens facts.
-pub(crate) type KeptWords = Kept<(Marks, [u64; 2]), AlbumWords>;
+impl Found {
+    /// Those of `unwanted` that leave nothing out.
+    pub fn unwanted_in_vain(&self) -> Vec<String> {
+        self.unwanted.iter().filter(|words| self.explanation.unmatched.contains(words)).cloned().collect()
+    }
+}
+
+/// The words of the scope that was searched last, with the marks of the albums' notes and of the camera and lens facts, and with the
+/// members' names.
+pub(crate) type KeptWords = Kept<(Marks, [u64; 2], Members), AlbumWords>;
+
+/// All who are or were members, with their names.
+type Members = Vec<(UserId, String)>;
 
 /// Reads what a person typed.
 /// Fails: `usage` if it has no word; `too_large`.
@@ -74,14 +89,60 @@ pub fn parse(text: &str) -> Result<Query, Failure> {
 pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> Result<Found, Failure> {
     let search = move |node: &Snapshot, albums: &[&Album]| {
         let finding = &node.handle.finding;
-        // An album that was read again after a failed write may have as many ops as before, but other ones.
-        let state = (
-            marks(albums, |album| album.received() ^ album.entries_mark().rotate_left(32)),
-            [finding.index.cameras.mark(), finding.index.lenses.mark()],
-        );
-        finding.caches.words.get_or(state, || AlbumWords::new(node, albums)).search(node, albums, &query)
+        let pools: Vec<Pool<'_>> = albums.iter().map(|album| Pool::of_album(node, album)).collect();
+        let members = members_of(&pools);
+
+        let index_marks = [finding.index.cameras.mark(), finding.index.lenses.mark()];
+        let state = (marks(albums, Album::notes_mark), index_marks, members.clone());
+        let words = finding.caches.words.get_or(state, || AlbumWords::new(node, albums, &pools));
+
+        let files = |hits: &[find::words::Hit]| words.with_files(albums, hits);
+        let number_of = |file: &BlobHash| words.numbers.number_of(file);
+        let searched = Searched { pools: &pools, count: words.numbers.count(), number_of: &number_of };
+        searched.search(&words.catalog, members, query, &files)
     };
     scope.into().read(handle, search).await
+}
+
+/// Searches a pool of removed entries. They are few and seldom searched, so their words are not kept. This blocks.
+pub fn search_removed(pool: &Pool<'_>, query: Query) -> Found {
+    let mut files = pool.files();
+    files.sort_unstable();
+    files.dedup();
+    let number_of = |file: &BlobHash| files.binary_search(file).ok().map(|position| position as u32);
+
+    let (mut times, mut texts) = (vec![0; files.len()], Texts::default());
+    let mut added = BTreeMap::<_, Vec<_>>::new();
+    for view in pool.removed.unwrap_or_default() {
+        let Some(number) = number_of(&view.image.hash) else { continue };
+        times[number as usize] = view.image.taken.as_deref().map_or(0, time_number);
+        texts.add(number, Field::Name, &view.image.name);
+        added.entry(view.added_by).or_default().push(number);
+    }
+
+    let index = &pool.node.handle.finding.index;
+    let mut by_camera = BTreeMap::new();
+    index.cameras.for_each_of(&files, |number, row| {
+        note_camera(&mut by_camera, number, row.value.and_then(|facts| facts.camera));
+    });
+    index.lenses.for_each_of(&files, |number, row| {
+        note_camera(&mut by_camera, number, row.value.and_then(|facts| facts.lens));
+    });
+
+    let searched = Searched { pools: std::slice::from_ref(pool), count: files.len(), number_of: &number_of };
+    let catalog = searched.catalog(pool.node, EntryWords { times, texts, added }, by_camera);
+    let with_file = |hit: &find::words::Hit| Hit { file: files[hit.picture as usize], matched: hit.matched };
+    searched.search(&catalog, members_of(searched.pools), query, &|hits| hits.iter().map(with_file).collect())
+}
+
+fn members_of(pools: &[Pool<'_>]) -> Members {
+    let mut members = BTreeMap::new();
+    for Pool { node, album, .. } in pools {
+        for user in album.members().map(|member| member.user).chain(album.carried_authors()) {
+            members.entry(user).or_insert_with(|| node.name_of(&user));
+        }
+    }
+    members.into_iter().collect()
 }
 
 /// Whether the lens facts may matter to a query that was answered so.
@@ -91,52 +152,58 @@ pub fn may_need_lenses(query: &Query, found: &Found) -> bool {
 }
 
 /// That reads every entry, so it is done only for a query that asks.
-fn files_with(quality: Quality, node: &Snapshot, album: &Album) -> Vec<BlobHash> {
-    let images_where = |has: &dyn Fn(&crdt::fact::Image) -> bool| {
-        album.entries().filter(|(image, _)| has(image)).map(|(image, _)| image.hash).collect()
-    };
+fn files_with(quality: Quality, pool: &Pool<'_>, members: &Members) -> Vec<BlobHash> {
     let lenses_where = |has: &dyn Fn(&LensFacts) -> bool| {
-        let mut files = Vec::new();
-        node.handle
-            .finding
-            .index
-            .lenses
-            .for_each(|row| files.extend(row.value.filter(has).map(|_| row.file)));
+        let (lenses, mut files) = (&pool.node.handle.finding.index.lenses, Vec::new());
+        lenses.for_each(|row| files.extend(row.value.filter(has).map(|_| row.file)));
         files
     };
     match quality {
         Quality::Selfie => lenses_where(&LensFacts::is_front_camera),
         Quality::Screenshot => {
-            let mut files: Vec<BlobHash> = images_where(&kinds::is_named_as_screenshot);
+            let mut files: Vec<BlobHash> = pool.files_where(&kinds::is_named_as_screenshot);
             files.extend(lenses_where(&|facts| facts.is_screenshot));
             files
         }
-        Quality::Panorama => images_where(&kinds::is_panorama),
-        Quality::Film => {
-            let stacks = stacks::current(node, album);
-            images_where(&|image| {
-                image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("video/"))
-                    && stacks.photo_of_pair(&image.hash).is_none()
-            })
-        }
-        Quality::Raw => images_where(&stacks::is_raw),
-        // `unrated` finds all other files. The RAW or a version of a rated photo must not bring that photo back among them.
-        Quality::Stars(0) => {
-            let stacks = stacks::current(node, album);
-            let is_rated = |file: &BlobHash| album.rating(file).and_then(|it| it.mean()).is_some();
-            let has_rated_top = |file: &BlobHash| stacks.top_above(file).is_some_and(|top| is_rated(&top));
-            album.files().filter(|file| is_rated(file) || has_rated_top(file)).collect()
+        Quality::Panorama => pool.files_where(&kinds::is_panorama),
+        Quality::Film => pool.files_where(&|image| {
+            image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("video/"))
+                && pool.stacks().photo_of_pair(&image.hash).is_none()
+        }),
+        Quality::Raw => pool.files_where(&stacks::is_raw),
+        Quality::Rated(rater) => {
+            let me = pool.node.user();
+            let counts = |user: &UserId| match rater {
+                Rater::Anybody => true,
+                Rater::Me => Some(*user) == me,
+                Rater::Member(position) => *user == members[position].0,
+            };
+            pool.rated_files(&counts).into_iter().collect()
         }
         Quality::Stars(stars) => {
-            let has_stars =
-                |file: &BlobHash| album.rating(file).and_then(|it| it.mean()) >= Some(stars.into());
-            album.files().filter(has_stars).collect()
+            pool.files().into_iter().filter(|file| has_stars(pool.album, file, stars.into())).collect()
         }
     }
 }
 
-/// What the albums themselves say of their files.
-fn catalog_of(node: &Snapshot, albums: &[&Album], numbers: &FileNumbers) -> Catalog {
+/// What the entries themselves say of their files, which are known by their numbers.
+struct EntryWords {
+    times: Vec<u64>,
+    texts: Texts,
+    /// By the member who added them.
+    added: BTreeMap<UserId, Vec<u32>>,
+}
+
+/// The numbers of files, by the name of their camera or lens.
+type ByCamera = BTreeMap<String, Vec<u32>>;
+
+fn note_camera(by_camera: &mut ByCamera, number: usize, name: Option<String>) {
+    if let Some(name) = name {
+        by_camera.entry(name).or_default().push(number as u32);
+    }
+}
+
+fn words_of_entries(albums: &[&Album], numbers: &FileNumbers) -> EntryWords {
     const UNSEEN: u64 = u64::MAX;
     let (mut times, mut texts) = (vec![UNSEEN; numbers.count()], Texts::with_capacity(numbers.count()));
     let mut by_member = BTreeMap::<_, Vec<_>>::new();
@@ -161,34 +228,111 @@ fn catalog_of(node: &Snapshot, albums: &[&Album], numbers: &FileNumbers) -> Cata
             by_member.entry(entry.added_by()).or_default().push(number);
         }
     }
-    for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
-        let field = match field {
-            note::Field::Caption => Field::Caption,
-            note::Field::Tag => Field::Tag,
-            _ => Field::Comment,
-        };
-        if let Some(number) = numbers.number_of(&file) {
-            texts.add(number, field, text);
+    EntryWords { times, texts, added: by_member }
+}
+
+/// The files that a search looks at.
+struct Searched<'a> {
+    pools: &'a [Pool<'a>],
+    /// Their numbers are below this.
+    count: usize,
+    number_of: &'a NumberOf<'a>,
+}
+
+impl Searched<'_> {
+    /// Joins all that is known of the files in words.
+    fn catalog(&self, node: &Snapshot, of_entries: EntryWords, by_camera: ByCamera) -> Catalog {
+        let EntryWords { times, mut texts, added } = of_entries;
+        let number_of = self.number_of;
+        let albums: Vec<&Album> = self.pools.iter().map(|pool| pool.album).collect();
+
+        for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
+            let field = match field {
+                note::Field::Caption => Field::Caption,
+                note::Field::Tag => Field::Tag,
+                _ => Field::Comment,
+            };
+            if let Some(number) = number_of(&file) {
+                texts.add(number, field, text);
+            }
+        }
+
+        let mut catalog = Catalog::new(times, texts);
+        for (member, added) in added {
+            catalog.add_label(Field::Member, [node.name_of(&member).as_str()], added);
+        }
+        for pool in self.pools {
+            let people = pool.people();
+            for person in pool.album.people().all().iter().filter(|person| !person.is_hidden) {
+                let names = [&person.name[..]].into_iter().chain(person.merged_names());
+                let files = people.files_with(person).into_iter().filter_map(|file| number_of(&file));
+                catalog.add_label(Field::Person, names, files.collect());
+            }
+        }
+
+        let atlas = places::current_atlas(node, &albums);
+        catalog.set_southern(&atlas.southern_files(number_of));
+        for (names, of_place) in atlas.files_by_names(number_of) {
+            catalog.add_label(Field::Place, names.all(), of_place);
+        }
+        for (camera, of_camera) in by_camera {
+            catalog.add_label(Field::Camera, [camera.as_str()], of_camera);
+        }
+        catalog
+    }
+
+    /// `with_files` turns the numbers of hits into files.
+    fn search(
+        &self,
+        catalog: &Catalog,
+        members: Members,
+        query: Query,
+        with_files: &dyn Fn(&[find::words::Hit]) -> Vec<Hit>,
+    ) -> Found {
+        let query = query.among_members(members.iter().map(|(_, name)| name.clone()).collect());
+
+        let mut qualities = BTreeMap::new();
+        for quality in query.qualities() {
+            let mut has = vec![false; self.count];
+            let files = self.pools.iter().flat_map(|pool| files_with(quality, pool, &members));
+            files.filter_map(|file| (self.number_of)(&file)).for_each(|number| has[number as usize] = true);
+            qualities.insert(quality, has);
+        }
+        let has = |picture: u32, quality| qualities.get(&quality).is_some_and(|has| has[picture as usize]);
+        let Answer { found, explanation, subjects, unwanted, unwanted_subjects, left_out } =
+            catalog.answer(&query, &has);
+
+        let mut left_out_by = Fields::default();
+        left_out.iter().for_each(|hit| left_out_by.add(hit.matched));
+        let left_out = in_stacks_of(self.pools, &with_files(&left_out));
+        let mut hits = with_files(&found.hits);
+        if !left_out.is_empty() {
+            hits.retain(|hit| !left_out.contains(&hit.file));
+        }
+
+        let (rest, within) = (found.rest, found.within.map(|within| with_files(&within)));
+        Found {
+            hits,
+            rest,
+            within,
+            explanation,
+            subjects,
+            unwanted,
+            unwanted_subjects,
+            left_out,
+            left_out_by,
         }
     }
-    let mut catalog = Catalog::new(times, texts);
-    for (member, added) in by_member {
-        catalog.add_label(Field::Member, [node.name_of(&member).as_str()], added);
-    }
-    for album in albums {
-        let people = PhotoPeople::of(node, album);
-        for person in album.people().all().iter().filter(|person| !person.is_hidden) {
-            let names = [&person.name[..]].into_iter().chain(person.merged_names());
-            let files = people.files_with(person).into_iter().filter_map(|file| numbers.number_of(&file));
-            catalog.add_label(Field::Person, names, files.collect());
-        }
-    }
-    catalog
 }
 
 /// The files that are left out, and those that would bring the same photo back into a list. What people have written about one file
 /// of a stack is about the photo. But `-raw` leaves out only the RAW.
 pub fn with_their_stacks(node: &Snapshot, albums: &[&Album], left_out: &[Hit]) -> HashSet<BlobHash> {
+    let pools: Vec<Pool<'_>> = albums.iter().map(|album| Pool::of_album(node, album)).collect();
+    in_stacks_of(&pools, left_out)
+}
+
+fn in_stacks_of(pools: &[Pool<'_>], left_out: &[Hit]) -> HashSet<BlobHash> {
     let mut files: HashSet<BlobHash> = left_out.iter().map(|hit| hit.file).collect();
     if files.is_empty() {
         return files;
@@ -197,8 +341,7 @@ pub fn with_their_stacks(node: &Snapshot, albums: &[&Album], left_out: &[Hit]) -
     let is_about_photo =
         |field: Field| matches!(field, Field::Caption | Field::Tag | Field::Comment | Field::Person);
     let described = left_out.iter().filter(|hit| hit.matched.iter().any(is_about_photo));
-    for album in albums {
-        let stacks = stacks::current(node, album);
+    for stacks in pools.iter().map(Pool::stacks) {
         files.extend(stacks.others(left_out.iter().map(|hit| hit.file), Reach::Beneath));
         files.extend(stacks.others(described.clone().map(|hit| hit.file), Reach::Whole));
     }
@@ -221,52 +364,22 @@ pub(crate) struct AlbumWords {
 }
 
 impl AlbumWords {
-    fn new(node: &Snapshot, albums: &[&Album]) -> Self {
-        let (atlas, numbers) = (places::current_atlas(node, albums), FileNumbers::of(albums));
-        let mut catalog = catalog_of(node, albums, &numbers);
-        catalog.set_southern(&atlas.southern_files(&numbers));
-        for (names, of_place) in atlas.files_by_names(&numbers) {
-            catalog.add_label(Field::Place, names.all(), of_place);
-        }
-        let mut by_camera = BTreeMap::<_, Vec<_>>::new();
-        node.handle.finding.index.cameras.for_each_in(albums, &numbers, |number, row| {
-            if let Some(camera) = row.value.and_then(|facts| facts.camera) {
-                by_camera.entry(camera).or_default().push(number as u32);
-            }
+    fn new(node: &Snapshot, albums: &[&Album], pools: &[Pool<'_>]) -> Self {
+        let numbers = FileNumbers::of(albums);
+
+        let index = &node.handle.finding.index;
+        let mut by_camera = BTreeMap::new();
+        index.cameras.for_each_in(albums, &numbers, |number, row| {
+            note_camera(&mut by_camera, number, row.value.and_then(|facts| facts.camera));
         });
-        node.handle.finding.index.lenses.for_each_in(albums, &numbers, |number, row| {
-            if let Some(lens) = row.value.and_then(|facts| facts.lens) {
-                by_camera.entry(lens).or_default().push(number as u32);
-            }
+        index.lenses.for_each_in(albums, &numbers, |number, row| {
+            note_camera(&mut by_camera, number, row.value.and_then(|facts| facts.lens));
         });
-        for (camera, of_camera) in by_camera {
-            catalog.add_label(Field::Camera, [camera.as_str()], of_camera);
-        }
+
+        let number_of = |file: &BlobHash| numbers.number_of(file);
+        let searched = Searched { pools, count: numbers.count(), number_of: &number_of };
+        let catalog = searched.catalog(node, words_of_entries(albums, &numbers), by_camera);
         Self { numbers, files: OnceLock::new(), catalog }
-    }
-
-    fn search(&self, node: &Snapshot, albums: &[&Album], query: &Query) -> Found {
-        let mut qualities = BTreeMap::new();
-        for quality in query.qualities() {
-            let mut has = vec![false; self.numbers.count()];
-            let files = albums.iter().flat_map(|album| files_with(quality, node, album));
-            files
-                .filter_map(|file| self.numbers.number_of(&file))
-                .for_each(|number| has[number as usize] = true);
-            qualities.insert(quality, has);
-        }
-        let has = |picture: u32, quality| qualities.get(&quality).is_some_and(|has| has[picture as usize]);
-        let Answer { found, explanation, subjects, unwanted, unwanted_subjects, left_out, .. } =
-            self.catalog.answer(query, &has);
-
-        let left_out = with_their_stacks(node, albums, &self.with_files(albums, &left_out));
-        let mut hits = self.with_files(albums, &found.hits);
-        if !left_out.is_empty() {
-            hits.retain(|hit| !left_out.contains(&hit.file));
-        }
-
-        let within = found.within.map(|within| self.with_files(albums, &within));
-        Found { hits, rest: found.rest, within, explanation, subjects, unwanted, unwanted_subjects, left_out }
     }
 
     fn with_files(&self, albums: &[&Album], hits: &[find::words::Hit]) -> Vec<Hit> {

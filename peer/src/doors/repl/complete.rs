@@ -93,8 +93,9 @@ fn find_expected(words: &[String], current_word: &mut CurrentWord) {
     }
     let typed_arguments = read_arguments(definition, arguments);
     current_word.album = typed_arguments.album;
-    // `filter --all` takes no image name, so the recipe is expected at once.
-    let skips_image = current_word.command == "filter" && arguments.iter().any(|word| word == "--all");
+    // `filter --all` and `filter --tag best` need no image name, so the recipe is expected at once.
+    let skips_image = current_word.command == "filter"
+        && arguments.iter().any(|word| commands::api::is_selecting_flag(word));
     current_word.arguments_before = typed_arguments.positional_count + usize::from(skips_image);
     current_word.expected = if let Some(flag) = typed_arguments.open_flag {
         expected_value(flag)

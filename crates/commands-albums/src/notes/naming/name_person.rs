@@ -57,7 +57,7 @@ impl Command for NamePerson {
     const NAME: &str = "name-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(select);
+    selects_by!(select, harmless);
     completes_names_in!(names);
     changes_album!();
 

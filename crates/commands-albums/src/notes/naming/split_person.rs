@@ -51,7 +51,7 @@ impl Command for SplitPerson {
     const NAME: &str = "split-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(select);
+    selects_by!(select, harmless);
     completes_names_in!(names);
     changes_album!();
 

@@ -43,7 +43,7 @@ impl Command for UnnamePerson {
     const NAME: &str = "unname-person";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
-    selects_by!(select);
+    selects_by!(select, harmless);
     completes_names_in!(names);
     changes_album!();
 

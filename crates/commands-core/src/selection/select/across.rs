@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use super::SelectFlags;
+use super::page::views_of;
 use crate::prelude::*;
 use crate::selection::all_albums::{Shelf, Shelved};
 
@@ -18,7 +19,7 @@ impl SelectFlags {
         let mut found = shelf.find_in_each(&|album| {
             let mut views = match ranked {
                 Some(files) => files.iter().flat_map(|file| album.images_of_blob(file)).collect(),
-                None => unpaged.possible_images(album),
+                None => views_of(album, unpaged.accepted_in(shelf.node, album)?),
             };
 
             // A photo is selected and sorted by its newest date, of which this album may not know.

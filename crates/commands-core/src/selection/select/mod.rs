@@ -1,28 +1,45 @@
 //! The flags that select images, such as `--by bob --min-rating 4`. Every command that lists, writes or changes images takes
-//! the same flags, and sends them to the node within its request. This file defines and parses them; `select/find.rs` applies
-//! them to an album.
+//! the same flags, and sends them to the node within its request. This file defines and parses them; `select/conditions.rs`
+//! decides which images they accept, and `select/find.rs` puts those in order.
 //!
 //! A version is an image that filters made of another one. Its recipe names these filters, as in `grayscale+blur:2`.
 
 mod across;
-mod by_rating;
+mod conditions;
 mod find;
 mod page;
 mod rating_flag;
 mod stacks;
+mod tie;
 
 use std::sync::Arc;
 
 use crdt::FactId;
 use node::images::pattern::Pattern;
 
-pub(crate) use self::find::name_matches;
-pub use self::find::{SelectedImages, users_named};
+pub(crate) use self::conditions::name_matches;
+pub use self::conditions::users_named;
+pub use self::find::SelectedImages;
+pub(crate) use self::page::SHORT_PAGE;
 pub use self::rating_flag::RatingChoice;
 pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
+pub use self::tie::{Tie, TieReport};
 use crate::arguments::when;
 use crate::prelude::*;
+use crate::selection::by_words::MatchChoice;
 use crate::selection::typed_dates::{TakenChoice, parse_taken};
+
+/// With one of these flags, a command needs no names of images.
+pub const SELECTING_FLAGS: &[&str] = &[
+    "all", "match", "by", "name", "tag", "person", "place", "taken", "since", "rating", "min-rating",
+    "filter", "copies", "limit",
+];
+
+/// Whether a typed word is one of the [`SELECTING_FLAGS`], with or without its value.
+pub fn is_selecting_flag(word: &str) -> bool {
+    let name = word.strip_prefix("--").and_then(|flag| flag.split('=').next());
+    name.is_some_and(|name| SELECTING_FLAGS.contains(&name))
+}
 
 /// Flags that select images. Without any of them all images are meant, the oldest first.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -35,6 +52,10 @@ pub struct SelectFlags {
     /// Reverse the order
     #[arg(long, short)]
     pub reverse: bool,
+    /// Only images that this search finds, without guesses about what they show: 'Canon -best', 'unrated by me'
+    #[arg(long = "match", value_name = "SEARCH", value_parser = MatchChoice::parse, allow_hyphen_values = true)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub matching: Option<MatchChoice>,
     /// Only images with at least this average rating, from 0 to 5
     #[arg(long, value_name = "STARS", value_parser = rating_flag::parse_min_rating, allow_negative_numbers = true)]
     pub min_rating: Option<f64>,
@@ -77,6 +98,14 @@ pub struct SelectFlags {
     #[arg(long, value_name = "N", value_parser = parse_offset, default_value = "0", hide_default_value = true)]
     #[arg(allow_negative_numbers = true)]
     pub offset: usize,
+    /// Whether `limit` is the length of the prompt's page, which nobody has typed.
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_page: bool,
+    /// Where the selection reports that `limit` cuts through a tie.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub tie_report: TieReport,
     /// Whether a stack counts as one image. Commands that know stacks set it by their `StackFlags`.
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -143,8 +172,15 @@ pub struct PlaceChoice {
 impl SelectFlags {
     /// Gives a list pages at the prompt, and stacks on a terminal. Whatever reads it through a pipe gets every file.
     pub fn lay_out(&mut self, stacks: StackFlags, layout: Layout) {
-        self.limit = self.limit.or(layout.lines_per_page);
+        self.limit_to_page(layout.lines_per_page);
         self.stacks = stacks.or(layout.is_for_person);
+    }
+
+    /// Limits a list to the length of a page, if it has pages and `--limit` was not typed.
+    pub fn limit_to_page(&mut self, length: Option<usize>) {
+        if self.limit.is_none() {
+            (self.limit, self.is_page) = (length, length.is_some());
+        }
     }
 
     /// The flags that select just these entries.
@@ -167,6 +203,7 @@ impl SelectFlags {
                 reverse: self.reverse,
                 stacks: self.stacks,
                 twins: self.twins,
+                is_page: self.is_page,
                 ..Self::default()
             }
     }

@@ -105,12 +105,13 @@ impl ImageChoice {
     }
 }
 
-/// Makes entries for a reply, each with its place in its stack.
-pub fn placed_entries(node: &Snapshot, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
+/// Makes entries for a list, each with its place in its stack, and with a name that works when it is typed.
+pub fn placed_entries(node: &Snapshot, album: &Album, mut views: Vec<ImageView>) -> Vec<ImageEntry> {
     if views.is_empty() {
         return Vec::new();
     }
     let stacks = stacks::current_with(node, album, &views);
+    crate::selection::name_suffixes::add_to_namesakes(album, &mut views);
     if stacks.entries_beneath() == 0 {
         return node.image_entries(album, views);
     }

@@ -94,7 +94,7 @@ pub use crate::editing::together::Share;
   calotype filter --all enhance --show
   calotype filter 'IMG*' like:sunset.jpg --show
   calotype filter scan.jpg crop:0,0,1800,1200 --separate --as 1974.jpg
-  calotype filter --all look:sepia --min-rating 4
+  calotype filter look:sepia --min-rating 4
   calotype filter --all oil:6 --lab http://studio:8480
   calotype filter sunset.jpg 'dream:a castle in fog' --lab https://lab.example.org
   calotype filter anna.jpg 'background:dream:a beach' --lab http://studio:8480
@@ -102,20 +102,20 @@ pub use crate::editing::together::Share;
   /filter sunset.jpg sepia
   /filter sunset.jpg black and white, then crop square
   /filter moon.jpg 'IMG_00*' auto
-  /filter --all resize:1024 --by bob --name 'IMG*'")]
+  /filter resize:1024 --by bob --name 'IMG*'")]
 #[allow(
     rustdoc::broken_intra_doc_links,
     reason = "these comments are the help, where brackets mark what may be left out"
 )]
 pub struct Arguments {
-    /// Names of images or patterns (omit them with --all), followed by the recipe
+    /// Names of images or patterns (omit them with --all or a selection flag), followed by the recipe
     // One argument: clap cannot tell the last of several words where a flag stands between them.
     #[arg(id = "words", value_names = ["NAME", "RECIPE"], num_args = 1.., required = true)]
     pub words: Vec<String>,
     /// Name of the new version
     #[arg(long = "as", value_name = "NAME2", conflicts_with = "all")]
     pub new_name: Option<String>,
-    /// Filter every image that matches the selection flags below
+    /// Filter every image; a selection flag such as --tag needs no --all
     #[arg(long)]
     pub all: bool,
     /// Compute the versions on the job service at this address
@@ -140,6 +140,8 @@ impl Typed for Arguments {
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let recipe = self.words.pop().unwrap_or_default();
+        // A selection needs no `--all`.
+        self.all |= self.words.is_empty() && self.new_name.is_none() && self.select.narrows();
         self.check_recipe(&recipe)?;
 
         let Self { words: names, new_name, all, lab, together, mut select, show, separate } = self;
@@ -158,7 +160,7 @@ impl Typed for Arguments {
         if is_one_image && select != SelectFlags::default() {
             return usage(
                 "these flags choose among several images, but one is named",
-                "\0/filter --all RECIPE with them, or \0/filter NAME RECIPE without",
+                "\0/filter RECIPE with them, or \0/filter NAME RECIPE without",
             );
         }
         if !is_one_image && new_name.is_some() {
@@ -404,7 +406,7 @@ impl Command for FilterMany {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
-    selects_by!(select);
+    selects_by!(select, harmless);
     completes_names_in!(names);
     changes_album!();
 

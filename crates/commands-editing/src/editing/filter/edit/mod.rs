@@ -135,7 +135,7 @@ impl Command for EditPhotos {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
-    selects_by!(which.select);
+    selects_by!(which.select, harmless);
     completes_names_in!(which.names);
     changes_album!();
 
