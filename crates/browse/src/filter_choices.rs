@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use filters::Recipe;
-use filters::vocabulary::is_placed;
+use filters::edit::is_placed;
 
 /// These clip light or dark shades, and other filters do their jobs without that.
 const CLIPPING: [&str; 3] = ["brightness", "contrast", "sepia"];

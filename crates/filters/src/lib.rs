@@ -7,7 +7,7 @@
 //! The crate is pure: it uses no file and no clock. It starts no thread, but spreads its work over the threads of the
 //! rayon pool that it is called in. Each filter has a file in `filter/` (its `mod.rs` has the trait, `step.rs` the list).
 //! `recipe.rs` applies a recipe, through `pipeline/`: `chain.rs`, `stripes.rs` (the threads) and `bands.rs` (one thread's rows).
-//! `vocabulary/` reads recipes as people type them.
+//! `vocabulary/` reads recipes as people type them, and `edit/` has the value that an album shows of a photo.
 //!
 //! | term | meaning |
 //! |---|---|
@@ -48,6 +48,7 @@ macro_rules! for_several_instruction_sets {
 mod catalog;
 mod clip;
 mod draft;
+pub mod edit;
 mod error;
 mod filter;
 pub mod golden;

@@ -13,6 +13,7 @@ pub enum Reason {
     AlbumDeleted { album: String, by: String },
     AlbumDeletedByYou { album: String },
     ImageRemoved,
+    EditClash,
     SameAlbum { album: String },
     EmptyFile,
     UnknownPlace { name: String },

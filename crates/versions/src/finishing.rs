@@ -9,26 +9,15 @@ use std::path::Path;
 
 use codec::{Media, Probe, Shot};
 use filters::Recipe;
+pub use filters::edit::{has_cut, has_hide};
 use messages::{Code, Failure};
 pub use metadata::rewrite::{ForOthers, Origin, Resolution};
 use metadata::rewrite::{header_len, wipe_second_pictures};
 
-/// The filters that take a part of the picture away for good.
-const CUTTING_FILTERS: [&str; 5] = ["crop", "unskew", "straighten", "hide", "background"];
 /// Places that differ by fewer degrees are the same. It is about 10 cm.
 const SAME_PLACE_DEGREES: f64 = 1e-6;
 /// How many bytes of a file are moved at a time.
 const MOVED_BYTES_MAX: u64 = 256 << 10;
-
-/// Whether a stored recipe, or one step of it, has a *cut*: a step that takes something away for good.
-pub fn has_cut(recipe: &str) -> bool {
-    recipe.split('+').any(|step| CUTTING_FILTERS.contains(&step.split(':').next().unwrap_or(step)))
-}
-
-/// Whether a stored recipe, or one step of it, covers a part of the picture.
-pub fn has_hide(recipe: &str) -> bool {
-    recipe.split('+').any(|step| step.split(':').next() == Some("hide"))
-}
 
 /// The format in which a still picture is written under this name.
 pub fn media_for(to: &Path) -> Result<Media, Failure> {

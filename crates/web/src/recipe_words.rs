@@ -19,7 +19,7 @@ pub(crate) async fn list_words() -> Answer {
     let lengths: Map<String, Value> =
         vocabulary::LENGTHS.iter().map(|length| (length.filter.to_owned(), json!(length.position))).collect();
     let role_of = |filter: &filters::FilterInfo| {
-        let role = vocabulary::Role::of(filter.name);
+        let role = filters::edit::Role::of(filter.name);
         (filter.name.to_owned(), json!({ "kind": role.kind, "rank": role.rank }))
     };
     let roles: Map<String, Value> = filters::catalog().iter().map(role_of).collect();

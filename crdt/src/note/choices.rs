@@ -172,6 +172,27 @@ impl ChoiceHistory<'_> {
         })
     }
 
+    /// The choice with this note, and the rivals that it replaced. `None` unless all rivals of now were made with knowledge of it.
+    pub fn built_upon(&self, id: &FactId) -> Option<(Choice, Vec<Choice>)> {
+        let album = self.album;
+        let note = album.find_fact(id).filter(|note| self.notes.contains(note))?;
+        let has_seen = |later: OpNumber, op: OpNumber| later != op && album.was_shown_to(later, op);
+
+        let rivals = self.rivals();
+        if rivals.is_empty() || !rivals.iter().all(|rival| has_seen(rival.note.op, note.op)) {
+            return None;
+        }
+
+        let was_there = |earlier: &FactPosition| {
+            let mut removals = self.removals.get(earlier).into_iter().flatten();
+            has_seen(note.op, earlier.op) && !removals.any(|removal| has_seen(note.op, *removal))
+        };
+        // The entries of replaced edits are in the trash, and still tell their recipes.
+        let with_any_entry = |note: FactPosition| self.choice(note, &|_| true);
+        let replaced = album.unreplaced(self.notes.iter().copied().filter(was_there));
+        Some((with_any_entry(note), replaced.into_iter().map(with_any_entry).collect()))
+    }
+
     /// Whether two of these rivals were merged once, and somebody has taken that back.
     pub fn has_undone_merge(&self, rivals: &[Choice]) -> bool {
         let album = self.album;

@@ -65,7 +65,6 @@ fn together(recipe: &str) -> FilterMany {
         lab: None,
         together: true,
         names: Vec::new(),
-        show: false,
         wording: Default::default(),
     }
 }

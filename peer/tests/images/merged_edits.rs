@@ -1,12 +1,15 @@
-//! Three or four members edit one photo, undo, restart, and exchange their ops in any order. They use real albums and the real rule
-//! for merging. Only the pictures are not made: a file is the hash of its recipe. `stacks/merged.rs` has the tests with processes.
+//! Three or four members edit one photo, save from editors that have been open for a while, undo, remove and restore the photo,
+//! restart, and exchange their ops in any order. They use real albums, and the real rules for merging and for what is shown. Only the
+//! pictures are not made: a file is the hash of its recipe. `stacks/merged.rs` has the tests with processes, and the crate `filters`
+//! checks a converted box against the pixels.
 //!
 //! `MERGE_CASES` sets the number of histories, and `MERGE_SEED` selects other ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use commands::due_merges;
+use commands::{Edits, Lineage, due_after_undo, due_merges};
+
 use crdt::fact::{Fact, Image, Role, Version};
 use crdt::id::{AlbumSeed, BlobHash, Digest, HeaderHash, Incarnation};
 use crdt::keys::{Certificate, KeyPair};
@@ -14,19 +17,26 @@ use crdt::note::{Field, Note};
 use crdt::op::Op;
 use crdt::overruled::mark_as_merge;
 use crdt::{Album, Author, Draft, FactId, Trust};
-use filters::vocabulary::Replacing;
+use filters::edit::{Edit, Replacing};
+use filters::{Channels, Recipe, Shape};
+use node::stacks::Stacks;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
 
 const PHOTO: BlobHash = BlobHash([7; 32]);
+const SIDE: u32 = 3000;
+/// It comes and goes with a style, and with the size of a crop.
+const STYLE_SIZE: &str = "resize:1500";
 const OWNER: usize = 0;
 /// After so many rounds in which all members meet and merge, nobody may have anything left to write.
 const ROUNDS_MAX: usize = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Change {
+    /// A look, or a style.
     Look,
+    /// A crop, a quarter turn, or a straightening.
     Crop,
     Shadows,
     Warmth,
@@ -34,7 +44,7 @@ enum Change {
     NoLook,
     /// Takes all boxes away, as the editor can.
     Uncover,
-    /// Takes all crops away, and the boxes with them.
+    /// Takes all steps away that move pixels.
     Uncrop,
 }
 
@@ -46,6 +56,10 @@ enum Event {
     Edit(Change),
     /// Changes the member's own value.
     EditOwn,
+    /// Opens the editor, on the picture that the member sees.
+    Open,
+    /// Saves that picture with one change. After a clash the member insists.
+    Save(Change),
     /// Makes a version first, and chooses it later.
     Pick,
     Undo,
@@ -68,6 +82,8 @@ struct Member {
     /// The commands that can be undone.
     edits: Vec<HeaderHash>,
     merges: Vec<HeaderHash>,
+    /// The picture in the open editor, and its steps.
+    in_editor: Option<(BlobHash, Vec<String>)>,
 }
 
 /// What the test knows of a command that chooses a picture.
@@ -89,20 +105,79 @@ struct Group {
     /// Grows with each command, so that no two of them have the same time or the same value.
     clock: u64,
     merge_count: usize,
+    /// The cuts that each undo has taken away. Its author saw them, and was asked.
+    undos: BTreeMap<HeaderHash, BTreeSet<String>>,
 }
 
-/// Each crop and each box, with the crops that come before it.
-fn cuts_of(steps: &[String]) -> BTreeSet<String> {
-    let mut crops = String::new();
-    let mut cuts = BTreeSet::new();
+fn is_box(step: &str) -> bool {
+    step.starts_with("hide")
+}
 
-    for step in steps.iter().filter(|step| step.starts_with("crop") || step.starts_with("hide")) {
-        cuts.insert(format!("{crops}{step}"));
-        if step.starts_with("crop") {
-            crops += step;
+fn is_move(step: &str) -> bool {
+    ["crop", "rotate", "straighten"].iter().any(|filter| step.starts_with(filter))
+}
+
+/// Each box, and each step that cuts with the moves before it.
+fn cuts_of(steps: &[String]) -> BTreeSet<String> {
+    let mut cuts: BTreeSet<String> = steps.iter().filter(|step| is_box(step)).cloned().collect();
+    let mut moves = String::new();
+
+    for step in steps.iter().filter(|step| is_move(step)) {
+        moves += step;
+        if !step.starts_with("rotate") {
+            cuts.insert(moves.clone());
         }
     }
     cuts
+}
+
+fn steps_of(recipe: &impl ToString) -> Vec<String> {
+    recipe.to_string().split_terminator('+').map(str::to_owned).collect()
+}
+
+fn shape() -> Option<crdt::fact::Shape> {
+    Some(crdt::fact::Shape { media: "image/jpeg".into(), width: SIDE, height: SIDE })
+}
+
+/// The steps after a change. `number` differs from one change to the next.
+fn changed(earlier: &[String], change: Change, number: u32) -> Vec<String> {
+    let mut size = Shape { width: SIDE, height: SIDE, channels: Channels::Rgb };
+    for step in earlier {
+        size = step.parse::<Recipe>().unwrap().steps()[0].shape(size).unwrap();
+    }
+
+    let new_steps = match (change, number % 3) {
+        (Change::Look, 0) => format!(
+            "{STYLE_SIZE}+style:{}+oil:{},{}",
+            ["ink", "wave"][number as usize % 2],
+            number % 20 + 1,
+            number / 2 + 2
+        ),
+        (Change::Look, _) => format!("look:vivid,{number}"),
+        (Change::Crop, 0) => "rotate:90".to_owned(),
+        (Change::Crop, 1) => format!("straighten:1.{number}1"),
+        (Change::Crop, _) => {
+            format!("crop:{},0,{},{}", number / 3, size.width * 9 / 10, size.height * 9 / 10)
+        }
+        (Change::Shadows, _) => format!("shadows:{number}"),
+        (Change::Warmth, _) => format!("warmth:{number}"),
+        (Change::Hide, _) => format!("hide:{},{},9,9", number * 4, size.height / 2),
+        (Change::NoLook, _) => "look:vivid,0".to_owned(),
+        (Change::Uncover, _) => return earlier.iter().filter(|step| !is_box(step)).cloned().collect(),
+        (Change::Uncrop, _) => return earlier.iter().filter(|step| !is_move(step)).cloned().collect(),
+    };
+
+    // As `resize:auto` does, this leaves a small picture as it is.
+    let is_small = size.width.max(size.height) <= 1500;
+    let new_steps =
+        if is_small { new_steps.trim_start_matches(STYLE_SIZE).trim_start_matches('+') } else { &new_steps };
+    let edit = Edit::read((SIDE, SIDE), &earlier.join("+")).unwrap();
+    steps_of(&edit.changed(&new_steps.parse().unwrap(), Replacing::SameKinds))
+}
+
+/// The steps that `later` has gained.
+fn gained(earlier: &[String], later: &[String]) -> Vec<String> {
+    later.iter().filter(|step| !earlier.contains(step) && *step != STYLE_SIZE).cloned().collect()
 }
 
 fn as_set(steps: &[String]) -> BTreeSet<&String> {
@@ -120,7 +195,8 @@ impl Group {
         let (mut album, genesis) =
             Album::create(&authors[0], AlbumSeed([0; 16]), "trip", "owner", 0).unwrap();
 
-        let mut facts = vec![Fact::Image(Image::classic("kid.jpg", PHOTO, 1000, 0))];
+        let mut facts =
+            vec![Fact::Image(Image { shape: shape(), ..Image::classic("kid.jpg", PHOTO, 1000, 0) })];
         for (number, author) in authors.iter().enumerate().skip(1) {
             let name = format!("member{number}");
             facts.push(Fact::Grant {
@@ -140,12 +216,14 @@ impl Group {
             ops: ops.clone(),
             edits: Vec::new(),
             merges: Vec::new(),
+            in_editor: None,
         };
         Group {
             members: authors.into_iter().map(member).collect(),
             deeds: BTreeMap::new(),
             clock: 0,
             merge_count: 0,
+            undos: BTreeMap::new(),
         }
     }
 
@@ -154,12 +232,40 @@ impl Group {
         self.members[who].album.rival_ids(&PHOTO).iter().map(|id| &self.deeds[&id.header]).collect()
     }
 
-    fn shown_steps(&self, who: usize) -> Vec<String> {
+    /// The picture that a member sees, with its steps. `None` if the photo is undecided or removed.
+    fn shown(&self, who: usize) -> Option<(BlobHash, Vec<String>)> {
         let album = &self.members[who].album;
-        let file = album.noted(&PHOTO, Field::Top).and_then(BlobHash::from_hex);
+        let Some(version) = Stacks::of(album).shown_version(album, &PHOTO) else {
+            return album.has_file(&PHOTO).then(|| (PHOTO, Vec::new()));
+        };
 
-        let is_in_album = file.is_some_and(|file| album.names_blob(&file));
-        self.rivals(who).first().filter(|_| is_in_album).map(|deed| deed.steps.clone()).unwrap_or_default()
+        let picture = album.images_of_blob(&BlobHash::from_hex(&version.hash).unwrap()).pop()?.image;
+        Some((picture.hash, steps_of(&picture.version.unwrap().recipe)))
+    }
+
+    fn shown_steps(&self, who: usize) -> Vec<String> {
+        self.shown(who).map(|(_, steps)| steps).unwrap_or_default()
+    }
+
+    /// A member sees every box that has reached them, unless they also know that somebody who saw it has taken it away.
+    fn check_boxes(&self, who: usize) {
+        let Some((_, shown)) = self.shown(who) else { return };
+        let album = &self.members[who].album;
+        let held: BTreeSet<HeaderHash> = album.held().iter().map(|held| held.id).collect();
+        let is_known = |command: &HeaderHash| album.author_of(command).is_some() && !held.contains(command);
+
+        let deeds: Vec<&Deed> =
+            self.deeds.iter().filter(|(id, _)| is_known(id)).map(|(_, deed)| deed).collect();
+        let undone = self.undos.iter().filter(|(id, _)| is_known(id)).flat_map(|(_, cuts)| cuts);
+        let dropped: BTreeSet<&String> =
+            deeds.iter().flat_map(|deed| &deed.dropped_cuts).chain(undone).collect();
+
+        for step in deeds.iter().flat_map(|deed| &deed.steps).filter(|step| is_box(step)) {
+            assert!(
+                shown.contains(step) || dropped.contains(step),
+                "member {who} sees under {step}: {shown:?}"
+            );
+        }
     }
 
     fn has_conflict(&self, who: usize) -> bool {
@@ -182,9 +288,11 @@ impl Group {
             pixels: Digest(hash.0),
         };
         let at = self.clock - u64::from(deed.is_pick);
-        let shape = Some(crdt::fact::Shape { media: "image/jpeg".into(), width: 900, height: 900 });
-        let picture =
-            Image { version: Some(Box::new(version)), shape, ..Image::classic("edit.jpg", hash, 1000, at) };
+        let picture = Image {
+            version: Some(Box::new(version)),
+            shape: shape(),
+            ..Image::classic("edit.jpg", hash, 1000, at)
+        };
 
         let mut facts =
             vec![Fact::Image(picture), Note::of_file(PHOTO, Field::Top, Some(hash.hex()), self.clock).into()];
@@ -208,49 +316,127 @@ impl Group {
         command
     }
 
-    /// Returns the steps of the new edit, unless the program would refuse it, or no step is left.
-    fn edit(&mut self, who: usize, change: Change, is_pick: bool) -> Option<Vec<String>> {
-        let number = self.clock / 2 % 99 + 1;
-        let new_step = match change {
-            Change::Look => format!("look:vivid,{number}"),
-            Change::Crop => format!("crop:{number},0,500,500"),
-            Change::Shadows => format!("shadows:{number}"),
-            Change::Warmth => format!("warmth:{number}"),
-            Change::Hide => format!("hide:{number},0,9,9"),
-            Change::NoLook | Change::Uncover | Change::Uncrop => "look:vivid,0".to_owned(),
-        };
+    fn next_number(&self) -> u32 {
+        (self.clock / 2 % 99 + 1) as u32
+    }
 
-        let earlier = self.shown_steps(who);
-        let mut steps =
-            Replacing::SameKinds.apply(&Vec::from_iter(earlier.iter().map(String::as_str)), &[&new_step]);
-        match change {
-            Change::Uncover => steps.retain(|step| !step.starts_with("hide")),
-            Change::Uncrop => steps.retain(|step| !step.starts_with("hide") && !step.starts_with("crop")),
-            _ => {}
-        }
-        let steps: Vec<String> = steps.into_iter().map(str::to_owned).collect();
+    /// Returns the steps of the new edit, unless the program would refuse it, or nothing changes, or no step is left.
+    fn edit(&mut self, who: usize, change: Change, is_pick: bool) -> Option<Vec<String>> {
+        let (_, earlier) = self.shown(who)?;
+        let steps = changed(&earlier, change, self.next_number());
 
         let cuts_of_rivals: BTreeSet<String> =
             self.rivals(who).iter().flat_map(|rival| cuts_of(&rival.steps)).collect();
         let dropped_cuts = &cuts_of_rivals - &cuts_of(&steps);
         let may_drop_cuts = matches!(change, Change::Uncover | Change::Uncrop);
-        if steps.is_empty() || (!dropped_cuts.is_empty() && !may_drop_cuts) {
+        if steps == earlier || (!dropped_cuts.is_empty() && !may_drop_cuts) {
             return None;
         }
 
-        let new_steps = steps.iter().filter(|step| **step == new_step).cloned().collect();
-        let command = self
-            .show(who, Deed { steps: steps.clone(), is_pick, new_steps, dropped_cuts, ..Deed::default() });
+        let new_steps = gained(&earlier, &steps);
+        self.show_own(who, Deed { steps, is_pick, new_steps, dropped_cuts, ..Deed::default() })
+    }
+
+    /// As [`Self::edit`], from the picture in the editor. Without `insists`, nothing is saved after a clash.
+    fn save(&mut self, who: usize, change: Change, insists: bool) -> Option<Vec<String>> {
+        let (base, earlier) = self.members[who].in_editor.take()?;
+        let (_, shown) = self.shown(who)?;
+        let in_editor = changed(&earlier, change, self.next_number());
+
+        let album = &self.members[who].album;
+        let lineage = Lineage::new(PHOTO, &in_editor.join("+"));
+        let merged = Edits::of(album).merge_with_shown(&Stacks::of(album), PHOTO, base, &lineage).unwrap();
+        let steps = steps_of(&merged.edit);
+        if steps == shown || (merged.has_clash && !insists) {
+            return None;
+        }
+
+        let new_steps = gained(&earlier, &in_editor);
+        assert!(as_set(&new_steps).is_subset(&as_set(&steps)), "{steps:?} lacks the saved {new_steps:?}");
+        let of_others = gained(&earlier, &shown);
+        assert!(
+            merged.has_clash || as_set(&of_others).is_subset(&as_set(&steps)),
+            "{steps:?} lacks {of_others:?}"
+        );
+
+        // A crop may be overruled. A box goes only if it was taken away in the editor.
+        let mut dropped_cuts: BTreeSet<String> =
+            self.rivals(who).iter().flat_map(|rival| cuts_of(&rival.steps)).collect();
+        dropped_cuts = &dropped_cuts - &cuts_of(&steps);
+        dropped_cuts.retain(|cut| !is_box(cut) || (earlier.contains(cut) && !in_editor.contains(cut)));
+
+        let new_steps = gained(&shown, &new_steps);
+        self.show_own(who, Deed { steps, new_steps, dropped_cuts, ..Deed::default() })
+    }
+
+    fn show_own(&mut self, who: usize, deed: Deed) -> Option<Vec<String>> {
+        let steps = deed.steps.clone();
+        steps.join("+").parse::<Recipe>().ok()?;
+
+        let command = self.show(who, deed);
         self.members[who].edits.push(command);
         Some(steps)
     }
 
     fn undo(&mut self, who: usize, command: Option<HeaderHash>) {
-        let Member { author, album, ops, .. } = &mut self.members[who];
         let Some(command) = command else { return };
+        let cuts_of_rivals = |group: &Group| -> BTreeSet<String> {
+            group.rivals(who).iter().flat_map(|rival| cuts_of(&rival.steps)).collect()
+        };
+        let cuts_before = cuts_of_rivals(self);
 
+        let Member { author, album, ops, .. } = &mut self.members[who];
         let undo = album.undo(&author.user(), &author.device.public(), Some(&command)).unwrap();
-        ops.extend(album.author_revision(author, &undo.revision).unwrap());
+        let written = album.author_revision(author, &undo.revision).unwrap();
+        let undo_id = written.last().map(|op| op.hash);
+        ops.extend(written);
+
+        self.take_out(who, command, &undo.revision.removes);
+
+        // The program asks before the undo lets its user see more.
+        let mut dropped_cuts = &cuts_before - &cuts_of_rivals(self);
+        if let Some((_, shown)) = self.shown(who) {
+            dropped_cuts.extend(cuts_before.into_iter().filter(|cut| is_box(cut) && !shown.contains(cut)));
+        }
+        dropped_cuts.extend(self.deeds[&command].new_steps.iter().filter(|step| is_box(step)).cloned());
+        self.undos.extend(undo_id.map(|id| (id, dropped_cuts)));
+    }
+
+    /// Writes the edit that an undo calls for, after checking it.
+    fn take_out(&mut self, who: usize, undone: HeaderHash, removed: &[FactId]) {
+        let album = &self.members[who].album;
+        let due = due_after_undo(album, removed).pop();
+        let (rivals, undone) = (self.rivals(who), &self.deeds[&undone]);
+        let own_sliders: Vec<&String> = undone
+            .new_steps
+            .iter()
+            .filter(|step| step.starts_with("warmth") || step.starts_with("shadows"))
+            .collect();
+
+        let Some(due) = due else {
+            if let ([rival], [slider]) = (&rivals[..], &own_sliders[..]) {
+                let is_due =
+                    !rival.is_pick && !undone.is_pick && album.has_file(&PHOTO) && rival.steps.len() > 1;
+                assert!(!is_due || !rival.steps.contains(slider), "{slider} stays in {:?}", rival.steps);
+            }
+            return;
+        };
+
+        let steps = steps_of(&due.recipe);
+        assert!(
+            own_sliders.iter().all(|slider| !steps.contains(slider)),
+            "{steps:?} still has {own_sliders:?}"
+        );
+        if let [rival] = &rivals[..] {
+            let of_others = gained(&undone.steps, &rival.steps);
+            assert!(
+                as_set(&of_others).is_subset(&as_set(&steps)),
+                "the undo takes {of_others:?} out of {steps:?}"
+            );
+        }
+
+        let merged = due.rival_ids.iter().map(|id| id.header).collect();
+        self.show(who, Deed { steps, merged, ..Deed::default() });
     }
 
     fn pull(&mut self, who: usize, from: usize) {
@@ -301,7 +487,7 @@ impl Group {
         let Some(due) = due_merges(&member.album, &member.author.device.public()).pop() else {
             return false;
         };
-        let steps: Vec<String> = due.recipe.to_string().split('+').map(str::to_owned).collect();
+        let steps = steps_of(&due.recipe);
         let merged: BTreeSet<HeaderHash> =
             member.album.rival_ids(&PHOTO).iter().map(|id| id.header).collect();
 
@@ -342,6 +528,8 @@ impl Group {
         match event {
             Event::Edit(change) => drop(self.edit(who, change, false)),
             Event::EditOwn => drop(self.edit(who, OWN_VALUES[who], false)),
+            Event::Open => self.members[who].in_editor = self.shown(who),
+            Event::Save(change) => drop(self.save(who, change, true)),
             Event::Pick => drop(self.edit(who, Change::Warmth, true)),
             Event::Undo => {
                 let command = self.members[who].edits.pop();
@@ -361,6 +549,7 @@ impl Group {
             }
             Event::Accept => self.accept_all(),
         }
+        self.check_boxes(who);
     }
 
     /// All members meet, and all merge at the same time, until none has anything to write. Returns what they show then.
@@ -373,7 +562,8 @@ impl Group {
             everybody.clone().for_each(|who| self.pull(who, 0));
 
             if everybody.clone().filter(|who| self.merge(*who)).count() == 0 {
-                let file_of = |who: usize| self.members[who].album.noted(&PHOTO, Field::Top);
+                self.check_boxes(0);
+                let file_of = |who: usize| self.shown(who);
                 assert!(
                     everybody.clone().all(|who| file_of(who) == file_of(0)),
                     "members show different pictures"
@@ -423,47 +613,50 @@ fn without_a_clash_all_changes_show_in_whatever_order_they_arrive() {
         8 => syncing(),
         3 => Just(Event::EditOwn),
         1 => Just(Event::Edit(Change::NoLook)),
-        1 => Just(Event::Edit(Change::Hide)),
+        2 => Just(Event::Edit(Change::Hide)),
+        2 => Just(Event::Open),
+        1 => Just(Event::Save(Change::Hide)),
     ];
 
     check_histories(events, |group, events| {
-        // By its filter the last value of each slider and look, and each cut by itself.
-        let mut expected: BTreeMap<String, String> = BTreeMap::new();
-        let mut expected_cuts = BTreeSet::new();
+        // Each value has one owner, so it must end as that member has left it. The boxes of all add up.
+        let mut own_steps: [Vec<String>; 4] = Default::default();
+        let mut boxes = BTreeSet::new();
 
         for (who, event) in events {
-            let change = match event {
-                Event::EditOwn => OWN_VALUES[who],
-                Event::Edit(Change::NoLook) if OWN_VALUES[who] != Change::Look => continue,
-                Event::Edit(change) => change,
-                _ => {
-                    group.play(who, event);
-                    continue;
-                }
-            };
-
             // Whoever edits a photo with a conflict decides that conflict.
-            if group.has_conflict(who) {
+            let is_edit = matches!(event, Event::EditOwn | Event::Edit(_) | Event::Save(_));
+            let is_own = !matches!(event, Event::Edit(Change::NoLook)) || OWN_VALUES[who] == Change::Look;
+            if is_edit && (group.has_conflict(who) || !is_own) {
                 continue;
             }
-            let Some(steps) = group.edit(who, change, false) else { continue };
 
-            expected_cuts.extend(cuts_of(&steps));
-            if change == Change::NoLook {
-                expected.remove("look");
-            }
-            for step in group.rivals(who)[0].new_steps.clone() {
-                let is_cut = matches!(change, Change::Crop | Change::Hide);
-                let key = if is_cut { step.as_str() } else { step.split(':').next().unwrap() };
-                expected.insert(key.to_owned(), step.clone());
+            group.play(who, event);
+            if is_edit {
+                let shown = group.shown_steps(who);
+                boxes.extend(shown.iter().filter(|step| is_box(step)).cloned());
+                own_steps[who] = shown.into_iter().filter(|step| owner_of(step) == Some(who)).collect();
             }
         }
 
-        let shown = group.come_to_rest();
+        let mut shown = group.come_to_rest();
         assert!(!group.has_conflict(0), "a conflict is left");
-        assert_eq!(as_set(&shown), expected.values().collect());
-        assert_eq!(cuts_of(&shown), expected_cuts);
+
+        // The recipe has one order, whatever the order of the changes was.
+        let [look, moves, shadows, warmth] = own_steps;
+        shown.retain(|step| step != STYLE_SIZE);
+        assert_eq!(shown, [Vec::from_iter(boxes), moves, shadows, warmth, look].concat());
     });
+}
+
+/// The member who has this step among their [`OWN_VALUES`].
+fn owner_of(step: &str) -> Option<usize> {
+    match step.split(':').next().unwrap() {
+        "look" | "style" | "oil" => Some(0),
+        "shadows" => Some(2),
+        "warmth" => Some(3),
+        _ => is_move(step).then_some(1),
+    }
 }
 
 #[test]
@@ -473,6 +666,8 @@ fn with_clashes_and_undos_every_history_comes_to_rest_and_no_hidden_area_is_lost
         24 => syncing(),
         6 => Just(Event::EditOwn),
         8 => proptest::sample::select(vec![Look, Crop, Hide, Hide, Hide, NoLook, Uncover, Uncrop]).prop_map(Event::Edit),
+        4 => Just(Event::Open),
+        4 => proptest::sample::select(vec![Look, Crop, Hide, Uncover]).prop_map(Event::Save),
         1 => Just(Event::Pick),
         2 => Just(Event::Undo),
         2 => Just(Event::UndoMerge),
@@ -503,7 +698,12 @@ fn check_that_no_cut_is_lost(group: &mut Group, events: Vec<(usize, Event)>) {
     // A cut that nobody has undone or taken away is in the picture, or in a rival, which keeps the photo from outsiders.
     let kept_cuts: BTreeSet<String> =
         group.rivals(0).iter().flat_map(|rival| cuts_of(&rival.steps)).collect();
-    let dropped_cuts: BTreeSet<&String> = group.deeds.values().flat_map(|deed| &deed.dropped_cuts).collect();
+    let dropped_cuts: BTreeSet<&String> = group
+        .deeds
+        .values()
+        .flat_map(|deed| &deed.dropped_cuts)
+        .chain(group.undos.values().flatten())
+        .collect();
     for command in group.members.iter().flat_map(|member| &member.edits) {
         for cut in cuts_of(&group.deeds[command].steps) {
             assert!(kept_cuts.contains(&cut) || dropped_cuts.contains(&cut), "{cut} is lost");
@@ -527,7 +727,7 @@ fn the_edits_of_a_revoked_computer_are_merged_once_they_are_accepted() {
     group.members.pop();
     group.play(OWNER, Event::Edit(Change::Look));
 
-    assert_eq!(group.come_to_rest(), ["hide:1,0,9,9", "warmth:2", "look:vivid,3"]);
+    assert_eq!(group.come_to_rest(), ["hide:4,1500,9,9", STYLE_SIZE, "warmth:2", "style:wave", "oil:4,3"]);
 }
 
 #[test]
@@ -546,7 +746,7 @@ fn an_edit_is_merged_once_the_removal_of_its_author_is_overruled() {
     group.set_role(OWNER, curator, Role::Contributor);
     group.pull(3, OWNER);
     assert!(group.merge(3));
-    assert_eq!(group.shown_steps(3), ["hide:1,0,9,9", "look:vivid,2"]);
+    assert_eq!(group.shown_steps(3), ["hide:4,1500,9,9", "look:vivid,2"]);
 }
 
 #[test]
@@ -575,7 +775,7 @@ fn the_base_is_what_both_had_seen_also_if_it_was_undone_since() {
     group.play(0, Event::Edit(Change::Warmth));
     group.play(1, Event::Edit(Change::Hide));
 
-    assert_eq!(group.come_to_rest(), ["hide:3,0,9,9", "warmth:2"]);
+    assert_eq!(group.come_to_rest(), ["hide:12,1500,9,9", "warmth:2"]);
 }
 
 #[test]
@@ -589,5 +789,5 @@ fn after_a_clash_that_both_have_seen_its_winner_is_the_base() {
     group.play(0, Event::Edit(Change::Look));
     group.play(1, Event::Edit(Change::Hide));
 
-    assert_eq!(group.come_to_rest(), ["hide:4,0,9,9", "look:vivid,3"]);
+    assert_eq!(group.come_to_rest(), ["hide:16,1500,9,9", STYLE_SIZE, "style:wave", "oil:4,3"]);
 }

@@ -323,8 +323,11 @@ fn no_browser_may_name_a_lab() {
     let lab = || "https://lab.example.org".to_owned();
     let recipes = vec!["dream:fog".to_owned()];
     assert_eq!(access(StageAct::Propose { recipes, vote_ms: 1000, lab: Some(lab()) }), Access::Terminal);
-    assert_eq!(access(StageAct::Keep { new_name: None, lab: Some(lab()) }), Access::Terminal);
-    assert_eq!(access(StageAct::Keep { new_name: None, lab: None }), Access::Visitor);
+    assert_eq!(
+        access(StageAct::Keep { new_name: None, lab: Some(lab()), overrules: false }),
+        Access::Terminal
+    );
+    assert_eq!(access(StageAct::Keep { new_name: None, lab: None, overrules: false }), Access::Visitor);
 }
 
 #[test]

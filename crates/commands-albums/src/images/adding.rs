@@ -4,7 +4,6 @@
 
 use crdt::fact::Image;
 
-use super::replaced_edits;
 use commands_core::prelude::*;
 
 /// Checks before any work is done that the user may add images, and returns the album's id.
@@ -71,38 +70,6 @@ pub async fn add_images(
     if_known: IfKnown,
 ) -> Result<AddOutcome> {
     let start_adding = move |node: &mut Node| start_adding_images(node, album, images, if_known);
-    let (outcome, durable) = node.with(start_adding).await??;
-    wait_until_stored(durable).await?;
-    Ok(outcome)
-}
-
-/// Like [`add_images`], for versions that their stacks are to show. So are the `known` ones, which the album has already.
-/// `before` is the album as it was before the versions were made.
-pub async fn add_and_show(
-    node: &Handle,
-    before: Album,
-    mut versions: Vec<(String, Image)>,
-    known: Vec<BlobHash>,
-) -> Result<AddOutcome> {
-    let id = before.id();
-    let stacks = read_stacks(node, id).await?;
-    let start_adding = move |node: &mut Node| {
-        let album = album_here(node, id)?;
-        let edits = commands_core::outsiders::cuts::Edits::of(album);
-        for (name, version) in &versions {
-            edits.check_hide_counts(version)?;
-            edits.check_cuts_since(&before, &stacks, name, version)?;
-        }
-
-        let new = versions.iter().filter_map(|(_, image)| Some((image.version.as_ref()?.source, image.hash)));
-        let shown = new.chain(known.into_iter().map(|file| (file, file))).collect();
-        let mut notes = crate::notes::set_top::notes_to_show(album, &stacks, shown);
-        notes.extend(turns_of_sources(album, &versions));
-
-        replaced_edits::mark_as_made_to_show(album, &mut versions, &notes);
-        let removes = replaced_edits::find_replaced(node, album, &stacks, &versions, &notes);
-        start_adding_and_removing(node, id, versions, IfKnown::LeaveOut, notes, removes)
-    };
     let (outcome, durable) = node.with(start_adding).await??;
     wait_until_stored(durable).await?;
     Ok(outcome)

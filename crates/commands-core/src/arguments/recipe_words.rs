@@ -17,11 +17,7 @@ use crate::selection::select::is_selecting_flag;
 const COMMANDS: [&str; 4] = ["filter", "preview", "apply", "stage"];
 
 /// Rewrites the recipes among the words of a command. `parser` gives the parser of these words, which knows the flags.
-pub fn spell_out(
-    words: &mut Vec<OsString>,
-    lengths: Lengths,
-    parser: impl FnOnce() -> &'static clap::Command,
-) {
+pub fn spell_out(words: &mut Vec<OsString>, parser: impl FnOnce() -> &'static clap::Command) {
     let texts: Vec<String> = words.iter().map(|word| word.to_str().unwrap_or_default().to_owned()).collect();
     let has_word = |wanted: &str| texts.iter().any(|text| text == wanted);
     if !COMMANDS.into_iter().any(has_word) {
@@ -29,7 +25,8 @@ pub fn spell_out(
     }
 
     let has_lab = texts.iter().any(|text| text == "--lab" || text.starts_with("--lab="));
-    let lengths = if has_lab { Lengths::Fixed } else { lengths };
+    // A job service has its own meaning for a length that is left out.
+    let lengths = if has_lab { Lengths::Fixed } else { Lengths::Growing };
 
     // Building the parser takes longer than most commands, so first see whether there can be anything to do.
     let is_file_or_flag =
@@ -61,7 +58,7 @@ pub fn spell_out(
     }
 }
 
-/// At the prompt, `contrast 20` stands for a step that clips nothing. Joined as `contrast:20`, it would be the stored step that does.
+/// `contrast 20` stands for a step that clips nothing. Joined as `contrast:20`, it would be the stored step that does.
 fn gentle_reading(typed_words: &[&str], lengths: Lengths) -> Option<String> {
     let ends_with_clipping_filter = |word: &&str| {
         let last_name = word.rsplit(['+', ':']).next().and_then(filter_named);

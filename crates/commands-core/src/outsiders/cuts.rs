@@ -7,24 +7,14 @@ use std::sync::OnceLock;
 
 use crdt::fact::{Image, Version};
 use crdt::note::Field;
+use filters::edit::{Edit, Merged, is_placed, steps_of};
+pub use filters::edit::{has_cut, has_hide};
 use node::stacks::{Reach, Stacks};
-pub use versions::finishing::{has_cut, has_hide};
 
 use crate::prelude::*;
 
-/// After one of these, the same numbers mean another part of the photo.
-const MOVING_FILTERS: [&str; 6] = ["crop", "unskew", "straighten", "rotate", "flip", "resize"];
 /// Most versions of versions that are followed. Entries may also claim to be made of each other.
 pub const GENERATIONS_MAX: usize = 64;
-
-fn filter_of(step: &str) -> &str {
-    step.split(':').next().unwrap_or(step)
-}
-
-/// Whether a step fits any photo, since it neither moves pixels nor names a part of the picture.
-pub fn is_of_look(step: &str) -> bool {
-    !filters::vocabulary::is_placed(step)
-}
 
 /// All steps that lead from an original to a picture.
 #[derive(Debug, Clone)]
@@ -34,8 +24,12 @@ pub struct Lineage {
 }
 
 impl Lineage {
+    pub fn new(original: BlobHash, recipe: &str) -> Self {
+        Lineage { original, steps: Vec::new() }.followed_by(recipe)
+    }
+
     pub fn followed_by(mut self, recipe: &str) -> Self {
-        self.steps.extend(recipe.split('+').map(str::to_owned));
+        self.steps.extend(steps_of(recipe).map(str::to_owned));
         self
     }
 
@@ -49,7 +43,8 @@ impl Lineage {
             if has_cut(step) {
                 cuts.insert(placed_step);
             }
-            if MOVING_FILTERS.contains(&filter_of(step)) {
+            // After a step that moves pixels, the same numbers mean another part of the photo.
+            if is_placed(step) && !has_hide(step) {
                 place = placed_step;
             }
         }
@@ -155,8 +150,55 @@ impl<'a> Edits<'a> {
 
     /// Whether `picture` may show something that `edit` leaves out.
     pub fn shows_more(&self, picture: Option<&Lineage>, edit: BlobHash) -> bool {
-        let kept_cuts = picture.map(Lineage::cuts).unwrap_or_default();
-        self.lineage(edit).is_none_or(|edit| !edit.cuts().is_subset(&kept_cuts))
+        self.lineage(edit).is_none_or(|edit| !self.has_cuts_of(picture, &edit))
+    }
+
+    /// Whether `picture` leaves out all that `edit` does. Their texts tell that even without the size of the original, unless a box
+    /// or a crop has changed its place in the recipe.
+    pub fn has_cuts_of(&self, picture: Option<&Lineage>, edit: &Lineage) -> bool {
+        if edit.cuts().is_subset(&picture.map(Lineage::cuts).unwrap_or_default()) {
+            return true;
+        }
+
+        let picture = picture.filter(|picture| picture.original == edit.original);
+        let values = picture.and_then(|picture| self.value_of(picture).zip(self.value_of(edit)));
+        values.is_some_and(|(picture, edit)| picture.has_cuts_of(&edit))
+    }
+
+    /// The edit that these steps make. `None` if the album does not know the size of their original.
+    pub fn value_of(&self, lineage: &Lineage) -> Option<Edit> {
+        let shape = self.album.images_of_blob(&lineage.original).pop()?.image.shape?;
+        Edit::read((shape.width, shape.height), &lineage.steps.join("+"))
+    }
+
+    /// The edit that a file is of this original. `None` if it was made of something else.
+    pub fn value_of_file(&self, original: BlobHash, file: BlobHash) -> Option<Edit> {
+        self.value_of(&self.lineage(file).filter(|lineage| lineage.original == original)?)
+    }
+
+    /// An edit of this original with the boxes of all choices for its photo.
+    pub fn with_chosen_boxes(&self, photo: &BlobHash, original: BlobHash, edit: Edit) -> Edit {
+        let chosen =
+            self.choices(photo).into_iter().filter_map(|choice| self.value_of_file(original, choice));
+        chosen.fold(edit, |edit, choice| edit.with_boxes_of(&choice))
+    }
+
+    /// Merges a new picture, which began from the picture `base`, with what the photo shows by now. Every box that `base` lacks
+    /// stays, since its author has not seen it. `None` if they cannot be merged.
+    pub fn merge_with_shown(
+        &self,
+        stacks: &Stacks,
+        photo: BlobHash,
+        base: BlobHash,
+        new: &Lineage,
+    ) -> Option<Merged> {
+        let shown = stacks.shown(self.album, &photo).map_or(photo, |edit| edit.image.hash);
+        let shown = self.with_chosen_boxes(&photo, new.original, self.value_of_file(new.original, shown)?);
+        let (base, new) = (self.value_of_file(new.original, base)?, self.value_of(new)?);
+
+        // A box on another photo's background cannot follow a new crop.
+        let merged = Edit::merge(&base, &new, &shown);
+        (merged.edit.has_boxes_of(&shown) || !new.has_boxes_of(&base)).then_some(merged)
     }
 
     /// The refusal of a change that would show again what `edit` leaves out of the photo with this name.

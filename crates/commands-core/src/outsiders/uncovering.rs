@@ -4,7 +4,6 @@
 //! one picture may mean to, and is asked first. Each request that can do that says so (`Command::REVEALS`).
 
 use crdt::ImageView;
-use crdt::fact::Image;
 use node::stacks::Stacks;
 
 use super::cuts::{Edits, Lineage};
@@ -56,26 +55,6 @@ impl Edits<'_> {
     pub fn uncovered_by_file(&self, stacks: &Stacks, file: BlobHash) -> Option<UncoveredPhoto> {
         let photo = stacks.top_above(&file).unwrap_or(file);
         self.uncovered_by(stacks, photo, self.lineage(file).as_ref())
-    }
-
-    /// Refuses to show a new version if it lacks a cut that somebody has chosen while it was made. Nobody was asked about that one.
-    pub fn check_cuts_since(
-        &self,
-        before: &Album,
-        stacks: &Stacks,
-        name: &str,
-        picture: &Image,
-    ) -> Result<()> {
-        let Some(version) = &picture.version else { return Ok(()) };
-        let photo = stacks.top_above(&version.source).unwrap_or(version.source);
-        let lineage = self.lineage(version.source).map(|lineage| lineage.followed_by(&version.recipe));
-
-        let known = Edits::of(before).choices(&photo);
-        let mut new_choices = self.choices(&photo).into_iter().filter(|choice| !known.contains(choice));
-        match new_choices.find(|choice| self.shows_more(lineage.as_ref(), *choice)) {
-            Some(edit) => Err(self.refusal(name, edit)),
-            None => Ok(()),
-        }
     }
 
     /// The picture to use where a photo becomes part of another one: its edit, if that leaves something out. The name of a version

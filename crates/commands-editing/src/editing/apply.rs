@@ -9,7 +9,7 @@ use filters::{PictureFeature, Recipe};
 
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::nobody::NobodyFound;
-use crate::editing::versions::sizing::offer_better;
+use crate::editing::versions::sizing::offer_stronger;
 use commands_core::arguments::recipe_words::{failure_of, open_form};
 use commands_core::prelude::*;
 pub use versions::person_search::finds_nobody;
@@ -140,7 +140,7 @@ impl Apply {
 
         // The offered line writes the same file again, so it must not bring the location back.
         let flags = Vec::from_iter(self.strip_gps.then(|| "--strip-gps".to_owned()));
-        offer_better(&self.recipe, size, "calotype apply", &[from.as_str(), to.as_str()], &flags)
+        offer_stronger(&self.recipe, size, "calotype apply", &[from.as_str(), to.as_str()], &flags)
     }
 }
 

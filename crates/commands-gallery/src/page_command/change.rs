@@ -11,11 +11,13 @@ use crate::web::page_entries::{entries_with_hashes, removed_entries};
 use commands_albums::images::add_image::{AddImage, FoundBy};
 use commands_albums::images::rate_image::{RateImage, Stars};
 use commands_albums::images::remove_image::RemoveImage;
+use commands_core::arguments::recipe_words::open_form;
+use commands_core::outsiders::cuts::has_hide;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::page_image::PageImage;
 use commands_core::selection::select::SelectFlags;
-use commands_editing::editing::filter::{EditKind, EditPhotos, FilterMany};
+use commands_editing::editing::filter::{EditKind, EditPhotos, FilterMany, Overruling};
 use commands_editing::editing::versions::upright::Wording;
 use commands_upkeep::purge::restore::RestoreImages;
 
@@ -122,6 +124,10 @@ pub(super) struct FilterWish {
     pub images: Vec<PageImage>,
     pub recipe: String,
     pub purpose: FilterPurpose,
+    /// The picture that the photo showed when the editor was opened.
+    pub began_from: Option<BlobHash>,
+    /// Whether the user was asked about a clash with a later edit.
+    overrules: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -138,7 +144,7 @@ pub(super) enum FilterPurpose {
 
 impl FilterWish {
     pub(crate) fn read(page: &mut Input<'_>) -> Result<Self> {
-        let (images, recipe) = (page.images()?, page.required("recipe")?);
+        let (images, recipe): (_, String) = (page.images()?, page.required("recipe")?);
         let (separate, on_shown, show) = (page.get("separate")?, page.get("on_shown")?, page.get("show")?);
 
         let purpose = match (separate, on_shown, show) {
@@ -147,32 +153,37 @@ impl FilterWish {
             // Nobody has looked at each result, so the edits that the photos show have to stay.
             (.., true) if images.len() > 1 => FilterPurpose::AddSteps,
             (.., true) => FilterPurpose::ReplaceEdit,
+            // A box in a version that the album does not show would hide nothing.
+            _ if has_hide(&open_form(&recipe).unwrap_or_default()) => FilterPurpose::AddSteps,
             _ => FilterPurpose::AddVersion,
         };
-        Ok(FilterWish { images, recipe, purpose })
+        let began_from = page.get::<Option<String>>("began_from")?.as_deref().and_then(BlobHash::from_hex);
+        Ok(FilterWish { images, recipe, purpose, began_from, overrules: page.get("overrules")? })
     }
 }
 
 pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
-    let FilterWish { images, recipe, purpose } = FilterWish::read(page)?;
-    let is_previewed = images.len() == 1;
+    let FilterWish { images, recipe, purpose, began_from, overrules } = FilterWish::read(page)?;
+    let is_previewed = images.len() == 1 && purpose != FilterPurpose::AddSteps;
+    let overruling = match purpose {
+        FilterPurpose::ReplaceEdit if overrules => Overruling::Clashes,
+        FilterPurpose::ReplaceEdit => Overruling::OwnCuts,
+        _ => Overruling::Nothing,
+    };
     let chosen = Chosen::in_album(page.album_itself()?, images)?;
     let wording = Wording::Editor;
 
     Ok(match purpose {
-        FilterPurpose::AddVersion | FilterPurpose::ReplaceEdit => {
-            chosen.change_by(|album, which| FilterMany {
-                album,
-                names: Vec::new(),
-                recipe,
-                select: which.select,
-                lab: None,
-                together: false,
-                wording,
-                show: purpose == FilterPurpose::ReplaceEdit,
-            })
-        }
-        FilterPurpose::AddSteps | FilterPurpose::Separate => chosen.change_by(|album, which| EditPhotos {
+        FilterPurpose::AddVersion => chosen.change_by(|album, which| FilterMany {
+            album,
+            names: Vec::new(),
+            recipe,
+            select: which.select,
+            lab: None,
+            together: false,
+            wording,
+        }),
+        _ => chosen.change_by(|album, which| EditPhotos {
             album,
             which,
             recipe,
@@ -181,6 +192,8 @@ pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
             replaces: true,
             wording,
             is_previewed,
+            began_from,
+            overruling,
         }),
     })
 }

@@ -9,7 +9,7 @@ use super::library::guest_link;
 use super::list::rule_for;
 use super::rule::Work;
 use crate::web::downloads::Originals;
-use commands_core::outsiders::cuts::Edits;
+use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::outsiders::uncovering::uncovered_by_request;
 use commands_core::prelude::*;
@@ -76,7 +76,7 @@ async fn by_editor(
     album_label: Option<String>,
     wish: FilterWish,
 ) -> Result<Vec<UncoveredPhoto>> {
-    let FilterWish { images, recipe, purpose } = wish;
+    let FilterWish { images, recipe, purpose, began_from, .. } = wish;
     let is_separate = match purpose {
         FilterPurpose::ReplaceEdit => false,
         FilterPurpose::Separate => true,
@@ -109,7 +109,15 @@ async fn by_editor(
         let edits = Edits::of(album);
 
         let picture = edits.lineage(source).map(|lineage| lineage.followed_by(&steps.to_string()));
-        let own = edits.uncovered_by(&stacks, stacks.top_above(&source).unwrap_or(source), picture.as_ref());
+        let photo = stacks.top_above(&source).unwrap_or(source);
+
+        // What others have cropped or hidden since the editor was opened stays.
+        let merged = began_from.zip(picture.as_ref()).and_then(|(base, new)| {
+            let merged = edits.merge_with_shown(&stacks, photo, base, new)?;
+            Some(Lineage::new(new.original, &merged.edit.to_string()))
+        });
+        let picture = merged.or(picture);
+        let own = edits.uncovered_by(&stacks, photo, picture.as_ref());
         if !is_separate {
             return own;
         }

@@ -21,9 +21,10 @@ use commands_core::changes::overruled::later_work::TouchedWork;
 use commands_core::changes::without_copy::{WithoutCopy, ask_members};
 use commands_core::common::holders::WITHOUT_ORIGINAL_HINT;
 use commands_core::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
-use commands_core::outsiders::cuts::Edits;
+use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::view_of_removed;
+use commands_editing::editing::filter::merging::{due_after_undo, take_out_undone};
 
 /// Length of a whole id, in hexadecimal digits.
 const ID_DIGITS: usize = 64;
@@ -87,6 +88,9 @@ pub struct UndoReport {
     /// The later work that the undo has touched.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_work: Vec<TouchedWork>,
+    /// The photos whose edits had the undone one in them, and have lost its changes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub taken_out_of: Vec<String>,
     /// Whether the album shows the same values as before.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shows_the_same: bool,
@@ -140,7 +144,15 @@ pub fn uncovered_by_undos(undos: &[Undo], node: &Snapshot) -> Result<Vec<Uncover
     }
     let stacks_after = Stacks::of(&after);
 
+    let removed: Vec<FactId> =
+        plans.iter().flat_map(|(_, plan)| plan.revision.removes.iter().copied()).collect();
+    let later_edits = due_after_undo(album, &removed);
+
     let uncovered_in = |photo: BlobHash| {
+        if let Some(due) = later_edits.iter().find(|due| due.photo == photo) {
+            return edits.uncovered_by(&stacks, photo, Some(&Lineage::new(photo, &due.recipe.to_string())));
+        }
+
         let shown_before = stacks.shown(album, &photo).map_or(photo, |edit| edit.image.hash);
         let shown = stacks_after.shown(&after, &photo).map_or(photo, |edit| edit.image.hash);
         let is_unchanged =
@@ -180,9 +192,12 @@ fn with_outcome(node: &Snapshot, mut report: UndoReport) -> UndoReport {
     for (album, undo) in undos {
         let outcome = album.undo_outcome(&undo);
         let shows_the_same = outcome.shows_the_same || Removals::of(album).undoes_only_twins(&undo);
-        report.shows_the_same = shows_the_same && report.also.is_none();
+        report.shows_the_same = shows_the_same && report.also.is_none() && report.taken_out_of.is_empty();
         report.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
     }
+    report
+        .later_work
+        .retain(|work| work.name.as_ref().is_none_or(|name| !report.taken_out_of.contains(name)));
     report
 }
 
@@ -190,6 +205,11 @@ fn with_outcome(node: &Snapshot, mut report: UndoReport) -> UndoReport {
 pub fn outcome_text(report: &UndoReport) -> String {
     if report.shows_the_same {
         "the album shows the same as before".to_owned()
+    } else if !report.taken_out_of.is_empty() {
+        format!(
+            "took it out of the edit of {}; the other changes stay",
+            human::list_names(&report.taken_out_of, 5)
+        )
     } else {
         effects_text(&report.did)
     }
@@ -198,11 +218,15 @@ pub fn outcome_text(report: &UndoReport) -> String {
 impl Undo {
     /// Takes the command back in its own album, durably.
     pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
-        let ((mut report, mut files, check), edit) =
+        let ((mut report, mut files, check, removed), edit) =
             plan_edit(node, Origin::Person, move |node| self.prepare(node)).await?;
         let album = edit.album();
         let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
         (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));
+
+        // The undo is written, so it does not fail here. The report then says that the later edit stays.
+        report.taken_out_of = take_out_undone(node, album, removed).await.unwrap_or_default();
+
         let describe = move |node: &Snapshot| {
             let album = album_here(node, album)?;
             (report.album, report.did) = (album.name().to_owned(), effects_of(node, album, command));
@@ -271,19 +295,20 @@ impl Undo {
                 photos_shown_anew(album, &undo.revision),
             ),
             later_work: Vec::new(),
+            taken_out_of: Vec::new(),
             shows_the_same: false,
         };
         let check = crate::purge::call_back::still_in_time(album, &undo.revision);
         Ok((
-            (report, returning_files(album, &undo.revision), check),
+            (report, returning_files(album, &undo.revision), check, undo.revision.removes.clone()),
             album.id(),
             Wish::Revision(undo.revision),
         ))
     }
 }
 
-/// The report as far as it is known before the undo, the files that come back, and what must still hold.
-type Prepared = (UndoReport, BTreeSet<BlobHash>, node::run::LastCheck);
+/// The report as far as it is known before the undo, the files that come back, what must still hold, and the facts that go.
+type Prepared = (UndoReport, BTreeSet<BlobHash>, node::run::LastCheck, Vec<FactId>);
 
 /// Undoing what was carried over would remove the work of all members, and put the old trash into the album.
 fn refuse_if_inherited(

@@ -5,7 +5,6 @@
 use std::sync::LazyLock;
 
 use clap::{CommandFactory, FromArgMatches};
-use filters::vocabulary::Lengths;
 use parking_lot::Mutex;
 
 use super::aliases::{self, with_aliases};
@@ -24,9 +23,7 @@ where
     let typed_words = arguments.clone();
     commands_core::arguments::recipe_words::refuse_dashed_filter(&arguments, || parser_for(Spelling::Shell))?;
     dashed_words::protect(&mut arguments, Cli::command);
-    commands_core::arguments::recipe_words::spell_out(&mut arguments, Lengths::Growing, || {
-        parser_for(Spelling::Shell)
-    });
+    commands_core::arguments::recipe_words::spell_out(&mut arguments, || parser_for(Spelling::Shell));
     words.append(&mut arguments);
 
     // Only errors need the whole parser, which takes longer to build than most commands to run.
@@ -54,7 +51,7 @@ where
         LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
     let typed_words = words.clone();
     commands_core::arguments::recipe_words::refuse_dashed_filter(&words, built_prompt_parser)?;
-    commands_core::arguments::recipe_words::spell_out(&mut words, Lengths::Growing, built_prompt_parser);
+    commands_core::arguments::recipe_words::spell_out(&mut words, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock();
     let matches = parser.try_get_matches_from_mut(words)?;

@@ -2,15 +2,13 @@
 
 use std::ffi::OsString;
 
-use filters::vocabulary::Lengths;
-
 use crate::cli::names::Spelling;
 use crate::cli::parse::parser_for;
 use commands_core::arguments::recipe_words::{open_form, refuse_dashed_filter, spell_out};
 
 fn spelled_out(line: &str) -> String {
     let mut words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-    spell_out(&mut words, Lengths::Fixed, || parser_for(Spelling::Shell));
+    spell_out(&mut words, || parser_for(Spelling::Shell));
     words.iter().map(|word| word.to_str().unwrap()).collect::<Vec<_>>().join(" ")
 }
 
@@ -18,23 +16,26 @@ fn spelled_out(line: &str) -> String {
 fn values_are_joined_and_defaults_filled_in() {
     for (typed, strict) in [
         ("filter a.jpg exposure:+1+brightness:+20", "filter a.jpg exposure:1+brightness:20"),
-        ("filter a.jpg Blur", "filter a.jpg blur:2"),
+        ("filter a.jpg Blur", "filter a.jpg blur:auto"),
         ("filter a.jpg b.jpg blur 3", "filter a.jpg b.jpg blur:3"),
         ("--home blur filter a.jpg blur 3 --as oil", "--home blur filter a.jpg blur:3 --as oil"),
-        ("filter --all brightness -20 --min-rating 4", "filter --all brightness:-20 --min-rating 4"),
-        ("filter a.jpg oil+blur 3+flip v", "filter a.jpg oil:4+blur:3+flip:v"),
+        ("filter --all brightness -20 --min-rating 4", "filter --all lightness:-20 --min-rating 4"),
+        ("filter a.jpg oil+blur 3+flip v", "filter a.jpg oil:auto+blur:3+flip:v"),
         ("filter a.jpg crop 1 2 30 40", "filter a.jpg crop:1,2,30,40"),
         ("filter a.jpg background sea.jpg", "filter a.jpg background:sea.jpg"),
         ("preview blur -o oil backdrop:blur 9", "preview blur -o oil backdrop:blur:9"),
         ("apply a.jpg b.jpg resize 80x60", "apply a.jpg b.jpg resize:80x60"),
-        ("stage propose blur 3 style sepia style ink", "stage propose blur:3 style:starry sepia style:ink"),
-        ("stage vote sharpen 2", "stage vote sharpen:2"),
+        (
+            "stage propose blur 3 style sepia style ink",
+            "stage propose blur:3 style:starry look:sepia style:ink",
+        ),
+        ("stage vote sharpen 2", "stage vote sharpen:2,auto"),
         ("filter a.jpg greyscale", "filter a.jpg grayscale"),
         (
             "stage propose black and white sepia + vignette rotate left more contrast",
-            "stage propose grayscale sepia+vignette:50 rotate:270 curve:30",
+            "stage propose grayscale look:sepia+vignette:50 rotate:270 curve:30",
         ),
-        ("stage propose blur background", "stage propose blur:2 background:white"),
+        ("stage propose blur background", "stage propose blur:auto background:white"),
     ] {
         assert_eq!(spelled_out(typed), strict);
     }
@@ -44,9 +45,9 @@ fn values_are_joined_and_defaults_filled_in() {
 #[test]
 fn names_algorithms_and_other_commands_are_left_alone() {
     for line in [
-        "filter a.jpg blur 3 sepia",
-        "filter a.jpg background sepia",
-        "filter a.jpg sharpen+clahe",
+        "filter a.jpg blur 3 invert",
+        "filter a.jpg background invert",
+        "filter a.jpg invert+clahe",
         "filter a.jpg background dream:fog+blur --lab blur",
         "filter a.jpg sketch --lab here",
         "stage open blur",

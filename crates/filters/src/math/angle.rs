@@ -101,6 +101,12 @@ impl Rotation {
         )
     }
 
+    /// The source pixel to the upper left of where the result pixel (x, y) comes from. It may lie outside the source.
+    pub(crate) fn source_pixel(&self, x: u32, y: u32) -> [i64; 2] {
+        let (column, row) = self.position(x, y);
+        [column >> POSITION_BITS, row >> POSITION_BITS]
+    }
+
     /// Source rows that the result rows `rows` come from. A result row is a slanted line in the source, so the rows at
     /// its two ends enclose all others.
     pub(crate) fn source_rows(&self, rows: Range<u32>) -> Range<u32> {

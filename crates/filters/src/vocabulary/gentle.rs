@@ -1,44 +1,15 @@
 //! The stored steps `sepia`, `contrast:N` and `brightness:N` clip light or dark shades, and their pixels cannot change. So words stand
 //! for their *gentle* counterparts, which clip nothing.
 //!
-//! | typed | at the prompt and in the editor | in a script |
+//! | typed | in calotype | at the job service |
 //! |---|---|---|
 //! | a stored step: `contrast:20` | `contrast:20` | `contrast:20` |
 //! | its name and its number: `contrast 20`, `sepia` | `curve:20`, `look:sepia` | `contrast:20`, `sepia` |
 //! | other words: `more contrast`, `vintage` | `curve:30`, `look:sepia` | `curve:30`, `look:sepia` |
 
-use super::edit::{changes_nothing, filter_of};
 use super::parts::Part;
 use super::words::Qualifier;
 use crate::step::Step;
-
-/// A recipe that keeps light and dark shades, in place of one that clips them.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Gentler {
-    /// The name of the first filter that clips.
-    pub filter: String,
-    /// In the form of the recipe that it replaces.
-    pub recipe: String,
-}
-
-/// `None` if no step of this open or stored recipe has a gentle counterpart.
-pub fn gentler(text: &str) -> Option<Gentler> {
-    let mut clipping_filter = None;
-    let mut steps = Vec::new();
-
-    for step in text.split('+') {
-        let (prefix, inner) = step.strip_prefix("backdrop:").map_or(("", step), |inner| ("backdrop:", inner));
-
-        match counterpart(inner).filter(|_| !changes_nothing(inner)) {
-            Some(gentle) => {
-                clipping_filter.get_or_insert(filter_of(inner));
-                steps.push(format!("{prefix}{gentle}"));
-            }
-            None => steps.push(step.to_owned()),
-        }
-    }
-    Some(Gentler { filter: clipping_filter?.to_owned(), recipe: steps.join("+") })
-}
 
 /// `None` if the step clips nothing, or its number is beyond the range of the gentle filter.
 pub(super) fn counterpart(step: &str) -> Option<String> {

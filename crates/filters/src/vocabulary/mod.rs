@@ -11,15 +11,12 @@
 //!
 //! [`read`] makes a [`Wording`] of typed words: `tokens.rs` cuts them up, `words.rs` and `labels.rs` say what they mean, `parts.rs`
 //! groups them by step, and `steps.rs` writes each step, unless `refusals.rs` objects. `open.rs` then completes the open form for a
-//! photo's size. `gentle.rs` keeps words from clipping light and dark shades, `edit.rs` says how new steps change an edit, and
-//! `merge.rs` how two edits become one.
+//! photo's size. `gentle.rs` keeps words from clipping light and dark shades.
 
 mod amounts;
-mod edit;
 mod gentle;
 mod labels;
 mod lengths;
-mod merge;
 mod open;
 mod parts;
 mod refusals;
@@ -30,11 +27,8 @@ mod tests;
 mod tokens;
 mod words;
 
-pub use self::edit::{Replacing, Role, changes_nothing, is_placed};
-pub use self::gentle::{Gentler, gentler};
 pub use self::labels::{CHOICE_LABELS, FILTER_LABELS, LOOKS, Look};
 pub use self::lengths::{EXAMPLE_SIDE, LENGTHS, Length, STYLE_SIDE};
-pub use self::merge::EditValues;
 pub use self::open::{OpenRecipe, PhotoSize, Stronger, complete, is_open, stronger, with_stand_ins};
 pub use self::sides::read_for_editor;
 use self::steps::StepWording;
@@ -53,7 +47,7 @@ const CORRECTED_TOKENS_MAX: usize = 40;
 pub enum Lengths {
     /// It stays left out, so the text has to be read again.
     LeftOut,
-    /// It is that of the filter's example. Programs rely on these pixels.
+    /// It is that of the filter's example. This is how the job service reads a recipe, and how a stored one is read again.
     Fixed,
     /// It is `auto`, which grows with the photo.
     Growing,

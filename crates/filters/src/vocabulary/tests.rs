@@ -99,7 +99,7 @@ fn first_guesses_are_understood() {
 }
 
 #[test]
-fn people_get_gentle_steps_and_scripts_keep_the_steps_that_they_spell() {
+fn people_get_gentle_steps_and_the_job_service_keeps_the_steps_that_are_spelled() {
     for (typed, for_people, for_scripts) in [
         ("sepia", "look:sepia", "sepia"),
         ("sepia behind", "backdrop:look:sepia", "backdrop:sepia"),
@@ -114,17 +114,6 @@ fn people_get_gentle_steps_and_scripts_keep_the_steps_that_they_spell() {
     ] {
         assert_eq!(stored(typed, Lengths::Growing, PHONE), for_people, "{typed}");
         assert_eq!(stored(typed, Lengths::Fixed, PHONE), for_scripts, "{typed}");
-    }
-}
-
-#[test]
-fn a_recipe_that_clips_has_a_gentler_one() {
-    let gentler_of = |text: &str| gentler(text).map(|it| (it.filter, it.recipe));
-
-    let expected = ("sepia".to_owned(), "blur:auto+backdrop:look:sepia+curve:20".to_owned());
-    assert_eq!(gentler_of("blur:auto+backdrop:sepia+contrast:20"), Some(expected));
-    for text in ["look:sepia", "contrast:-15", "brightness:0", "grayscale"] {
-        assert_eq!(gentler_of(text), None, "{text}");
     }
 }
 

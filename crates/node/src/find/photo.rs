@@ -105,9 +105,5 @@ pub fn turn_with_photo(album: &Album, file: &BlobHash, photo: &BlobHash, photo_t
 
 fn is_rotated_by_recipe(album: &Album, file: &BlobHash) -> bool {
     let version = album.images_of_blob(file).into_iter().find_map(|view| view.image.version);
-    let Some(version) = version else { return false };
-
-    let rotations = version.recipe.split('+').filter_map(|step| step.strip_prefix("rotate:"));
-    let degrees: u64 = rotations.filter_map(|degrees| degrees.parse::<u16>().ok()).map(u64::from).sum();
-    !degrees.is_multiple_of(360)
+    version.is_some_and(|version| filters::edit::rotates(&version.recipe))
 }

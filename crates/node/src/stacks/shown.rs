@@ -1,12 +1,22 @@
 //! The version that a stack shows. Only the picture changes: stars, comments and the place stay with the top, and its name still
 //! means the stack. So nothing seems lost after an edit.
+//!
+//! Choices that were made apart are rivals until they merge or somebody chooses. No quarrel may uncover a face, so the stack shows the
+//! first rival that has the boxes of all. If there is none, it shows no picture.
 
+use crdt::fact::Image;
 use crdt::id::BlobHash;
 use crdt::note::Field;
 use crdt::{Album, ImageView};
+use filters::edit::Edit;
 use serde::{Deserialize, Serialize};
 
 use super::{Part, StackPlace, Stacks};
+
+/// Stands for the picture of an undecided photo. No file has this hash, so a view that asks for it gets nothing.
+const NO_PICTURE: BlobHash = BlobHash([0; 32]);
+/// Most versions of versions that are followed to find the boxes of a rival.
+const GENERATIONS_MAX: usize = 64;
 
 /// A version that is shown in the place of its top, as replies tell it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -17,6 +27,12 @@ pub struct ShownVersion {
     /// In pixels, after the turn.
     pub width: u32,
     pub height: u32,
+    /// What the edit does, such as `golden, cropped, 1 box`.
+    #[serde(default)]
+    pub summary: String,
+    /// Whether each rival edit would uncover a box of another. `hash` then names no file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub undecided: bool,
 }
 
 impl Stacks {
@@ -30,22 +46,59 @@ impl Stacks {
         (is_picture(&top) && is_picture(file)).then_some(top)
     }
 
-    /// The version that members chose for a top, while it is in its stack.
+    /// The version that members chose for a top, while it is in its stack. For an undecided photo it is one of the rivals.
     pub fn shown(&self, album: &Album, top: &BlobHash) -> Option<ImageView> {
-        let chosen = BlobHash::from_hex(album.noted(top, Field::Top)?)?;
-        self.top_to_stand_for(album, &chosen).filter(|above| above == top)?;
-        album.images_of_blob(&chosen).into_iter().next()
+        self.choose_among_rivals(album, top).map(|(version, _)| version)
     }
 
     /// [`Stacks::shown`], for a reply.
     pub fn shown_version(&self, album: &Album, top: &BlobHash) -> Option<ShownVersion> {
-        let ImageView { name, image, .. } = self.shown(album, top)?;
+        let (ImageView { name, image, .. }, has_all_boxes) = self.choose_among_rivals(album, top)?;
+        let summary = match has_all_boxes {
+            true => filters::edit::summary(&trace_back(album, &image).1),
+            false => "edits in conflict".to_owned(),
+        };
+
         let (shape, turn) = (image.shape?, album.turn(&image.hash));
         let (width, height) = match turn {
             90 | 270 => (shape.height, shape.width),
             _ => (shape.width, shape.height),
         };
-        Some(ShownVersion { hash: image.hash.hex(), name, turn, width, height })
+        let hash = if has_all_boxes { image.hash } else { NO_PICTURE };
+        Some(ShownVersion { hash: hash.hex(), name, turn, width, height, summary, undecided: !has_all_boxes })
+    }
+
+    /// Whether the picture that a stack shows has a box.
+    pub fn is_covered(&self, album: &Album, top: &BlobHash) -> bool {
+        self.shown(album, top).is_some_and(|edit| filters::edit::has_hide(&trace_back(album, &edit.image).1))
+    }
+
+    /// The version to show, and whether it has the boxes of all rivals.
+    fn choose_among_rivals(&self, album: &Album, top: &BlobHash) -> Option<(ImageView, bool)> {
+        let version_of = |value: Option<&str>| {
+            let chosen = BlobHash::from_hex(value?)?;
+            self.top_to_stand_for(album, &chosen).filter(|above| above == top)?;
+            album.images_of_blob(&chosen).into_iter().next()
+        };
+        // `None` stands for the original.
+        let mut rivals: Vec<Option<ImageView>> =
+            album.unreplaced_values(top, Field::Top).into_iter().map(version_of).collect();
+        if rivals.len() < 2 {
+            return rivals.pop().flatten().map(|version| (version, true));
+        }
+
+        let edit_of = |rival: &Option<ImageView>| {
+            let (size, recipe) =
+                rival.as_ref().map(|view| trace_back(album, &view.image)).unwrap_or_default();
+            // Without a size, boxes are compared by their texts.
+            Edit::read(size, &recipe).or_else(|| Edit::read((1, 1), &recipe))
+        };
+        let edits: Option<Vec<Edit>> = rivals.iter().map(edit_of).collect();
+
+        match edits.and_then(|edits| Edit::first_with_all_boxes(&edits)) {
+            Some(position) => rivals.swap_remove(position).map(|version| (version, true)),
+            None => rivals.into_iter().flatten().next().map(|version| (version, false)),
+        }
     }
 
     /// [`Stacks::place`], with what the stack shows.
@@ -53,4 +106,18 @@ impl Stacks {
         let place = self.place(file)?;
         Some(StackPlace { shows: self.shown_version(album, &self.top_above(file).unwrap_or(*file)), ..place })
     }
+}
+
+/// The size of the file that a version goes back to, and all steps from there.
+fn trace_back(album: &Album, version: &Image) -> ((u32, u32), String) {
+    let mut image = version.clone();
+    let mut recipes = Vec::new();
+
+    while let Some(made_by) = image.version.take().filter(|_| recipes.len() < GENERATIONS_MAX) {
+        recipes.push(made_by.recipe);
+        let Some(source) = album.images_of_blob(&made_by.source).into_iter().next() else { break };
+        image = source.image;
+    }
+    recipes.reverse();
+    (image.shape.map(|shape| (shape.width, shape.height)).unwrap_or_default(), recipes.join("+"))
 }

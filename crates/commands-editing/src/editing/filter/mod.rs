@@ -32,22 +32,22 @@ use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm, spell_for_lab};
 use crate::editing::nobody::{NobodyFound, source_without_person, sources_without_person};
 use crate::editing::together;
-use crate::editing::versions::sizing::{offer_better, read_size};
+use crate::editing::versions::sizing::{offer_stronger, read_size};
 use crate::editing::versions::upright::{Wording, read_upright};
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use commands_albums::images::adding::{
-    IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
+    IfKnown, KnownEntry, add_images, check_image_name, entries_of, require_right_to_add,
 };
 use commands_core::arguments::offered_line::flag_with_value;
 use commands_core::arguments::recipe_words::{has_comparative, open_form};
-use commands_core::entrances::announcements::Publication;
 use commands_core::outsiders::cuts::has_hide;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::{ImageChoice, looks_like_pattern, means_one_image};
 use commands_core::selection::select::{FilterChoice, SelectFlags};
 
 pub use self::edit::merging;
-pub use self::edit::{EditKind, EditPhotos};
+pub(crate) use self::edit::winner;
+pub use self::edit::{EditKind, EditPhotos, Overruling};
 pub use self::report::{
     FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages, KnownVersion,
 };
@@ -59,9 +59,8 @@ pub use crate::editing::together::Share;
 /// and /preview shows the result without adding anything. Everyday words work too: `blur 3`, `black and white`,
 /// `rotate left`, `crop square`, `resize 50%`, and all names of the gallery's editor.
 ///
-/// At the interactive prompt, a length that you leave out grows with the photo: `blur` is blur:8 on a photo of 4000 pixels.
-/// In scripts, in single commands and with --lab it is the value that /filters shows, and blur:auto asks for one that grows.
-/// Likewise `sepia` is look:sepia at the prompt, which keeps light shades, and elsewhere it is the older filter sepia.
+/// A length that you leave out grows with the photo: `blur` is blur:8 on a photo of 4000 pixels. With --lab it is the value
+/// that /filters shows.
 ///
 /// Give the names of one or more images, or patterns such as 'IMG*'. With --all, the recipe is applied to every image that
 /// matches the selection flags. Patterns and --all select only originals, unless you use --filter. Images that already have
@@ -71,14 +70,14 @@ pub use crate::editing::together::Share;
 /// If you press Ctrl-C, the finished versions are kept. One /undo reverts the whole command.
 ///
 /// --show edits the photos. It adds the recipe to each photo's current edit, applies all the steps to the original, and makes
-/// the album show the result. A look, such as `vivid 50%`, replaces the earlier look, and `vivid 0%` takes it off.
-/// like:NAME copies the look and the sliders of another photo. What was cropped or hidden stays so. The earlier edit goes to
-/// the trash, unless somebody has named it, rated it or written about it. Among many photos, those that would not
-/// change are skipped.
+/// the album show the result. A step replaces the earlier one of its kind, as `vivid 50%` replaces any look, and `vivid 0%`
+/// takes it off. like:NAME copies the look and the sliders of another photo, except exposure and warmth. What was cropped or
+/// hidden stays so. The earlier edit goes to the trash, unless somebody has named it, rated it or written about it. Among many
+/// photos, those that would not change are skipped. A recipe with `hide` is shown without --show too.
 ///
 /// --separate adds the result as a separate photo, for example to cut each print out of a scan.
 ///
-/// Filtering a video needs ffmpeg. The result keeps the sound, and nobody can verify it.
+/// Filtering a video needs ffmpeg. The result keeps the sound, and nobody can verify it. `hide` is refused for a video.
 ///
 /// With --lab, a job service does the work (see docs/lab/job-service.md). As a check, this computer also computes one of the versions.
 /// If the two results differ, nothing from the service is added. The recipe can also be NAME:TEXT, which runs an algorithm
@@ -177,18 +176,36 @@ impl Typed for Arguments {
         let new_name = new_name.map(|name| check::image_name(&name)).transpose()?;
         let (album, wording) = (context.album(), Wording::Typed);
 
-        let request: Request = if show || separate {
-            // `a bit brighter` after `brighter` must not replace the larger value by the smaller one.
-            let is_absolute = |words: &[String]| !has_comparative(words.iter().map(String::as_str));
-            let replaces = show && is_absolute(context.typed_words);
+        // `a bit brighter` after `brighter` must not replace the larger value by the smaller one.
+        let replaces = !has_comparative(context.typed_words.iter().map(String::as_str));
 
-            let kind = if show { EditKind::Show } else { EditKind::Separate };
-            let which = ImageChoice { names, select };
-            EditPhotos { album, which, recipe, new_name, kind, replaces, wording, is_previewed: false }.into()
+        // A box in a version that the album does not show would hide nothing.
+        let hides = !names_algorithm(&recipe) && has_hide(&open_form(&recipe).unwrap_or_default());
+        if hides && (lab.is_some() || together) {
+            return usage(
+                "a box is a part of the photo's edit, which this computer makes",
+                "leave out --lab and --together",
+            );
+        }
+
+        let request: Request = if show || separate || hides {
+            EditPhotos {
+                album,
+                which: ImageChoice { names, select },
+                recipe,
+                new_name,
+                kind: if separate { EditKind::Separate } else { EditKind::Show },
+                replaces,
+                wording,
+                is_previewed: false,
+                began_from: None,
+                overruling: Overruling::Nothing,
+            }
+            .into()
         } else if is_one_image {
             Filter { album, name: names[0].clone(), recipe, new_name, lab, together, wording }.into()
         } else {
-            FilterMany { album, names, recipe, select, lab, together, wording, show: false }.into()
+            FilterMany { album, names, recipe, select, lab, together, wording }.into()
         };
         Ok(DoorTask::Ask(request))
     }
@@ -243,9 +260,6 @@ pub struct FilterMany {
     /// Whether members who share work help.
     pub together: bool,
     pub wording: Wording,
-    /// Whether the photos show the versions in place of their edits. That may uncover what an edit leaves out, so only the
-    /// gallery's editor sets it, where the user has seen the result. `--show` is [`EditPhotos`].
-    pub show: bool,
 }
 
 impl Command for Filter {
@@ -295,7 +309,7 @@ impl Filter {
         };
         let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
 
-        let hint = offer_better(&text, size, "\0/filter", &[source_name.as_str()], &[]);
+        let hint = offer_stronger(&text, size, "\0/filter", &[source_name.as_str()], &[]);
         let mut reply = add_version(node, id, source_name, version, new_name).await?;
         reply.remarks.hint = hint.filter(|_| wording == Wording::Typed);
         Ok(reply)
@@ -316,7 +330,7 @@ impl Filter {
         if !names_algorithm(&recipe) && wording != Wording::Final {
             let size = read_size(node, id, &name).await?;
             hint =
-                offer_better(&recipe, size, "\0/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
+                offer_stronger(&recipe, size, "\0/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
             recipe = vocabulary::complete(&recipe, size);
         }
 
@@ -453,10 +467,7 @@ impl Command for FilterMany {
         }
 
         let wording = self.wording;
-        let mut report = match self.show {
-            true => Box::pin(self.add_shown_versions(node, id, progress_sender)).await?,
-            false => Box::pin(self.add_versions(node, id, progress_sender)).await?,
-        };
+        let mut report = Box::pin(self.add_versions(node, id, progress_sender)).await?;
         if wording == Wording::Typed {
             report.remarks.nobody.nobody_found = tokio::select! {
                 names = sources_without_person(node, id, &report.made) => names,
@@ -483,40 +494,6 @@ impl FilterMany {
         node.read_snapshot(find_image).await?
     }
 
-    /// As [`Self::add_versions`], and tells which links are affected when the photos show the versions.
-    async fn add_shown_versions(
-        self,
-        node: &Handle,
-        id: AlbumId,
-        progress_sender: &ProgressSender,
-    ) -> Result<FilteredImages> {
-        // A new edit may show what the one on a link has cropped away.
-        let select = self.select.clone();
-        let find_links_with_edits = move |node: &Snapshot| {
-            let album = album_here(node, id)?;
-            let stacks = node::stacks::current(node, album);
-            let files = select.find(node, album)?.views.into_iter().map(|view| view.image.hash);
-            let photos = files.map(|file| stacks.top_above(&file).unwrap_or(file));
-            Ok::<_, Failure>(Publication::showing_edits_of(node, album, photos))
-        };
-        let links_with_edits = node.read_snapshot(find_links_with_edits).await??;
-
-        let mut report = self.add_versions(node, id, progress_sender).await?;
-        if report.command.is_none() {
-            // Nothing was saved, so the links show the same edit as before.
-            return Ok(report);
-        }
-
-        report.replacement_seen_by = links_with_edits;
-        if has_hide(&report.recipe) {
-            let find_links = move |node: &Snapshot| {
-                album_here(node, id).map(|album| Publication::names_of_others(node, album))
-            };
-            report.remarks.hide.links_of_others = Some(node.read_snapshot(find_links).await??);
-        }
-        Ok(report)
-    }
-
     async fn add_versions(
         self,
         node: &Handle,
@@ -526,7 +503,6 @@ impl FilterMany {
         let wording = self.wording;
         let wanted = Wanted::read(node, self.album.as_deref(), &self.recipe, self.lab.is_some()).await?;
         let select = self.select;
-        let before = node.read_snapshot(move |node| album_here(node, id).cloned()).await??;
         let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, &wanted, wording);
         let Planned { mut report, batches, hint } = node.read_snapshot(find_images).await??;
 
@@ -574,13 +550,7 @@ impl FilterMany {
             }
         }
 
-        let outcome = match self.show {
-            true => {
-                let known = report.already.iter().filter_map(|version| BlobHash::from_hex(&version.hash));
-                add_and_show(node, before, versions, known.collect()).await?
-            }
-            false => add_images(node, id, versions, IfKnown::LeaveOut).await?,
-        };
+        let outcome = add_images(node, id, versions, IfKnown::LeaveOut).await?;
         let known_versions = outcome.known.into_iter();
         report.already.extend(known_versions.map(|KnownEntry { source, name, hash }| KnownVersion {
             source,

@@ -11,7 +11,7 @@ use super::{FailedVersion, FilteredImages, KnownVersion};
 use crate::editing::lab::{Order, names_algorithm};
 use crate::editing::lab_hints::ask_for_text;
 use crate::editing::versions::read_open_recipe;
-use crate::editing::versions::sizing::{advise_better, recipe_for, size_of_photo, text_for_report};
+use crate::editing::versions::sizing::{advise_stronger, recipe_for, size_of_photo, text_for_report};
 use crate::editing::versions::upright::Wording;
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
@@ -79,7 +79,8 @@ pub(super) fn plan(
         Wanted::Algorithm(call) => (call.to_string(), None),
         Wanted::Filters(recipe) => {
             let images = || selected.iter().map(|view| &view.image);
-            let hint = advise_better(&recipe.to_string(), images().map(|image| size_of_photo(album, image)));
+            let hint =
+                advise_stronger(&recipe.to_string(), images().map(|image| size_of_photo(album, image)));
             (text_for_report(album, images(), recipe), hint)
         }
     };

@@ -6,7 +6,6 @@ use crate::editing::nobody::NobodyFound;
 use crate::editing::together::{self, Share};
 use crate::editing::versions::upright::Wording;
 use commands_core::entrances::announcements::{HideWarning, Publication};
-use commands_core::outsiders::cuts::has_hide;
 use commands_core::prelude::*;
 use commands_core::printing::page;
 use commands_core::selection::entries::{unverifiable_mark, version_text};
@@ -101,7 +100,7 @@ pub struct FilterRemarks {
     /// With `--show` and many photos: those that were skipped because the recipe does not change them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unchanged: Vec<String>,
-    /// Offers a better recipe, if this one hardly shows or clips.
+    /// Offers a better recipe, if this one hardly shows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hint: Option<String>,
 }
@@ -210,18 +209,7 @@ impl Show for FilteredImage {
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
         let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
         let name = as_argument(&self.image.name);
-        let hides = self.image.recipe.as_deref().is_some_and(has_hide);
-        let is_video = self.image.media.as_deref().is_some_and(|media| media.starts_with("video/"));
-
-        let next = if hides && is_video {
-            format!(
-                "\0/save {name} PATH gives the covered copy; the album and its links still show the whole video"
-            )
-        } else if hides {
-            format!("\0/setTop {name} shows it in the photo's place; until then nothing is hidden")
-        } else {
-            format!("\0/show {name}, \0/save {name} PATH, \0/rateImage {name} 5")
-        };
+        let next = format!("\0/show {name}, \0/save {name} PATH, \0/rateImage {name} 5");
         remarks.finish(Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) })
     }
 }

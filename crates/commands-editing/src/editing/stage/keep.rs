@@ -1,17 +1,20 @@
-//! `stage keep`: adds the result of a vote to the album. On an album's stage, members have voted on a style for one image;
-//! the result is that image with the winning recipe applied, a filtered version like any other.
+//! `stage keep`: makes the winner of a vote the edit of its photo. The picture of an algorithm or of a job service, and the clip of a
+//! video, cannot be an edit, and are added as versions.
 //!
 //! If members who share their machines' work are making it already, this waits for them. Otherwise this machine makes it, as
 //! `/filter` does. The picture of an algorithm has been in the album since it was proposed (`at_lab.rs`).
 
 use crdt::ImageView;
 use crdt::note::Field;
+use decoder::explain::ExplainedError as _;
+use filters::edit::has_hide;
 use lab_client::AlgorithmCall;
 use node::stage::{self, Refusal};
 
 use super::{act_on_stage, explain_refusal, image_on_stage};
 use crate::editing::algorithm_picture::find_picture;
-use crate::editing::filter::{Filter, FilterRemarks, FilteredImage, add_version};
+use crate::editing::filter::winner::{self, Winner};
+use crate::editing::filter::{Filter, FilterRemarks, FilteredImage, Overruling, add_version};
 use crate::editing::stage_made::store_shared_result;
 use crate::editing::stage_video::paint_clip;
 use crate::editing::versions::upright::Wording;
@@ -19,26 +22,52 @@ use commands_albums::images::adding::{check_image_name, require_right_to_add};
 use commands_albums::notes::writing::write_notes;
 use commands_core::prelude::*;
 
-/// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the remarks of `filter`,
-/// and the id of the command that has added the version, unless the album had it.
+/// Keeps the result, and tells the others on the stage. Returns the remarks of `filter`, and the id of the command that was written.
 pub(super) async fn keep_result(
     node: &Handle,
     id: AlbumId,
     album_label: Option<String>,
     new_name: Option<String>,
     lab: Option<String>,
+    overruling: Overruling,
     progress_sender: &ProgressSender,
 ) -> Result<(FilterRemarks, Option<String>)> {
     let find_source = move |node: &mut Node| {
         let show = node.stages.of(&id).and_then(|stage| stage.show());
         let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
         let style = show.style.clone().ok_or_else(|| explain_refusal(Refusal::NoResult))?;
-        let view = image_on_stage(node, id)?;
-        Ok::<_, Failure>((view, style))
+        Ok::<_, Failure>((show.image, style))
     };
-    let (ImageView { name, image: source, .. }, recipe) = node.with(find_source).await??;
+    let (picture, recipe) = node.with(find_source).await??;
     require_right_to_add(node, album_label.clone()).await?;
     let new_name = new_name.as_deref().map(check_image_name).transpose()?;
+
+    let find_photo =
+        move |node: &Snapshot| Some(winner::photo_of(node, node.engine.album(&id)?, picture)?.image);
+    let photo = node.read_snapshot(find_photo).await?;
+
+    // A box counts only in an edit, so it is never left to a job service.
+    let is_for_lab = AlgorithmCall::is_in(&recipe) || (lab.is_some() && !has_hide(&recipe));
+    if let Some(photo) = photo.filter(|_| !is_for_lab) {
+        // The members have worked on the picture of the stage, and an edit is made from the original.
+        let mut made_before = None;
+        if photo.hash == picture {
+            made_before = Box::pin(paint_clip(node, id, &photo, &recipe, progress_sender)).await?;
+            if made_before.is_none() {
+                made_before = store_shared_result(node, id, &recipe, progress_sender).await?;
+            }
+        }
+
+        let recipe = recipe.parse().map_err(|error: filters::RecipeError| error.failure())?;
+        let winner = Winner { picture, recipe, new_name, overruling, made_before };
+        let (reply, command) = Box::pin(winner.show(node, id, progress_sender)).await?;
+        return announce(node, id, reply, command).await;
+    }
+
+    let ImageView { name, image: source, .. } = node.with(move |node| image_on_stage(node, id)).await??;
+    if has_hide(&recipe) && !is_for_lab {
+        return Err(winner::video_refusal(&name, true));
+    }
 
     if AlgorithmCall::is_in(&recipe) {
         if let Some(picture) = find_picture(node, id, source.hash, recipe.clone()).await? {
@@ -74,7 +103,16 @@ pub(super) async fn keep_result(
             filter.run(node, progress_sender).await?
         }
     };
+    announce(node, id, reply, None).await
+}
 
+/// Tells the others on the stage which picture was kept.
+async fn announce(
+    node: &Handle,
+    id: AlbumId,
+    reply: FilteredImage,
+    command: Option<String>,
+) -> Result<(FilterRemarks, Option<String>)> {
     let FilteredImage { image: entry, new: is_new, remarks, .. } = reply;
     let image = BlobHash::from_hex(&entry.hash);
     let image =
@@ -83,7 +121,7 @@ pub(super) async fn keep_result(
     let read_view = move |node: &mut Node| node.engine.album(&id)?.images_of_blob(&image).into_iter().next();
     let view = node.with(read_view).await?;
     // One version is one op, and a command is known by its first op.
-    let command = view.as_ref().filter(|_| is_new).map(|view| view.id.header.hex());
+    let command = command.or(view.as_ref().filter(|_| is_new).map(|view| view.id.header.hex()));
     let name = view.map_or(entry.name, |view| view.image.name);
 
     act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await?;

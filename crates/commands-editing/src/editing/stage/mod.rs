@@ -24,7 +24,7 @@ use self::next_vote::{is_result_removed, picture_of_vote, propose};
 use self::proposals::{fit_proposals, fit_vote};
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
 use self::state::{add_pictures, read_state};
-use crate::editing::filter::FilterRemarks;
+use crate::editing::filter::{FilterRemarks, Overruling};
 use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
 use crate::editing::versions::upright::{Wording, upright};
@@ -94,7 +94,7 @@ pub enum StageSubcommand {
         /// The recipe, or its number in the list
         recipe: String,
     },
-    /// Add the result to the album, as /filter does
+    /// Make the winner the photo's edit, as /filter --show does
     Keep {
         /// Name of the new entry
         #[arg(long = "as", value_name = "NAME")]
@@ -122,7 +122,7 @@ impl Typed for Arguments {
             Some(StageSubcommand::Vote { recipe }) => StageAct::Vote { recipe },
             Some(StageSubcommand::Keep { new_name, lab }) => {
                 let new_name = new_name.map(|name| check::image_name(&name)).transpose()?;
-                StageAct::Keep { new_name, lab }
+                StageAct::Keep { new_name, lab, overrules: false }
             }
             Some(StageSubcommand::Close) => StageAct::Close,
         };
@@ -142,11 +142,25 @@ pub struct Stage {
 #[serde(rename_all = "kebab-case")]
 pub enum StageAct {
     Look,
-    Open { name: String },
+    Open {
+        name: String,
+    },
     Ask,
-    Propose { recipes: Vec<String>, vote_ms: u64, lab: Option<String> },
-    Vote { recipe: String },
-    Keep { new_name: Option<String>, lab: Option<String> },
+    Propose {
+        recipes: Vec<String>,
+        vote_ms: u64,
+        lab: Option<String>,
+    },
+    Vote {
+        recipe: String,
+    },
+    Keep {
+        new_name: Option<String>,
+        lab: Option<String>,
+        /// Whether the user was asked about a clash with an edit that came during the vote.
+        #[serde(default)]
+        overrules: bool,
+    },
     Close,
 }
 
@@ -256,9 +270,14 @@ impl Command for Stage {
                 let vote = node.with(move |node| parse_vote(node, id, &stored, &recipe)).await??;
                 act_on_stage(node, id, vote).await?;
             }
-            StageAct::Keep { new_name, lab } => {
+            StageAct::Keep { new_name, lab, overrules } => {
+                let act = StageAct::Keep { new_name: new_name.clone(), lab: lab.clone(), overrules: true };
+                let confirmed = Stage { album: Some(id.hex()), act, wording };
+                let overruling = if overrules { Overruling::Clashes } else { Overruling::Nothing };
+
+                let kept = keep_result(node, id, album_label, new_name, lab, overruling, progress_sender);
                 (remarks, keep_id) =
-                    Box::pin(keep_result(node, id, album_label, new_name, lab, progress_sender)).await?;
+                    Box::pin(kept).await.map_err(|failure| ask_about_clash(failure, confirmed))?;
             }
             StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
         }
@@ -334,6 +353,22 @@ fn image_on_stage(node: &Node, id: AlbumId) -> Result<crdt::ImageView> {
         let message = "the image on the stage is not in the album any more";
         Failure::new(Code::NotFound, message, "\0/restore NAME brings it back").because(Reason::ImageRemoved)
     })
+}
+
+/// Turns a clash of the winner with a later edit into a question. Any other failure stays as it is.
+fn ask_about_clash(failure: Failure, confirmed: Stage) -> Failure {
+    if failure.reason.as_deref() != Some(&Reason::EditClash) {
+        return failure;
+    }
+
+    let otherwise = Otherwise::Stop("nothing was kept".to_owned());
+    let question = Question::new(
+        format!("{}\n", clean(&failure.message)),
+        "Keep the winner anyway?",
+        confirmed,
+        otherwise,
+    );
+    question.because(&failure.message).because(Reason::EditClash)
 }
 
 /// Acts on the stage, and returns once the coordinator has accepted the act.

@@ -2,9 +2,10 @@
 //!
 //! It is replaced before a recipe is read, so albums never store it, and a later change of that photo changes no other.
 
-use filters::vocabulary::liked_name;
+use filters::edit::{Edit, steps_of};
+use filters::vocabulary::{EXAMPLE_SIDE, liked_name};
 
-use commands_core::outsiders::cuts::{Edits, is_of_look};
+use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
 /// The recipe with the steps for which each `like:NAME` stands.
@@ -14,7 +15,7 @@ pub(super) async fn spell_out_looks(
     recipe: &str,
 ) -> Result<String> {
     let recipe = recipe.to_owned();
-    if recipe.split('+').all(|step| liked_name(step).is_none()) {
+    if steps_of(&recipe).all(|step| liked_name(step).is_none()) {
         return Ok(recipe);
     }
 
@@ -22,16 +23,17 @@ pub(super) async fn spell_out_looks(
     let spell_out = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
         let spelled_step = |step: &str| match liked_name(step) {
-            Some(name) => look_of(node, album, name),
+            Some(name) => look_of(node, album, name, step == recipe),
             None => Ok(step.to_owned()),
         };
-        let steps: Result<Vec<String>> = recipe.split('+').map(spelled_step).collect();
+        let steps: Result<Vec<String>> = steps_of(&recipe).map(spelled_step).collect();
         Ok(steps?.join("+"))
     };
     node.read_snapshot(spell_out).await?
 }
 
-fn look_of(node: &Snapshot, album: &Album, name: &str) -> Result<String> {
+/// Only a step that `is_alone` may make the photo small for a style, since the others count the pixels that the user sees.
+fn look_of(node: &Snapshot, album: &Album, name: &str, is_alone: bool) -> Result<String> {
     let refusal = |why: String| {
         Failure::new(
             Code::Usage,
@@ -45,19 +47,20 @@ fn look_of(node: &Snapshot, album: &Album, name: &str) -> Result<String> {
 
     let named = image_named(album, name)?.image.hash;
     let shown = node::stacks::current(node, album).shown(album, &named).map_or(named, |edit| edit.image.hash);
-    let mut steps = Edits::of(album).lineage(shown).map(|lineage| lineage.steps).unwrap_or_default();
-    if steps.is_empty() {
+    let edits = Edits::of(album);
+    let Some(lineage) = edits.lineage(shown).filter(|lineage| !lineage.steps.is_empty()) else {
         return Err(refusal(format!("{name} shows no edit, so it has no look to take")));
-    }
+    };
 
-    steps.retain(|step| is_of_look(step));
-    if steps.is_empty() {
-        return Err(refusal(format!(
-            "the edit of {name} only crops, turns, resizes or hides, so it has no look to take"
-        )));
+    // A version may be here without its original, whose size does not matter for a look.
+    let edit = edits
+        .value_of(&lineage)
+        .or_else(|| Edit::read((EXAMPLE_SIDE, EXAMPLE_SIDE), &lineage.steps.join("+")));
+    match edit.and_then(|edit| edit.look(is_alone)) {
+        None => Err(refusal(format!("the look of {name} was made by a job service or by a newer calotype"))),
+        Some(look) if look.is_empty() => Err(refusal(format!(
+            "the edit of {name} only crops, turns, hides, or corrects exposure and warmth, so it has no look to take"
+        ))),
+        Some(look) => Ok(look),
     }
-    if steps.iter().any(|step| step.parse::<filters::Recipe>().is_err()) {
-        return Err(refusal(format!("the look of {name} was made by a job service or by a newer calotype")));
-    }
-    Ok(steps.join("+"))
 }

@@ -1,10 +1,10 @@
-//! Fits a recipe to the size of a photo, and says when an effect will hardly show on it, or clips light and dark shades.
+//! Fits a recipe to the size of a photo, and says when an effect will hardly show on it.
 //! `filters::vocabulary` has the rules.
 
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::Recipe;
-use filters::vocabulary::{self, EXAMPLE_SIDE, Gentler, OpenRecipe, PhotoSize};
+use filters::vocabulary::{self, EXAMPLE_SIDE, OpenRecipe, PhotoSize};
 
 use commands_core::arguments::offered_line::offered_line;
 use commands_core::prelude::*;
@@ -65,35 +65,12 @@ pub(crate) fn offer_stronger(
     Some(format!("{} hardly shows on a photo this large; for a visible effect: {line}", stronger.filter))
 }
 
-/// As [`offer_stronger`]. Failing that, it offers a line with a gentle recipe, if this one clips.
-pub(crate) fn offer_better(
-    recipe: &str,
-    size: PhotoSize,
-    command: &str,
-    arguments: &[&str],
-    flags: &[String],
-) -> Option<String> {
-    offer_stronger(recipe, size, command, arguments, flags).or_else(|| {
-        let gentler = vocabulary::gentler(recipe)?;
-
-        let line = offered_line(command, &[arguments, &[gentler.recipe.as_str()]].concat(), flags);
-        Some(format!("{} loses light or dark shades; to keep them: {line}", gentler.filter))
-    })
-}
-
-/// As [`offer_better`], for several photos. The recipe that it offers fits itself to each of them.
-pub(crate) fn advise_better(recipe: &str, mut sizes: impl Iterator<Item = PhotoSize>) -> Option<String> {
-    if let Some(stronger) = sizes.find_map(|size| vocabulary::stronger(recipe, size)) {
-        return Some(format!(
-            "{} hardly shows on the large photos; for a visible effect, use the recipe {}",
-            stronger.filter,
-            quote_if_needed(&stronger.recipe)
-        ));
-    }
-
-    let Gentler { filter, recipe, .. } = vocabulary::gentler(recipe)?;
+/// As [`offer_stronger`], for several photos. The recipe that it offers fits itself to each of them.
+pub(crate) fn advise_stronger(recipe: &str, mut sizes: impl Iterator<Item = PhotoSize>) -> Option<String> {
+    let stronger = sizes.find_map(|size| vocabulary::stronger(recipe, size))?;
     Some(format!(
-        "{filter} loses light or dark shades; to keep them, use the recipe {}",
-        quote_if_needed(&recipe)
+        "{} hardly shows on the large photos; for a visible effect, use the recipe {}",
+        stronger.filter,
+        quote_if_needed(&stronger.recipe)
     ))
 }

@@ -1,13 +1,12 @@
 //! Adds the finished pictures of an edit to the album, with their notes, as one command.
 
-use std::sync::Arc;
-
 use crdt::fact::Image;
 use crdt::note::{Field, Note};
 use node::stacks::Stacks;
 
-use super::failed;
-use super::job::{Job, Jobs};
+use super::catching_up::{changed_meanwhile, choices_of};
+use super::job::Job;
+use super::{Attention, Editing, failed};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::making::NamedImages;
 use crate::editing::filter::report::FilterRemarks;
@@ -21,41 +20,54 @@ use commands_core::entrances::announcements::{HideWarning, Publication};
 use commands_core::outsiders::cuts::{Edits, Lineage, has_hide};
 use commands_core::prelude::*;
 
-/// `has_own_name` says that the user has named the picture, and so means to keep it after the next edit.
+/// `jobs` are by their sources.
 pub(super) async fn add(
     node: &Handle,
-    jobs: Arc<Jobs>,
+    editing: &Editing,
+    jobs: BTreeMap<BlobHash, Job>,
     pictures: NamedImages,
-    has_own_name: bool,
     mut report: FilteredImages,
 ) -> Result<FilteredImages> {
-    let id = jobs.album;
+    let Editing { album: id, kind, attention, keeps_earlier_edit, .. } = *editing;
+    // Whoever names a picture means to keep it after the next edit.
+    let has_own_name = editing.new_name.is_some();
     let stacks = read_stacks(node, id).await?;
 
     let start_adding = move |node: &mut Node| {
         let album = album_here(node, id)?;
         let mut addition = Addition::new(album, &stacks);
         for (name, picture) in pictures {
-            if let Err(failure) = addition.take(&jobs, picture) {
+            if let Err(failure) = addition.take(kind, &jobs, picture) {
                 report.failed.push(failed(name, failure));
             }
         }
-        for job in jobs.by_source.values().filter(|job| job.shows_original) {
+        for job in jobs.values().filter(|job| job.shows_original) {
             if let Err(failure) = addition.show_original(job) {
                 report.failed.push(failed(job.name.clone(), failure));
             }
         }
 
-        let Addition { mut images, notes, mut remarks, shown, .. } = addition;
+        let Addition { mut images, mut notes, mut remarks, shown, .. } = addition;
         if has_own_name {
             replaced_edits::mark_as_made_to_keep(&mut images, &notes);
         } else {
             replaced_edits::mark_as_made_to_show(album, &mut images, &notes);
         }
-        let replaced = replaced_edits::find_replaced(node, album, &stacks, &images, &notes);
+        let replaced = match keeps_earlier_edit {
+            true => Vec::new(),
+            false => replaced_edits::find_replaced(node, album, &stacks, &images, &notes),
+        };
+        if !has_own_name {
+            notes = [entries_for_known_pictures(album, &images, &notes), notes].concat();
+        }
+        if attention == Attention::Previewed && kind == EditKind::Show && !notes.is_empty() {
+            // The editor's picture may show what the one on a link has cropped away.
+            report.replacement_seen_by =
+                Publication::showing_edits_of(node, album, jobs.values().map(|job| job.photo));
+        }
         remarks.replaced = replaced.iter().filter_map(|entry| album.shown_name(entry)).collect();
 
-        match jobs.kind {
+        match kind {
             _ if images.is_empty() => {}
             EditKind::Show if has_hide(&report.recipe) => remarks.hide = HideWarning::of(node, album, &shown),
             EditKind::Show => {}
@@ -87,6 +99,28 @@ pub(super) async fn add(
     node.read_snapshot(describe).await?
 }
 
+/// The entry of a picture that a note of this time shows. The same time marks it as made to be shown, so that it merges with other
+/// edits. A known file keeps its name, since entries of one name show as one.
+pub(super) fn entry_to_show(album: &Album, picture: &Image, at: u64) -> Fact {
+    let known = album.entries_from(&picture.hash).next().filter(|(_, known, _)| known.hash == picture.hash);
+    let name = known.map_or_else(|| picture.name.clone(), |(_, known, _)| known.name);
+    Fact::Image(Image { name, at, ..picture.clone() })
+}
+
+/// Another entry for each picture that these notes show, and that the album has already.
+fn entries_for_known_pictures(album: &Album, pictures: &NamedImages, notes: &[Fact]) -> Vec<Fact> {
+    let known = pictures.iter().filter(|(_, picture)| album.has_file(&picture.hash));
+    let known: BTreeMap<String, &Image> = known.map(|(_, picture)| (picture.hash.hex(), picture)).collect();
+
+    let entry_for = |fact: &Fact| match fact {
+        Fact::Note(note) if note.field == Field::Top => {
+            Some(entry_to_show(album, known.get(note.value.as_ref()?)?, note.at))
+        }
+        _ => None,
+    };
+    notes.iter().filter_map(entry_for).collect()
+}
+
 /// What the command is about to write.
 struct Addition<'a> {
     album: &'a Album,
@@ -114,21 +148,21 @@ impl<'a> Addition<'a> {
         }
     }
 
-    fn take(&mut self, jobs: &Jobs, mut picture: Image) -> Result<()> {
-        let job = picture.version.as_ref().and_then(|version| jobs.by_source.get(&version.source));
+    fn take(&mut self, kind: EditKind, jobs: &BTreeMap<BlobHash, Job>, mut picture: Image) -> Result<()> {
+        let job = picture.version.as_ref().and_then(|version| jobs.get(&version.source));
         let job = job
             .ok_or_else(|| Failure::new(Code::Internal, "the picture has no source", "please report this"))?;
 
         let file = picture.hash;
         let is_new = self.album.images_of_blob(&file).is_empty() && self.files.insert(file);
         let top = self.stacks.top_above(&file).unwrap_or(file);
-        let wanted_top = if jobs.kind == EditKind::Show { job.photo } else { file };
+        let wanted_top = if kind == EditKind::Show { job.photo } else { file };
         if !is_new && top != wanted_top {
             let why = "the result is the same file as another image of the album";
             return Err(Failure::new(Code::Exists, why, "change the recipe a little"));
         }
 
-        match jobs.kind {
+        match kind {
             EditKind::Show => {
                 self.edits.check_hide_counts(&picture)?;
                 self.show(job, file)?;
@@ -162,9 +196,8 @@ impl<'a> Addition<'a> {
 
     /// Returns whether that takes a note.
     fn choose(&mut self, job: &Job, file: BlobHash) -> Result<bool> {
-        // Somebody may have cropped the photo while the pictures were made.
-        if let Some(edit) = self.edits.undone_by(self.stacks, job.photo, job.lineage.as_ref()) {
-            return Err(self.edits.refusal(&job.name, edit));
+        if choices_of(&self.edits, job.photo) != job.known_choices {
+            return Err(changed_meanwhile(&job.name));
         }
 
         let choice = notes_to_show(self.album, self.stacks, vec![(job.photo, file)]);

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use crdt::fact::Image;
+use crdt::fact::{Image, Version};
 use decoder::explain::ExplainedError as _;
 use filters::{FilterError, Recipe};
 use metadata::rewrite::with_image_id;
@@ -22,12 +22,16 @@ use commands_core::prelude::*;
 /// Digits of a hash that make the id in a separate photo.
 const ID_DIGITS: usize = 32;
 
+#[derive(Clone)]
 pub(super) struct Job {
     /// The name and the file of the top of the stack.
     pub name: String,
     pub photo: BlobHash,
     /// The picture to which steps are added.
     pub base: BlobHash,
+    /// The picture that the photo showed when `recipe` was written, and the choices that it then had.
+    pub began_from: BlobHash,
+    pub known_choices: Vec<BlobHash>,
     /// What `recipe` runs on.
     pub source: Image,
     pub recipe: Recipe,
@@ -47,20 +51,26 @@ pub(crate) struct Jobs {
     pub(super) kind: EditKind,
     pub(super) by_source: BTreeMap<BlobHash, Job>,
     attention: Attention,
+    /// A version that is stored already. A job with the same source and recipe takes it.
+    made_before: Option<Image>,
     /// The names of the photos that were skipped because their steps change nothing.
     unchanged: Mutex<Vec<String>>,
 }
 
 impl Jobs {
-    pub(super) fn new(album: AlbumId, kind: EditKind, attention: Attention, jobs: Vec<Job>) -> Self {
+    pub(super) fn new(
+        album: AlbumId,
+        kind: EditKind,
+        attention: Attention,
+        jobs: Vec<Job>,
+        made_before: Option<Image>,
+    ) -> Self {
         let by_source = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
-        Jobs { album, kind, by_source, attention, unchanged: Mutex::default() }
+        Jobs { album, kind, by_source, attention, made_before, unchanged: Mutex::default() }
     }
 
     pub(super) fn unchanged_names(&self) -> Vec<String> {
-        let mut names = self.unchanged.lock().clone();
-        names.sort();
-        names
+        self.unchanged.lock().clone()
     }
 
     /// Returns the entry of a version, also for a separate photo. `None` if the work was stopped, or the photo needs no change.
@@ -72,6 +82,14 @@ impl Jobs {
         on_progress: impl FnMut(u64, u64) -> ControlFlow<()> + Send + 'static,
     ) -> Result<Option<Image>> {
         let job = &self.by_source[&source.hash];
+        let is_wanted =
+            |version: &Version| version.source == source.hash && version.recipe == job.recipe.to_string();
+        if let Some(picture) =
+            self.made_before.as_ref().filter(|picture| picture.version.as_deref().is_some_and(is_wanted))
+        {
+            return Ok(Some(picture.clone()));
+        }
+
         let recipe = load_background(node, self.album, job.recipe.clone()).await?;
         if self.kind == EditKind::Show && self.attention == Attention::Many && !job.hides {
             let made =

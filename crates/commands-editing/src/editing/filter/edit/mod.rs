@@ -1,25 +1,33 @@
 //! `filter --show` and `filter --separate`. Unlike plain `filter` they change what people see of the album, so neither may bring
 //! back what an edit has left out.
 //!
-//! `plan.rs` makes a job for each photo, `job.rs` makes its picture, and `adding.rs` writes all of them as one command.
-//! `merging/` uses the same jobs for edits that members have made apart.
+//! `plan.rs` makes a job for each photo, `catching_up.rs` merges it with what others have changed meanwhile, `job.rs` makes its
+//! picture, and `adding.rs` writes all of them as one command. The editor's Save takes the same way, and so does the winner of a vote
+//! (`winner.rs`). `merging/` uses the same jobs for edits that members have made apart.
 //!
 //! Effects of `EditPhotos`: part of `filter`.
 
 mod adding;
+mod catching_up;
 mod job;
 pub mod merging;
 mod plan;
+pub(crate) mod winner;
 
 use std::sync::Arc;
 
+use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
-use filters::vocabulary::{Replacing, liked_name};
+use filters::edit::{self, Replacing, steps_of};
+use filters::vocabulary::liked_name;
 
+pub use self::catching_up::Overruling;
+use self::catching_up::catch_up;
+use self::job::Job;
 pub(super) use self::job::Jobs;
 use self::plan::Planner;
 
-use super::making::{VersionMaker, filter_images};
+use super::making::{NamedImages, VersionMaker, filter_images};
 use super::named::images_to_filter;
 
 use super::{FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages};
@@ -31,6 +39,9 @@ use crate::editing::versions::upright::Wording;
 use commands_albums::images::adding::{check_image_name, entries_of, require_right_to_add};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::{ImageChoice, means_one_image};
+
+/// How often the pictures of a command are made, if others keep changing their photos meanwhile.
+const ROUNDS_MAX: usize = 3;
 
 /// What becomes of a filtered picture, if it is not just added as a version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,11 +60,111 @@ pub struct EditPhotos {
     pub recipe: String,
     pub new_name: Option<String>,
     pub kind: EditKind,
-    /// Whether each step replaces the earlier one of its kind. Otherwise only a recipe with `look:` or `like:` does that.
+    /// Whether each step replaces the earlier one of its kind. Otherwise, as for `brighter`, only a recipe with a look does that.
     pub replaces: bool,
     pub wording: Wording,
-    /// Whether it is one image, whose result the user has seen in the gallery's editor.
+    /// Whether it is one image, whose result the user has seen in the gallery's editor. The recipe then runs on that very image.
     pub is_previewed: bool,
+    /// The picture that the photo showed when the editor was opened. Without it, the edit begins from what the photo shows now.
+    pub began_from: Option<BlobHash>,
+    pub overruling: Overruling,
+}
+
+/// How the jobs of one command are carried out.
+struct Editing {
+    album: AlbumId,
+    kind: EditKind,
+    attention: Attention,
+    overruling: Overruling,
+    new_name: Option<String>,
+    /// Whether the replaced edit stays in the album.
+    keeps_earlier_edit: bool,
+    /// A version that need not be made again, if a job wants it.
+    made_before: Option<Image>,
+}
+
+impl Editing {
+    /// Makes the pictures and adds them. The picture of a photo that somebody has edited meanwhile is made again, with both changes.
+    async fn carry_out(
+        self,
+        node: &Handle,
+        mut jobs: Vec<Job>,
+        mut report: FilteredImages,
+        progress_sender: &ProgressSender,
+    ) -> Result<FilteredImages> {
+        let mut pictures = NamedImages::new();
+        let mut unchanged = Vec::new();
+        // The recipe that was last run for each photo, by its name.
+        let mut tried: BTreeMap<String, filters::Recipe> = BTreeMap::new();
+
+        for _ in 0..ROUNDS_MAX {
+            if self.kind == EditKind::Show {
+                jobs = self.catch_up(node, jobs, &mut report).await?;
+            }
+            let is_done = |job: &&Job| tried.get(&job.name) == Some(&job.recipe);
+            let (done, due): (Vec<&Job>, Vec<&Job>) =
+                jobs.iter().filter(|job| !job.shows_original).partition(is_done);
+
+            let done: BTreeSet<&String> = done.iter().map(|job| &job.name).collect();
+            pictures.retain(|(name, _)| done.contains(name));
+            unchanged.retain(|name| done.contains(name));
+            if due.is_empty() {
+                break;
+            }
+
+            tried.extend(due.iter().map(|job| (job.name.clone(), job.recipe.clone())));
+            let sources = due.iter().map(|job| (job.name.clone(), job.source.clone())).collect();
+            let due = due.into_iter().cloned().collect();
+            let due =
+                Arc::new(Jobs::new(self.album, self.kind, self.attention, due, self.made_before.clone()));
+            let made = filter_images(node, sources, progress_sender, &VersionMaker::Edits(due.clone())).await;
+
+            // A photo that needs no change gives no picture, like one whose work was stopped.
+            let newly_unchanged = due.unchanged_names();
+            report.left += made.left.saturating_sub(newly_unchanged.len() as u64);
+            report.failed.extend(made.failed);
+            unchanged.extend(newly_unchanged);
+            pictures.extend(made.versions);
+
+            if self.kind == EditKind::Separate || progress_sender.is_closed() {
+                break;
+            }
+        }
+
+        if let (Some(name), [(_, image)]) = (&self.new_name, &mut pictures[..]) {
+            image.name = name.clone();
+        }
+        let jobs = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
+        let mut edited = adding::add(node, &self, jobs, pictures, report).await?;
+
+        unchanged.sort();
+        edited.remarks.unchanged = unchanged;
+        Ok(edited)
+    }
+
+    /// Among many photos, one that cannot catch up is listed in the report. A single one fails, so that its user can be asked.
+    async fn catch_up(&self, node: &Handle, jobs: Vec<Job>, report: &mut FilteredImages) -> Result<Vec<Job>> {
+        let (id, overruling) = (self.album, self.overruling);
+        let catch_up_all = move |node: &Snapshot| {
+            let album = album_here(node, id)?;
+            let stacks = node::stacks::current(node, album);
+            let outcomes =
+                jobs.into_iter().map(|job| (job.name.clone(), catch_up(album, &stacks, job, overruling)));
+            Ok::<_, Failure>(outcomes.collect::<Vec<_>>())
+        };
+
+        let mut current = Vec::new();
+        for (name, outcome) in node.read_snapshot(catch_up_all).await?? {
+            match outcome {
+                Ok(job) => current.push(job),
+                Err(failure) if self.attention == Attention::Many => {
+                    report.failed.push(failed(name, failure))
+                }
+                Err(failure) => return Err(failure),
+            }
+        }
+        Ok(current)
+    }
 }
 
 /// How closely the user has looked at what is edited.
@@ -74,11 +185,22 @@ impl EditPhotos {
         attention: Attention,
         progress_sender: &ProgressSender,
     ) -> Result<FilteredImages> {
-        let EditPhotos { album, which, recipe, new_name, kind, replaces, wording, .. } = self;
+        let EditPhotos {
+            album,
+            which,
+            recipe,
+            new_name,
+            kind,
+            replaces,
+            wording,
+            began_from,
+            overruling,
+            ..
+        } = self;
         let id = require_right_to_add(node, album).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
         let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
-        let replacing = replacing_for(&open_form(&recipe)?, kind, replaces);
+        let replacing = replacing_for(&open_form(&recipe)?, replaces);
 
         let make_plan = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -91,39 +213,31 @@ impl EditPhotos {
                 Planner::new(node, album, steps, kind, replacing, attention, wording).plan(views),
             )
         };
-        let (mut report, jobs, hint) = node.read_snapshot(make_plan).await??;
-
-        let jobs_with_picture = jobs.iter().filter(|job| !job.shows_original);
-        let sources = jobs_with_picture.map(|job| (job.name.clone(), job.source.clone())).collect();
-        let jobs = Arc::new(Jobs::new(id, kind, attention, jobs));
-        let mut made =
-            filter_images(node, sources, progress_sender, &VersionMaker::Edits(jobs.clone())).await;
-        report.failed.extend(made.failed);
-
-        // A photo that needs no change gives no picture, like one whose work was stopped.
-        let unchanged = jobs.unchanged_names();
-        report.left = made.left.saturating_sub(unchanged.len() as u64);
-
-        let has_own_name = new_name.is_some();
-        if let (Some(name), [(_, image)]) = (new_name, &mut made.versions[..]) {
-            image.name = name;
+        let (report, mut jobs, hint) = node.read_snapshot(make_plan).await??;
+        if let (Some(picture), [job]) = (began_from, &mut jobs[..]) {
+            (job.began_from, job.known_choices) = (picture, vec![picture]);
         }
-        let mut edited = adding::add(node, jobs, made.versions, has_own_name, report).await?;
-        edited.remarks.unchanged = unchanged;
+
+        let editing = Editing {
+            album: id,
+            kind,
+            attention,
+            overruling,
+            new_name,
+            keeps_earlier_edit: false,
+            made_before: None,
+        };
+        let mut edited = editing.carry_out(node, jobs, report, progress_sender).await?;
         edited.remarks.hint = hint;
         Ok(edited)
     }
 }
 
-/// Which steps of a photo's edit make way for this recipe. The stored steps that scripts have always written are only appended.
-fn replacing_for(recipe: &str, kind: EditKind, replaces: bool) -> Replacing {
-    let mut steps = recipe.split('+');
-
-    if kind == EditKind::Separate {
-        Replacing::Nothing
-    } else if steps.clone().any(|step| liked_name(step).is_some()) {
+/// Which steps of a photo's edit make way for this recipe.
+fn replacing_for(recipe: &str, replaces: bool) -> Replacing {
+    if steps_of(recipe).any(|step| liked_name(step).is_some()) {
         Replacing::LookAndSliders
-    } else if replaces || steps.any(|step| step.starts_with("look:")) {
+    } else if replaces || steps_of(recipe).any(|step| edit::Role::of(step).kind == "look") {
         Replacing::SameKinds
     } else {
         Replacing::Nothing

@@ -6,20 +6,23 @@ use codec::UndecodedMedia;
 use crdt::ImageView;
 use crdt::fact::{Image, Version};
 use filters::Recipe;
-use filters::vocabulary::{OpenRecipe, Replacing, changes_nothing};
+use filters::Step;
+use filters::edit::{Edit, Replacing};
+use filters::vocabulary::OpenRecipe;
 use node::stacks::{self, Stacks};
 
+use super::catching_up::choices_of;
 use super::job::Job;
 use super::{Attention, failed};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::{FilteredImages, KnownVersion};
 use crate::editing::versions::sizing::{
-    advise_better, offer_better, recipe_for, size_of_photo, text_for_report,
+    advise_stronger, offer_stronger, recipe_for, size_of_photo, text_for_report,
 };
 use crate::editing::versions::upright::{Wording, upright};
 use commands_core::arguments::offered_line::offered_line;
 use commands_core::common::transfers::{is_within_reach, not_here};
-use commands_core::outsiders::cuts::{Edits, GENERATIONS_MAX, Lineage, has_cut, has_hide, is_of_look};
+use commands_core::outsiders::cuts::{Edits, GENERATIONS_MAX, Lineage, has_cut, has_hide};
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::outsiders::left_out::undecoded_kind;
 use commands_core::outsiders::{Grant, Outside, Withheld};
@@ -61,7 +64,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The report has the photos that get no job. The hint offers a better recipe, if this one will hardly show or clips.
+    /// The report has the photos that get no job. The hint offers a better recipe, if this one will hardly show.
     pub(crate) fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>, Option<String>) {
         let mut report = FilteredImages { album: self.album.name().to_owned(), ..FilteredImages::default() };
         let is_of_many = self.attention == Attention::Many;
@@ -75,22 +78,16 @@ impl<'a> Planner<'a> {
             let base = self.base_of(view, &photo);
 
             let is_film = undecoded_kind(&photo).is_some_and(UndecodedMedia::is_film);
-            if !seen.insert(base.image.hash) || (is_film && is_of_many) {
+            // Whoever hides something has to learn that a video still shows it.
+            let hides = has_hide(&self.steps.to_string());
+            if !seen.insert(base.image.hash) || (is_film && is_of_many && !hides) {
                 continue;
             }
             report.total += 1;
             bases.push(base.clone());
 
             if is_film && self.kind == EditKind::Show {
-                let why = format!("{} is a video, and only photos can show an edit", photo.name);
-                report.failed.push(failed(
-                    photo.name,
-                    Failure::new(
-                        Code::Usage,
-                        why,
-                        "without --show, \0/filter adds a filtered copy beneath the video",
-                    ),
-                ));
+                report.failed.push(failed(photo.name.clone(), video_refusal(&photo.name, hides)));
             } else if is_of_many && self.kind == EditKind::Show && self.has_steps(&base) {
                 report.already.push(KnownVersion {
                     source: photo.name,
@@ -116,21 +113,21 @@ impl<'a> Planner<'a> {
         let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image);
 
         match (bases, self.kind) {
-            ([base], EditKind::Show) => offer_better(
+            ([base], EditKind::Show) => offer_stronger(
                 &text,
                 size_of_base(base),
                 "\0/undo and then \0/filter",
                 &[first_job.name.as_str()],
                 &["--show".to_owned()],
             ),
-            ([base], EditKind::Separate) => offer_better(
+            ([base], EditKind::Separate) => offer_stronger(
                 &text,
                 size_of_base(base),
                 "\0/filter",
                 &[base.name.as_str()],
                 &["--separate".to_owned()],
             ),
-            _ => advise_better(&text, bases.iter().map(size_of_base)),
+            _ => advise_stronger(&text, bases.iter().map(size_of_base)),
         }
     }
 
@@ -143,6 +140,8 @@ impl<'a> Planner<'a> {
         let is_version_beneath = chosen.image.version.is_some() && chosen.image.hash != photo.image.hash;
         let is_one = self.attention != Attention::Many;
         let is_meant_itself = match self.kind {
+            // The editor sends the whole recipe, and the file that it runs on.
+            EditKind::Show if self.attention == Attention::Previewed => true,
             EditKind::Show => is_one && is_version_beneath,
             EditKind::Separate => is_one || is_version_beneath,
         };
@@ -153,54 +152,39 @@ impl<'a> Planner<'a> {
         self.stacks.shown(self.album, &photo.image.hash).unwrap_or_else(|| photo.clone())
     }
 
-    /// Whether this picture has the steps already: as its last ones, or where they would take their places.
+    /// Whether this picture has got the steps already.
     fn has_steps(&self, base: &ImageView) -> bool {
-        let texts =
-            |recipe: &Recipe| -> Vec<String> { recipe.steps().iter().map(ToString::to_string).collect() };
-        let Ok(own_steps) = recipe_for(self.album, &base.image, &self.steps) else { return false };
-        let mut added = texts(&own_steps);
-        let mut present =
-            self.edits.lineage(base.image.hash).map(|lineage| lineage.steps).unwrap_or_default();
+        let edit = self.edits.lineage(base.image.hash).and_then(|lineage| self.edits.value_of(&lineage));
+        let is_edited = base.image.version.is_some();
 
-        let is_only_look = added.iter().all(|step| is_of_look(step));
-        if is_only_look && self.replacing != Replacing::Nothing {
-            let present: Vec<&str> = present.iter().map(String::as_str).collect();
-            let added: Vec<&str> = added.iter().map(String::as_str).collect();
-            return self.replacing.apply(&present, &added) == present;
-        }
-
-        if is_only_look {
-            present.retain(|step| is_of_look(step));
-        } else if let Ok(steps) = upright(self.album, &base.image.hash, &own_steps, self.wording) {
-            added = texts(&steps);
-        }
-        present.ends_with(&added)
+        is_edited
+            && edit
+                .zip(self.steps_for(base).ok())
+                .is_some_and(|(edit, steps)| edit.has_had(&steps, self.replacing))
     }
 
-    fn job(&self, photo: &ImageView, base: ImageView) -> Result<Job> {
-        let base_file = base.image.hash;
-        let base_pixels = base.image.version.as_ref().map(|version| version.pixels.0);
+    fn steps_for(&self, base: &ImageView) -> Result<Recipe> {
         let steps = recipe_for(self.album, &base.image, &self.steps)?;
-        let steps = upright(self.album, &base_file, &steps, self.wording)?;
+        upright(self.album, &base.image.hash, &steps, self.wording)
+    }
+
+    /// A job that shows its picture has yet to catch up (`catching_up.rs`), which also checks that it uncovers nothing.
+    pub(super) fn job(&self, photo: &ImageView, base: ImageView) -> Result<Job> {
+        let (photo_file, base_file) = (photo.image.hash, base.image.hash);
+        let base_pixels = base.image.version.as_ref().map(|version| version.pixels.0);
+        let steps = self.steps_for(&base)?;
         let (source, recipe) = match self.kind {
-            EditKind::Show => self.one_recipe(base.image, steps),
-            EditKind::Separate => (base.image, steps),
+            EditKind::Show => self.one_recipe(photo_file, base.image, &steps),
+            EditKind::Separate => (base.image, Some(steps.clone())),
         };
 
-        let recipe_text = recipe.to_string();
-        let shows_original = self.replacing != Replacing::Nothing
-            && source.hash == photo.image.hash
-            && recipe_text.split('+').all(changes_nothing);
-
-        let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe_text));
-        let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
-        match (self.kind, undone) {
-            (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
-            (EditKind::Show, None) => {}
-            (EditKind::Separate, _) => {
-                self.check_separate(photo, undone)?;
-                self.check_other_albums(source.hash, lineage.as_ref())?;
-            }
+        let shows_original = recipe.is_none() && source.hash == photo_file;
+        let recipe = recipe.unwrap_or(steps);
+        let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe.to_string()));
+        if self.kind == EditKind::Separate {
+            let undone = self.edits.undone_by(&self.stacks, photo_file, lineage.as_ref());
+            self.check_separate(photo, undone, &recipe)?;
+            self.check_other_albums(source.hash, lineage.as_ref())?;
         }
 
         if !shows_original && !is_within_reach(self.node, &source.hash) {
@@ -208,8 +192,10 @@ impl<'a> Planner<'a> {
         }
         Ok(Job {
             name: photo.name.clone(),
-            photo: photo.image.hash,
+            photo: photo_file,
             base: base_file,
+            began_from: self.stacks.shown(self.album, &photo_file).map_or(photo_file, |edit| edit.image.hash),
+            known_choices: choices_of(&self.edits, photo_file),
             base_pixels: base_pixels.filter(|_| source.hash != base_file),
             hides: has_hide(&self.steps.to_string()),
             shows_original,
@@ -220,7 +206,7 @@ impl<'a> Planner<'a> {
     }
 
     /// A photo of its own goes out on links, whatever holds for the photo that it was made of.
-    fn check_separate(&self, photo: &ImageView, undone: Option<BlobHash>) -> Result<()> {
+    fn check_separate(&self, photo: &ImageView, undone: Option<BlobHash>, recipe: &Recipe) -> Result<()> {
         let outside = Outside::with_stacks(self.album, self.stacks.clone(), Grant::default());
         if outside.withholds(&photo.image.hash) == Some(Withheld::Waiting) {
             let why = format!("a visitor has sent {}, and no member has approved it yet", photo.name);
@@ -231,7 +217,7 @@ impl<'a> Planner<'a> {
         let is_intended = match self.attention {
             Attention::Previewed => true,
             // Whoever crops the next print out of a scan wants another part of it.
-            Attention::One => !self.edits.hides(edit) && self.steps.to_string().split('+').any(is_new_frame),
+            Attention::One => !self.edits.hides(edit) && recipe.steps().iter().any(is_new_frame),
             Attention::Many => false,
         };
         if is_intended {
@@ -259,31 +245,37 @@ impl<'a> Planner<'a> {
     }
 
     /// The earliest file from which one recipe makes the edit of `base` with the new steps. That is the original, unless the recipe
-    /// would be too long, or has a step that cannot be run here. If no step is left, the recipe has only those that change nothing.
-    fn one_recipe(&self, base: Image, steps: Recipe) -> (Image, Recipe) {
-        let new_text = steps.to_string();
-        let new_steps: Vec<&str> = new_text.split('+').collect();
+    /// would be too long, or has a step that cannot be run here. The recipe is `None` if no step is left.
+    fn one_recipe(&self, photo: BlobHash, base: Image, steps: &Recipe) -> (Image, Option<Recipe>) {
+        let recipe_on = |source: &Image, earlier_steps: &str| {
+            let shape = source.shape.as_ref()?;
+            let edit = Edit::read((shape.width, shape.height), earlier_steps)?.changed(steps, self.replacing);
 
+            // Only the editor takes boxes away. So any other edit of a photo with a conflict has the boxes of all rivals.
+            let edit = match self.attention {
+                Attention::Previewed => edit,
+                _ => self.edits.with_chosen_boxes(&photo, source.hash, edit),
+            };
+            edit.recipe().ok()
+        };
+
+        let mut recipe = recipe_on(&base, "").unwrap_or_else(|| Some(steps.clone()));
         let mut source = base;
-        let mut recipe = steps;
-        let mut earlier_text = String::new();
+        let mut earlier_steps = String::new();
 
         for _ in 0..GENERATIONS_MAX {
             let Some(version) = &source.version else { break };
             let Some(earlier) = self.entry(&version.source) else { break };
 
-            earlier_text = format!("{}+{earlier_text}", version.recipe);
-            let earlier_steps: Vec<&str> = earlier_text.split_terminator('+').collect();
-            let joined = self.replacing.apply(&earlier_steps, &new_steps).join("+");
-            if joined.is_empty() {
-                source = earlier.image;
-                continue;
-            }
-            let Ok(longer) = joined.parse::<Recipe>() else { break };
+            earlier_steps = format!("{}+{earlier_steps}", version.recipe);
+            let Some(longer) = recipe_on(&earlier.image, &earlier_steps) else { break };
 
-            let lacks_background =
-                longer.background_file().is_some_and(|file| self.entry(&BlobHash(file)).is_none());
-            if may_move_cut(&earlier.image, version, &joined) || lacks_background {
+            let cannot_run = |recipe: &Recipe| {
+                let lacks_background =
+                    recipe.background_file().is_some_and(|file| self.entry(&BlobHash(file)).is_none());
+                lacks_background || may_move_cut(&earlier.image, version, &recipe.to_string())
+            };
+            if longer.as_ref().is_some_and(cannot_run) {
                 break;
             }
 
@@ -292,6 +284,17 @@ impl<'a> Planner<'a> {
         }
         (source, recipe)
     }
+}
+
+/// A video cannot show an edit, so a box would hide nothing in it.
+pub(crate) fn video_refusal(video: &str, hides: bool) -> Failure {
+    let hint = match hides {
+        true => {
+            "nothing is hidden; calotype apply FILE NEW.mp4 RECIPE makes a covered copy, which you can add in its place"
+        }
+        false => "without --show, \0/filter adds a filtered copy beneath the video",
+    };
+    Failure::new(Code::Usage, format!("{video} is a video, and only photos can show an edit"), hint)
 }
 
 /// Whether a recipe's cuts may lie elsewhere in `source` than they did for the author of `version`. Another decoder may find a picture
@@ -303,6 +306,6 @@ pub(super) fn may_move_cut(source: &Image, version: &Version, recipe: &str) -> b
     stacks::is_raw(source) && !has_same_decoder && has_cut(recipe)
 }
 
-fn is_new_frame(step: &str) -> bool {
-    step.starts_with("crop:") || step.starts_with("unskew:")
+fn is_new_frame(step: &Step) -> bool {
+    matches!(step, Step::Crop(_) | Step::Unskew(_))
 }

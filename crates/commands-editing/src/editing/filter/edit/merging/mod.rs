@@ -14,7 +14,7 @@ use crdt::fact::Image;
 use node::BackgroundTask;
 use node::overruled::Merging;
 
-pub use self::rule::{DueMerge, due_merges};
+pub use self::rule::{DueMerge, due_after_undo, due_merges};
 use super::Attention;
 use super::job::{Job, Jobs};
 use super::plan::may_move_cut;
@@ -46,8 +46,10 @@ struct Plan {
 
 #[derive(Default)]
 struct Outcome {
-    /// Whether an album may have got a merge meanwhile.
-    has_merged: bool,
+    /// The photos that have got a merge.
+    merged: Vec<BlobHash>,
+    /// Whether another task was merging meanwhile.
+    was_busy: bool,
     is_waiting: bool,
 }
 
@@ -79,7 +81,25 @@ async fn merge_after_sync(node: &Handle) -> Result<()> {
 pub async fn finish_sync(node: &Handle, progress_sender: &ProgressSender) -> Result<bool> {
     let outcome = Box::pin(merge_all(node, progress_sender)).await?;
     let has_repaired = Box::pin(node::overruled::refresh(node)).await?;
-    Ok(outcome.has_merged || has_repaired)
+    Ok(!outcome.merged.is_empty() || outcome.was_busy || has_repaired)
+}
+
+/// After an undo of these facts: takes the undone edits out of the edits that were built on them. Returns the names of those photos.
+pub async fn take_out_undone(node: &Handle, id: AlbumId, undone: Vec<FactId>) -> Result<Vec<String>> {
+    let make_plan = move |node: &Snapshot| {
+        album_here(node, id).map(|album| plan_of(node, album, due_after_undo(album, &undone)))
+    };
+    let merges = node.read_snapshot(make_plan).await??.merges;
+    if merges.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut names: BTreeMap<BlobHash, String> =
+        merges.iter().map(|merge| (merge.due.photo, merge.name.clone())).collect();
+
+    // The undo is written already, so this is not stopped halfway.
+    let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);
+    let outcome = Box::pin(merge(node, id, merges, &progress_sender)).await?;
+    Ok(outcome.merged.iter().filter_map(|photo| names.remove(photo)).collect())
 }
 
 /// The albums in which this computer is about to merge edits.
@@ -94,7 +114,7 @@ async fn merge_all(node: &Handle, progress_sender: &ProgressSender) -> Result<Ou
     let is_busy = turn.try_lock().is_err();
     let _turn = turn.lock().await;
 
-    let mut outcome = Outcome { has_merged: is_busy, is_waiting: false };
+    let mut outcome = Outcome { was_busy: is_busy, ..Outcome::default() };
     let albums = node.with(|node| node.engine.albums().map(Album::id).collect::<Vec<_>>()).await?;
     for id in albums {
         let failed = node.with(|node| Merging::of(node).failed()).await?;
@@ -106,7 +126,7 @@ async fn merge_all(node: &Handle, progress_sender: &ProgressSender) -> Result<Ou
             let rest = merges.split_off(merges.len().min(MERGES_PER_COMMAND_MAX));
             let part = Box::pin(merge(node, id, merges, progress_sender)).await?;
 
-            outcome.has_merged |= part.has_merged;
+            outcome.merged.extend(part.merged);
             outcome.is_waiting |= part.is_waiting;
             merges = rest;
         }
@@ -115,19 +135,28 @@ async fn merge_all(node: &Handle, progress_sender: &ProgressSender) -> Result<Ou
 }
 
 fn plan(node: &Snapshot, album: &Album, failed: &BTreeSet<Vec<FactId>>) -> Plan {
+    let mut due = node.device().map(|device| due_merges(album, &device)).unwrap_or_default();
+    due.retain(|due| !failed.contains(&due.rival_ids));
+    plan_of(node, album, due)
+}
+
+/// Those of the merges that this computer can make.
+fn plan_of(node: &Snapshot, album: &Album, due_merges: Vec<DueMerge>) -> Plan {
     let mut plan = Plan::default();
     let may_edit = node.signed_in
         && !node.is_revoked()
         && !node::albums::has_quit(node, &album.id())
         && rights::require_role(node, album, Role::Contributor).is_ok();
-    let Some(device) = node.device().filter(|_| may_edit) else { return plan };
+    if !may_edit {
+        return plan;
+    }
 
-    for due in due_merges(album, &device) {
+    for due in due_merges {
         let Some(view) = album.images_of_blob(&due.photo).into_iter().next() else { continue };
 
         let mut versions = due.rival_pictures.iter().filter_map(|rival| rival.version.as_ref());
         let is_unsafe = versions.any(|version| may_move_cut(&view.image, version, &version.recipe));
-        if is_unsafe || failed.contains(&due.rival_ids) {
+        if is_unsafe {
             continue;
         }
 
@@ -148,7 +177,7 @@ async fn merge(
     progress_sender: &ProgressSender,
 ) -> Result<Outcome> {
     let sources = merges.iter().map(|merge| (merge.name.clone(), merge.original.clone())).collect();
-    let jobs = Jobs::new(id, EditKind::Show, Attention::One, merges.iter().map(job_for).collect());
+    let jobs = Jobs::new(id, EditKind::Show, Attention::One, merges.iter().map(job_for).collect(), None);
     let made = filter_images(node, sources, progress_sender, &VersionMaker::Edits(Arc::new(jobs))).await;
 
     let mut by_name: BTreeMap<String, DueMerge> =
@@ -167,8 +196,8 @@ async fn merge(
 
     let with_merge = |(name, picture): (String, Image)| Some((by_name.remove(&name)?, picture));
     let pictures = made.versions.into_iter().filter_map(with_merge).collect();
-    let has_merged = writing::write(node, id, pictures).await?;
-    Ok(Outcome { has_merged, is_waiting })
+    let merged = writing::write(node, id, pictures).await?;
+    Ok(Outcome { merged, is_waiting, was_busy: false })
 }
 
 fn job_for(merge: &PlannedMerge) -> Job {
@@ -179,6 +208,8 @@ fn job_for(merge: &PlannedMerge) -> Job {
         source: merge.original.clone(),
         recipe: merge.due.recipe.clone(),
         lineage: None,
+        began_from: merge.due.photo,
+        known_choices: Vec::new(),
         base_pixels: None,
         hides: false,
         shows_original: false,

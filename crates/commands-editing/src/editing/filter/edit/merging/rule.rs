@@ -1,17 +1,15 @@
 //! Decides which photos get a merged edit, and what its recipe is. It reads nothing but the album, so all computers decide alike.
 //!
 //! The *rivals* of a photo are the choices of its picture that nobody has replaced knowingly. `crdt` finds them and their base, and
-//! `filters` merges the values of two edits.
+//! `filters` merges the values of two edits. An undo is a merge too: of what the photo shows, with the way back from the undone edit.
 
 use crdt::Album;
 use crdt::FactId;
 use crdt::fact::Image;
 use crdt::id::{BlobHash, PublicKey};
-use crdt::note::{Choice, ChoiceHistory};
+use crdt::note::{Choice, ChoiceHistory, Field};
 use filters::Recipe;
-use filters::vocabulary::EditValues;
-
-use commands_core::outsiders::cuts::{Edits, Lineage};
+use filters::edit::Edit;
 
 /// Most bases that are looked up for one photo. A base may be a conflict with a base of its own, and a cheat could nest them deeply.
 const BASES_MAX: usize = 64;
@@ -27,89 +25,128 @@ pub struct DueMerge {
     pub recipe: Recipe,
 }
 
+impl DueMerge {
+    /// `None` if the edit has no recipe.
+    fn new(photo: BlobHash, rivals: &[Choice], edit: &Edit) -> Option<Self> {
+        Some(DueMerge {
+            photo,
+            rival_ids: rivals.iter().map(|rival| rival.id).collect(),
+            rival_pictures: rivals.iter().filter_map(|rival| rival.picture.clone()).collect(),
+            recipe: edit.recipe().ok()??,
+        })
+    }
+}
+
 /// The merges that this device has to write. Each device that has written a rival does so, since the others may be switched off.
 pub fn due_merges(album: &Album, device: &PublicKey) -> Vec<DueMerge> {
-    let photos = album.photos_with_rival_of(device);
-    let edits = Edits::of(album);
+    let histories = album.choice_histories(&album.photos_with_rival_of(device));
+    histories.into_iter().filter_map(|(photo, history)| merge_of(album, photo, &history)).collect()
+}
 
-    let histories = album.choice_histories(&photos).into_iter();
-    histories.filter_map(|(photo, history)| merge_of(&edits, photo, &history)).collect()
+/// The edits that an undo of these facts calls for. Where later edits were built on an undone one, its changes are taken out of them.
+/// The answer is the same before and after the undo.
+pub fn due_after_undo(album: &Album, undone: &[FactId]) -> Vec<DueMerge> {
+    let photo_of = |id: &FactId| album.note(id).filter(|note| note.field == Field::Top)?.image;
+    let notes: Vec<(BlobHash, &FactId)> = undone.iter().filter_map(|id| Some((photo_of(id)?, id))).collect();
+    let histories = album.choice_histories(&notes.iter().map(|(photo, _)| *photo).collect());
+
+    let without_note = |(photo, id): (BlobHash, &FactId)| {
+        let history = histories.get(&photo)?;
+        let (own, replaced) = history.built_upon(id)?;
+        let rivals = history.rivals();
+        if !own.is_edit || !are_all_edits(&rivals) {
+            return None;
+        }
+
+        // A value that somebody has changed again since is theirs, so the shown edit wins a clash.
+        let mut folding = Folding::new(album, photo, history)?;
+        let shown = folding.merged(&rivals)?;
+        let merged = Edit::merge(&folding.edit_of(&own)?, &shown, &folding.seen_among(&replaced)?);
+        DueMerge::new(photo, &rivals, &merged.edit).filter(|_| merged.edit != shown)
+    };
+    notes.into_iter().filter_map(without_note).collect()
 }
 
 /// `None` if the rivals stay as they are. A new edit replaces all of them, so either all merge or none does.
-fn merge_of(edits: &Edits<'_>, photo: BlobHash, history: &ChoiceHistory<'_>) -> Option<DueMerge> {
+fn merge_of(album: &Album, photo: BlobHash, history: &ChoiceHistory<'_>) -> Option<DueMerge> {
     let rivals = history.rivals();
-
-    // Whoever picks an existing picture, or the original, wants exactly that one.
-    if !rivals.iter().all(|rival| rival.is_edit) {
-        return None;
-    }
-    if history.has_undone_merge(&rivals) {
+    if !are_all_edits(&rivals) || history.has_undone_merge(&rivals) {
         return None;
     }
 
     // Two releases may make different files of the same values, and would then answer each other forever.
-    let values: Vec<EditValues> = rivals.iter().map(values_of).collect::<Option<_>>()?;
-    if values.windows(2).all(|pair| pair[0] == pair[1]) {
+    let mut folding = Folding::new(album, photo, history)?;
+    let edits = folding.edits_of(&rivals)?;
+    if edits.windows(2).all(|pair| pair[0] == pair[1]) {
         return None;
     }
-
-    let recipe = Folding { history, bases_left: BASES_MAX }.merged(&rivals)?.recipe()?;
-    let rival_pictures: Vec<Image> = rivals.iter().filter_map(|rival| rival.picture.clone()).collect();
-
-    let lineage = Lineage { original: photo, steps: Vec::new() }.followed_by(&recipe.to_string());
-    if rival_pictures.iter().any(|rival| edits.shows_more(Some(&lineage), rival.hash)) {
-        return None;
-    }
-
-    let rival_ids = rivals.iter().map(|rival| rival.id).collect();
-    Some(DueMerge { photo, rival_ids, rival_pictures, recipe })
+    DueMerge::new(photo, &rivals, &folding.merged(&rivals)?)
 }
 
-/// `None` if the picture is more than a set of values.
-fn values_of(choice: &Choice) -> Option<EditValues> {
-    match &choice.picture {
-        Some(picture) => EditValues::of(&picture.version.as_ref()?.recipe),
-        None => Some(EditValues::default()),
-    }
+/// Whoever picks an existing picture, or the original, wants exactly that one.
+fn are_all_edits(rivals: &[Choice]) -> bool {
+    rivals.iter().all(|rival| rival.is_edit)
 }
 
 /// Merges any number of rivals, by folding in one after the other.
 struct Folding<'a> {
     history: &'a ChoiceHistory<'a>,
+    /// Width and height of the photo.
+    size: (u32, u32),
     bases_left: usize,
 }
 
-impl Folding<'_> {
-    /// `None` if they clash.
-    fn merged(&mut self, rivals: &[Choice]) -> Option<EditValues> {
-        let mut merged = values_of(rivals.first()?)?;
-
-        for (position, rival) in rivals.iter().enumerate().skip(1) {
-            let values = values_of(rival)?;
-            if values != merged {
-                let base = self.base(&rivals[..position], rival)?;
-                merged = EditValues::merge(&base, &merged, &values)?;
-            }
-        }
-        Some(merged)
+impl<'a> Folding<'a> {
+    /// `None` if the photo is not in the album.
+    fn new(album: &Album, photo: BlobHash, history: &'a ChoiceHistory<'a>) -> Option<Self> {
+        let shape = album.images_of_blob(&photo).into_iter().next()?.image.shape?;
+        Some(Folding { history, size: (shape.width, shape.height), bases_left: BASES_MAX })
     }
 
-    /// The edit from which both sides began. If they had seen a conflict, that is its merge, or else the edit that had won.
-    fn base(&mut self, folded: &[Choice], next: &Choice) -> Option<EditValues> {
-        self.bases_left = self.bases_left.checked_sub(1)?;
-
-        let rivals = self.history.base(folded, next);
-        let Some(winner) = rivals.first() else { return Some(EditValues::default()) };
-
-        if !rivals.iter().all(|rival| rival.is_edit) {
-            return values_of(winner);
+    fn edit_of(&self, choice: &Choice) -> Option<Edit> {
+        match &choice.picture {
+            Some(picture) => Edit::read(self.size, &picture.version.as_ref()?.recipe),
+            None => Edit::read(self.size, ""),
         }
-        match self.merged(&rivals) {
-            Some(merged) => Some(merged),
-            // The search was cut short, so it is not known whether they clash.
-            None if self.bases_left == 0 => None,
-            None => values_of(winner),
+    }
+
+    fn edits_of(&self, choices: &[Choice]) -> Option<Vec<Edit>> {
+        choices.iter().map(|choice| self.edit_of(choice)).collect()
+    }
+
+    /// `None` if they clash. They also do if one has uncovered what another still leaves out: only a person can decide that.
+    fn merged(&mut self, rivals: &[Choice]) -> Option<Edit> {
+        let edits = self.edits_of(rivals)?;
+        let mut merged = edits.first()?.clone();
+
+        for (position, edit) in edits.iter().enumerate().skip(1) {
+            if *edit != merged {
+                self.bases_left = self.bases_left.checked_sub(1)?;
+                let base = self.seen_among(&self.history.base(&rivals[..position], &rivals[position]))?;
+
+                let result = Edit::merge(&base, &merged, edit);
+                merged = (!result.has_clash).then_some(result.edit)?;
+            }
         }
+        edits.iter().all(|edit| merged.has_cuts_of(edit)).then_some(merged)
+    }
+
+    /// The edit from which somebody began who saw these rivals: their merge, or else the one that the album showed.
+    fn seen_among(&mut self, rivals: &[Choice]) -> Option<Edit> {
+        if rivals.is_empty() {
+            return Edit::read(self.size, "");
+        }
+        if are_all_edits(rivals) {
+            match self.merged(rivals) {
+                Some(merged) => return Some(merged),
+                // The search was cut short, so it is not known whether they clash.
+                None if self.bases_left == 0 => return None,
+                None => {}
+            }
+        }
+
+        let mut edits = self.edits_of(rivals)?;
+        let shown = Edit::first_with_all_boxes(&edits).unwrap_or(0);
+        Some(edits.swap_remove(shown))
     }
 }

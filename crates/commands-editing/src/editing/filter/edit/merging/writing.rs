@@ -3,17 +3,23 @@
 use crdt::fact::Image;
 use crdt::note::{Field, Note};
 use crdt::overruled::mark_as_merge;
+use filters::edit::rotates;
 use node::overruled::Merging;
 use node::stacks::Stacks;
 
+use super::super::adding::entry_to_show;
 use super::DueMerge;
 use commands_albums::images::adding::{note_stored, read_stacks, stored_files};
 use commands_albums::images::replaced_edits::dispensable_entries;
-use commands_core::outsiders::cuts::Edits;
+use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::prelude::*;
 
-/// Returns whether it wrote anything.
-pub(super) async fn write(node: &Handle, id: AlbumId, pictures: Vec<(DueMerge, Image)>) -> Result<bool> {
+/// Returns the photos that have got their picture.
+pub(super) async fn write(
+    node: &Handle,
+    id: AlbumId,
+    pictures: Vec<(DueMerge, Image)>,
+) -> Result<Vec<BlobHash>> {
     let stacks = read_stacks(node, id).await?;
 
     let start_writing = move |node: &mut Node| {
@@ -38,13 +44,13 @@ pub(super) async fn write(node: &Handle, id: AlbumId, pictures: Vec<(DueMerge, I
         }
 
         note_stored(node, stored_files(accepted.iter().map(|(_, picture)| picture)))?;
-        edit_by(node, Origin::Background, id, facts, removes)
+        let photos: Vec<BlobHash> = accepted.iter().map(|(due, _)| due.photo).collect();
+        Ok::<_, Failure>((photos, edit_by(node, Origin::Background, id, facts, removes)?))
     };
-    let durable = node.with(start_writing).await??;
+    let (photos, durable) = node.with(start_writing).await??;
 
-    let has_written = durable.is_some();
     wait_until_stored(durable).await?;
-    Ok(has_written)
+    Ok(photos)
 }
 
 fn is_still_due(album: &Album, due: &DueMerge) -> bool {
@@ -61,7 +67,8 @@ fn can_be_shown(album: &Album, stacks: &Stacks, due: &DueMerge, picture: &Image)
 
     let edits = Edits::of(album);
     let is_of_this_photo = stacks.top_above(&picture.hash) == Some(due.photo);
-    is_of_this_photo && edits.undone_by(stacks, due.photo, edits.lineage(picture.hash).as_ref()).is_none()
+    let wanted = Lineage::new(due.photo, &due.recipe.to_string());
+    is_of_this_photo && edits.has_cuts_of(edits.lineage(picture.hash).as_ref(), &wanted)
 }
 
 fn facts_for(album: &Album, merges: &[(DueMerge, Image)]) -> Vec<Fact> {
@@ -70,13 +77,7 @@ fn facts_for(album: &Album, merges: &[(DueMerge, Image)]) -> Vec<Fact> {
     let mut notes = Vec::new();
 
     for (due, picture) in merges {
-        // A known file gets another entry, so that it stays if somebody replaces it meanwhile. Entries of one name show as one.
-        let known_name =
-            album.entries_from(&picture.hash).next().filter(|(_, known, _)| known.hash == picture.hash);
-        let name = known_name.map_or_else(|| picture.name.clone(), |(_, known, _)| known.name);
-
-        // The same time in the entry and in the note marks the picture as made to be shown.
-        entries.push(Fact::Image(Image { name, at: now, ..picture.clone() }));
+        entries.push(entry_to_show(album, picture, now));
         notes.push(Note::of_file(due.photo, Field::Top, Some(picture.hash.hex()), now));
 
         let turn = album.noted(&turned_like(due), Field::Turn);
@@ -94,7 +95,6 @@ fn facts_for(album: &Album, merges: &[(DueMerge, Image)]) -> Vec<Fact> {
 
 /// The file whose turn the merged edit gets. That is the photo, unless a rival rotates it: its author has set it upright already.
 fn turned_like(due: &DueMerge) -> BlobHash {
-    let rotates = |recipe: &str| recipe.split('+').any(|step| step.starts_with("rotate"));
     let is_rotated = |rival: &&Image| rival.version.as_ref().is_some_and(|version| rotates(&version.recipe));
 
     let rotated_rival =
