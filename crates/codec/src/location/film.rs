@@ -52,6 +52,7 @@ const BUDGET: Budget = Budget {
 /// Which notes a film keeps beside its pictures, its sound and its date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FilmNotes {
+    /// For people outside the album.
     None,
     /// Its camera, title, description, keywords, author and copyright.
     Own,

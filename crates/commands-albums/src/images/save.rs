@@ -8,7 +8,7 @@ use std::path::Path;
 use node::images::import::IMAGE_ENDINGS;
 use node::stacks::{self, Reach};
 use node::storage::blobs::{discard_if_damaged, reporting_bytes};
-use platform::disk::Destination;
+use platform::disk::;
 use store::BlobError;
 
 use crate::images::export::ExportReport;
@@ -189,7 +189,7 @@ impl Command for Save {
         let size = match &picture.finished {
             Some(file) => {
                 path = with_ending_for(&file.bytes, path);
-                let (destination, bytes) = (Destination::new(&path, self.force), file.bytes.clone());
+                let (destination, bytes) = (::new(&path, self.force), file.bytes.clone());
                 let written = blocking(move || destination.write(&bytes)).await;
                 written.map_err(|error| save_failure(&path, error))?;
                 file.bytes.len() as u64
