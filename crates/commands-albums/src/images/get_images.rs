@@ -203,11 +203,9 @@ pub fn image_table_with<'a>(
 /// The day on which an image was taken. In a list that is sorted by a time, it is that time to the second.
 fn time_text(image: &ImageEntry, sort: Option<Sort>) -> String {
     match (sort, &image.taken) {
-        (Some(Sort::Date), _) => clean(&format!(
-            "{} {}",
-            terminal::time::date(&image.added),
-            terminal::time::time_of_day(&image.added)
-        )),
+        (Some(Sort::Date), _) => {
+            format!("{} {}", terminal::time::date(&image.added), terminal::time::time_of_day(&image.added))
+        }
         (Some(Sort::Taken), Some(taken)) => {
             shorten(&taken.replacen('T', " ", 1), "YYYY-MM-DD HH:MM:SS".len())
         }

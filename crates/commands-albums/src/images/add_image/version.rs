@@ -16,8 +16,9 @@ use node::stacks;
 use super::AddedImages;
 use super::sources::Sources;
 use crate::images::adding::{
-    IfKnown, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
+    AddOutcome, IfKnown, check_image_name, entries_of, note_stored, plan_adding, require_right_to_add, stored_files,
 };
+use crate::notes::set_top::notes_to_show;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
@@ -102,13 +103,10 @@ impl Command for AddVersion {
         if versions.is_empty() && known.is_empty() {
             return report.into_result();
         }
-        let outcome = match self.show {
-            true => Box::pin(add_and_show(node, before, versions, known)).await?,
-            false => add_images(node, id, versions, IfKnown::LeaveOut).await?,
-        };
+        let (outcome, command) = write(node, id, photo.image.hash, versions, known, self.show).await?;
 
         report.already.extend(outcome.known.into_iter().map(Into::into));
-        report.command = outcome.command.map(|command| command.hex());
+        report.command = command.map(|command| command.hex());
         let read_entries = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             report.added = entries_of(node, album, &outcome.added);
@@ -117,6 +115,32 @@ impl Command for AddVersion {
         };
         node.read_snapshot(read_entries).await?
     }
+}
+
+/// Adds the new version, and shows it or the `known` one, as one command. Planning it checks the consent to uncover once more, since
+/// somebody may have hidden a part of the photo during the import.
+async fn write(
+    node: &Handle,
+    id: AlbumId,
+    photo: BlobHash,
+    versions: Vec<(String, Image)>,
+    known: Vec<BlobHash>,
+    show: bool,
+) -> Result<(AddOutcome, Option<CommandId>)> {
+    let files = stored_files(versions.iter().map(|(_, image)| image));
+    node.with(move |node| note_stored(node, files)).await??;
+
+    let plan = move |node: &Snapshot| {
+        let album = album_here(node, id)?;
+        let pictures = versions.iter().map(|(_, image)| image.hash).chain(known);
+        let shown = pictures.filter(|_| show).map(|picture| (photo, picture)).collect();
+
+        let (outcome, mut facts) = plan_adding(node, id, versions, IfKnown::LeaveOut)?;
+        facts.extend(notes_to_show(album, &stacks::current(node, album), shown));
+        Ok((outcome, id, Wish::draft(facts, Vec::new())))
+    };
+    let (outcome, edit) = plan_edit(node, Origin::Person, plan).await?;
+    Ok((outcome, edit.write(node).await?))
 }
 
 pub(super) fn one_file_only() -> Failure {
