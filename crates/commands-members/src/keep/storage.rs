@@ -357,6 +357,10 @@ pub fn unlisted_text(count: u64) -> String {
 }
 
 impl Show for StorageUse {
+    fn names_commands(&self) -> bool {
+        true
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |name: String, bytes: u64, remark: String| {
             vec![

@@ -76,8 +76,7 @@ impl Ui {
         self.scope.follow_renaming(reply);
 
         if self.json {
-            let warning = reply.as_show().warning().unwrap_or_default();
-            self.print_message(&(warning + &reply.warnings.feeders));
+            self.print_message(&reply.as_show().warning().unwrap_or_default());
             return write_out(&reply.json());
         }
 
