@@ -183,7 +183,7 @@ async fn with_present_names(node: &Handle, album: AlbumId, added: &[ImageEntry])
 /// a connection or a published link give the file up. Any other cause may pass, such as a read error or a full disk.
 pub fn is_fault_of_file(failed: &FailedFile) -> bool {
     match failed.code {
-        Code::NotAnImage | Code::Damaged | Code::Usage => true,
+        Code::NotAnImage | Code::Damaged | Code::Partial | Code::Usage => true,
         Code::TooLarge => !has_run_out_of_time(&failed.message),
         _ => false,
     }

@@ -28,8 +28,6 @@ pub struct AddedUploads {
     pub hashes: BTreeMap<String, String>,
     /// Paths of the files that the album had already.
     pub already: Vec<String>,
-    /// Paths of the files that may still tell their place, although that was to be removed.
-    pub location_unsure: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub words_left_out: Vec<commands_albums::images::add_image::LostWords>,
     pub failed: Vec<FailedFile>,
@@ -72,7 +70,6 @@ impl Command for AddUploads {
             command: command.map(|command| command.hex()),
             hashes,
             already: report.already.into_iter().map(|image| image.path).collect(),
-            location_unsure: report.location_unsure.into_iter().map(|file| file.path).collect(),
             words_left_out: report.words_left_out,
             failed,
         })

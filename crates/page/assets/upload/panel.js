@@ -88,7 +88,7 @@ const list = (label, entries, render) =>
  * @param {Sending} sending
  * @param {(wishes: Wish[]) => unknown} send
  */
-export function showSummary({ added, known, failed, unsure, uncovered, unread, left, undoable, albumNames }, send) {
+export function showSummary({ added, known, failed, uncovered, unread, left, undoable, albumNames }, send) {
   const changes = [...undoable.values()];
   changes.forEach(noteUndoable);
   const undoAll = async () => {
@@ -129,13 +129,6 @@ export function showSummary({ added, known, failed, unsure, uncovered, unread, l
           button({ label: t("Compare them whole"), onClick: () => send(sampled) }),
         ],
       ),
-    unsure.length > 0 &&
-      h(
-        "details",
-        null,
-        h("summary", null, tn(unsure.length, "{n} file may still tell where it was taken", "{n} files may still tell where they were taken")),
-        list(t("May tell their place"), unsure, (name) => h("bdi", null, name)),
-      ),
     unread.size > 0 &&
       h(
         "details",
@@ -150,7 +143,7 @@ export function showSummary({ added, known, failed, unsure, uncovered, unread, l
     ],
     buttons.length > 0 && h("div", { class: "row" }, buttons),
   );
-  if (!(left || failed.length || unsure.length || uncovered.length || unread.size || sampled.length)) closeSoon();
+  if (!(left || failed.length || uncovered.length || unread.size || sampled.length)) closeSoon();
 }
 
 /**

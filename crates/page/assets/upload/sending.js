@@ -40,8 +40,6 @@ export class Sending extends EventTarget {
   known = [];
   /** @type {(Failure & {name: string, wish?: Wish})[]} */
   failed = [];
-  /** @type {string[]} Names of files that may still tell where they were taken. */
-  unsure = [];
   /** @type {import("../core/uncovering.js").UncoveredPhotos} The files that show what another album hides. */
   uncovered = [];
   /** @type {Set<string>} The photos and sidecars whose words did not come along, each with the reason. */
@@ -235,7 +233,6 @@ export class Sending extends EventTarget {
     const answer = await this.#post("add", items);
     this.added += answer.added;
     for (const name of answer.already) this.known.push({ name });
-    this.unsure.push(...answer.location_unsure);
     for (const line of answer.words_left_out) this.unread.add(line);
     for (const failure of answer.failed) {
       if (failure.index !== null && items[failure.index]?.isDone === false) this.#finish(items[failure.index], failure);

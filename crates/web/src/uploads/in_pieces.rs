@@ -108,7 +108,6 @@ struct AddAnswer {
     already: Vec<String>,
     /// Those that the files have in the album.
     hashes: Vec<String>,
-    location_unsure: Vec<String>,
     /// For each photo or sidecar whose words did not come along: its name, and why.
     words_left_out: Vec<String>,
     failed: Vec<NotAdded>,
@@ -330,7 +329,6 @@ async fn add_files(
             commands: Vec::from_iter(report.command.clone()),
             already: report.already.iter().map(name_of).collect(),
             hashes: report.hashes.values().cloned().collect(),
-            location_unsure: report.location_unsure.iter().map(name_of).collect(),
             words_left_out: report
                 .words_left_out
                 .iter()

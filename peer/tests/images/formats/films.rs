@@ -91,7 +91,13 @@ fn without_ffmpeg_the_files_tell_size_date_and_damage() {
     old[..first_box.len()].copy_from_slice(&first_box);
     put(&world, "card/old.MOV", &old);
 
-    let reply = json_with(&album(&world), &["add-image", "card", "--strip-gps"], ("PATH", "/nowhere"));
+    // A video whose place cannot be removed does not reach the members.
+    let home = album(&world);
+    let refused = home.run(&["add-image", "card/b.mkv", "--strip-gps"], "");
+    assert!(refused.code == 7 && refused.err.contains("without --strip-gps"), "{refused:?}");
+    assert_eq!(home.json(&["get-images"])["total"], 0);
+
+    let reply = json_with(&home, &["add-image", "card"], ("PATH", "/nowhere"));
     let (time, none) = (json!("2009-03-10T15:04:43"), Value::Null);
     for (name, width, taken) in [
         ("a.AVI", Some(96), &json!("2009-03-10T00:00:00")),
@@ -118,5 +124,4 @@ fn without_ffmpeg_the_files_tell_size_date_and_damage() {
         assert_eq!(added(&reply, name)["damaged"], true, "{name}");
     }
     assert_eq!(reply["skipped"], 1, "the song");
-    assert_eq!(reply["location_unsure"].as_array().unwrap().len(), 15, "all but the MOV");
 }

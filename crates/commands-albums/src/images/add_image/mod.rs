@@ -28,7 +28,7 @@ use node::loading::{AlbumUse, OneAlbum};
 pub use self::classic::{AddClassic, AddClassics};
 pub use self::removed::{FoundBy, RemovedFile};
 
-pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
+pub use self::report::{AddedImages, KnownImage, UnsupportedFiles};
 use self::sources::Sources;
 pub use self::version::AddVersion;
 pub use self::words::{LostWords, WordCounts};
@@ -433,9 +433,6 @@ impl AddedImages {
         }
         if file.stripped {
             self.stripped.push(path.clone());
-        }
-        if !file.unread.is_empty() {
-            self.location_unsure.push(UnsureFile { path: path.clone(), parts: file.unread });
         }
         NewImage { path, image: file.image, micros: file.micros }
     }

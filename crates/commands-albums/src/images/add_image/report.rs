@@ -8,7 +8,7 @@ use super::words::{LostWords, WordCounts};
 use crate::images::adding::KnownEntry;
 use commands_core::entrances::announcements::{Publication, audience_line};
 use commands_core::prelude::*;
-use commands_core::printing::page::{self, unremoved_place_note};
+use commands_core::printing::page;
 use commands_core::selection::entries::unverifiable_mark;
 
 /// How many files a line names.
@@ -29,8 +29,8 @@ pub struct AddedImages {
     /// Files from which the place where they were taken was removed, as `--strip-gps` asks. The stored bytes differ from the
     /// file.
     pub stripped: Vec<String>,
-    /// Files that may still tell where they were taken, in a part that could not be checked.
-    pub location_unsure: Vec<UnsureFile>,
+    /// Always empty: a file whose place cannot be removed is among `failed`.
+    pub location_unsure: Vec<String>,
     /// The names of the films that are in the album without a preview, by the reason.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub no_preview: BTreeMap<String, Vec<String>>,
@@ -80,14 +80,6 @@ pub struct UnsupportedFiles {
     /// `video (AVI)`
     pub kind: String,
     pub paths: Vec<String>,
-}
-
-/// A file that may still tell where it was taken, although the place was to be removed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnsureFile {
-    pub path: String,
-    /// The parts of the file that could not be checked.
-    pub parts: Vec<String>,
 }
 
 /// A file whose bytes the album has already, as the image `name`.
@@ -159,7 +151,6 @@ impl AddedImages {
             .chain(self.failed.iter_mut().map(|file| &mut file.path))
             .chain(&mut self.stripped)
             .chain(&mut self.side_files_unread)
-            .chain(self.location_unsure.iter_mut().map(|file| &mut file.path))
             .chain(self.left_out.iter_mut().flat_map(|files| &mut files.paths))
             .chain(self.passed_over.values_mut().flatten())
             .chain(self.words_left_out.iter_mut().map(|file| &mut file.path))
@@ -310,15 +301,6 @@ impl AddedImages {
         };
         self.failed.iter().filter_map(line).collect()
     }
-
-    /// One remark for all files with the same unreadable parts, as the photos of one camera have.
-    fn unsure_files_text(&self) -> String {
-        let mut paths_by_parts = BTreeMap::<&[String], Vec<String>>::new();
-        for file in &self.location_unsure {
-            paths_by_parts.entry(&file.parts).or_default().push(file.path.clone());
-        }
-        paths_by_parts.iter().map(|(parts, paths)| unremoved_place_note(paths, parts)).collect()
-    }
 }
 
 impl Show for AddedImages {
@@ -354,15 +336,13 @@ impl Show for AddedImages {
             }
             None => out.push_str(&self.details(paint)),
         }
-        let is_sure = |path: &&String| self.location_unsure.iter().all(|unsure| unsure.path != **path);
-        let stripped: Vec<String> = self.stripped.iter().filter(is_sure).cloned().collect();
-        if !stripped.is_empty() {
+        if !self.stripped.is_empty() {
             out.push_str(&format!(
                 "  place removed from {}: the file in the album differs from yours\n",
-                human::list_names(&stripped, 3)
+                human::list_names(&self.stripped, 3)
             ));
         }
-        let mut notes = self.unsupported_files_text() + &self.unsure_files_text() + &self.no_preview_text();
+        let mut notes = self.unsupported_files_text() + &self.no_preview_text();
         notes.push_str(&self.shown_poorly_text());
         notes.push_str(&removed::notes(&self.removed));
         notes.push_str(&self.lost_words_text());

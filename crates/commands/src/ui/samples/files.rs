@@ -13,7 +13,6 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         command: None,
         hashes: [("a.jpg".into(), HASH.into())].into(),
         already: Vec::new(),
-        location_unsure: Vec::new(),
         failed: Vec::new(),
     };
     let folder_albums = commands_albums::images::folder_albums::FolderAlbums {

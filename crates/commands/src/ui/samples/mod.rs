@@ -192,13 +192,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             no_preview: Default::default(),
             shown_poorly: Default::default(),
             stripped: vec![format!("/home/{HOSTILE_TEXT}/b.jpg"); n.min(1)],
-            location_unsure: vec![
-                UnsureFile {
-                    path: format!("/home/{HOSTILE_TEXT}/c.jpg"),
-                    parts: vec![format!("notes of the camera ({HOSTILE_TEXT})")],
-                };
-                n.min(1)
-            ],
+            location_unsure: Vec::new(),
             left_out: vec![
                 UnsupportedFiles {
                     kind: "video (AVI)".into(),

@@ -26,7 +26,7 @@ const ONLY_THUMBNAIL: &str =
 impl Import {
     /// Decodes a file, to check it and to make its preview.
     pub async fn check_file(&self, file: UncheckedFile) -> Result<ImportedFile, FailedFile> {
-        let UncheckedFile { path, name, bytes, content, state_before, stripped, unread } = file;
+        let UncheckedFile { path, name, bytes, content, state_before, stripped } = file;
         let _turn = match content {
             Content::Film(_) => Some(self.films.wait_for_turn().await),
             Content::Whole(_) => None,
@@ -99,7 +99,6 @@ impl Import {
             film,
             micros,
             stripped,
-            unread,
             no_preview,
             shown_poorly,
         })))
@@ -214,8 +213,6 @@ pub struct CheckedFile {
     pub micros: u32,
     /// Whether the location where it was taken was removed, so that the stored bytes differ from the file.
     pub stripped: bool,
-    /// If the location was to be removed: the parts that were left in the file and may still tell it.
-    pub unread: Vec<String>,
     /// Why a file that needs ffmpeg for its preview has none.
     pub no_preview: Option<String>,
     /// For a RAW of which only a thumbnail or nothing can be shown: which of the two, and why.

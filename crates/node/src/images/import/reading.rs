@@ -9,7 +9,7 @@ use codec::CodecError;
 use crdt::id::BlobHash;
 use decoder::explain;
 use decoder::explain::ExplainedError as _;
-use messages::Code;
+use messages::{Code, Failure};
 
 use super::file_state::{FileState, still_copied};
 use super::film::{Film, read_outline};
@@ -40,9 +40,8 @@ pub struct UncheckedFile {
     pub(super) content: Content,
     /// The file's state before it was read.
     pub(super) state_before: FileState,
-    /// This and `unread` go into the `CheckedFile` as they are.
+    /// This goes into the `CheckedFile` as it is.
     pub(super) stripped: bool,
-    pub(super) unread: Vec<String>,
 }
 
 pub(super) enum Content {
@@ -128,8 +127,16 @@ impl Import {
             bytes = without_location.bytes.unwrap_or(bytes);
             unread = without_location.unread;
         }
+        // The members would get what the user has asked to keep from them, and that cannot be taken back.
+        if let Some(part) = unread.first() {
+            let why =
+                format!("its location cannot be removed: calotype cannot check {}", part.escape_debug());
+            let hint = "convert it to JPEG or MP4, or add it with its location: without --strip-gps, and with the setting strip_gps off";
+            return Err(failed(Failure::new(Code::Partial, why, hint)).into());
+        }
+
         let content = film.map_or_else(|| Content::Whole(hash_of(&bytes)), |(film, _)| Content::Film(film));
-        Ok(UncheckedFile { path: path.into(), name, bytes, content, state_before, stripped, unread })
+        Ok(UncheckedFile { path: path.into(), name, bytes, content, state_before, stripped })
     }
 
     /// Finds out which files the album has already, with their bytes stored here. Damaged bytes do not count, so that adding
