@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `small/HASH` | a small JPEG, for a tile of the grid |
 //! | `large/HASH` | a JPEG that fills the window, or a GIF if the image is a clip; with `?side=4096` a larger one |
-//! | `filtered/HASH?recipe=…&side=…` | the image with a chain of filters applied |
+//! | `filtered/HASH?recipe=…&side=…` | the image as it becomes if its edit gets these steps |
 //! | `made/HASH/ROW` | a strip of the picture that has won a vote on the album's stage |
 //!
 //! The first three take `?turn=90` in place of the album's turn, since among all photos another album's may count.
@@ -63,6 +63,7 @@ pub(crate) async fn send_filtered_picture(
             return Ok(response("image/gif", gif));
         }
         let recipe = pictures.read_recipe(node, &album, &hash, recipe).await?;
+        let (image, recipe) = Box::pin(pictures.as_edit(node, &album, image, recipe)).await?;
         let making = format!("{side:?} {recipe}");
         send_jpeg(&headers, &image, &making, Box::pin(pictures.filtered(node, &album, &image, recipe, side)))
             .await
@@ -94,7 +95,7 @@ pub(crate) async fn send_small_picture(
     turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
-    or_failure(send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), &headers).await)
+    or_failure(send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), true, &headers).await)
 }
 
 #[derive(Deserialize)]
@@ -104,7 +105,11 @@ pub(crate) struct TurnQuery {
 
 #[derive(Deserialize)]
 pub(crate) struct LargeQuery {
+    #[serde(default)]
     side: u32,
+    /// Whether it is only a sharper small picture, as for a face. Otherwise the user has asked for this very file.
+    #[serde(default)]
+    covered: bool,
 }
 
 pub(crate) async fn send_large_picture(
@@ -115,9 +120,10 @@ pub(crate) async fn send_large_picture(
     turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
-    let is_zoomed = query.is_ok_and(|query| query.side > PICTURE_SIDE_MAX);
+    let (is_zoomed, keeps_boxes) =
+        query.map_or((false, false), |query| (query.side > PICTURE_SIDE_MAX, query.covered));
     let size = if is_zoomed { Size::Zoomed } else { Size::Large };
-    or_failure(send_picture(&gallery, &album, &hash, size, turn.ok(), &headers).await)
+    or_failure(send_picture(&gallery, &album, &hash, size, turn.ok(), keeps_boxes, &headers).await)
 }
 
 async fn send_picture(
@@ -126,14 +132,19 @@ async fn send_picture(
     hash: &str,
     size: Size,
     turn: Option<Query<TurnQuery>>,
+    keeps_boxes: bool,
     headers: &HeaderMap,
 ) -> Result<Answer> {
     let Gallery { node, pictures, clips, .. } = gallery;
-    let image = turned(pictures.find(node, album, hash).await?, turn.map(|query| query.turn));
+    let image = match keeps_boxes {
+        true => pictures.find_with_boxes(node, album, hash).await?,
+        false => pictures.find(node, album, hash).await?,
+    };
+    let image = turned(image, turn.map(|query| query.turn));
 
     if size != Size::Small
         && may_move(&image)
-        && let Some(gif) = clips.stream_gif(node, album, hash, None, image.turn).await
+        && let Some(gif) = clips.stream_gif(node, album, &image.hash, None, image.turn).await
     {
         return Ok(response("image/gif", gif));
     }

@@ -16,8 +16,17 @@ const READ_TRIES: usize = 3;
 
 /// What the album says of an image's file. The image may be in the trash.
 pub(crate) async fn find(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
-    let request =
-        FindFiles { album: Some(album.to_owned()), hashes: vec![hash.to_owned()], like: Vec::new() };
+    find_one(node, album, hash, false).await
+}
+
+/// As [`find`], for a picture that nobody has asked for by its file. If the photo has a box, so has the answer.
+pub(crate) async fn find_with_boxes(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+    find_one(node, album, hash, true).await
+}
+
+async fn find_one(node: &NodeConnection, album: &str, hash: &str, keeps_boxes: bool) -> Result<StoredFile> {
+    let hashes = vec![hash.to_owned()];
+    let request = FindFiles { album: Some(album.to_owned()), hashes, like: Vec::new(), keeps_boxes };
     let StoredFiles { mut files } = node.ask(request).await?;
     files.pop().ok_or_else(not_in_album)
 }

@@ -39,20 +39,24 @@ pub struct ChoiceHistory<'a> {
 }
 
 impl Album {
-    /// The photos whose rivals choose different pictures, and of whose rivals this device has written one. That reads only the live choices.
-    pub fn photos_with_rival_of(&self, device: &PublicKey) -> BTreeSet<BlobHash> {
+    /// The photos that have had more than one choice. That reads only the live choices.
+    pub fn photos_chosen_again(&self) -> BTreeSet<BlobHash> {
         let mut note_counts: BTreeMap<BlobHash, usize> = BTreeMap::new();
         for (_, note) in self.live.notes.of_fields(&[Field::Top]) {
             *note_counts.entry(note_keys(&self.graph, note).file).or_default() += 1;
         }
         note_counts.retain(|_, count| *count > 1);
+        note_counts.into_keys().collect()
+    }
 
+    /// The photos whose rivals choose different pictures, and of whose rivals this device has written one.
+    pub fn photos_with_rival_of(&self, device: &PublicKey) -> BTreeSet<BlobHash> {
         let has_own_rival = |photo: &BlobHash| {
             let rivals = self.unreplaced(self.live_choices(*photo));
             let differ = rivals.windows(2).any(|pair| self.chosen_file(pair[0]) != self.chosen_file(pair[1]));
             differ && rivals.iter().any(|rival| self.device_of(*rival) == *device)
         };
-        note_counts.into_keys().filter(has_own_rival).collect()
+        self.photos_chosen_again().into_iter().filter(has_own_rival).collect()
     }
 
     /// The notes of a photo's rivals. The first one counts.

@@ -15,6 +15,8 @@ use crate::packed::Class;
 const IMPORT_KEY: &str = "words";
 /// The key of the one that begins the turns which a device writes by itself.
 pub(super) const UPRIGHT_KEY: &str = "upright";
+/// The key of the one that begins a command which moves edits to the trash, after their photos.
+pub(super) const FOLLOWING_KEY: &str = "following";
 /// The key of the one that begins a command which merges edits.
 const MERGED_KEY: &str = "merged";
 
@@ -55,7 +57,7 @@ pub(super) fn begin_with_source(facts: &mut Vec<Fact>, key: &str, at: u64) {
     }
 }
 
-fn source_note(file: BlobHash, key: &str, at: u64) -> Fact {
+pub(super) fn source_note(file: BlobHash, key: &str, at: u64) -> Fact {
     let note = Note::of_file(file, Field::Source, Some(YES.to_owned()), at);
     Note { key: key.to_owned(), ..note }.into()
 }

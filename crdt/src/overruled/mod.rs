@@ -6,12 +6,14 @@
 //! | module | question |
 //! |---|---|
 //! | `finder` | Is this fact overruled? |
+//! | `following` | Which edits have to follow their photos into the trash, or out of it? |
 //! | `imported` | Did a person type it? |
 //! | `later_work` | Whose work has an undo touched? |
 //! | `replaced` | Which edits were replaced while somebody worked on them? |
 //! | `upright` | Which versions have missed a turn of their photo? |
 
 mod finder;
+mod following;
 mod imported;
 mod later_work;
 mod replaced;

@@ -30,7 +30,7 @@ const SIDE: u32 = 3000;
 const STYLE_SIZE: &str = "resize:1500";
 const OWNER: usize = 0;
 /// After so many rounds in which all members meet and merge, nobody may have anything left to write.
-const ROUNDS_MAX: usize = 3;
+const ROUNDS_MAX: usize = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Change {
@@ -64,6 +64,8 @@ enum Event {
     Pick,
     Undo,
     UndoMerge,
+    /// The owner removes the photo with the versions that they know, or restores those.
+    RemoveOrRestore,
     /// Gets the ops of this member. Members who do not do that are cut off from each other.
     Pull(usize),
     Merge,
@@ -105,6 +107,8 @@ struct Group {
     /// Grows with each command, so that no two of them have the same time or the same value.
     clock: u64,
     merge_count: usize,
+    /// The entries that the owner has removed with the photo.
+    in_trash: Vec<FactId>,
     /// The cuts that each undo has taken away. Its author saw them, and was asked.
     undos: BTreeMap<HeaderHash, BTreeSet<String>>,
 }
@@ -223,6 +227,7 @@ impl Group {
             deeds: BTreeMap::new(),
             clock: 0,
             merge_count: 0,
+            in_trash: Vec::new(),
             undos: BTreeMap::new(),
         }
     }
@@ -461,6 +466,36 @@ impl Group {
         self.write(by, vec![Fact::Role { user, role, at: 0 }]);
     }
 
+    fn remove_or_restore(&mut self) {
+        let Member { author, album, ops, .. } = &mut self.members[OWNER];
+        match album.restore(&std::mem::take(&mut self.in_trash)) {
+            Some(revision) => ops.extend(album.author_revision(author, &revision).unwrap()),
+            None => {
+                self.in_trash = album.entry_refs().map(|entry| entry.id()).collect();
+                ops.extend(
+                    album
+                        .author(author, Draft { facts: Vec::new(), removes: self.in_trash.clone() })
+                        .unwrap(),
+                );
+            }
+        }
+        self.let_edits_follow(OWNER);
+    }
+
+    /// Writes what a node does after each change. Returns whether there was anything.
+    fn let_edits_follow(&mut self, who: usize) -> bool {
+        let Member { author, album, ops, .. } = &mut self.members[who];
+        let (device, op_count) = (author.device.public(), ops.len());
+
+        if let Some(draft) = album.edits_to_trash(&device, self.clock) {
+            ops.extend(album.author(author, draft).unwrap());
+        }
+        if let Some(revision) = album.restore(&album.edits_to_bring_back(&device)) {
+            ops.extend(album.author_revision(author, &revision).unwrap());
+        }
+        ops.len() > op_count
+    }
+
     fn accept_all(&mut self) {
         let album = &self.members[OWNER].album;
         let facts = album.accepts(&album.held(), 0);
@@ -539,6 +574,7 @@ impl Group {
                 let command = self.members[who].merges.pop();
                 self.undo(who, command);
             }
+            Event::RemoveOrRestore => self.remove_or_restore(),
             Event::Pull(from) => self.pull(who, from % self.members.len()),
             Event::Merge => drop(self.merge(who)),
             Event::Restart => self.restart(who),
@@ -549,6 +585,7 @@ impl Group {
             }
             Event::Accept => self.accept_all(),
         }
+        self.let_edits_follow(who);
         self.check_boxes(who);
     }
 
@@ -561,7 +598,7 @@ impl Group {
             self.accept_all();
             everybody.clone().for_each(|who| self.pull(who, 0));
 
-            if everybody.clone().filter(|who| self.merge(*who)).count() == 0 {
+            if everybody.clone().filter(|who| self.let_edits_follow(*who) || self.merge(*who)).count() == 0 {
                 self.check_boxes(0);
                 let file_of = |who: usize| self.shown(who);
                 assert!(
@@ -687,6 +724,29 @@ fn no_hidden_area_is_lost_if_edits_are_on_hold_and_accepted_later() {
     ];
 
     check_histories(events, check_that_no_cut_is_lost);
+}
+
+#[test]
+fn edits_follow_their_photo_into_the_trash_and_back() {
+    let events = prop_oneof![
+        24 => syncing(),
+        6 => Just(Event::EditOwn),
+        6 => Just(Event::Edit(Change::Hide)),
+        3 => Just(Event::RemoveOrRestore),
+    ];
+
+    check_histories(events, |group, events| {
+        for (who, event) in events {
+            group.play(who, event);
+        }
+        group.come_to_rest();
+
+        if !group.in_trash.is_empty() {
+            assert_eq!(group.members[OWNER].album.image_count(), 0, "an edit stays without its photo");
+            group.remove_or_restore();
+        }
+        check_that_no_cut_is_lost(group, Vec::new());
+    });
 }
 
 fn check_that_no_cut_is_lost(group: &mut Group, events: Vec<(usize, Event)>) {

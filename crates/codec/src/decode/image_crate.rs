@@ -92,7 +92,10 @@ impl<'a> Opened<'a> {
         };
         let reader = Reader::Image(decoder, channels, hdr);
         let decoder_id = if hdr.is_some() { super::ids::HDR_PNG_DECODER } else { decoder_id };
-        Ok(Opened { probe: Probe { decoder: decoder_id, ..probe }, metadata, notes, reader })
+        let is_lossy_webp = media == Media::Webp
+            && image_webp::WebPDecoder::new(std::io::Cursor::new(bytes))
+                .is_ok_and(|mut webp| webp.is_lossy());
+        Ok(Opened { probe: Probe { decoder: decoder_id, is_lossy_webp, ..probe }, metadata, notes, reader })
     }
 }
 

@@ -406,6 +406,7 @@ impl StoredHeader<'_> {
             taken_micros,
             decoder: decoder_id(self.media),
             only_small: false,
+            is_lossy_webp: false,
         }
     }
 }

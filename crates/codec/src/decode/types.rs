@@ -50,6 +50,8 @@ pub struct Probe {
     /// Whether the picture has more pixels than [`Limits`] allow, so that it can only be decoded at a smaller size
     /// ([`decode_for_preview`](crate::decode_for_preview)).
     pub only_small: bool,
+    /// Whether it is a WebP of the lossy kind.
+    pub is_lossy_webp: bool,
 }
 
 /// The metadata that versions keep.

@@ -65,7 +65,8 @@ pub fn encode_version(raster: &Raster, source: Media, metadata: &Metadata) -> Re
 }
 
 /// Writes the version that a recipe has made of the original with this header and metadata. It is that of [`encode_version`],
-/// unless this would have boxes around faces that are elsewhere now.
+/// unless this would have boxes around faces that are elsewhere now. A lossy WebP counts as a JPEG, since a lossless version of it
+/// would be many times as large.
 pub fn encode_filtered(
     raster: &Raster,
     recipe: &Recipe,
@@ -76,11 +77,13 @@ pub fn encode_filtered(
         xmp_of_version(metadata.xmp.as_deref()?, (raster.width, raster.height), XmpRules::Meta3)
     };
 
+    let source = if probe.is_lossy_webp { Media::Jpeg } else { probe.media };
+
     // Earlier programs cannot check a file with the newer id, so it is used only where it makes a difference.
     if kept_xmp(&metadata.after_recipe(probe, recipe)) == kept_xmp(metadata) {
-        encode_version(raster, probe.media, metadata)
+        encode_version(raster, source, metadata)
     } else {
-        encode_without_face_boxes(raster, probe.media, metadata)
+        encode_without_face_boxes(raster, source, metadata)
     }
 }
 
@@ -121,6 +124,10 @@ pub fn encode_version_by(
     source: Media,
     metadata: &Metadata,
 ) -> Result<Encoded, EncodeError> {
+    // The versions of a lossy WebP are lossless WebPs or JPEGs, depending on the release that made them.
+    let source =
+        if source == Media::Webp && encoder.starts_with(ENCODER_JPEG) { Media::Jpeg } else { source };
+
     if ENCODER_IDS.iter().any(|ids| ids.meta_4 == encoder) {
         return encode_without_face_boxes(raster, source, metadata);
     }

@@ -201,6 +201,28 @@ impl<'a> Edits<'a> {
         (merged.edit.has_boxes_of(&shown) || !new.has_boxes_of(&base)).then_some(merged)
     }
 
+    /// The picture to show in a file's place where nobody has asked for that very file: the file itself, unless it lacks a box of its
+    /// photo. `None` if no picture has all boxes.
+    pub fn with_boxes(&self, stacks: &Stacks, file: BlobHash) -> Option<BlobHash> {
+        let picture = self.lineage(file);
+        let original = picture.as_ref().map_or(file, |picture| picture.original);
+        let photo = stacks.top_above(&original).unwrap_or(original);
+
+        // Whoever removes an edit without its photo is asked about its boxes.
+        let mut covered = self.choices(&photo);
+        covered.retain(|choice| {
+            self.hides(*choice) && (self.album.has_file(choice) || !self.album.has_file(&photo))
+        });
+
+        let has_boxes_of = |file: BlobHash, choice: BlobHash| {
+            let Some(edit) = self.lineage(choice) else { return false };
+            let values = self.value_of_file(edit.original, file).zip(self.value_of(&edit));
+            file == choice || values.is_some_and(|(own, edit)| own.has_boxes_of(&edit))
+        };
+        let mut candidates = std::iter::once(file).chain(covered.iter().copied());
+        candidates.find(|candidate| covered.iter().all(|choice| has_boxes_of(*candidate, *choice)))
+    }
+
     /// The refusal of a change that would show again what `edit` leaves out of the photo with this name.
     pub fn refusal(&self, photo: &str, edit: BlobHash) -> Failure {
         let whole = format!("\0/setTop {} shows the whole photo", as_argument(photo));

@@ -11,6 +11,7 @@ use store::CHUNK_BYTES;
 use tokio::time::{Instant, sleep};
 
 use commands_core::common::transfers::{POLL_INTERVAL, STALL_WAIT, is_expected, not_here};
+use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::view_of_removed;
 
@@ -27,6 +28,8 @@ pub struct FindFiles {
     pub hashes: Vec<String>,
     /// Names and sizes of files from elsewhere. The album's files that may be the same are wanted too.
     pub like: Vec<(String, u64)>,
+    /// Whether a file that lacks a box of its photo is replaced by the picture with the box.
+    pub keeps_boxes: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -45,6 +48,9 @@ pub struct StoredFile {
     /// The upright width and height that the album states.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sides: Option<(u32, u32)>,
+    /// Of a version: the hash of its source, and its recipe.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub made_of: Option<(String, String)>,
     /// Degrees by which it is shown turned.
     pub turn: u16,
     pub has_preview: bool,
@@ -72,7 +78,12 @@ impl Command for FindFiles {
         let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let (mut views, mut absent) = (lookalikes(album, &self.like), BTreeSet::new());
-            for hash in self.hashes.iter().filter_map(|hash| BlobHash::from_hex(hash)) {
+            let edits = Edits::of(album);
+            let wanted_for = |file: BlobHash| match self.keeps_boxes {
+                true => edits.with_boxes(&node::stacks::current(node, album), file),
+                false => Some(file),
+            };
+            for hash in self.hashes.iter().filter_map(|hash| wanted_for(BlobHash::from_hex(hash)?)) {
                 match album.images_of_blob(&hash).into_iter().next() {
                     Some(view) => views.push(view),
                     None => _ = absent.insert(hash),
@@ -92,6 +103,7 @@ impl Command for FindFiles {
                     size: image.size,
                     sides: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
                     media: image.shape.map(|shape| shape.media),
+                    made_of: image.version.map(|version| (version.source.hex(), version.recipe)),
                     turn: album.turn(&image.hash),
                     has_preview: image.preview.is_some(),
                     is_removed: index >= live_count,

@@ -17,6 +17,9 @@ use commands_core::selection::select::SelectFlags;
 /// deleted only after another computer has read its own copy and proved that it has it, so that computer must be online. To
 /// require two such computers, use /storage copies 2.
 ///
+/// The files of the edits that these photos have had before are deleted without a proof. If you go back to such an edit,
+/// it is calculated again.
+///
 /// Without names or flags, the command frees all originals of the album that are not pinned. /pin downloads selected
 /// originals again, and /storage keep all downloads all of them.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -52,6 +55,8 @@ pub struct FreedSpace {
     pub needed: u64,
     /// How many of the freed ones are now only in other homes on this computer.
     pub only_on_this_computer: u64,
+    /// How many files of replaced edits were deleted. `bytes` includes them.
+    pub earlier_edits: u64,
 }
 
 impl Typed for FreeSpace {
@@ -129,13 +134,21 @@ impl Command for FreeSpace {
         };
         let (album, images) = meant.read(node, find).await?;
 
+        let photos = images.iter().map(|(_, blob)| *blob).collect();
+        let (earlier_edits, bytes_of_edits) = keep::free_replaced_edits(node, photos).await?;
+
         let (freed, reasons) =
             keep::free_with_reasons(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender)
                 .await?;
         let refused = freed.refused.clone();
         let is_stopped = progress_sender.is_closed();
         let report = move |node: &Snapshot| {
-            let mut report = FreedSpace { album, bytes: freed.bytes, ..FreedSpace::default() };
+            let mut report = FreedSpace {
+                album,
+                bytes: freed.bytes + bytes_of_edits,
+                earlier_edits,
+                ..FreedSpace::default()
+            };
             for (name, blob) in images {
                 if freed.blobs.contains(&blob) {
                     report.freed.push(name);
@@ -194,9 +207,13 @@ impl Show for FreedSpace {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, originals) =
             (clean(&self.album), human::count(self.freed.len() as u64, "original", "originals"));
-        let out = match self.freed.len() {
-            0 => format!("freed nothing in {album}\n"),
-            _ => format!("freed {} in {album}: {originals}\n", human::bytes(self.bytes)),
+        let edits = human::count(self.earlier_edits, "earlier edit", "earlier edits");
+        let bytes = human::bytes(self.bytes);
+        let out = match (self.freed.len(), self.earlier_edits) {
+            (0, 0) => format!("freed nothing in {album}\n"),
+            (_, 0) => format!("freed {bytes} in {album}: {originals}\n"),
+            (0, _) => format!("freed {bytes} in {album}: {edits}\n"),
+            _ => format!("freed {bytes} in {album}: {originals}, {edits}\n"),
         };
         let mut notes = String::new();
         if self.bytes == 0 && !self.freed.is_empty() {

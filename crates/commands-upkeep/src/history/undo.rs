@@ -24,7 +24,7 @@ use commands_core::entrances::announcements::{Publication, is_of_guest_link, rep
 use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::view_of_removed;
-use commands_editing::editing::filter::merging::{due_after_undo, take_out_undone};
+use commands_editing::editing::filter::merging::{due_after_undo, finish_undo};
 
 /// Length of a whole id, in hexadecimal digits.
 const ID_DIGITS: usize = 64;
@@ -225,7 +225,7 @@ impl Undo {
         (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));
 
         // The undo is written, so it does not fail here. The report then says that the later edit stays.
-        report.taken_out_of = take_out_undone(node, album, removed).await.unwrap_or_default();
+        report.taken_out_of = finish_undo(node, album, removed).await.unwrap_or_default();
 
         let describe = move |node: &Snapshot| {
             let album = album_here(node, album)?;

@@ -24,6 +24,7 @@ pub(crate) struct SentHeader {
     taken: Option<SentMoment>,
     decoder: String,
     only_small: bool,
+    is_lossy_webp: bool,
 }
 
 impl SentHeader {
@@ -42,6 +43,7 @@ impl SentHeader {
             taken,
             decoder,
             only_small,
+            is_lossy_webp: probe.is_lossy_webp,
         }
     }
 
@@ -83,6 +85,7 @@ impl SentHeader {
             taken_micros,
             decoder,
             only_small,
+            is_lossy_webp: self.is_lossy_webp,
         })
     }
 }
@@ -172,6 +175,7 @@ pub(super) mod tests {
             taken: None,
             decoder: "png-0.18.1".into(),
             only_small: false,
+            is_lossy_webp: false,
         }
     }
 

@@ -181,6 +181,35 @@ impl Engine {
         Permit { blobs, is_chosen: false, takes_copies: false, engine: PhantomData }
     }
 
+    /// The permit for those of these files that are nothing but replaced edits. They need no proof, since their recipes make them
+    /// again. `in_trash` has the files with their album, whose trash is known to hold them as such.
+    pub fn permit_replaced_edits(&self, in_trash: &BTreeSet<(AlbumId, BlobHash)>) -> Permit<'_> {
+        let mut blobs: BTreeSet<BlobHash> = in_trash.iter().map(|(_, blob)| *blob).collect();
+        blobs.retain(|blob| {
+            self.failed_albums.is_empty() && self.is_here(blob) && !self.policy().pinned.contains(blob)
+        });
+
+        // Another album may have the same file as a photo, or in its trash for another reason.
+        for album in self.albums() {
+            let trash =
+                trash_files(album, |file| blobs.contains(file) && !in_trash.contains(&(album.id(), *file)));
+            blobs.retain(|blob| !album.names_blob(blob) && !trash.contains(blob));
+        }
+        Permit {
+            blobs: blobs.into_iter().collect(),
+            is_chosen: true,
+            takes_copies: false,
+            engine: PhantomData,
+        }
+    }
+
+    /// Forgets the files that the shell has deleted by [`Engine::permit_replaced_edits`].
+    pub fn end_replaced_edits(&mut self, deleted: &[BlobHash]) {
+        for blob in deleted {
+            self.on_blob_gone(*blob);
+        }
+    }
+
     /// Drops the receipt of a device whose proof was wrong.
     pub fn note_wrong_proof(&mut self, peer: &PublicKey, blob: &BlobHash) {
         self.transfer.receipts.note(peer, blob, false);

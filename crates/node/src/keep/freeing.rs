@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crdt::fact::{Image, Version};
 use crdt::id::{AlbumId, BlobHash};
 use engine::Spare;
 use messages::{Failure, Progress};
@@ -10,6 +11,7 @@ use messages::{Failure, Progress};
 use super::{change_policy, is_holder_near, is_starting, proofs};
 use crate::ProgressSender;
 use crate::run::{Handle, Node, Snapshot};
+use crate::verify::verify_version::checkable_recipe;
 
 /// Files are freed in groups of about this many bytes. Between them the work can be stopped.
 const GROUP_BYTES: u64 = 256 << 20;
@@ -77,6 +79,40 @@ pub async fn free_with_reasons(
         Ok((freed, reasons))
     })
     .await
+}
+
+/// Deletes the files of the edits that these photos have had before. Returns how many, and their bytes.
+pub async fn free_replaced_edits(handle: &Handle, photos: BTreeSet<BlobHash>) -> Result<(u64, u64), Failure> {
+    let whole_home = handle.require_whole_home().await?;
+    let find_edits = move |node: &Snapshot| {
+        let mut edits = BTreeSet::new();
+        for album in node.engine.albums() {
+            let can_be_made_again =
+                |version: &Version| photos.contains(&version.source) && checkable_recipe(version).is_ok();
+            let is_spare = |image: &Image| {
+                image.version.as_deref().is_some_and(can_be_made_again) && album.is_earlier_edit(image)
+            };
+            edits.extend(
+                album
+                    .gone()
+                    .iter()
+                    .filter(|view| is_spare(&view.image))
+                    .map(|view| (album.id(), view.image.hash)),
+            );
+        }
+        edits
+    };
+    let edits = handle.read_snapshot(find_edits).await?;
+
+    let delete = move |node: &mut Node| {
+        let deleted = super::delete(&node.handle, node.engine.permit_replaced_edits(&edits), whole_home);
+        if let Some(error) = deleted.error {
+            tracing::warn!("cannot delete a replaced edit: {error}");
+        }
+        node.engine.end_replaced_edits(&deleted.gone);
+        (deleted.gone.len() as u64, deleted.bytes - deleted.shared_bytes)
+    };
+    handle.with(delete).await
 }
 
 /// A node that was started for one command has no links yet.

@@ -36,7 +36,7 @@ use crate::run::{Handle, Node, Snapshot, clock_ms};
 pub use crate::custody::{is_holder_near, is_starting};
 pub(crate) use deleting::delete;
 pub(crate) use freeing::groups;
-pub use freeing::{Freed, free_with_reasons};
+pub use freeing::{Freed, free_replaced_edits, free_with_reasons};
 pub use tending::borrow;
 pub(crate) use tending::{start, store_receipts_while_partial};
 

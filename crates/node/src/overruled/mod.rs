@@ -1,5 +1,6 @@
-//! Tells the user once that changes of theirs do not show, sets versions upright that have missed a turn, and restores edits that
-//! were replaced while somebody worked on them. [`crdt::overruled`] finds all three. Edits that can be merged are merged
+//! Tells the user once that changes of theirs do not show, sets versions upright that have missed a turn, restores edits that
+//! were replaced while somebody worked on them, and lets edits follow their photos into the trash. [`crdt::overruled`] finds all these.
+//! Edits that can be merged are merged
 //! first (`merging`), so that nobody is told of a conflict which ends by itself.
 //!
 //! An edit that has seen all others costs one quick test. Any other wakes the merging task of `commands`, which waits for the end of
@@ -42,6 +43,7 @@ const REPAIRS_AT_ONCE: usize = 500;
 struct Repairs {
     turns: Vec<Fact>,
     edits_to_restore: Vec<FactId>,
+    edits_to_trash: Option<Draft>,
     /// Whether this copy has held ops of a revoked computer that other members would not fetch.
     has_unshared_work: bool,
 }
@@ -181,7 +183,8 @@ pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
             let device = node.device()?;
             let repairs = Repairs {
                 turns: album.missed_turns(&device, clock_ms()),
-                edits_to_restore: album.missed_edits(&device),
+                edits_to_restore: [album.missed_edits(&device), album.edits_to_bring_back(&device)].concat(),
+                edits_to_trash: album.edits_to_trash(&device, clock_ms()),
                 has_unshared_work: has_unshared_revoked_work(album),
             };
             Some((Findings::of(album, &node.user()?), repairs))
@@ -212,7 +215,7 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, repairs: Repairs) -
     // Members fetch a held op only if a valid one builds on it. Without this empty one, no curator might ever get to accept it.
     let is_due =
         record_of(node, id).lacks_held_work_of(&findings) || (is_current && repairs.has_unshared_work);
-    let has_passed_on = is_due && write(node, id, Vec::new());
+    let has_passed_on = is_due && write(node, id, Draft::default());
 
     // Two readers may finish in the wrong order.
     let record = record_of(node, id);
@@ -236,9 +239,12 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, repairs: Repairs) -
 }
 
 /// Returns whether it wrote to the album. A user who may not edit any more is refused, and leaves the turns to the other device.
-fn repair(node: &mut Node, id: AlbumId, Repairs { mut turns, mut edits_to_restore, .. }: Repairs) -> bool {
+fn repair(node: &mut Node, id: AlbumId, repairs: Repairs) -> bool {
+    let Repairs { mut turns, mut edits_to_restore, edits_to_trash, .. } = repairs;
+
     turns.truncate(REPAIRS_AT_ONCE);
-    let has_turned = !turns.is_empty() && write(node, id, turns);
+    let has_turned = !turns.is_empty() && write(node, id, Draft { facts: turns, removes: Vec::new() });
+    let has_trashed = edits_to_trash.is_some_and(|draft| write(node, id, draft));
 
     edits_to_restore.truncate(REPAIRS_AT_ONCE);
     let revision = node.engine.album(&id).and_then(|album| album.restore(&edits_to_restore));
@@ -249,12 +255,11 @@ fn repair(node: &mut Node, id: AlbumId, Repairs { mut turns, mut edits_to_restor
         node.carry_out();
     }
 
-    has_turned || has_restored
+    has_turned || has_trashed || has_restored
 }
 
 /// Returns false if the user lacks the right.
-fn write(node: &mut Node, id: AlbumId, facts: Vec<Fact>) -> bool {
-    let draft = Draft { facts, removes: Vec::new() };
+fn write(node: &mut Node, id: AlbumId, draft: Draft) -> bool {
     let has_written = node.write_draft(Origin::Background, id, &draft).is_ok();
     if has_written {
         node.overruled.read_soon(id);

@@ -30,6 +30,8 @@ pub struct ShownVersion {
     /// What the edit does, such as `golden, cropped, 1 box`.
     #[serde(default)]
     pub summary: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_box: bool,
     /// Whether each rival edit would uncover a box of another. `hash` then names no file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub undecided: bool,
@@ -54,8 +56,10 @@ impl Stacks {
     /// [`Stacks::shown`], for a reply.
     pub fn shown_version(&self, album: &Album, top: &BlobHash) -> Option<ShownVersion> {
         let (ImageView { name, image, .. }, has_all_boxes) = self.choose_among_rivals(album, top)?;
+        let (_, recipe) = trace_back(album, &image);
+        let has_box = !has_all_boxes || filters::edit::has_hide(&recipe);
         let summary = match has_all_boxes {
-            true => filters::edit::summary(&trace_back(album, &image).1),
+            true => filters::edit::summary(&recipe),
             false => "edits in conflict".to_owned(),
         };
 
@@ -65,12 +69,16 @@ impl Stacks {
             _ => (shape.width, shape.height),
         };
         let hash = if has_all_boxes { image.hash } else { NO_PICTURE };
-        Some(ShownVersion { hash: hash.hex(), name, turn, width, height, summary, undecided: !has_all_boxes })
-    }
-
-    /// Whether the picture that a stack shows has a box.
-    pub fn is_covered(&self, album: &Album, top: &BlobHash) -> bool {
-        self.shown(album, top).is_some_and(|edit| filters::edit::has_hide(&trace_back(album, &edit.image).1))
+        Some(ShownVersion {
+            hash: hash.hex(),
+            name,
+            turn,
+            width,
+            height,
+            summary,
+            has_box,
+            undecided: !has_all_boxes,
+        })
     }
 
     /// The version to show, and whether it has the boxes of all rivals.

@@ -13,6 +13,7 @@ const TEXTS = {
   image_exists: ({ name }) => t("The album already has a photo “{name}”. Choose another name.", { name }),
   album_deleted: ({ album, by }) => t("{who} has deleted “{album}”, so it cannot be changed. Your copy stays.", { album, who: nameOf(String(by)) }),
   album_deleted_by_you: ({ album }) => t("You have deleted “{album}”. To change it, restore it from the Trash.", { album }),
+  edit_clash: () => t("Somebody else has edited this photo meanwhile."),
   image_removed: () => t("This photo was removed meanwhile. Activity shows by whom."),
   same_album: ({ album }) => t("These photos are already in “{album}”.", { album }),
   empty_file: () => t("The file is empty."),

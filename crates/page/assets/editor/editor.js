@@ -4,6 +4,7 @@ import { adoptFact, filterAsSeen, turnEverywhere } from "../all/corrections.js";
 import { offerEdit } from "../all/edits.js";
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
+import { withClashSettled } from "./clash.js";
 import { resume } from "./resume.js";
 import { openWorkbench } from "./workbench.js";
 
@@ -12,6 +13,8 @@ import { openWorkbench } from "./workbench.js";
 /** @typedef {{answer: {commands: string[]}, text: string, isOtherPicture: boolean}} Saved */
 /** @typedef {import("../all/albums.js").Shown & {top: string}} Place The album, and the hash of the photo in whose stack the edit is saved. */
 
+/** A recipe needs a step, and an edit leaves this one out. */
+const NO_STEP = "warmth:0";
 const QUARTER_TURN = /^rotate:(90|180|270)$/;
 
 /**
@@ -27,7 +30,7 @@ export async function openEditor({ image, ...place }) {
     yes: t("Save"),
     mayCrop: true,
     start,
-    finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save(place, draft, signal) : turn(place, draft)),
+    finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save(place, draft, (image.shows ?? image).hash, signal) : turn(place, draft)),
     saveAsNew: (draft, signal) => saveAsNew(place, draft, signal),
   });
   if (!saved) return false;
@@ -52,15 +55,17 @@ async function turn(album, { photo: { hash, name, album_ids }, recipe }) {
 /**
  * @param {Place} place
  * @param {import("./draft.js").Draft} draft
+ * @param {string} beganFrom The hash of the picture that the photo showed when the editor was opened.
  * @param {AbortSignal} closed
  * @returns {Promise<Saved | null>}
  */
-async function save(place, { photo, recipe }, closed) {
+async function save(place, { photo, recipe }, beganFrom, closed) {
   const { api, me } = place;
-  if (!recipe) {
-    return { answer: await api.run("set-top", {}, [photo]), text: t("The album now shows {name}", { name: photo.name }), isOtherPicture: true };
-  }
-  const answer = await saveUpright(place, photo, { recipe, show: true }, closed);
+  const request = { recipe: recipe || NO_STEP, show: true, began_from: beganFrom };
+  const answer = await withClashSettled((overrules) => saveUpright(place, photo, { ...request, overrules }, closed));
+
+  const isOriginal = !answer.images?.length && answer.commands.length > 0;
+  if (isOriginal) return { answer, text: t("The album now shows {name}", { name: photo.name }), isOtherPicture: true };
   if (answer.images?.length) return { answer, text: t("Saved in {album}. The original is kept.", { album: me.album }), isOtherPicture: true };
   await change(api, answer);
   return null;
@@ -100,7 +105,7 @@ function saveUpright({ api, top }, photo, request, closed) {
  * Shows the progress, with a button that stops it.
  * @param {Api} api
  * @param {ImageId} photo
- * @param {{recipe: string, show?: boolean, separate?: boolean}} request
+ * @param {{recipe: string, show?: boolean, separate?: boolean, began_from?: string, overrules?: boolean}} request
  * @param {AbortSignal} closed
  */
 function runFilter(api, photo, request, closed) {

@@ -1,4 +1,4 @@
-// Where a step goes in an edit, and which step it replaces. The program has the rule (`filters/src/vocabulary/edit.rs`), and tells the
+// Where a step goes in an edit, and which step it replaces. The program has the rule (`filters/src/edit/roles.rs`), and tells the
 // kind and the rank of each filter.
 
 import { filterOf } from "./names.js";

@@ -37,7 +37,7 @@ export function faceOf(api, { hash, turn, box }) {
     const start = (centre, pixels) => -Math.max(0, Math.min(centre * pixels - side / 2, pixels - side)) / side;
     place(picture, [start(x + width / 2, across), start(y + height / 2, down), across / side, down / side]);
   };
-  const src = api.picture(Math.max(width, height) < SMALL_FACE ? "large" : "small", { hash, turn });
+  const src = api.picture(Math.max(width, height) < SMALL_FACE ? "large" : "small", { hash, turn }, { covered: true });
   /** @type {HTMLImageElement} */
   const picture = h("img", { alt: "", loading: "lazy", src, on: { load, error: () => picture.remove() } });
   return h("span", { class: "face" }, picture);

@@ -13,6 +13,8 @@ import { go } from "../core/router.js";
 import { duration } from "../core/text.js";
 import { loadBackgrounds } from "../editor/backgrounds.js";
 import { Catalog } from "../editor/catalog.js";
+import { withClashSettled } from "../editor/clash.js";
+import { isAlgorithm } from "../editor/names.js";
 import { loadPhoto } from "../editor/photo.js";
 import { Thumbnails } from "../editor/pictures.js";
 import { eventList } from "./events.js";
@@ -61,6 +63,8 @@ export async function show(root, { api, me, signal }) {
       const { image, versions } = await api.get(`api/image/${photo.hash}`, {}, signal);
       stage.isShownEdit = image.stack?.shows?.hash === photo.hash;
       stage.versions = versions;
+      // The rows that members make together have the winner on top of an edit, whereas it will replace the look of that edit.
+      if (image.recipe) stage.made = undefined;
     }
 
     if (number !== loads || signal.aborted) return;
@@ -127,16 +131,17 @@ function openStage(scene, me, act, proposer) {
   let deadline = 0;
   let hasSomethingToLose = false;
 
-  /** Adds the result, and shows it in the album. The answer has both commands, so that one Undo takes both back. */
+  /** The answer has all commands, so that one Undo takes them back. */
   async function keepAndShow() {
-    const { keep_id: keepId } = await api.run("stage", { act: { keep: { new_name: null } } });
-    const [stage, { source, versions }] = await Promise.all([api.get("api/stage"), api.get(`api/image/${photo.hash}`)]);
-    const kept = keptVersion({ ...stage, versions });
-    // The clip of a film does not take the film's place.
-    const isShown = kept && !source?.media?.startsWith("video/");
+    const kept = await withClashSettled((overrules) => api.run("stage", { act: { keep: { new_name: null, overrules } } }));
+    const commands = kept.keep_id ? [kept.keep_id] : [];
+    if (!isAlgorithm(kept.style ?? "")) return { ...kept, commands };
 
-    const shown = isShown ? await api.run("set-top", {}, [kept]) : null;
-    return { ...shown, commands: [...(shown?.commands ?? []), ...(keepId ? [keepId] : [])] };
+    // The picture of an algorithm is no edit, but a version that is in the album already.
+    const { versions } = await api.get(`api/image/${photo.hash}`);
+    const picture = keptVersion({ ...kept, versions });
+    const shown = picture ? await api.run("set-top", {}, [picture]) : null;
+    return { ...shown, commands: [...(shown?.commands ?? []), ...commands] };
   }
 
   async function keep() {

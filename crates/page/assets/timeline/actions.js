@@ -239,8 +239,7 @@ async function filter(targets) {
   const stills = targets.images.filter(isStill);
   const groups = byOwnAlbum({ ...targets, images: stills });
 
-  // A new look replaces the one that a photo has, so it is tried on the original.
-  const image = { width: null, height: null, turn: 0, ...groups[0].images[0], shows: null };
+  const image = asShown(groups[0].images[0]);
   const yes = tn(stills.length, "Add the version", "Add {n} versions");
   const recipe = await chooseRecipe({ api: groups[0].api, image, title: `${t("Apply a filter")} · ${named(stills)}`, yes });
   if (!recipe) return;

@@ -25,7 +25,7 @@ pub(crate) async fn note_missing(node: &NodeConnection, album: Option<&str>, tre
         }
 
         let hashes = missing.iter().map(|(_, hash)| hash.clone()).collect();
-        let request = FindFiles { album: Some(album.to_owned()), hashes, like: Vec::new() };
+        let request = FindFiles { album: Some(album.to_owned()), hashes, ..FindFiles::default() };
         let StoredFiles { files } = node.ask(request).await.map_err(refusal)?;
         let known: BTreeMap<_, _> =
             files.into_iter().filter_map(|file| Some((file.hash, file.sides?))).collect();

@@ -18,6 +18,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use axum::body::Bytes;
+use filters::edit::{Edit, Replacing};
 use filters::{Raster, Recipe};
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, Semaphore};
@@ -111,12 +112,25 @@ impl Pictures {
     /// Finds an image, which may be in the trash. The node is asked even if a picture is cached: the image may have been turned
     /// or purged since.
     pub(crate) async fn find(&self, node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
-        let image = stored_files::find(node, album, hash).await;
+        self.note_found(hash, stored_files::find(node, album, hash).await)
+    }
+
+    /// As [`Pictures::find`], but a photo with a box is found as the picture that has it.
+    pub(crate) async fn find_with_boxes(
+        &self,
+        node: &NodeConnection,
+        album: &str,
+        hash: &str,
+    ) -> Result<StoredFile> {
+        self.note_found(hash, stored_files::find_with_boxes(node, album, hash).await)
+    }
+
+    fn note_found(&self, hash: &str, image: Result<StoredFile>) -> Result<StoredFile> {
         if matches!(&image, Err(failure) if failure.code == Code::NotFound) {
             self.cache().forget(hash);
         }
-        if image.as_ref().is_ok_and(|image| image.is_preview_renewed) {
-            self.cache().note_renewed(hash);
+        if let Some(image) = image.as_ref().ok().filter(|image| image.is_preview_renewed) {
+            self.cache().note_renewed(&image.hash);
         }
         image
     }
@@ -225,6 +239,37 @@ impl Pictures {
             recipe: Some(text),
         };
         final_recipe(node, &node.ask(request).await?, &self.decoder).await
+    }
+
+    /// The file and the recipe of the edit that an image becomes by these steps, so that a preview shows what will be saved.
+    pub(crate) async fn as_edit(
+        &self,
+        node: &NodeConnection,
+        album: &str,
+        image: StoredFile,
+        steps: Recipe,
+    ) -> Result<(StoredFile, Recipe)> {
+        let (source, earlier_steps) = match &image.made_of {
+            Some((source, recipe)) => (self.find(node, album, source).await.ok(), recipe.as_str()),
+            None => (Some(image.clone()), ""),
+        };
+        let is_picture =
+            |file: &StoredFile| file.media.as_deref().is_some_and(|media| media.starts_with("image/"));
+
+        let whole_edit = source.filter(is_picture).and_then(|source| {
+            let edit = Edit::read(source.sides?, earlier_steps)?.changed(&steps, Replacing::SameKinds);
+            // A rotation by nothing shows the original.
+            let recipe =
+                edit.recipe().ok()?.map_or_else(|| "rotate:0".to_owned(), |recipe| recipe.to_string());
+            Some((source, recipe))
+        });
+        match whole_edit {
+            Some((source, recipe)) if source.hash != image.hash || recipe != steps.to_string() => {
+                let recipe = self.read_recipe(node, album, &source.hash, recipe).await?;
+                Ok((StoredFile { turn: image.turn, ..source }, recipe))
+            }
+            _ => Ok((image, steps)),
+        }
     }
 
     /// A picture of an image with a recipe applied. With `side` it is made quickly, from a shrunk copy of the image. Without, it

@@ -201,6 +201,7 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
         let (ids, reader): (Vec<String>, _) = (offers.iter().map(Offer::id).collect(), inbox.clone());
         let added = run_blocking(move || reader.added_hashes(&ids)).await?;
         let request = FindFiles {
+            keeps_boxes: false,
             album: Some(album.clone()),
             hashes: added.values().flatten().cloned().collect(),
             like: offers.iter().map(|offer| (offer.name.clone(), offer.size)).collect(),

@@ -16,6 +16,7 @@ mod connections;
 mod covered;
 mod curl;
 mod downloads;
+mod edits;
 mod films;
 mod given_keys;
 mod guest_names;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{add_stacks, album, files, names_in};
 use crate::world::{Home, World};
 
-pub(super) fn run(home: &Home<'_>, line: &str) -> Value {
+pub(crate) fn run(home: &Home<'_>, line: &str) -> Value {
     home.json(&Vec::from_iter(line.split(' ')))
 }
 
@@ -16,7 +16,7 @@ pub(super) fn refuses(home: &Home<'_>, line: &str, why: &str) {
 }
 
 /// The recipe of the edit that a photo shows, which has to be made of the photo itself.
-pub(super) fn recipe_of(home: &Home<'_>, photo: &str) -> String {
+pub(crate) fn recipe_of(home: &Home<'_>, photo: &str) -> String {
     let list = run(home, "get-images");
     let images = list["images"].as_array().unwrap();
     let photo = images.iter().find(|image| image["name"] == photo).unwrap();

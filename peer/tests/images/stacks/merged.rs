@@ -9,7 +9,7 @@ use crate::world::{Home, World, bitmap, wait_for};
 const BOTH: [&str; 2] = ["alice", "bob"];
 
 /// Adds `a.bmp`, and has Alice and Bob run these lines while Bob is offline.
-fn edit_apart<'a>(world: &'a World, of_alice: &[&str], of_bob: &[&str]) -> [Home<'a>; 2] {
+pub(super) fn edit_apart<'a>(world: &'a World, of_alice: &[&str], of_bob: &[&str]) -> [Home<'a>; 2] {
     let [alice, bob] = BOTH.map(|name| world.home(name));
     std::fs::write(world.path("a.bmp"), bitmap(64, 48)).unwrap();
     run(&alice, "add-image a.bmp");
@@ -48,11 +48,11 @@ fn a_look_and_a_hidden_area_become_one_edit_that_can_be_verified_and_exported() 
     }
     assert_eq!(run(&alice, "export prints --shown")["written"], 1);
 
-    // A plain undo means Alice's own look, and leaves the merged edit.
+    // A plain undo means Alice's own look, and takes it out of the merged edit.
     let undo = run(&alice, "undo");
     assert_eq!(undo["undone"]["did"][0]["images"][0]["recipe"], "look:classic", "{undo}");
-    assert_eq!(undo["later_work"][0]["fate"], "stays", "{undo}");
-    assert_eq!(recipe_of(&alice, "a.bmp"), "hide:8,8,20,20+look:classic");
+    assert_eq!(undo["taken_out_of"], json!(["a.bmp"]), "{undo}");
+    assert_eq!(recipe_of(&alice, "a.bmp"), "hide:8,8,20,20");
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! Stacks: a photo with its RAW, its film and its versions is one image to people, and several files to scripts.
 
-mod edits;
+pub(crate) mod edits;
 mod finding;
 mod hidden_elsewhere;
 mod merged;
+mod one_value;
 mod parted;
 mod replaced;
 mod shown;

@@ -107,7 +107,7 @@ impl People {
             wanted.map(|it| (it, count_photos(album, &people, it))).filter(|it| it.1 > 0).collect();
         counted.sort_by_key(|(_, images)| Reverse(*images));
         let entry = |&(person, images): &(&Person, u64)| {
-            let (file, area) = in_asked(person).or_else(|| largest_face(album, &people, person))?;
+            let (file, area) = in_asked(person).or_else(|| largest_face(node, album, &people, person))?;
             let name = album.images_of_blob(&file).pop()?.name;
             Some(PersonEntry {
                 name: person.name.clone(),
@@ -132,14 +132,19 @@ fn count_photos(album: &Album, people: &PhotoPeople<'_>, person: &Person) -> u64
     files.map(|file| people.top_of(&file)).collect::<BTreeSet<_>>().len() as u64
 }
 
+/// A photo with a box is the last choice, since the box may be on this face.
 fn largest_face(
+    node: &Snapshot,
     album: &Album,
     people: &PhotoPeople<'_>,
     person: &Person,
 ) -> Option<(BlobHash, Option<Area>)> {
     let files = album.files_with(person).filter(|file| !people.is_denied(person, file));
     let faces = files.take(PORTRAITS_MAX).map(|file| (file, album.area_of(person, &file)));
-    faces.max_by_key(|(_, area)| area.map(Area::size))
+
+    let (stacks, edits) =
+        (node::stacks::current(node, album), commands_core::outsiders::cuts::Edits::of(album));
+    faces.max_by_key(|(file, area)| (edits.with_boxes(&stacks, *file) == Some(*file), area.map(Area::size)))
 }
 
 impl Show for PeopleList {

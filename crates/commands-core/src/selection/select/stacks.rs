@@ -122,15 +122,18 @@ pub fn placed_entries(node: &Snapshot, album: &Album, mut views: Vec<ImageView>)
     entries
 }
 
-/// For a top, what lies beneath it: `+ RAW, 2 versions`.
+/// For a top, what lies beneath it, and what its edit does: `+ RAW, 2 versions, golden, cropped`.
 pub fn stack_remark(image: &ImageEntry) -> Option<String> {
     let place = image.stack.as_ref().filter(|place| place.part == Part::Top)?;
     let PartCounts { raws, films, versions } = place.beneath;
+    let versions = versions.saturating_sub(u32::from(place.shows.is_some()));
     let parts = [(raws, "RAW", "RAWs"), (films, "video", "videos"), (versions, "1 version", "versions")];
     let texts = parts.into_iter().filter(|(count, ..)| *count > 0).map(|(count, one, many)| match count {
         1 => one.to_owned(),
         _ => human::count(count.into(), one, many),
     });
-    let shows = place.shows.as_ref().map(|it| format!("shows {}", shorten(&it.name, IMAGE_NAME_COLUMNS)));
-    Some(format!("+ {}", texts.chain(shows).collect::<Vec<_>>().join(", ")))
+    let beneath = Some(texts.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty());
+
+    let edit = place.shows.as_ref().map(|edit| shorten(&edit.summary, RECIPE_COLUMNS));
+    Some(beneath.map(|text| format!("+ {text}")).into_iter().chain(edit).collect::<Vec<_>>().join(", "))
 }

@@ -139,16 +139,11 @@ impl FilterRemarks {
         page.out.extend(self.unchanged_text().map(|text| text + "\n"));
 
         if !self.edited.is_empty() {
-            page.out += &format!("the album now shows the edit of {}\n", human::list_names(&self.edited, 5));
             page.next = Some("\0/undo takes it back".to_owned());
         }
         if !self.unedited.is_empty() {
             page.out +=
                 &format!("the album shows the original of {}\n", human::list_names(&self.unedited, 5));
-        }
-        if !self.replaced.is_empty() {
-            let earlier = human::count(self.replaced.len() as u64, "earlier edit", "earlier edits");
-            page.out += &format!("moved {earlier} to the trash\n");
         }
 
         page.notes.extend(self.warnings().iter().map(|warning| format!("{warning}\n")));
@@ -179,7 +174,11 @@ impl FilteredImages {
         };
         // People read the hint last, so the warnings stand there. The gallery has places of its own for them.
         if wording != Wording::Editor {
-            failure = std::mem::take(&mut self.remarks).add_to_hint(failure);
+            failure = self.remarks.add_to_hint(failure);
+            self.remarks = FilterRemarks {
+                edited: std::mem::take(&mut self.remarks.edited),
+                ..FilterRemarks::default()
+            };
         }
         Err(failure.with_reply(self))
     }
@@ -197,6 +196,14 @@ impl Show for FilteredImage {
         let recipe = shorten(self.image.recipe.as_deref().unwrap_or("a separate photo made"), RECIPE_COLUMNS);
         if !remarks.unedited.is_empty() {
             return remarks.finish(Page::default());
+        }
+        if let [photo] = &remarks.edited[..] {
+            let out = format!(
+                "edited {} in {}: {recipe}\n",
+                shorten(photo, IMAGE_NAME_COLUMNS),
+                clean(&self.album)
+            );
+            return remarks.finish(Page { out, notes: self.warning().unwrap_or_default(), next: None });
         }
         if !self.new {
             let open = format!("\0/open {}", as_argument(&self.image.name));
@@ -249,12 +256,23 @@ impl FilteredImages {
         let (made_count, album) = (self.made.len() as u64, clean(&self.album));
         let are_separate = self.made.iter().any(|image| image.recipe.is_none());
         let (one, many) = if are_separate { ("photo", "photos") } else { ("version", "versions") };
+        let edited_count = self.remarks.edited.len() as u64;
+        let are_edits = edited_count > 0;
         let mut parts = vec![match self.left {
+            0 if are_edits => {
+                format!("edited {} in {album}: {recipe}", human::count(edited_count, "photo", "photos"))
+            }
+            _ if are_edits => {
+                format!("edited {edited_count} of {} photos in {album}, cancelled: {recipe}", self.total)
+            }
             0 => format!("made {} in {album}: {recipe}", human::count(made_count, one, many)),
             _ => format!("{made_count} of {} made in {album}, cancelled: {recipe}", self.total),
         }];
-        if !self.already.is_empty() {
-            parts.push(format!("{} there already", self.already.len()));
+        // A photo may go back to a picture that the album has already.
+        let edited: BTreeSet<&String> = self.remarks.edited.iter().collect();
+        let known_count = self.already.iter().filter(|known| !edited.contains(&known.source)).count();
+        if known_count > 0 {
+            parts.push(format!("{known_count} there already"));
         }
         if !self.failed.is_empty() {
             parts.push(format!("{} failed", self.failed.len()));
@@ -263,7 +281,7 @@ impl FilteredImages {
             let name = shorten(&image.name, IMAGE_NAME_COLUMNS);
             vec![left(name), right(human::bytes(image.size)), left(version_text(image).unwrap_or_default())]
         };
-        let rows: Vec<_> = self.made.iter().map(row).collect();
+        let rows: Vec<_> = self.made.iter().filter(|_| !are_edits).map(row).collect();
         let all_failed = self.failed.len() as u64 == self.total;
         let out = match all_failed {
             true => String::new(),

@@ -225,7 +225,10 @@ fn tile(timeline: &Timeline, file: BlobHash, entry: ImageEntry, shows: Option<Sh
     let stacks = timeline.stacks();
     let beneath = stacks.place(&file).map(|place| place.beneath).unwrap_or_default();
     let is_film = |other: &BlobHash| stacks.place(other).is_some_and(|place| place.part == Part::Film);
-    let live = (beneath.films > 0).then(|| stacks.others([file], Reach::Pair).into_iter().find(is_film));
+    // The film of a Live Photo shows what a box covers, so it plays only from the list of the photo's files.
+    let is_covered = shows.as_ref().is_some_and(|edit| edit.has_box);
+    let live = (beneath.films > 0 && !is_covered)
+        .then(|| stacks.others([file], Reach::Pair).into_iter().find(is_film));
     let (width, height) = match (&shows, entry.turn) {
         (Some(version), _) => (Some(version.width), Some(version.height)),
         (_, 90 | 270) => (entry.height, entry.width),

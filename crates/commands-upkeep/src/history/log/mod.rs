@@ -77,6 +77,9 @@ pub struct History {
     /// Changes that do not show because they lost a conflict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overruled: Vec<OverruledWork>,
+    /// With `--overruled`: for each command by its id, what it has lost. A command may have done much more.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub lost: BTreeMap<String, String>,
     /// Versions that show, although their original has left the album.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_original: Vec<OverruledWork>,
@@ -207,6 +210,7 @@ impl Log {
         let versions: Vec<_> = found.iter().filter(|work| work.only_lacks_original()).cloned().collect();
         let without_original = OverruledWork::first_of_each(node, album, &versions, |work| work.command);
         let overruled = OverruledWork::lost_by_command(node, album, found);
+        let lost = if self.overruled { texts_of_lost_work(album, &overruled) } else { BTreeMap::new() };
 
         let history = History {
             album: album.name().to_owned(),
@@ -215,6 +219,7 @@ impl Log {
             more: commands_left.next().is_some(),
             archived_from: None,
             overruled,
+            lost,
             without_original,
             inherited,
             merges,
@@ -222,6 +227,19 @@ impl Log {
         };
         Ok(ReadHistory { album: album.id(), history, skipped, new_summaries: reader.take_new_summaries() })
     }
+}
+
+/// `a.jpg: bob gave it 3 stars`, by the ids of the commands. The photo may be in the trash.
+fn texts_of_lost_work(album: &Album, overruled: &[OverruledWork]) -> BTreeMap<String, String> {
+    let file_of = |work: &OverruledWork| BlobHash::from_hex(&work.hash);
+    let names = album.names_of(&overruled.iter().filter_map(file_of).collect());
+
+    let text_of = |work: &OverruledWork| {
+        let name = shorten(names.get(&file_of(work)?)?, IMAGE_NAME_COLUMNS);
+        let text = format!("{name}: {} {}", shorten(&work.user, USER_NAME_COLUMNS), work.short_text());
+        Some((work.command.clone(), text))
+    };
+    overruled.iter().filter_map(text_of).collect()
 }
 
 impl Show for History {
@@ -239,7 +257,9 @@ impl Show for History {
             let text = match merge {
                 _ if self.inherited.contains(&entry.id) => text_around(entry, inherited_text(&entry.did)),
                 Some(merge) => merge,
-                None => entry_text(entry),
+                None => {
+                    self.lost.get(&entry.id).map_or_else(|| entry_text(entry), |text| clean(text).to_string())
+                }
             };
             text + &mark
         };

@@ -4,6 +4,7 @@
 
 mod brief;
 mod counts;
+mod edit_conflicts;
 
 use node::access::refused::{self, RefusedFrom};
 use node::custody::{Custody, Level};
@@ -151,6 +152,8 @@ pub struct NodeState {
     /// How many of this user's changes lost a conflict, by album.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_shown: Vec<NotShown>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub edit_conflicts: Vec<edit_conflicts::EditConflicts>,
     /// The albums in which photos of visitors wait for a member.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waiting_photos: Vec<WaitingPhotos>,
@@ -325,6 +328,7 @@ impl Command for Status {
         let phones = commands_sharing::phones::connections::warnings(node).await?;
         let jobs = jobs::statuses(node).await?;
         let not_shown = Box::pin(node::overruled::recent(node)).await?;
+        let edit_conflicts = node.read_snapshot(edit_conflicts::EditConflicts::find).await?;
         let whole_home = node.load_whole_home().await?;
         let count = move |node: &Snapshot| {
             let mut counts = CopyCounts::default();
@@ -402,6 +406,7 @@ impl Command for Status {
                     .collect(),
                 set_aside_bytes,
                 not_shown,
+                edit_conflicts,
                 gone_on,
                 former_members,
                 is_unsent_declined,
@@ -594,6 +599,7 @@ impl NodeState {
         lines.extend(self.purged_by_others.iter().flat_map(purged_rows));
         lines.extend(OpenPurge::lines(&self.open_purges).into_iter().map(|line| ("purged", line)));
         lines.extend(self.not_shown.iter().map(|work| ("conflict", work.text("\0/"))));
+        lines.extend(self.edit_conflicts.iter().map(|conflicts| ("conflict", conflicts.text())));
         lines.extend(self.public_rows());
         lines.extend(self.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
         lines.extend(self.watched_folder_rows());

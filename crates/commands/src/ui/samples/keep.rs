@@ -61,6 +61,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         pinned: vec![HOSTILE_TEXT.into()],
         needed: 2,
         only_on_this_computer: 1,
+        earlier_edits: 0,
     };
     vec![
         (

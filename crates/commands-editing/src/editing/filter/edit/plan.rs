@@ -175,6 +175,16 @@ impl<'a> Planner<'a> {
         let steps = self.steps_for(&base)?;
         let (source, recipe) = match self.kind {
             EditKind::Show => self.one_recipe(photo_file, base.image, &steps),
+            // The editor has shown its steps in the order of an edit. A typed recipe keeps its own.
+            EditKind::Separate if self.attention == Attention::Previewed => {
+                let edit = base
+                    .image
+                    .shape
+                    .as_ref()
+                    .and_then(|shape| Edit::read((shape.width, shape.height), &steps.to_string()));
+                let recipe = edit.and_then(|edit| edit.recipe().ok()?);
+                (base.image, recipe.or_else(|| Some(steps.clone())))
+            }
             EditKind::Separate => (base.image, Some(steps.clone())),
         };
 

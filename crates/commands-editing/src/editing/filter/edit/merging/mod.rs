@@ -84,17 +84,25 @@ pub async fn finish_sync(node: &Handle, progress_sender: &ProgressSender) -> Res
     Ok(!outcome.merged.is_empty() || outcome.was_busy || has_repaired)
 }
 
-/// After an undo of these facts: takes the undone edits out of the edits that were built on them. Returns the names of those photos.
-pub async fn take_out_undone(node: &Handle, id: AlbumId, undone: Vec<FactId>) -> Result<Vec<String>> {
+/// After an undo of these facts: takes the undone edits out of the edits that were built on them, and returns the names of those photos.
+/// It also makes the edits again that have come back without their files.
+pub async fn finish_undo(node: &Handle, id: AlbumId, undone: Vec<FactId>) -> Result<Vec<String>> {
     let make_plan = move |node: &Snapshot| {
-        album_here(node, id).map(|album| plan_of(node, album, due_after_undo(album, &undone)))
+        let album = album_here(node, id)?;
+        let taken_out = plan_of(node, album, due_after_undo(album, &undone)).merges;
+        let names: BTreeMap<BlobHash, String> =
+            taken_out.iter().map(|merge| (merge.due.photo, merge.name.clone())).collect();
+
+        let mut without_file = rule::edits_without_file(album, &undone, |file| !is_within_reach(node, file));
+        without_file.retain(|due| !names.contains_key(&due.photo));
+        let merges: Vec<PlannedMerge> =
+            taken_out.into_iter().chain(plan_of(node, album, without_file).merges).collect();
+        Ok::<_, Failure>((merges, names))
     };
-    let merges = node.read_snapshot(make_plan).await??.merges;
+    let (merges, mut names) = node.read_snapshot(make_plan).await??;
     if merges.is_empty() {
         return Ok(Vec::new());
     }
-    let mut names: BTreeMap<BlobHash, String> =
-        merges.iter().map(|merge| (merge.due.photo, merge.name.clone())).collect();
 
     // The undo is written already, so this is not stopped halfway.
     let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);

@@ -46,8 +46,8 @@ pub fn due_merges(album: &Album, device: &PublicKey) -> Vec<DueMerge> {
 /// The edits that an undo of these facts calls for. Where later edits were built on an undone one, its changes are taken out of them.
 /// The answer is the same before and after the undo.
 pub fn due_after_undo(album: &Album, undone: &[FactId]) -> Vec<DueMerge> {
-    let photo_of = |id: &FactId| album.note(id).filter(|note| note.field == Field::Top)?.image;
-    let notes: Vec<(BlobHash, &FactId)> = undone.iter().filter_map(|id| Some((photo_of(id)?, id))).collect();
+    let notes: Vec<(BlobHash, &FactId)> =
+        undone.iter().filter_map(|id| Some((photo_of_choice(album, id)?, id))).collect();
     let histories = album.choice_histories(&notes.iter().map(|(photo, _)| *photo).collect());
 
     let without_note = |(photo, id): (BlobHash, &FactId)| {
@@ -65,6 +65,32 @@ pub fn due_after_undo(album: &Album, undone: &[FactId]) -> Vec<DueMerge> {
         DueMerge::new(photo, &rivals, &merged.edit).filter(|_| merged.edit != shown)
     };
     notes.into_iter().filter_map(without_note).collect()
+}
+
+/// After an undo of these facts: the edits that photos show again although their files are gone. Each is written once more, which
+/// needs only its recipe, and not the encoder of the release that made it.
+pub(super) fn edits_without_file(
+    album: &Album,
+    undone: &[FactId],
+    is_gone: impl Fn(&BlobHash) -> bool,
+) -> Vec<DueMerge> {
+    let photos = undone.iter().filter_map(|id| photo_of_choice(album, id)).collect();
+
+    let once_more = |(photo, history): (BlobHash, ChoiceHistory<'_>)| {
+        let rivals = history.rivals();
+        let picture = rivals.first()?.picture.as_ref().filter(|picture| is_gone(&picture.hash))?;
+        let is_one_picture =
+            rivals.iter().all(|rival| rival.picture.as_ref().is_some_and(|own| own.hash == picture.hash));
+
+        let recipe = picture.version.as_ref().filter(|_| is_one_picture)?.recipe.parse().ok()?;
+        let rival_ids = rivals.iter().map(|rival| rival.id).collect();
+        Some(DueMerge { photo, rival_ids, rival_pictures: vec![picture.clone()], recipe })
+    };
+    album.choice_histories(&photos).into_iter().filter_map(once_more).collect()
+}
+
+fn photo_of_choice(album: &Album, id: &FactId) -> Option<BlobHash> {
+    album.note(id).filter(|note| note.field == Field::Top)?.image
 }
 
 /// `None` if the rivals stay as they are. A new edit replaces all of them, so either all merge or none does.

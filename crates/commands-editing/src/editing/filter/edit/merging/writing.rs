@@ -32,8 +32,9 @@ pub(super) async fn write(
             current.partition(|(due, picture)| can_be_shown(album, &stacks, due, picture));
 
         let mut replaced = Vec::new();
-        for (due, _) in &accepted {
-            let rivals: BTreeSet<BlobHash> = due.rival_pictures.iter().map(|rival| rival.hash).collect();
+        for (due, picture) in &accepted {
+            let mut rivals: BTreeSet<BlobHash> = due.rival_pictures.iter().map(|rival| rival.hash).collect();
+            rivals.remove(&picture.hash);
             replaced.extend(rivals.into_iter().map(|rival| (due.photo, rival)));
         }
         let removes = dispensable_entries(node, album, &replaced, &[]);

@@ -1,0 +1,81 @@
+//! The editor's Save after somebody else's edit, and the pictures that the page gets of a photo with a box.
+
+use serde_json::{Value, json};
+
+use super::Gallery;
+use super::acts::{alone, these};
+use crate::images::stacks::add_stacks;
+use crate::images::stacks::edits::{recipe_of, run};
+use crate::world::{World, bitmap};
+
+#[test]
+fn a_save_keeps_what_has_come_since_the_editor_was_opened_and_asks_on_a_clash() {
+    let world = World::new();
+    let home = alone(&world);
+    std::fs::write(world.path("a.bmp"), bitmap(64, 48)).unwrap();
+    run(&home, "add-image a.bmp");
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    let photo = these(&home, &["a.bmp"]);
+    let save = |recipe: &str, began_from: &Value, overrules: bool| {
+        let fields =
+            json!({"recipe": recipe, "show": true, "began_from": began_from, "overrules": overrules});
+        browser.act(&json!({"command": "filter", "images": photo, "fields": fields}))
+    };
+    let shown = || run(&home, "info a.bmp")["image"]["stack"]["shows"]["hash"].clone();
+
+    let unedited = photo[0]["hash"].clone();
+    run(&home, "filter a.bmp golden+hide:2,2,9,9");
+    save("crop:0,0,30,30", &unedited, false);
+    assert_eq!(recipe_of(&home, "a.bmp"), "hide:2,2,9,9+crop:0,0,30,30+look:golden");
+
+    let clash = save("look:vivid", &unedited, false);
+    assert_eq!(clash["error"]["reason"]["kind"], "edit_clash", "{clash}");
+    assert_eq!(recipe_of(&home, "a.bmp"), "hide:2,2,9,9+crop:0,0,30,30+look:golden");
+    save("look:vivid", &unedited, true);
+    assert_eq!(recipe_of(&home, "a.bmp"), "hide:2,2,9,9+crop:0,0,30,30+look:vivid");
+
+    // Taking all steps away takes only those that the editor has shown.
+    let seen = shown();
+    run(&home, "filter a.bmp hide:20,20,5,5");
+    save("warmth:0", &seen, false);
+    assert_eq!(recipe_of(&home, "a.bmp"), "hide:20,20,5,5");
+    save("warmth:0", &shown(), false);
+    assert_eq!(recipe_of(&home, "a.bmp"), "");
+}
+
+#[test]
+fn only_an_explicit_request_gets_what_a_box_covers() {
+    let world = World::new();
+    let home = alone(&world);
+    add_stacks(&world, &home);
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    let photo = these(&home, &["IMG_1.JPG"])[0]["hash"].as_str().unwrap().to_owned();
+    let live_count = || {
+        let tiles = browser.get("api/tiles").json();
+        tiles["tiles"].as_array().unwrap().iter().filter(|tile| tile["live"].is_string()).count()
+    };
+    let picture = |path: String| {
+        let answer = browser.get(&path);
+        assert_eq!(answer.status, 200, "{path}");
+        answer.body
+    };
+    let uncovered = picture(format!("large/{photo}"));
+    assert_eq!(live_count(), 1);
+
+    let edit =
+        run(&home, "filter IMG_1.JPG hide:0,0,20,20+grayscale")["image"]["hash"].as_str().unwrap().to_owned();
+    assert_eq!(picture(format!("small/{photo}")), picture(format!("small/{edit}")));
+    assert_eq!(picture(format!("large/{photo}?covered=true")), picture(format!("large/{edit}")));
+    assert_eq!(picture(format!("large/{photo}")), uncovered);
+    assert_eq!(live_count(), 0);
+
+    // A look that is tried on an edit replaces its look, and keeps its box.
+    assert_eq!(
+        picture(format!("filtered/{edit}?recipe=look:vivid&side=160")),
+        picture(format!("filtered/{photo}?recipe=look:vivid%2Bhide:0,0,20,20&side=160")),
+    );
+}

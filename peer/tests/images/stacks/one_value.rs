@@ -1,0 +1,180 @@
+//! An edit is one value, whichever way it was made, and its boxes survive everything.
+
+use serde_json::{Value, json};
+
+use super::edits::{recipe_of, refuses, run};
+use super::merged::edit_apart;
+use super::{add_stacks, album, names_in};
+use crate::world::{Home, World, bitmap, wait_for};
+
+const BOTH: [&str; 2] = ["alice", "bob"];
+
+fn shown(home: &Home<'_>, photo: &str) -> Value {
+    run(home, &format!("info {photo}"))["image"]["stack"]["shows"].clone()
+}
+
+#[test]
+fn the_same_changes_give_the_same_file_whether_typed_copied_voted_for_or_merged() {
+    let (look, crop) = ("filter a.bmp golden+vignette:30 --show", "filter a.bmp crop:4,4,30,30 --show");
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let [alice, _] = edit_apart(&world, &[look], &[crop]);
+    let merged = shown(&alice, "a.bmp")["hash"].clone();
+    assert_eq!(recipe_of(&alice, "a.bmp"), "crop:4,4,30,30+look:golden+vignette:30");
+
+    std::fs::write(world.path("b.bmp"), bitmap(48, 64)).unwrap();
+    run(&alice, "add-image b.bmp");
+    run(&alice, "filter b.bmp vignette:30+exposure:1+golden --show");
+
+    for lines in [[look, crop], [crop, look], ["filter a.bmp like:b.bmp --show", crop]] {
+        run(&alice, "set-top a.bmp --yes");
+        lines.iter().for_each(|line| drop(run(&alice, line)));
+        assert_eq!(shown(&alice, "a.bmp")["hash"], merged, "{lines:?}");
+    }
+
+    // The winner replaces the look on the stage, and keeps the crop that has come during the vote.
+    run(&alice, "set-top a.bmp --yes");
+    run(&alice, "filter a.bmp grayscale --show");
+    run(&alice, "stage open a.bmp");
+    run(&alice, "stage propose golden+vignette:30 --time 2s");
+    run(&alice, "stage vote 1");
+    run(&alice, crop);
+    wait_for("the winner", || run(&alice, "stage")["style"].is_string().then_some(()));
+    run(&alice, "stage keep");
+    assert_eq!(shown(&alice, "a.bmp")["hash"], merged);
+
+    run(&alice, "filter a.bmp warmth:30 --show");
+    run(&alice, "filter a.bmp like:b.bmp --show");
+    assert_eq!(recipe_of(&alice, "a.bmp"), "crop:4,4,30,30+warmth:30+look:golden+vignette:30");
+}
+
+#[test]
+fn a_winner_that_clashes_with_a_later_edit_needs_consent_and_keeps_its_box() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let [alice, _] = edit_apart(&world, &[], &[]);
+
+    run(&alice, "stage open a.bmp");
+    run(&alice, "stage propose vivid --time 2s");
+    run(&alice, "stage vote 1");
+    run(&alice, "filter a.bmp classic+hide:1,1,9,9");
+    wait_for("the winner", || run(&alice, "stage")["style"].is_string().then_some(()));
+
+    refuses(&alice, "stage keep", "--yes");
+    run(&alice, "stage keep --yes");
+    assert_eq!(recipe_of(&alice, "a.bmp"), "hide:1,1,9,9+look:vivid");
+}
+
+#[test]
+fn a_box_is_shown_without_a_flag_and_refused_where_it_would_hide_nothing() {
+    let world = World::new();
+    let home = album(&world);
+    add_stacks(&world, &home);
+
+    run(&home, "filter IMG_1.JPG crop:2,1,10,10+golden --show");
+    assert_eq!(
+        home.ok(&["filter", "IMG_1.JPG", "hide:1,1,3,3"]).lines().next().unwrap(),
+        "edited IMG_1.JPG in trip: hide:3,2,3,3+crop:2,1,10,10+look:golden"
+    );
+    assert!(home.ok(&["get-images", "--stacks"]).contains("+ video, golden, cropped, 1 box"));
+    assert!(
+        home.ok(&["filter", "--all", "curve:9", "--show"]).starts_with("edited 3 photos in trip: curve:9\n")
+    );
+
+    std::fs::copy(world.path("card/IMG_1.MOV"), world.path("clip.mov")).unwrap();
+    run(&home, "create-album films");
+    run(&home, "add-image clip.mov");
+    refuses(&home, "filter clip.mov hide:0,0,3,3", "nothing is hidden");
+    refuses(&home, "filter --all hide:0,0,3,3", "is a video");
+    refuses(&home, "filter clip.mov hide:0,0,3,3 --together", "leave out");
+    assert_eq!(home.names(), ["clip.mov"]);
+}
+
+#[test]
+fn a_box_merges_with_a_blur_and_with_an_edit_that_was_shown_before() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let blur = "filter a.bmp blur:3 --show";
+    let lines_of_bob = ["filter a.bmp rotate:90 --show", "filter a.bmp hide:0,0,10,20"];
+    let [alice, _] = edit_apart(&world, &[blur, "set-top a.bmp", blur], &lines_of_bob);
+
+    assert_eq!(recipe_of(&alice, "a.bmp"), "hide:0,38,20,10+rotate:90+blur:3");
+}
+
+#[test]
+fn during_a_clash_members_see_an_edit_with_every_box_or_no_picture() {
+    let (classic, golden) = ("filter a.bmp classic --show", "filter a.bmp golden+hide:8,8,9,9");
+
+    // Either side may win.
+    for (of_alice, of_bob) in [(classic, golden), (golden, classic)] {
+        let world = World::new();
+        let _peers = world.trip(&BOTH);
+        for home in edit_apart(&world, &[of_alice], &[of_bob]) {
+            assert_eq!(recipe_of(&home, "a.bmp"), "hide:8,8,9,9+look:golden");
+        }
+    }
+
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let homes = edit_apart(&world, &["filter a.bmp classic+hide:30,30,9,9"], &[golden]);
+    for home in &homes {
+        assert_eq!(shown(home, "a.bmp")["undecided"], true);
+        assert_eq!(run(home, "status")["edit_conflicts"], json!([{"album": "trip", "images": ["a.bmp"]}]));
+    }
+
+    run(&homes[0], "filter a.bmp soft --show");
+    assert_eq!(recipe_of(&homes[0], "a.bmp"), "hide:30,30,9,9+hide:8,8,9,9+look:soft");
+    assert_eq!(run(&homes[0], "status")["edit_conflicts"], Value::Null);
+}
+
+#[test]
+fn undoing_a_box_that_is_in_a_merged_edit_needs_consent() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let [alice, _] = edit_apart(&world, &["filter a.bmp hide:8,8,9,9"], &["filter a.bmp classic --show"]);
+
+    refuses(&alice, "undo", "--yes");
+    run(&alice, "undo --yes");
+    assert_eq!(recipe_of(&alice, "a.bmp"), "look:classic");
+}
+
+#[test]
+fn an_edit_follows_its_photo_into_the_trash_and_back_and_only_what_lost_is_named() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    std::fs::write(world.path("b.bmp"), bitmap(48, 64)).unwrap();
+    run(&world.home("alice"), "add-image b.bmp");
+    let [alice, bob] =
+        edit_apart(&world, &["remove-image a.bmp"], &["rate-image *.bmp 3", "filter a.bmp hide:8,8,9,9"]);
+
+    wait_for("the edit in the trash", || (alice.names() == ["b.bmp"]).then_some(()));
+    let log = bob.ok(&["log", "--overruled"]);
+    assert!(log.contains("a.bmp: bob gave it 3 stars") && !log.contains("b.bmp"), "{log}");
+
+    run(&alice, "restore a.bmp");
+    wait_for("the edit", || (recipe_of(&alice, "a.bmp") == "hide:8,8,9,9").then_some(()));
+}
+
+#[test]
+fn a_lossy_photo_gets_a_lossy_edit_and_a_freed_edit_is_made_again() {
+    let world = World::new();
+    let home = album(&world);
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../samples/perched-osprey.webp");
+    std::fs::copy(sample, world.path("bird.webp")).unwrap();
+    run(&home, "add-image bird.webp");
+
+    let first = run(&home, "filter bird.webp warmth:20 --show")["image"].clone();
+    assert_eq!(first["media"], "image/jpeg");
+    assert!(first["size"].as_u64().unwrap() < 200_000, "{first}");
+
+    // The only original stays, which makes the command end with an error.
+    run(&home, "filter bird.webp warmth:40 --show");
+    let freed = home.run(&["free-space"], "");
+    assert!(freed.out.contains("1 earlier edit"), "{freed:?}");
+
+    run(&home, "undo");
+    assert_eq!(shown(&home, "bird.webp")["hash"], first["hash"]);
+    assert_eq!(run(&home, "verify bird.warmth-20.jpg")["verified"], true);
+    assert_eq!(run(&home, "export out --shown")["written"], 1);
+    assert_eq!(names_in(&run(&home, "get-images")["images"]), ["bird.warmth-20.jpg", "bird.webp"]);
+}
