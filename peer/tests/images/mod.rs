@@ -7,8 +7,8 @@ mod as_others_show;
 mod background;
 mod bring;
 mod by_rating;
-pub(crate) mod cameras;
-mod clips;
+mod cameras;
+pub(crate) mod clips;
 mod decoder;
 #[cfg(target_os = "linux")]
 pub(crate) mod exfat;

@@ -16,7 +16,8 @@ use node::stacks;
 use super::AddedImages;
 use super::sources::Sources;
 use crate::images::adding::{
-    AddOutcome, IfKnown, check_image_name, entries_of, note_stored, plan_adding, require_right_to_add, stored_files,
+    AddOutcome, IfKnown, check_image_name, entries_of, note_stored, plan_adding, refuse_if_taken,
+    require_right_to_add, stored_files,
 };
 use crate::notes::set_top::notes_to_show;
 use commands_core::outsiders::cuts::Edits;
@@ -128,7 +129,8 @@ async fn write(
     show: bool,
 ) -> Result<(AddOutcome, Option<CommandId>)> {
     let files = stored_files(versions.iter().map(|(_, image)| image));
-    node.with(move |node| note_stored(node, files)).await??;
+    let stored = files.clone();
+    node.with(move |node| note_stored(node, stored)).await??;
 
     let plan = move |node: &Snapshot| {
         let album = album_here(node, id)?;
@@ -140,7 +142,7 @@ async fn write(
         Ok((outcome, id, Wish::draft(facts, Vec::new())))
     };
     let (outcome, edit) = plan_edit(node, Origin::Person, plan).await?;
-    Ok((outcome, edit.write(node).await?))
+    Ok((outcome, edit.write_if(node, files, Box::new(refuse_if_taken)).await?))
 }
 
 pub(super) fn one_file_only() -> Failure {
