@@ -72,6 +72,7 @@
 //! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `carry`, `overruled`, `held`, `since`, `inspect` |
 //! | writing the work of a revoked device again | [`revoked_work`] |
 //! | an album that goes on under another owner | `succession` |
+//! | the album as it was, and what has changed since | [`past`] |
 //! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
@@ -96,6 +97,7 @@ pub mod note;
 pub mod op;
 pub mod overruled;
 mod packed;
+pub mod past;
 pub mod purge;
 pub mod revoked_work;
 mod rights;

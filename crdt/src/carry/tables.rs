@@ -36,7 +36,7 @@ pub(crate) struct Carried {
     /// For each user the first op in the total order whose label names them.
     pub(super) first_labels: SharedMap<UserId, OpNumber>,
     /// The facts that their first album does not have. This is one device's finding, so no other table depends on it.
-    pub(super) false_claims: Arc<BTreeSet<FactPosition>>,
+    pub(crate) false_claims: Arc<BTreeSet<FactPosition>>,
 }
 
 /// How an op takes a carried fact out.

@@ -39,7 +39,7 @@ use crate::id::{ActorId, AlbumId, HeaderHash, UserId};
 pub(crate) use find::hash_prefix;
 pub(crate) use insert::NewNode;
 pub(crate) use node::{Node, RareFields};
-pub(crate) use past::Parents;
+pub(crate) use past::{Parents, Past};
 use rebuild::OpCache;
 use shared::{Shared, SharedMap, SharedSet};
 

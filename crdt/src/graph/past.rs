@@ -43,6 +43,12 @@ impl Past {
         self.prev.is_some_and(|prev| prev.branch == node.branch && node.depth <= prev.depth)
             || self.clock.get(node.branch) >= node.depth
     }
+
+    /// Adds an op and its past.
+    pub(crate) fn add(&mut self, node: &Node) {
+        self.clock.merge(&node.past);
+        self.clock.raise(node.branch, node.depth);
+    }
 }
 
 impl Graph {
@@ -88,6 +94,26 @@ impl Graph {
             clock.raise(dep.branch, dep.depth);
         }
         Past { clock, prev: prev.map(|prev| self.position(prev)) }
+    }
+
+    /// The ops that a past lacks. The time grows with their number, and not with that of the others.
+    pub(crate) fn ops_outside(&self, is_in_past: impl Fn(&Node) -> bool) -> Vec<OpNumber> {
+        let mut ops = Vec::new();
+        for (number, branch) in (0..).zip(&self.branches) {
+            let backwards = std::iter::successors(Some(branch.tip), |op| self.node(*op).prev);
+            ops.extend(
+                backwards.take_while(|op| self.node(*op).branch == number && !is_in_past(self.node(*op))),
+            );
+        }
+        ops
+    }
+
+    /// The op that follows this one along `prev`, on its branch.
+    pub(crate) fn next_on_branch(&self, op: OpNumber) -> Option<OpNumber> {
+        let node = self.node(op);
+        let ops = &self.actors[node.actor as usize].ops;
+        let later_ops = &ops[ops.partition_point(|other| self.node(*other).first <= node.first)..];
+        later_ops.iter().copied().find(|later| self.node(*later).branch == node.branch)
     }
 
     pub(super) fn position(&self, op: OpNumber) -> BranchPosition {

@@ -3,13 +3,13 @@
 //! The parents in an op's header do not serve for that. They may be lines of chat or empty ops, which a history leaves out, and a
 //! list may have only some of the commands. So the parents are found among the listed commands, by what each author had seen.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use super::Command;
+use super::{Command, FirstOps, first_op_of};
 use crate::album::Album;
 use crate::graph::{BranchNumber, OpNumber};
-use crate::id::ActorId;
+use crate::id::{ActorId, HeaderHash};
 
 /// Where a command stands in the causal history.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,6 +51,32 @@ impl Album {
             }
         });
         causes.collect()
+    }
+
+    /// The ids of the newest commands of the whole history that a command's author had seen. None of them has seen another one.
+    pub fn parents_of(&self, command: &Command) -> Vec<HeaderHash> {
+        let mut first_ops = FirstOps::new();
+        let mut parents: Vec<OpNumber> = Vec::new();
+
+        // The last received comes first, so a parent is found before all that it has seen.
+        let mut to_visit: BTreeSet<OpNumber> = self.graph.node(command.ops[0]).parents().collect();
+        while let Some(op) = to_visit.pop_last() {
+            if parents.iter().any(|parent| self.graph.sees(*parent, op)) {
+                continue;
+            }
+
+            let is_listed = first_op_of(&self.graph, op, &mut first_ops) == op
+                && (self.mark(op, &mut first_ops).is_some()
+                    || self.rest_of_command(op).iter().any(|op| self.changes_more_than_chat(*op)));
+            if is_listed {
+                parents.push(op);
+            } else {
+                to_visit.extend(self.graph.node(op).parents());
+            }
+        }
+
+        parents.sort_unstable_by_key(|op| std::cmp::Reverse(self.graph.op_order(*op)));
+        parents.into_iter().map(|op| self.graph.node(op).hash).collect()
     }
 
     fn parents_among(

@@ -203,6 +203,15 @@ impl Album {
         self.graph.find(op).is_some_and(|op| first_op_of(&self.graph, op, &mut FirstOps::new()) != op)
     }
 
+    /// An op, and the later ops of its command.
+    pub(crate) fn rest_of_command(&self, op: OpNumber) -> Vec<OpNumber> {
+        let mut first_ops = FirstOps::new();
+        let first_op = first_op_of(&self.graph, op, &mut first_ops);
+
+        let onwards = std::iter::successors(Some(op), |op| self.graph.next_on_branch(*op));
+        onwards.take_while(|op| first_op_of(&self.graph, *op, &mut first_ops) == first_op).collect()
+    }
+
     /// The id of the command to which a received op belongs.
     pub fn command_of(&self, op: &HeaderHash) -> Option<HeaderHash> {
         let first_op = first_op_of(&self.graph, self.graph.find(op)?, &mut FirstOps::new());

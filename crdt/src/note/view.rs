@@ -28,7 +28,7 @@ pub struct NoteView {
 }
 
 /// What has become of a note.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum NoteStanding {
     /// It is what people see.
@@ -162,6 +162,12 @@ impl Album {
         let note = self.find_fact(id).filter(|fact| is_note(fact) && is_honoured(&self.graph, *fact))?;
         let Fact::Note(read) = self.said(note) else { return None };
         Some(self.with_names_then(read, Some(note)))
+    }
+
+    /// What has become of a received note. `None` for other facts.
+    pub fn standing_of(&self, id: &FactId) -> Option<NoteStanding> {
+        let note = self.find_fact(id).filter(|fact| self.graph.packed(*fact).note_keys().is_some())?;
+        Some(self.note_standing(note))
     }
 
     /// The album's description.

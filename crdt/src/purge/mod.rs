@@ -4,13 +4,14 @@
 //! Older programs take a purge for a fact of an unknown kind, which any contributor may write. So all of this is a matter of the
 //! view: verdicts, live facts and digests are the same with and without it.
 //!
-//! `cover` has the rules, `tables` applies them as ops arrive, `mark` tells whether they have changed anything, and this file
-//! answers questions and plans edits.
+//! `cover` has the rules, `tables` applies them as ops arrive, `mark` tells whether they have changed anything, `words`
+//! hides what was said of a purged photo, and this file answers questions and plans edits.
 
 mod cover;
 mod mark;
 mod tables;
 mod unasked;
+mod words;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,7 @@ use cover::{Claim, Entries};
 pub use mark::PurgeMark;
 pub(crate) use tables::Purges;
 pub use unasked::PurgedUnasked;
+pub use words::PURGED_WORDS;
 
 /// A purge that is in force: it is live, and its author had the say over an entry of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -30,6 +30,8 @@ pub(crate) struct Purges {
     covered: Shared<BTreeSet<FactPosition>>,
     /// The covered entries that are live. They count in the digest, but are not in the indices of images.
     hidden: BTreeSet<FactPosition>,
+    /// The files that are purged in a later album (`Album::hide_words_purged_in`).
+    pub(super) elsewhere: BTreeSet<BlobHash>,
     /// Ends when a purge, what it covers, or an expiry may have changed.
     pub(super) era: Era,
     /// Ends when an entry is removed, or it or its removal is judged anew.
@@ -132,6 +134,16 @@ impl Album {
         self.purges.receive(graph, graph.numbers().flat_map(|op| graph.facts_of(op)));
         let covered = self.cover_files(self.purges.facts.keys().copied().collect());
         self.hide_covered(covered);
+    }
+
+    /// Takes the entries of the files that are purged in a later album out of the indices.
+    pub(crate) fn hide_purged_files(&mut self) {
+        for file in &self.purges.elsewhere {
+            for entry in self.live.images.of_file(&self.graph, file) {
+                self.live.images.remove(&self.graph, entry);
+                self.purges.hidden.insert(entry);
+            }
+        }
     }
 
     /// Puts an entry back into the indices. Returns whether it was hidden.

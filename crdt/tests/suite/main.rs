@@ -18,6 +18,7 @@ mod litmus;
 mod naming;
 mod notes;
 mod passes;
+mod past;
 mod people;
 mod replica;
 mod revoked_work;

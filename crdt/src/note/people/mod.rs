@@ -242,7 +242,8 @@ impl Album {
             && self.live.notes.value(&self.graph, *file, Field::Person, keys.key).is_some()
     }
 
-    /// A note as people read it: with names in the place of keys, as they were before it. `position` is `None` if it is not written yet.
+    /// A note as people read it: with names in the place of keys, as they were before it, and without the words about a purged photo.
+    /// `position` is `None` if it is not written yet.
     pub(crate) fn with_names_then(&self, mut note: Note, position: Option<FactPosition>) -> Note {
         // A renaming that was made apart can be earlier in the order, but the note's author did not know that name.
         let was_known = |alias: FactPosition, note: FactPosition| {
@@ -262,7 +263,7 @@ impl Album {
         if note.field == Field::Same {
             note.value = note.value.as_deref().map(name);
         }
-        note
+        self.without_purged_words(note)
     }
 
     /// A note that is about to be written, with people's names in the place of their keys.
