@@ -26,7 +26,8 @@
 //! | with whom to keep links, and who is online | `neighbours` |
 //! | who gets an album, also by news that its copy lacks | `membership`, `exclusions`, `member_news` |
 //! | peers, requests and answers | `links`, `requests`, `serve`, [`wire`] |
-//! | questions of the shell | `status`, `traffic`, `cost` |
+//! | questions of the shell | `status`, `traffic`, `messages`, `cost` |
+//! | losing gossip in a demo | `loss` |
 //!
 //! Two invariants hold:
 //! * Nothing leaves this device (gossip, answers, news) before every op it speaks of is durable (`outbox`).
@@ -42,8 +43,10 @@ mod gossip;
 mod keep;
 pub mod limits;
 mod links;
+mod loss;
 mod member_news;
 mod membership;
+mod messages;
 mod neighbours;
 mod outbox;
 mod publish;
@@ -77,6 +80,7 @@ pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, R
 pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven, quit_lines};
 use links::Links;
 pub use member_news::{MemberOpIds, NewsRecord, NewsToStore, Pause, PauseCause};
+pub use messages::{Fate, Message};
 use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};
 use outbox::Outbox;
@@ -125,6 +129,9 @@ pub struct Engine {
     counters: BTreeMap<&'static str, u64>,
     /// Messages and bytes, by peer and kind.
     traffic: Traffic,
+    /// See [`Engine::take_messages`].
+    watched_messages: Option<Vec<Message>>,
+    loss: loss::Loss,
 }
 
 /// How an engine behaves.
@@ -181,6 +188,8 @@ impl Engine {
             fresh_refusals: BTreeMap::new(),
             counters: BTreeMap::new(),
             traffic: Traffic::default(),
+            watched_messages: None,
+            loss: loss::Loss::default(),
         }
     }
 
@@ -283,6 +292,12 @@ impl Engine {
         if let Some(replica) = self.albums.get_mut(album) {
             replica.album.set_false_claims(facts);
         }
+    }
+
+    /// Puts another state of an album in its place. This is only for a [`Engine::snapshot`] that is to show the past.
+    pub fn show_instead(&mut self, album: Album) {
+        let replica = self.new_replica(album);
+        self.albums.insert(replica.album.id(), replica);
     }
 
     /// Starts to replicate an album of which nothing is here yet.

@@ -17,6 +17,7 @@ use crdt::id::AlbumId;
 use crdt::op::Op;
 
 use crate::limits::{DELTA_MS, OPS_CHUNK_BYTES, STATE_MS};
+use crate::messages::{Fate, Message};
 use crate::traffic::Kind;
 use crate::wire;
 use crate::{Action, Engine, Strategy};
@@ -90,8 +91,20 @@ impl Engine {
             self.add_to_counter("edit_messages_out", 1);
             self.add_to_counter("edit_bytes_out", payload.len());
         }
+        let own_actor =
+            self.me.as_ref().filter(|_| self.watched_messages.is_some()).map(|me| me.author.actor());
         for peer in self.linked_members(&album) {
-            self.traffic.sent(peer, kind, payload.len());
+            self.count_message(Message::sent(peer, kind, Message::GOSSIP, payload.len()).about(album));
+
+            let Some(watched) = self.watched_messages.as_mut().and_then(|all| all.last_mut()) else {
+                continue;
+            };
+            for op in ops {
+                watched.add_op(op);
+                if own_actor != Some(op.header.actor) && !self.further_actors.contains(&op.header.actor) {
+                    watched.add_fate(Fate::Forwarded);
+                }
+            }
         }
         self.outbox.push_fenced(Action::Publish { album, payload });
     }

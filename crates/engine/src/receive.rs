@@ -18,6 +18,7 @@ use rand::Rng as _;
 use serde_json::value::RawValue;
 
 use crate::changes::EditedBy;
+use crate::messages::Fate;
 use crate::sync::Reach;
 use crate::{Action, Engine, Event};
 
@@ -61,7 +62,13 @@ impl Engine {
         came_by: OpsFrom,
     ) -> ReceivedOps {
         let (from, mut received) = (from.into(), ReceivedOps::default());
+        let note_fate = |engine: &mut Engine, fate| {
+            if came_by != OpsFrom::NoPeer {
+                engine.note_fate(fate);
+            }
+        };
         if self.is_receiving_paused {
+            note_fate(self, Fate::Refused);
             return received;
         }
         let mut new_ops: Vec<Arc<Op>> = Vec::new();
@@ -70,6 +77,7 @@ impl Engine {
             let op = match Op::decode(text.get()) {
                 Ok(op) => Arc::new(op),
                 Err(refusal) => {
+                    note_fate(self, Fate::Refused);
                     self.count_refusal(refusal.kind(), from);
                     continue;
                 }
@@ -80,12 +88,20 @@ impl Engine {
             match replica.album.receive(op.clone(), Trust::Verify) {
                 // These are the op, and those that had waited for it.
                 Receipt::Received(ops) => {
+                    note_fate(self, Fate::New);
                     new_ops.extend(ops);
                     self.count_late_refusals(id, refused_before);
                 }
-                Receipt::Early { .. } => received.any_early = true,
-                Receipt::Duplicate => continue,
+                Receipt::Early { .. } => {
+                    note_fate(self, Fate::Waiting);
+                    received.any_early = true;
+                }
+                Receipt::Duplicate => {
+                    note_fate(self, Fate::Known);
+                    continue;
+                }
                 Receipt::Refused(refusal) => {
+                    note_fate(self, Fate::Refused);
                     self.count_refusal(refusal.kind(), from);
                     continue;
                 }

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::id::{Digest, PublicKey};
+use crdt::id::{Digest, HeaderHash, PublicKey, UserId};
 use crdt::op::Op;
 use crdt::shared::Shared;
 
@@ -47,6 +47,8 @@ pub(crate) struct Replica {
     has_newer_state: bool,
     /// Epoch and number (`seq`) of each peer's last message.
     last_messages: BTreeMap<PublicKey, (Epoch, u64)>,
+    /// See [`crate::Engine::last_shared_arrival`].
+    pub(crate) shared_arrivals: BTreeMap<UserId, HeaderHash>,
     /// Lengths of the ops' texts in the order of receipt. `cost` adds missing ones when somebody compares how much each
     /// strategy would send.
     pub(crate) text_lengths: Vec<usize>,
@@ -65,6 +67,7 @@ impl Replica {
             state_left: VecDeque::new(),
             has_newer_state: false,
             last_messages: BTreeMap::new(),
+            shared_arrivals: BTreeMap::new(),
             text_lengths: Vec::new(),
         }
     }

@@ -9,6 +9,7 @@ use crdt::id::PublicKey;
 
 use crate::event::AskId;
 use crate::links::{Purpose, SentRequest};
+use crate::messages::Message;
 use crate::sync::FrameError;
 use crate::traffic::Kind;
 use crate::wire::{Call, encode_call};
@@ -21,7 +22,7 @@ impl Engine {
         let ask = self.links.add_request(SentRequest { peer, album: call.album(), purpose, kind });
         let body = encode_call(call);
         self.add_to_counter("requests_out", 1);
-        self.traffic.sent(peer, kind, body.len());
+        self.count_message(Message::sent(peer, kind, call.name(), body.len()).about(call.album()));
         self.outbox.push(Action::Ask { ask, peer, body });
         ask
     }
@@ -29,7 +30,7 @@ impl Engine {
     pub(crate) fn on_frame(&mut self, now: u64, ask: AskId, frame: &[u8]) {
         self.add_to_counter("answer_bytes_in", frame.len());
         let Some(SentRequest { peer, album, purpose, kind }) = self.links.request(ask) else { return };
-        self.traffic.received(peer, kind, frame.len());
+        self.count_message(Message::received(peer, kind, Message::ANSWER, frame.len()).about(album));
         match purpose {
             Purpose::Round => {
                 if let Err(error) = self.on_round_frame(now, peer, album, frame) {

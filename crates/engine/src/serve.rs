@@ -17,9 +17,10 @@ use crdt::op::Op;
 use crate::event::CallId;
 use crate::limits::{HEADS_PER_FRAME, OPS_ANSWER_BYTES, OPS_CHUNK_BYTES};
 use crate::membership::Membership;
+use crate::messages::Message;
 use crate::replica::Roots;
 use crate::traffic::Kind;
-use crate::wire::{Call, RefusalCode, chunks, decode_call, encode_answer};
+use crate::wire::{Answer, Call, RefusalCode, chunks, decode_answer, decode_call, encode_answer};
 use crate::{Action, Engine};
 
 impl Engine {
@@ -29,13 +30,14 @@ impl Engine {
             Ok(request) => request,
             Err(refused) => {
                 self.count_refusal("request_form", Some(peer));
-                self.traffic.received(peer, Kind::Refused, body.len());
+                self.count_message(Message::received(peer, Kind::Refused, "request", body.len()));
                 return self.refuse(call, peer, refused.code, &refused.message);
             }
         };
         let id = request.album();
+        let counted_as = |kind| Message::received(peer, kind, request.name(), body.len()).about(id);
         if !self.may_read(peer, &id) {
-            self.traffic.received(peer, Kind::Refused, body.len());
+            self.count_message(counted_as(Kind::Refused));
             // The answer is the same for an album that is not here, so that nobody can probe for ids.
             self.count_refusal("request_denied", Some(peer));
             if self.membership(&peer, &id) == Some(Membership::Member) {
@@ -44,7 +46,7 @@ impl Engine {
             }
             return self.refuse(call, peer, RefusalCode::Denied, "not an album that you may read here");
         }
-        self.traffic.received(peer, Kind::from(&request), body.len());
+        self.count_message(counted_as(Kind::from(&request)));
         self.answer_request(now, call, peer, request);
     }
 
@@ -62,26 +64,26 @@ impl Engine {
                     return;
                 };
                 let answer = encode_answer::roots(ours.heads, ours.facts);
-                self.answer(call, peer, kind, vec![answer]);
+                self.answer(call, peer, id, kind, vec![answer]);
                 self.on_hello(now, peer, id, Roots { heads, facts });
             }
             Call::Tree { node, .. } => {
                 let answer = encode_answer::hashes(&album.tree_hashes(node));
-                self.answer(call, peer, kind, vec![answer]);
+                self.answer(call, peer, id, kind, vec![answer]);
             }
             Call::Heads { leaves, .. } => {
                 let frames = heads_frames(album, leaves);
-                self.answer(call, peer, kind, frames);
+                self.answer(call, peer, id, kind, frames);
             }
             Call::Ops { want, .. } => {
                 let frames = ops_frames(album.ops_wanted(&want));
-                self.answer(call, peer, kind, frames);
+                self.answer(call, peer, id, kind, frames);
             }
             Call::Refs { refs, .. } => {
                 let refs: Vec<OpRef> =
                     refs.into_iter().map(|(actor, seq, header)| OpRef { actor, seq, header }).collect();
                 let frames = ops_frames(album.ops_by_refs(&refs).into_iter());
-                self.answer(call, peer, kind, frames);
+                self.answer(call, peer, id, kind, frames);
             }
             Call::Have { blobs, .. } => {
                 let is_declined = |blob| album.names_blob(blob) && self.is_left_out(blob);
@@ -91,12 +93,18 @@ impl Engine {
                     .into_iter()
                     .filter(|it| album.names_blob(it) && self.transfer.has_chunks_to_tell(it));
                 self.followers.add_blobs(id, peer, more);
-                self.answer(call, peer, kind, vec![encode_answer::have_and_declined(&are_here, &declined)]);
+                self.answer(
+                    call,
+                    peer,
+                    id,
+                    kind,
+                    vec![encode_answer::have_and_declined(&are_here, &declined)],
+                );
             }
             Call::Stock { buckets, .. } => self.answer_stock(now, call, peer, id, buckets),
             Call::Tell { blobs, marks, .. } => {
                 self.on_told(now, (peer, id), blobs, marks);
-                self.answer(call, peer, kind, vec![encode_answer::end(false)]);
+                self.answer(call, peer, id, kind, vec![encode_answer::end(false)]);
             }
             Call::Blobs { blobs, .. } => {
                 // Each with its index in the request.
@@ -136,9 +144,21 @@ impl Engine {
         has_genesis && self.membership(&peer, id) == Some(Membership::Member)
     }
 
-    pub(crate) fn answer(&mut self, call: CallId, peer: PublicKey, kind: Kind, frames: Vec<Vec<u8>>) {
+    pub(crate) fn answer(
+        &mut self,
+        call: CallId,
+        peer: PublicKey,
+        album: AlbumId,
+        kind: Kind,
+        frames: Vec<Vec<u8>>,
+    ) {
         for frame in &frames {
-            self.traffic.sent(peer, kind, frame.len());
+            self.count_message(Message::sent(peer, kind, Message::ANSWER, frame.len()).about(album));
+            if let Some(watched) = self.last_message().filter(|_| kind == Kind::Pull)
+                && let Ok(Answer::Ops(ops)) = decode_answer(frame)
+            {
+                watched.set_ops(&ops);
+            }
         }
         self.add_to_counter("answer_bytes_out", frames.iter().map(Vec::len).sum());
         self.outbox.push_fenced(Action::Answer { call, frames });
@@ -146,7 +166,7 @@ impl Engine {
 
     fn refuse(&mut self, call: CallId, peer: PublicKey, code: RefusalCode, message: &str) {
         let frame = encode_answer::refused(code, message);
-        self.traffic.sent(peer, Kind::Refused, frame.len());
+        self.count_message(Message::sent(peer, Kind::Refused, Message::ANSWER, frame.len()));
         self.outbox.push_fenced(Action::Answer { call, frames: vec![frame] });
     }
 }

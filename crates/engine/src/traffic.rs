@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use crdt::id::PublicKey;
 
 use crate::limits::TRAFFIC_PEERS_MAX;
+use crate::messages::Message;
 use crate::wire::Call;
 
 /// What a message is for (docs/internals/protocol.md §5 and §6).
@@ -98,14 +99,13 @@ impl std::ops::Sub for Flow {
 pub struct Traffic(BTreeMap<(Option<PublicKey>, Kind), Flow>);
 
 impl Traffic {
-    /// Counts a message from a peer.
-    pub fn received(&mut self, peer: PublicKey, kind: Kind, bytes: usize) {
-        *self.flow_mut(peer, kind) += Flow { messages_in: 1, bytes_in: bytes as u64, ..Flow::default() };
-    }
-
-    /// Counts a message to a peer.
-    pub fn sent(&mut self, peer: PublicKey, kind: Kind, bytes: usize) {
-        *self.flow_mut(peer, kind) += Flow { messages_out: 1, bytes_out: bytes as u64, ..Flow::default() };
+    /// Counts a message from a peer, or to one.
+    pub fn count(&mut self, message: &Message) {
+        let bytes = message.bytes as u64;
+        *self.flow_mut(message.peer, message.kind) += match message.is_incoming {
+            true => Flow { messages_in: 1, bytes_in: bytes, ..Flow::default() },
+            false => Flow { messages_out: 1, bytes_out: bytes, ..Flow::default() },
+        };
     }
 
     /// Adds the counts of another table.
@@ -157,15 +157,15 @@ mod tests {
             PublicKey(key)
         };
         for number in 0..TRAFFIC_PEERS_MAX {
-            traffic.sent(key(number), Kind::Pull, 10);
+            traffic.count(&Message::sent(key(number), Kind::Pull, "ops", 10));
         }
         let before = traffic.clone();
         assert!(before.flows().all(|(peer, _, _)| peer.is_some()), "at the limit");
         for number in TRAFFIC_PEERS_MAX..TRAFFIC_PEERS_MAX + 9 {
-            traffic.received(key(number), Kind::Edits, 1);
+            traffic.count(&Message::received(key(number), Kind::Edits, Message::GOSSIP, 1));
         }
         // A peer with an entry of its own keeps it, also for another kind.
-        traffic.received(key(3), Kind::Edits, 7);
+        traffic.count(&Message::received(key(3), Kind::Edits, Message::GOSSIP, 7));
         let new: Vec<_> =
             traffic.since(&before).flows().filter(|(_, _, flow)| *flow != Flow::default()).collect();
         let received = |messages_in, bytes_in| Flow { messages_in, bytes_in, ..Flow::default() };

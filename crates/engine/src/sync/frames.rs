@@ -20,6 +20,7 @@ use serde_json::value::RawValue;
 use super::Request;
 use crate::Engine;
 use crate::limits::{ANSWER_BYTES_MAX, HEADS_PER_ROUND_MAX};
+use crate::messages::Fate;
 use crate::receive::OpsFrom;
 use crate::replica::Roots;
 use crate::wire::{Answer, decode_answer};
@@ -54,6 +55,7 @@ impl Engine {
                 // The peer does not know us as a member yet, or no longer. A later round will tell.
                 round.their_roots = None;
                 self.add_to_counter("asked_in_vain", 1);
+                self.note_fate(Fate::Refused);
                 return Err(FrameError::NoAnswer);
             }
             (Request::Hello { is_answered }, Answer::Roots { heads, facts }) if !*is_answered => {
@@ -98,6 +100,9 @@ impl Engine {
 
     /// Hands ops to the album. For each author whose ops were asked for, it notes in `reached` which of them have come.
     fn on_pulled_ops(&mut self, now: u64, peer: PublicKey, album: AlbumId, ops: Vec<Box<RawValue>>) {
+        if let Some(watched) = self.last_message() {
+            watched.set_ops(&ops);
+        }
         let received = self.receive_ops(now, album, peer, ops, OpsFrom::AntiEntropy);
         // There is no round any more if these ops say that the peer is no longer a member.
         let Some(round) = self.links.round(&peer, album) else { return };

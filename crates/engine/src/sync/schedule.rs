@@ -115,7 +115,7 @@ impl Engine {
         if our_roots == their_roots {
             round.fruitless_rounds = 0;
             round.not_before = 0;
-            return;
+            return self.note_equal_heads(album, peer);
         }
         let difference = HeadsRoots { ours: our_roots.heads, theirs: their_roots.heads };
         if round.last_difference != Some(difference) {

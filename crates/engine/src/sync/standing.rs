@@ -4,7 +4,7 @@
 //! The answers come from the *rounds*, in which this device compares an album with a peer. In each the peer tells its
 //! *roots*, hashes of its copy. Nothing here starts a round; [`Engine::compare`] does.
 
-use crdt::id::{AlbumId, PublicKey};
+use crdt::id::{AlbumId, HeaderHash, PublicKey, UserId};
 
 use super::lag::Lag;
 use crate::Engine;
@@ -80,6 +80,24 @@ impl Engine {
         let rounds = self.linked_members(id).into_iter();
         let mut rounds = rounds.filter_map(|peer| self.links.round_state(&peer, id));
         rounds.any(|round| round.their_roots.is_some())
+    }
+
+    /// The op that had arrived here last when a device of this user last told the same heads as ours. The user has that op and all
+    /// that arrived before it, as far as they have an effect. `None` if that has not happened since the album was loaded.
+    pub fn last_shared_arrival(&self, album: &AlbumId, user: &UserId) -> Option<HeaderHash> {
+        self.albums.get(album)?.shared_arrivals.get(user).copied()
+    }
+
+    /// Notes that a peer has told the heads which this device has now.
+    pub(crate) fn note_equal_heads(&mut self, album: AlbumId, peer: PublicKey) {
+        let (Some(replica), Some(user)) = (self.albums.get_mut(&album), self.links.user(&peer)) else {
+            return;
+        };
+
+        // Only members are noted, so that strangers cannot fill the table.
+        if let Some(op) = replica.album.last_arrival().filter(|_| replica.album.was_named(&user)) {
+            replica.shared_arrivals.insert(user, op);
+        }
     }
 
     /// How far this device and a linked peer were apart when a round last found a difference. `None` if none did since

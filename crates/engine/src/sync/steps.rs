@@ -53,6 +53,10 @@ impl Engine {
             return self.fail_round(now, peer, album);
         };
         let has_equal_heads = round.their_roots.is_some_and(|theirs| theirs.heads == our_heads);
+        if has_equal_heads {
+            self.note_equal_heads(album, peer);
+        }
+
         match request {
             // The hello has told the peer our roots, so that it can fetch our ops.
             _ if self.is_receiving_paused => self.end_round(now, peer, album),

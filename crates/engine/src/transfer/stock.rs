@@ -222,7 +222,7 @@ impl Engine {
             })
         });
         let frame = encode_answer::stock(&stock.collect::<Vec<_>>());
-        self.answer(answering.call, peer, Kind::Have, vec![frame]);
+        self.answer(answering.call, peer, id, Kind::Have, vec![frame]);
         Some(())
     }
 

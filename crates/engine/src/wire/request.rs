@@ -131,6 +131,23 @@ impl Call {
         }
     }
 
+    /// What it says under the key `do`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Call::Hello { .. } => "hello",
+            Call::Tree { .. } => "tree",
+            Call::Heads { .. } => "heads",
+            Call::Ops { .. } => "ops",
+            Call::Refs { .. } => "refs",
+            Call::Have { .. } => "have",
+            Call::Blobs { .. } => "blobs",
+            Call::Chunks { .. } => "chunks",
+            Call::Blob { .. } => "blob",
+            Call::Stock { .. } => "stock",
+            Call::Tell { .. } => "tell",
+        }
+    }
+
     fn is_within_limits(&self) -> bool {
         match self {
             Call::Hello { .. } | Call::Chunks { .. } => true,
