@@ -13,27 +13,9 @@ bob > /enterAlbum costs
 carol > /enterAlbum costs
 dave > /enterAlbum costs
 
-# Each of the three rates one photo. The end of the line `sent` says what an edit costs with their strategy.
-# op sends each change by itself.
-bob > /rateImage casa-mila.webp 5
-bob > /net
-strategy op
-1 written here
-
-# delta sends the changes of a moment together, which pays off when there are many.
-carol > /rateImage casa-mila.webp 4
-carol > /net
-strategy delta
-1 written here
-
-# state sends the whole album after each change.
-dave > /rateImage casa-mila.webp 3
-dave > /net
-strategy state
-1 written here
-
-# A peer can also work out what each strategy would send to a member who is behind.
-alice > /getOrSet --limit 3
-what each strategy would send
-op 1 msg ... B
-state 1 msg ... kB
+# Each of the three rates all 17 photos, one change for each. The table has what they send to one member.
+# op sends each change separately, delta sends the changes of a moment together, and state sends the whole album.
+demo > /burst bob carol dave
+bob op 17 17
+carol delta 17
+dave state 17

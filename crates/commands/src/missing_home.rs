@@ -33,7 +33,7 @@ pub(crate) fn may_make_home(task: &DoorTask) -> bool {
         // It brings an account.
         DoorTask::Join { .. } => true,
         // These keep running like `up`, and an account may be brought meanwhile.
-        DoorTask::Watch | DoorTask::Repeat { .. } | DoorTask::Gallery(_) => true,
+        DoorTask::Watch(_) | DoorTask::Repeat { .. } | DoorTask::Gallery(_) => true,
         DoorTask::Ask(request) => request.may_make_home() && !request.only_looks(),
         _ => false,
     }

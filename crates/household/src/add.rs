@@ -82,7 +82,7 @@ async fn find_albums(first: &Control, labels: &[String]) -> Result<Vec<AlbumEntr
     for label in labels {
         let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
         let album: Metadata =
-            first.get(GetMetadata { album: Some(label.clone()), select: no_images }).await?;
+            first.get(GetMetadata { album: Some(label.clone()), select: no_images, at: None }).await?;
         ids.push(album.album_id);
     }
 

@@ -69,7 +69,7 @@ impl Removal {
         for album in albums.into_iter().filter(|album| album.here) {
             // In a private album, the wait for another member's copy would only run out.
             let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-            let about = GetMetadata { album: Some(album.album_id.clone()), select: no_images };
+            let about = GetMetadata { album: Some(album.album_id.clone()), select: no_images, at: None };
             let is_private = node.control.get(about).await.is_ok_and(|about| about.members.len() == 1);
 
             let sync = Sync {

@@ -10,6 +10,7 @@
 mod cause;
 mod failure;
 pub mod marks;
+mod message_line;
 mod news;
 mod reason;
 
@@ -18,6 +19,7 @@ use serde::{Deserialize, Serialize};
 pub use cause::Cause;
 pub use failure::*;
 pub use marks::ELSEWHERE;
+pub use message_line::{MessageLine, SentOp};
 pub use news::*;
 pub use reason::Reason;
 
@@ -61,4 +63,6 @@ pub enum Answer<ReplyHead = (), Question = ()> {
     Question(Question),
     Failure(#[serde(with = "cause")] Failure),
     Notice(Notice),
+    /// For `net --follow`.
+    Message(Box<MessageLine>),
 }

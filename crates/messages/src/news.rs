@@ -58,6 +58,9 @@ pub struct Notice {
     pub news: News,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub album: Option<String>,
+    /// For news of an album's changes: the ID with which `watch --since` goes on after this notice, and misses nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
 }
 
 /// Kinds of news. `user`, `by`, `author` and `owner` are names of people.
@@ -113,6 +116,8 @@ pub enum News {
         key: String,
         value: Option<String>,
         taken_back: bool,
+        /// `counts` if the album shows it, `lost` if it lost a conflict, `replaced`, or `void`.
+        standing: String,
     },
     /// Somebody became a member.
     MemberAdded { user: String, role: String, by: String },

@@ -100,7 +100,7 @@ pub async fn print_link(wish: LinkWish, control: &Control, ui: &Ui) -> Result<st
 
 fn album_request(wish: &LinkWish) -> GetMetadata {
     let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-    GetMetadata { album: wish.album.clone(), select: no_images }
+    GetMetadata { album: wish.album.clone(), select: no_images, at: None }
 }
 
 /// Makes the link. Also returns the album's name, which is empty if none was named and none is entered.

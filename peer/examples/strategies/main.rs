@@ -267,7 +267,7 @@ impl Peer {
     }
 
     fn net(&self, reset: bool) -> Traffic {
-        self.ask(Net { reset }.into()).take().unwrap()
+        self.ask(Net { reset, follow: false }.into()).take().unwrap()
     }
 
     /// When each image comes from now on.

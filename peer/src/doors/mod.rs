@@ -62,11 +62,13 @@ mod recipe_names;
 mod repeat;
 mod repl;
 mod restore_backup;
+mod save_to_output;
 mod script;
 mod second_reading;
 mod serve;
 mod service;
 mod up;
+mod watching;
 
 /// The exit code after Ctrl-C, as shells have it: 128 and the number of the signal, 2.
 const CANCELLED: u8 = 130;

@@ -171,7 +171,7 @@ pub(crate) fn exit_code_of_ended_task(task: &DoorTask, node_result: Result<()>, 
 fn result_of_ended_task(task: &DoorTask, node_result: Result<()>) -> Result<()> {
     match task {
         // These wait for no answer: they run until somebody stops them.
-        DoorTask::Watch | DoorTask::WatchFolder(_) | DoorTask::Follow(_) | DoorTask::Repeat { .. } => {
+        DoorTask::Watch(_) | DoorTask::WatchFolder(_) | DoorTask::Follow(_) | DoorTask::Repeat { .. } => {
             node_result
         }
         DoorTask::Browse(_) => node_result,
@@ -207,6 +207,6 @@ mod tests {
     fn a_command_without_an_answer_has_failed() {
         let code = |task: &DoorTask| result_of_ended_task(task, Ok(())).map_err(|failure| failure.code);
         assert_eq!(code(&DoorTask::Ask(commands::api::Status::default().into())), Err(Code::Unreachable));
-        assert_eq!(code(&DoorTask::Watch), Ok(()));
+        assert_eq!(code(&DoorTask::Watch(commands::api::Watched::Messages)), Ok(()));
     }
 }

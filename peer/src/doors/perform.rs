@@ -12,14 +12,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::drawing::{self, PreviewOutput};
 use super::interrupt::Interrupt;
-use super::lasting_news::LastingNews;
 use super::question::ask_and_confirm;
-use super::recipe_names::{with_image_names, with_image_names_in_reply};
+use super::recipe_names::with_image_names_in_reply;
 use super::{compare, folder, join, password, repeat};
 use commands::DoorTask;
 use commands::api::{
-    Approval, Code, ConfirmWords, DeviceCode, Failure, GetImages, GetMetadata, News, PartlyDone as _,
-    Picture, Register, Reply, Request, Result, SavedFile, ShownImage,
+    Approval, Code, ConfirmWords, DeviceCode, Failure, GetImages, GetMetadata, PartlyDone as _, Picture,
+    Register, Reply, Request, Result, SavedFile, ShownImage, Watched,
 };
 use commands::control::{Control, ReadReply, was_ending};
 use commands::host::run_blocking;
@@ -157,19 +156,12 @@ async fn run_door_task(
             let (result, drawing) = compare::compare(shown, out, width, ui.clone()).await?;
             show_result(Reply::new(result), drawing.as_deref(), ui)?;
         }
-        DoorTask::Watch if ui.json => {
-            let mut notices = control.watch().await?;
-            while let Some(notice) = notices.next().await? {
-                ui.print_notice(&notice)?;
-            }
+        DoorTask::Watch(Watched::News { since }) => {
+            Box::pin(super::watching::news(since, control, ui)).await?
         }
-        DoorTask::Watch => {
-            let mut notices = LastingNews::new(control.watch().await?);
-            while let Some(notice) = notices.next().await? {
-                if !matches!(notice.news, News::BytesReady { .. }) {
-                    ui.print_notice(&with_image_names(notice, control).await)?;
-                }
-            }
+        DoorTask::Watch(Watched::Messages) => super::watching::messages(control, ui).await?,
+        DoorTask::SaveToOutput(save) => {
+            Box::pin(super::save_to_output::run(save.take()?, control, ui, stop)).await?
         }
         DoorTask::WatchFolder(folder) => folder::run(&folder, control, ui, stop).await?,
         DoorTask::Follow(export) => super::follow::run(export.take()?, control, ui, stop).await?,

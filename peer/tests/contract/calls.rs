@@ -141,6 +141,7 @@ pub(crate) const CALLS: &[Call] = &[
     call("restore", &["b.bmp"], &["a.bmp"]),
     call("undo", &[], &["00000000"]),
     call("log", &[], &["--by", "nobody"]),
+    call("diff", &["alice"], &["nobody"]),
     call("storage", &[], &["limit", "much"]),
     call("holders", &["a.bmp"], &["nowhere.jpg"]),
     call("pin", &["a.bmp"], &[]),

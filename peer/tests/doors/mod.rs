@@ -22,6 +22,7 @@ mod notices;
 mod one_album;
 mod open_pipe;
 mod prompt_news;
+mod seen;
 mod service;
 mod slips;
 mod sockets;

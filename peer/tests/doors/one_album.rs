@@ -80,8 +80,8 @@ fn everyday_commands_load_one_album_and_answer_as_with_all() {
 
     let looks = [
         "get-images", "get-images --album TRIP", "get-images --rating 5", "get-metadata", "get-or-set",
-        "timeline", "tags", "comments x.bmp", "people", "members", "chat", "log", "why z.bmp", "info x.bmp",
-        "show x.bmp",
+        "timeline", "tags", "comments x.bmp", "people", "members", "chat", "log", "why z.bmp", "diff now",
+        "info x.bmp", "show x.bmp",
     ];
     let answers = looks.map(|line| with_one_album(&alice, &format!("{line} --json")));
 

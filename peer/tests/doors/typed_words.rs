@@ -78,7 +78,7 @@ const DELETING: &[&str] =
 /// These take free text, a new name, a code, a number, an address, or the name of a device or a vault.
 const WITHOUT_NAMES: &str = "register login recover set-name link revoke-device escrow create-album rename-album describe-album \
     search faces name-faces undo delete-set-aside remove-vault join guest-proxy tv publish web-space say watch block unblock \
-    notices connect storage help";
+    notices connect storage diff help";
 
 fn run(home: &Home<'_>, line: &str) -> Run {
     let words = command_line::split(line).unwrap();

@@ -2,9 +2,10 @@
 //!
 //! Effects of `get-images`: none.
 
+use commands_core::changes::moment::{Moment, read_album_at};
 use commands_core::common::recoverable::Recoverable;
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
+use commands_core::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag, Meant, Shelf, Shelved};
 use commands_core::selection::entries::{
     ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with,
 };
@@ -39,6 +40,9 @@ pub struct GetImages {
     pub all: AllAlbumsFlag,
     #[command(flatten)]
     pub select: SelectFlags,
+    /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
+    #[arg(long, value_name = "MOMENT")]
+    pub at: Option<Moment>,
     /// The request has what these mean in `select`.
     #[command(flatten)]
     #[serde(skip)]
@@ -137,11 +141,19 @@ impl Command for GetImages {
     fn next_page(&self, page: &Images) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
         let album = self.album.clone();
-        Some(Self { album, select, ..*self })
+        Some(Self { album, select, at: self.at.clone(), ..*self })
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, select, .. } = self;
+        let Self { album, select, at, .. } = self;
+        if at.is_some() {
+            refuse_for_the_past(album.as_deref(), &select)?;
+            let read_images = move |node: &Snapshot, album: &Album| {
+                Ok(Images::of(node, album, select.find(node, album)?, &select))
+            };
+            return read_album_at(node, album, at, read_images).await;
+        }
+
         let read_images = move |shelf: &Shelf<'_>| {
             let list = match shelf.single() {
                 Some(album) => Images::of(shelf.node, album, select.find(shelf.node, album)?, &select),
@@ -153,6 +165,16 @@ impl Command for GetImages {
         };
         Meant::by(node, album).await?.read(node, read_images).await
     }
+}
+
+/// Each album has a past of its own, and the index of places knows only the present.
+pub(super) fn refuse_for_the_past(album: Option<&str>, select: &SelectFlags) -> Result<()> {
+    let flag = match album {
+        Some(ALL_ALBUMS) => "--all-albums",
+        _ if select.place.is_some() => "--place",
+        _ => return Ok(()),
+    };
+    Err(Failure::new(Code::Usage, format!("--at cannot be combined with {flag}"), "leave one of them out"))
 }
 
 impl Show for Images {

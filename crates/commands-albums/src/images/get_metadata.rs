@@ -5,6 +5,7 @@
 use node::images::view::describe;
 
 use crate::albums::about::AboutAlbum;
+use commands_core::changes::moment::{Moment, read_album_at};
 use commands_core::prelude::*;
 use commands_core::selection::camera_facts::{self, PlaceAndCamera};
 use commands_core::selection::entries::{ListPart, hold_note, rating_text, remarks};
@@ -28,6 +29,9 @@ pub struct GetMetadata {
     pub album: Option<String>,
     #[command(flatten)]
     pub select: SelectFlags,
+    /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
+    #[arg(long, value_name = "MOMENT")]
+    pub at: Option<Moment>,
 }
 
 impl Typed for GetMetadata {
@@ -88,12 +92,16 @@ impl Command for GetMetadata {
     fn next_page(&self, page: &Metadata) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
         let album = self.album.clone();
-        Some(Self { album, select })
+        Some(Self { album, select, at: self.at.clone() })
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let read_metadata = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+        let (label, at) = (self.album.clone(), self.at.clone());
+        if at.is_some() {
+            super::get_images::refuse_for_the_past(label.as_deref(), &self.select)?;
+        }
+
+        let read_metadata = move |node: &Snapshot, album: &Album| {
             let mut selected = self.select.find(node, album)?;
             let mut images = selected.take_entries(node, album);
             images.iter_mut().for_each(|image| describe(node, album, image));
@@ -119,7 +127,7 @@ impl Command for GetMetadata {
             };
             Ok::<_, Failure>((metadata, album.id(), images))
         };
-        let (metadata, album, images) = node.read_snapshot(read_metadata).await??;
+        let (metadata, album, images) = read_album_at(node, label, at, read_metadata).await?;
         let facts = camera_facts::read(node, album, &images, progress_sender).await;
         let images = images.into_iter().zip(facts).map(|(image, facts)| DescribedImage { image, facts });
         Ok(Metadata { images: images.collect(), ..metadata })

@@ -31,7 +31,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 ///
 /// You can select several images by name, with patterns such as 'IMG*', or with the flags of get-images. They are then
 /// saved to a folder, which is created if it does not exist. To save a single image to a new folder, end the path with a
-/// slash.
+/// slash. With - as the path, a single image goes to standard output.
 ///
 /// When you save an unedited photo to a folder, its RAW file, its Live Photo video and its versions are saved too.
 #[derive(Debug, Args)]
@@ -87,11 +87,27 @@ impl Typed for Arguments {
         let names = self.words.into_iter().map(to_image_name).collect::<Result<_>>()?;
         let which = ImageChoice { names, select: self.select };
         let purpose = if self.original { Purpose::Archive } else { Purpose::OWN_PICTURE };
+        let is_piped = typed_path == "-";
         Ok(DoorTask::Ask(match which.single_name() {
-            Some(name) => Save { album, name: name.to_owned(), path, force, stacks, purpose }.into(),
+            Some(name) => {
+                let save = Save { album, name: name.to_owned(), path, force, stacks, purpose, is_piped };
+                if is_piped {
+                    return Ok(DoorTask::SaveToOutput(save.into()));
+                }
+                save.into()
+            }
+            None if is_piped => return Err(several_for_output()),
             None => SaveImages { album, which: which.with_stacks(stacks), dir: path, force, purpose }.into(),
         }))
     }
+}
+
+fn several_for_output() -> Failure {
+    Failure::new(
+        Code::Usage,
+        "only one image can go to standard output",
+        "give its name, or a folder instead of -",
+    )
 }
 
 /// Whether a path ends with a slash, and so means a folder.
@@ -101,7 +117,7 @@ fn ends_with_slash(path: &Path) -> bool {
 
 /// The request for a single image.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Save {
+pub struct Save {
     pub album: Option<String>,
     pub name: String,
     /// A file, or the folder to write into: an existing one, or a path that ends with a slash.
@@ -111,6 +127,8 @@ pub(crate) struct Save {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
     pub purpose: Purpose,
+    /// Whether the door copies the file to its standard output.
+    pub is_piped: bool,
 }
 
 /// The request for several images, which go into a folder.
@@ -160,6 +178,9 @@ impl Command for Save {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
+        if is_pattern && self.is_piped {
+            return Err(several_for_output());
+        }
         let request = self.clone();
         let StackOfOne { beneath: left, name_in_pair } = match is_pattern {
             true => StackOfOne::default(),

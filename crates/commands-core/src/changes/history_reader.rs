@@ -150,7 +150,9 @@ impl<'a> HistoryReader<'a> {
 
         let deeds = without_replaced_entry(self.album.deeds_in_brief(command));
         let effects: Vec<Effect> = deeds.iter().map(|deed| self.effect_in(command, deed.clone())).collect();
-        if let Some(summary) = Summary::of(command, &deeds, &effects) {
+        if let Some(summary) = Summary::of(command, &deeds, &effects)
+            && !summaries::has_purged_notes(self.album, &effects)
+        {
             self.new_summaries.push((command.id, summary));
         }
         effects

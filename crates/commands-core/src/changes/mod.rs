@@ -6,6 +6,7 @@ pub mod carried;
 pub mod effects;
 pub mod history_reader;
 pub mod link_notes;
+pub mod moment;
 pub mod notes;
 pub mod overruled;
 pub mod purged;

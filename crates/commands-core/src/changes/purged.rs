@@ -1,5 +1,7 @@
 //! The files of an album that were purged, and the names that they had.
 
+use std::borrow::Cow;
+
 use crate::prelude::*;
 
 type PurgedFiles = BTreeMap<BlobHash, PurgedFile>;
@@ -43,4 +45,17 @@ pub fn purged_named(files: &PurgedFiles, typed: &str) -> Vec<(BlobHash, String)>
         Some((*file, purged.names.iter().find(|name| is_meant(file, name))?.clone()))
     };
     files.iter().filter_map(meant).collect()
+}
+
+/// An album for reading its history. If another album continues it, the words about the photos that are purged there are hidden too.
+pub fn with_later_purges<'a>(node: &Snapshot, album: &'a Album) -> Cow<'a, Album> {
+    let newest = node.followed(album.id());
+    let successors =
+        [newest].into_iter().chain(node.predecessors_of(newest)).take_while(|id| *id != album.id());
+
+    let mut album = Cow::Borrowed(album);
+    for successor in successors.filter_map(|id| node.engine.album(&id)) {
+        album.to_mut().hide_words_purged_in(successor);
+    }
+    album
 }

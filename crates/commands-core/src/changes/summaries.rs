@@ -70,7 +70,7 @@ pub(super) fn read_effects(
     }
     let stored = node.db().get(SUMMARIES_SPACE, &key_of(album.id(), command.id)).ok()??;
     let mut summary: Summary = serde_json::from_slice(&stored).ok()?;
-    if summary.op_count != command.op_count() {
+    if summary.op_count != command.op_count() || has_purged_notes(album, &summary.effects) {
         return None;
     }
 
@@ -85,6 +85,17 @@ pub(super) fn read_effects(
         }
     }
     Some(summary.effects)
+}
+
+/// What the notes about a purged photo say changes with the purge, and again if that is cancelled. So no summary stands for them.
+pub(super) fn has_purged_notes(album: &Album, effects: &[Effect]) -> bool {
+    effects.iter().any(|effect| match effect {
+        Effect::Noted(notes) | Effect::Unnoted(notes) => {
+            let mut files = notes.notes.iter().filter_map(|note| BlobHash::from_hex(&note.hash));
+            files.any(|file| album.is_file_purged(&file))
+        }
+        _ => false,
+    })
 }
 
 /// Stores summaries, each with the id of its command. This does not wait for the disk.

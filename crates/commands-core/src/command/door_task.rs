@@ -26,8 +26,10 @@ pub enum DoorTask {
     Join { begin: Request, was_asked_for_name: bool },
     /// Add a vault. If it has files that only the account's password opens, get that and send the request again.
     AddVault { request: Request, password_from: Option<PasswordSource> },
-    /// Show news until stopped.
-    Watch,
+    /// Show what happens in the node until stopped.
+    Watch(Watched),
+    /// Write the image that this request saves to standard output.
+    SaveToOutput(Request),
     /// Add what appears in a folder until stopped.
     WatchFolder(WatchedFolder),
     /// Keep the export that this request makes current, until stopped.
@@ -73,6 +75,15 @@ pub enum DoorTask {
     ChangeSetting(SettingChange),
     /// Show an answer that needs no node.
     Local(Reply),
+}
+
+/// What [`DoorTask::Watch`] shows.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Watched {
+    /// News. It begins with what has arrived after the changes with these IDs.
+    News { since: Vec<String> },
+    /// The messages between the node and its peers.
+    Messages,
 }
 
 /// A folder whose pictures go into an album.
@@ -171,7 +182,7 @@ impl DoorTask {
         match self {
             DoorTask::Ask(request) => request.needs_first_sync(),
             // It shows the exchange while it happens.
-            DoorTask::Watch => false,
+            DoorTask::Watch(_) => false,
             _ => true,
         }
     }
@@ -179,9 +190,10 @@ impl DoorTask {
     /// The album that is enough for this task, so that a node which is started for it need not load the others.
     pub fn only_album(&self) -> Option<node::loading::OneAlbum> {
         match self {
-            DoorTask::Ask(request) | DoorTask::Open(request) | DoorTask::Show { request, .. } => {
-                request.only_album()
-            }
+            DoorTask::Ask(request)
+            | DoorTask::Open(request)
+            | DoorTask::SaveToOutput(request)
+            | DoorTask::Show { request, .. } => request.only_album(),
             _ => None,
         }
     }

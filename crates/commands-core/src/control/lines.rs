@@ -4,7 +4,9 @@
 //! A reply takes two lines. The first says which struct it is, and the second has its keys. So a door can print a list of 100,000
 //! images as JSON without parsing it.
 
-use messages::{Attachment, Cause, Code, Failure, Notice, Progress, RequestLine, Secret, VERSION};
+use messages::{
+    Attachment, Cause, Code, Failure, MessageLine, Notice, Progress, RequestLine, Secret, VERSION,
+};
 use node::control::{json_text, line_of};
 use serde::{Deserialize, Serialize};
 
@@ -94,6 +96,7 @@ pub enum Event<T> {
     Accepted,
     Progress(Progress),
     Notice(Notice),
+    Message(Box<MessageLine>),
     /// The request has worked.
     Reply(T),
 }
@@ -147,6 +150,7 @@ impl AnswerReader {
             }
             Answer::Progress(progress) => return Ok(Some(Event::Progress(progress))),
             Answer::Notice(notice) => return Ok(Some(Event::Notice(notice))),
+            Answer::Message(message) => return Ok(Some(Event::Message(message))),
             Answer::Reply(head) => self.head = Some((head, Extent::Whole)),
             Answer::PartialReply(head) => self.head = Some((head, Extent::Part)),
             Answer::Question(question) => self.question = Some(question),

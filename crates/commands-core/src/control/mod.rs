@@ -12,12 +12,13 @@
 //! Hanging up cancels the request.
 //!
 //! Effects of `Watch`: none.
+//! Effects of `FollowMessages`: none.
 
 pub mod lines;
 
 use std::path::{Path, PathBuf};
 
-use messages::{Cause, Code, Failure, Notice, Progress};
+use messages::{Cause, Code, Failure, MessageLine, Notice, Progress};
 use node::{self, RunningNode, Sockets};
 use platform::local;
 use platform::private::UserId;
@@ -94,7 +95,7 @@ impl Control {
             match event {
                 Some(Event::Reply(reply)) => return Ok(reply),
                 Some(Event::Progress(report)) => progress(&report),
-                Some(Event::Accepted | Event::Notice(_)) => {}
+                Some(Event::Accepted | Event::Notice(_) | Event::Message(_)) => {}
                 None => return Err(ended_before_reply()),
             }
         }
@@ -113,6 +114,13 @@ impl Control {
     /// Asks for news of what happens in the node.
     pub async fn watch(&self) -> Result<NewsStream> {
         Ok(NewsStream { answers: self.send(&Watch {}.into()).await? })
+    }
+
+    /// Asks for the messages between the node and its peers. None is missed once this has returned.
+    pub async fn follow_messages(&self) -> Result<NewsStream> {
+        let mut stream = NewsStream { answers: self.send(&FollowMessages {}.into()).await? };
+        stream.wait_until_accepted().await?;
+        Ok(stream)
     }
 
     async fn send(&self, request: &Request) -> Result<AnswerStream> {
@@ -194,6 +202,26 @@ impl Command for Watch {
     }
 }
 
+/// Asks for the stream of messages between peers. The control socket handles this one too.
+#[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct FollowMessages {}
+
+impl Command for FollowMessages {
+    const NAME: &str = "follow-messages";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = DoneMessage;
+
+    async fn run(
+        self,
+        node: &node::run::Handle,
+        progress_sender: &node::ProgressSender,
+    ) -> Result<DoneMessage> {
+        Watch {}.run(node, progress_sender).await
+    }
+}
+
 /// The news that a node reports, one after the other.
 pub struct NewsStream {
     answers: AnswerStream,
@@ -208,12 +236,21 @@ impl NewsStream {
         Ok(())
     }
 
+    /// The next message of a stream from [`Control::follow_messages`]; `None` when the node has ended.
+    pub async fn next_message(&mut self) -> Result<Option<MessageLine>> {
+        match self.answers.next::<Reply>().await? {
+            Some(Event::Message(message)) => Ok(Some(*message)),
+            Some(_) => Err(unexpected_reply()),
+            None => Ok(None),
+        }
+    }
+
     /// The next piece of news; `None` when the node has ended.
     pub async fn next(&mut self) -> Result<Option<Notice>> {
         loop {
             match self.answers.next::<Reply>().await? {
                 Some(Event::Notice(notice)) => return Ok(Some(notice)),
-                Some(Event::Accepted | Event::Reply(_) | Event::Progress(_)) => {}
+                Some(Event::Accepted | Event::Reply(_) | Event::Progress(_) | Event::Message(_)) => {}
                 None => return Ok(None),
             }
         }

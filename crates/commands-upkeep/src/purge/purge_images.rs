@@ -663,7 +663,8 @@ impl PurgedImages {
         }
         notes += "cannot be promised: saved or exported copies, backups, and computers that never connect again or run an older or \
                   changed program keep the files. An export that is kept current moves them into its folder removed/. Names, \
-                  dates and hashes stay in the album's log\n";
+                  dates, hashes and ratings stay in the album's log. Captions, tags, comments, places and people are hidden, but \
+                  stay in the signed history on the disks of all members, also of those who join later\n";
         let (id, delay) = (human::short_id(id), period::text(Duration::from_secs(self.delay)));
         let chosen: BTreeSet<_> = self.purged.iter().filter(|it| !it.is_version).map(|it| &it.hash).collect();
         let next = match self.devices.len() > 1 && self.delay > 0 && self.last_copies < chosen.len() as u64 {

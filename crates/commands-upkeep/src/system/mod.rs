@@ -11,6 +11,7 @@ pub mod first_sync;
 pub mod fsck;
 pub mod health;
 pub mod household;
+pub mod lose_gossip;
 pub mod lost_changes;
 pub mod meanings;
 pub mod net;

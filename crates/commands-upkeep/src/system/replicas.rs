@@ -37,6 +37,10 @@ pub struct Replica {
     /// The hashes of each writer's last op. Copies with the same heads have received the same changes.
     pub heads: Vec<String>,
     pub digest: String,
+    /// One hash of all heads, as gossip tells it.
+    pub heads_root: String,
+    /// That hash of each peer whose last gossip message was lost.
+    pub lost_heads: BTreeSet<String>,
     /// The hashes of the images whose files are here.
     pub files: BTreeSet<String>,
     /// The hashes of the images whose files this node still wants.
@@ -74,6 +78,7 @@ fn read_replicas(node: &mut Node, is_offline: bool) -> Replicas {
     let blocked = node.known_devices.iter().filter(|(device, known)| node.is_blocked(device, known));
     let albums = node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id()));
     let replica_of = |album: &Album| Replica {
+        lost_heads: node.engine.lost_heads(album.id()).map(|root| root.hex()).collect(),
         is_merging: merging_albums.contains(&album.id()),
         ..read_replica(node, album, user)
     };
@@ -93,6 +98,7 @@ fn read_replica(node: &Snapshot, album: &Album, user: UserId) -> Replica {
         owner: album.owner().map(|owner| owner.hex()),
         heads: album.heads().iter().map(|head| head.hash.hex()).collect(),
         digest: album.digest().hex(),
+        heads_root: album.heads_root().hex(),
         ..Replica::default()
     };
 

@@ -3,6 +3,7 @@
 //! Effects of `watch`: none.
 
 use crate::cli::{PromptCommand, names};
+use commands_core::command::Watched;
 use commands_core::prelude::*;
 
 /// Shortest time between two runs of a repeated command.
@@ -14,13 +15,17 @@ const INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// press q or Ctrl-C. Only commands that change nothing can be repeated.
 ///
 /// With --json, each event is printed as one object on its own line. The object has the keys at, kind and album, and
-/// further keys that depend on the kind.
+/// further keys that depend on the kind. An event about a change also has the key since. Give the last one to --since, and
+/// a program that starts again first gets what it has missed.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype watch --json
   /watch
   /watch 2s /status")]
 pub(crate) struct Arguments {
+    /// First show what has arrived after this change; give it once for each album
+    #[arg(long, value_name = "ID", conflicts_with = "every")]
+    pub since: Vec<String>,
     /// Time between two runs of the command, as in 2s or 500ms
     #[arg(value_name = "TIME", requires = "command", value_parser = commands_core::arguments::when::parse_duration)]
     pub every: Option<Duration>,
@@ -33,7 +38,9 @@ impl Typed for Arguments {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let Some(every) = self.every else { return Ok(DoorTask::Watch) };
+        let Some(every) = self.every else {
+            return Ok(DoorTask::Watch(Watched::News { since: self.since }));
+        };
         let heading = self.command.join(" ");
         let typed_name = self.command.first().cloned().unwrap_or_default();
         let mut words = self.command;
@@ -100,9 +107,9 @@ mod tests {
         let select = crate::api::SelectFlags { twins: true, ..Default::default() };
         check(
             &["watch", "1m", "/get-metadata", "--album", "trip"],
-            (60_000, GetMetadata { album, select }.into(), false),
+            (60_000, GetMetadata { album, select, at: None }.into(), false),
         );
-        assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch);
+        assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch(Watched::News { since: Vec::new() }));
         let refused = |line: &[&str]| task_of(line).unwrap_err();
         for line in [
             ["watch", "2s", "/removeImage", "a.jpg"],

@@ -14,7 +14,7 @@ use serde::Deserialize;
 use super::{consent, typed_extension};
 use commands_albums::albums::heir_warning::WarningsBefore;
 use commands_core::command::{PartlyDone as _, Reply, Request, Result, SentRequest};
-use commands_core::control::{Watch, lines};
+use commands_core::control::{FollowMessages, Watch, lines};
 use commands_core::edits::with_edit_guard;
 use commands_core::selection::select::TieReport;
 use commands_core::selection::shared_names::SharedNames;
@@ -69,6 +69,10 @@ impl Requests for ReceivedRequest {
 
     fn watches(&self) -> bool {
         self.0.is::<Watch>()
+    }
+
+    fn follows_messages(&self) -> bool {
+        self.0.is::<FollowMessages>()
     }
 
     fn is_work(&self) -> bool {

@@ -113,6 +113,7 @@ fn news_as_text_and_json() {
 #[test]
 fn news_of_a_moment_become_few_lines() {
     let added = |name: &str, author: &str| Notice {
+        since: None,
         at: "2026-11-21T08:30:00Z".into(),
         news: News::ImageAdded {
             name: name.into(),
@@ -138,7 +139,7 @@ fn news_of_a_moment_become_few_lines() {
 #[test]
 fn news_of_another_album_offers_commands_for_that_album() {
     let line = |news: &News, own_album| {
-        let notice = Notice { at: String::new(), news: news.clone(), album: Some("old".into()) };
+        let notice = Notice { at: String::new(), news: news.clone(), album: Some("old".into()), since: None };
         notice::summary_at_prompt(&[notice], Some(own_album)).concat()
     };
     let changes = News::MoreChanges { count: 2, by: "bob".into() };

@@ -17,6 +17,7 @@ mod folding;
 pub mod help;
 pub mod json;
 mod lanes;
+pub mod message_line;
 mod news_summary;
 pub mod notice;
 pub mod offers;
@@ -120,6 +121,15 @@ impl Ui {
         let scope = offers::Scope { album: notice.album.clone(), ..self.offered_scope() };
         let text = news_summary::line_in(notice, &scope, self.spelling);
         write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
+    }
+
+    /// Shows a message between peers on stdout, at once.
+    pub fn print_message_line(&self, message: &messages::MessageLine) -> io::Result<()> {
+        if self.json {
+            return write_out(&json::to_line(message));
+        }
+        let time = terminal::time::time_of_day(&message.at);
+        write_out(&format!("{}  {}\n", self.out.dim(&clean(&time)), message_line::text(message)))
     }
 
     /// Prints a text that is itself the answer, such as the help or the version.

@@ -75,7 +75,7 @@ fn marked_text(notice: &Notice) -> String {
             let images = human::count(*count, "image", "images");
             format!("{album}: links withhold {images} until a member agrees; see \0/answers")
         }
-        News::Noted { by, field, count, name, hash, key, value, taken_back } => {
+        News::Noted { by, field, count, name, hash, key, value, taken_back, standing } => {
             let first =
                 NamedNote { name: name.clone(), hash: hash.clone(), key: key.clone(), value: value.clone() };
             let did = match (EditNews::of(&notice.news), serde_json::from_value(field.as_str().into())) {
@@ -85,7 +85,10 @@ fn marked_text(notice: &Notice) -> String {
                 (None, Ok(field)) if *taken_back => {
                     Notes { field, count: *count, notes: vec![first] }.taken_back_text()
                 }
-                (None, Ok(field)) => Notes { field, count: *count, notes: vec![first] }.text(),
+                (None, Ok(field)) => {
+                    let mark = if standing == "lost" { " (lost a conflict)" } else { "" };
+                    Notes { field, count: *count, notes: vec![first] }.text() + mark
+                }
                 (None, Err(_)) => "changed something".to_owned(),
             };
             format!("{} {did}", short(by))
@@ -219,7 +222,7 @@ mod tests {
     use super::*;
 
     fn in_shell(album: &str, news: News) -> String {
-        let notice = Notice { at: String::new(), news, album: Some(album.to_owned()) };
+        let notice = Notice { at: String::new(), news, album: Some(album.to_owned()), since: None };
         text_in(&notice, &Scope { album: notice.album.clone(), home: None }, Spelling::Shell)
     }
 

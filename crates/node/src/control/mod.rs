@@ -15,7 +15,7 @@ mod sockets;
 use std::io;
 use std::time::Duration;
 
-use messages::{Answer, Code, Failure, Notice, Progress, RequestLine, VERSION};
+use messages::{Answer, Code, Failure, News, Notice, Progress, RequestLine, VERSION};
 use platform::{local, private};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,7 @@ use tokio::task::JoinSet;
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
+use crate::health::traffic_counters::MessageWatcher;
 use crate::loading::Need;
 use crate::run::Handle;
 use crate::run::rest::{Busy, Lookout};
@@ -44,6 +45,9 @@ pub trait Requests: DeserializeOwned + Send + 'static {
 
     /// Whether the request asks for news until the door hangs up.
     fn watches(&self) -> bool;
+
+    /// Whether it asks in the same way for the messages between this node and its peers.
+    fn follows_messages(&self) -> bool;
 
     /// Whether background work has to wait for this request. It does not for what the prompt asks by itself.
     fn is_work(&self) -> bool;
@@ -155,6 +159,11 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
         }
     }
 
+    if request.follows_messages() {
+        drop(running_request);
+        return send_messages(handle.blob_traffic.feed.watch(), handle, &mut write_half, &mut reader).await;
+    }
+
     // Subscribed before the door hears that it watches, so that it misses nothing.
     let notices = request.watches().then(|| handle.notices());
     if send_answer(&mut write_half, &Answer::Accepted).await.is_err() {
@@ -253,12 +262,43 @@ async fn send_notices(
                     }
                 }
                 Err(broadcast::error::RecvError::Lagged(missed)) => {
-                    tracing::debug!("a door missed {missed} notices");
+                    let notice = crate::news::notice_of(None, News::MoreChanges { count: missed, by: String::new() });
+                    if send_answer(write_half, &Answer::Notice(notice)).await.is_err() {
+                        return;
+                    }
                 }
                 Err(broadcast::error::RecvError::Closed) => return,
             },
             _ = reader.read(&mut next_byte) => return,
         }
+    }
+}
+
+/// Sends a line for each message between the node and its peers, until the door hangs up or the node ends.
+async fn send_messages(
+    mut watcher: MessageWatcher,
+    handle: Handle,
+    write_half: &mut local::WriteHalf,
+    reader: &mut BufReader<local::ReadHalf>,
+) {
+    let sending = async {
+        // In this turn the engine learns that it is watched. So the door misses nothing once it has been accepted.
+        handle.with(|node| node.carry_out()).await.ok()?;
+        send_answer(write_half, &Answer::Accepted).await.ok()?;
+
+        while let Some(lines) = watcher.next_lines(&handle).await {
+            for line in lines {
+                send_answer(write_half, &Answer::Message(Box::new(line))).await.ok()?;
+            }
+        }
+        Some(())
+    };
+
+    let mut next_byte = [0; 1];
+    tokio::select! {
+        _ = sending => {}
+        _ = reader.read(&mut next_byte) => {}
+        () = handle.ended() => {}
     }
 }
 

@@ -7,20 +7,20 @@
 use std::collections::BTreeSet;
 
 use crdt::fact::Fact;
-use crdt::id::{AlbumId, BlobHash, UserId};
+use crdt::id::{AlbumId, BlobHash, HeaderHash, UserId};
 use crdt::story::HistoryNames;
 use crdt::{Album, Change, FactId};
-use messages::News;
+use messages::{News, Notice};
 
 use super::causes::causes_of;
 use super::edits::news_of_edits;
-use super::held::report_held;
+use super::held::news_of_held;
 use super::notes::news_of_notes;
 use super::roles::{OwnMembership, RoleChange, ToldMembership};
-use super::{changed_names_text, report};
+use super::{changed_names_text, notice_of};
 use crate::code::answer;
 use crate::common::name_to_show;
-use crate::run::Node;
+use crate::run::{Node, Snapshot};
 
 /// How many changes that arrive together are reported one by one. Of the others people are told the number; but each
 /// change of a role is reported.
@@ -74,16 +74,85 @@ pub(crate) fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], b
     if by_me && matches!(changes.first(), Some(Change::Valid { header }) if album.continues_command(header)) {
         return;
     }
-    let album_name = album.name().to_owned();
     let told = node.told_membership.get(&id).copied();
     let central_is_ahead = central_had_told || told == Some(ToldMembership::Welcomed);
     let came_by_link = changes.iter().any(is_my_role) && node.handle.vaults.came_by_link(id);
     let mut own_membership = OwnMembership { told, central_is_ahead, came_by_link };
     let causes = if by_me { vec![me; changes.len()] } else { causes_of(album, changes) };
+
+    let batch = Batch { album, changes, causes: &causes, image_names: &HistoryNames::of(album) };
+    let mut all_news = news_of_batch(node, &batch, allowance, &mut own_membership);
+    if !by_me && allowance > 0 {
+        let changed = changes.iter().filter_map(|change| match change {
+            Change::Live { id } | Change::Dead { id } => Some(*id),
+            _ => None,
+        });
+        all_news
+            .extend(changed_names_text(node, album, &changed.collect()).map(|text| News::Warning { text }));
+    }
+    notices_of(&batch, all_news).into_iter().for_each(|notice| node.handle.notify(notice));
+
+    if let Some(told) = own_membership.told {
+        node.told_membership.insert(id, told);
+    }
+}
+
+/// The notices of all that has arrived in an album after this op, for a program that has missed them. This reads the whole album.
+pub fn notices_after(node: &Snapshot, album: &Album, op: &HeaderHash) -> Vec<Notice> {
+    let mut own_membership = OwnMembership { told: None, central_is_ahead: false, came_by_link: false };
+    let image_names = HistoryNames::of(album);
+
+    let mut notices = Vec::new();
+    for (_, changes) in album.changes_after(op).unwrap_or_default() {
+        let batch = Batch {
+            album,
+            changes: &changes,
+            causes: &causes_of(album, &changes),
+            image_names: &image_names,
+        };
+        notices.extend(notices_of(&batch, news_of_batch(node, &batch, usize::MAX, &mut own_membership)));
+    }
+    notices
+}
+
+/// Changes that have arrived together.
+struct Batch<'a> {
+    album: &'a Album,
+    changes: &'a [Change],
+    /// Who caused each change.
+    causes: &'a [Option<UserId>],
+    image_names: &'a HistoryNames<'a>,
+}
+
+/// Tells with each piece of news where a program can go on if it stops there. Only the last one lets it skip the batch, and only if
+/// nothing was left out.
+fn notices_of(batch: &Batch<'_>, all_news: Vec<News>) -> Vec<Notice> {
+    let (before, after) = batch.album.arrivals_around(batch.changes).unzip();
+    let is_complete = !all_news.iter().any(|news| matches!(news, News::MoreChanges { .. }));
+
+    let notice = |news| Notice {
+        since: before.map(|op| op.hex()),
+        ..notice_of(Some(batch.album.name().to_owned()), news)
+    };
+    let mut notices: Vec<Notice> = all_news.into_iter().map(notice).collect();
+    if let Some(last) = notices.last_mut().filter(|_| is_complete) {
+        last.since = after.map(|op| op.hex());
+    }
+    notices
+}
+
+/// The first `allowance` changes are told one by one, and the others are counted.
+fn news_of_batch(
+    node: &Snapshot,
+    batch: &Batch<'_>,
+    allowance: usize,
+    own_membership: &mut OwnMembership,
+) -> Vec<News> {
+    let Batch { album, changes, causes, image_names } = *batch;
+    let mut all_news = Vec::new();
     let (mut reported_count, mut unreported_count) = (0, 0);
     let mut unreported_causes = BTreeSet::new();
-    let image_names = HistoryNames::of(album);
-    for (change, cause) in changes.iter().zip(&causes) {
+    for (change, cause) in changes.iter().zip(causes) {
         let by = || cause.map(|user| node.name_of(&user)).unwrap_or_default();
         let news = match change {
             // People were told of it in the old album.
@@ -101,11 +170,11 @@ pub(crate) fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], b
                 None
             }
             Change::Live { id } => news_of_fact(node, album, id),
-            Change::Dead { id } => news_of_removed_fact(node, album, &image_names, id, by()),
+            Change::Dead { id } => news_of_removed_fact(node, album, image_names, id, by()),
             Change::Role { user, before, after } => {
                 let change =
                     RoleChange { user: node.name_of(user), before: *before, after: *after, by: by() };
-                if Some(*user) == me {
+                if Some(*user) == node.user() {
                     own_membership.news_of(change)
                 } else {
                     Some(change.news_of_other_member())
@@ -115,31 +184,18 @@ pub(crate) fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], b
         };
         if let Some(news) = news {
             reported_count += 1;
-            report(node, Some(album_name.clone()), news);
+            all_news.push(news);
         }
     }
-    let edits = news_of_edits(node, album, &changes[..changes.len().min(allowance)], &causes);
-    let notes = news_of_notes(node, album, changes, &causes, |id| edits.contains_key(id));
-    for news in edits.into_values().chain(notes) {
-        report(node, Some(album_name.clone()), news);
-    }
-    if !by_me && allowance > 0 {
-        let changed = changes.iter().filter_map(|change| match change {
-            Change::Live { id } | Change::Dead { id } => Some(*id),
-            _ => None,
-        });
-        if let Some(text) = changed_names_text(node, album, &changed.collect()) {
-            report(node, Some(album_name.clone()), News::Warning { text });
-        }
-    }
+
+    let edits = news_of_edits(node, album, &changes[..changes.len().min(allowance)], causes);
+    let notes = news_of_notes(node, album, changes, causes, |id| edits.contains_key(id));
+    all_news.extend(edits.into_values().chain(notes));
     if unreported_count > 0 {
-        let by = names_of(node, &unreported_causes);
-        report(node, Some(album_name), News::MoreChanges { count: unreported_count, by });
+        all_news.push(News::MoreChanges { count: unreported_count, by: names_of(node, &unreported_causes) });
     }
-    report_held(node, album, changes);
-    if let Some(told) = own_membership.told {
-        node.told_membership.insert(id, told);
-    }
+    all_news.extend(news_of_held(node, album, changes));
+    all_news
 }
 
 /// Whether people are told of such a change. This is quicker than making the news, for changes that are only counted.
@@ -155,7 +211,7 @@ fn is_news(album: &Album, change: &Change) -> bool {
 }
 
 /// The news that a fact has come into force; `None` if people are not told of facts of this kind.
-fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
+fn news_of_fact(node: &Snapshot, album: &Album, id: &FactId) -> Option<News> {
     let by = node.name_of(&album.user_of_actor(&id.actor)?);
     match album.read_fact(id)? {
         Fact::Image(image) => {
@@ -179,7 +235,7 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
 }
 
 fn news_of_rating(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     image: BlobHash,
     by: String,
@@ -198,7 +254,7 @@ fn news_of_rating(
 
 /// The news that `by` removed an image, or that a rating is gone without a new one; `None` for other facts.
 fn news_of_removed_fact(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     image_names: &HistoryNames<'_>,
     id: &FactId,
@@ -223,7 +279,7 @@ fn news_of_removed_fact(
 }
 
 /// `alice, carol`
-fn names_of(node: &Node, users: &BTreeSet<UserId>) -> String {
+fn names_of(node: &Snapshot, users: &BTreeSet<UserId>) -> String {
     let names: BTreeSet<String> = users.iter().map(|user| node.name_of(user)).collect();
     Vec::from_iter(names).join(", ")
 }

@@ -9,7 +9,8 @@ use crdt::note::{Field, Note};
 use crdt::{Album, Change, FactId};
 use messages::News;
 
-use crate::run::Node;
+use super::notes::standing_word;
+use crate::run::Snapshot;
 
 const EDITED_KEY: &str = "edited";
 const MERGED_KEY: &str = "merged";
@@ -50,13 +51,13 @@ pub fn is_note_of_edit(album: &Album, note: &Note) -> bool {
 
 /// The news of the edits among these changes, by the ids of their facts. `causes` has the member who caused each change.
 pub(super) fn news_of_edits(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     changes: &[Change],
     causes: &[Option<UserId>],
 ) -> BTreeMap<FactId, News> {
     let mut news = BTreeMap::new();
-    let noted = |by: &UserId, photo: BlobHash, field: &str, key: &str, file: String| {
+    let noted = |id: &FactId, by: &UserId, photo: BlobHash, field: &str, key: &str, file: String| {
         Some(News::Noted {
             by: node.name_of(by),
             field: field.to_owned(),
@@ -66,6 +67,7 @@ pub(super) fn news_of_edits(
             key: key.to_owned(),
             value: Some(file),
             taken_back: false,
+            standing: standing_word(album, id),
         })
     };
 
@@ -92,7 +94,7 @@ pub(super) fn news_of_edits(
                     && let Some((photo, file)) = note.image.zip(note.value)
                 {
                     let key = if album.is_merge(&id.header) { MERGED_KEY } else { EDITED_KEY };
-                    news.extend(noted(by, photo, "top", key, file).map(|edit| (*id, edit)));
+                    news.extend(noted(id, by, photo, "top", key, file).map(|edit| (*id, edit)));
                 }
             }
             _ => {}
@@ -114,7 +116,7 @@ pub(super) fn news_of_edits(
 
         if photos_with_new_picture.contains(&photo) && album.was_made_to_show(&photo, &image) {
             news.extend(
-                noted(by, photo, REPLACED_FIELD, "", image.hash.hex()).map(|replaced| (*id, replaced)),
+                noted(id, by, photo, REPLACED_FIELD, "", image.hash.hex()).map(|replaced| (*id, replaced)),
             );
         }
     }

@@ -10,11 +10,10 @@ use crdt::id::{HeaderHash, UserId};
 use crdt::{Album, Change};
 use messages::News;
 
-use super::report;
-use crate::run::{Node, Snapshot};
+use crate::run::Snapshot;
 
-/// Reports what is on hold now and was not before, by member and reason.
-pub(super) fn report_held(node: &Node, album: &Album, changes: &[Change]) {
+/// The news of what is on hold now and was not before, by member and reason.
+pub(super) fn news_of_held(node: &Snapshot, album: &Album, changes: &[Change]) -> Vec<News> {
     let newly_held = changes.iter().filter_map(|change| match change {
         Change::Held { header } => Some(*header),
         _ => None,
@@ -27,10 +26,13 @@ pub(super) fn report_held(node: &Node, album: &Album, changes: &[Change]) {
         count.ops += held.op_count();
         count.images += held.sums.images;
     }
-    for ((user, why), HeldCount { ops, images }) in held_by_reason {
-        let user = node.name_of(&user);
-        report(node, Some(album.name().to_owned()), News::Held { user, count: ops, images, why });
-    }
+    let news = |((user, why), HeldCount { ops, images })| News::Held {
+        user: node.name_of(&user),
+        count: ops,
+        images,
+        why,
+    };
+    held_by_reason.into_iter().map(news).collect()
 }
 
 /// Ops that are on hold for the same reason.

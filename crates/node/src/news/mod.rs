@@ -20,6 +20,7 @@ use crate::news::copied_home::LinkEnd;
 use crate::run::{Node, clock_ms, rfc3339};
 
 pub(crate) use album_changes::Flood;
+pub use album_changes::notices_after;
 pub(crate) use album_changes::report_changes;
 pub use edits::{EditNews, is_note_of_edit};
 pub use held::why_held;
@@ -28,7 +29,11 @@ pub use shared_names::{changed_names_text, is_about_changed_names};
 
 /// Shows news about an album, or about no certain one, to everybody who watches.
 pub fn report(node: &Node, album: Option<String>, news: News) {
-    node.handle.notify(Notice { at: rfc3339(clock_ms()), news, album });
+    node.handle.notify(notice_of(album, news));
+}
+
+pub(crate) fn notice_of(album: Option<String>, news: News) -> Notice {
+    Notice { at: rfc3339(clock_ms()), news, album, since: None }
 }
 
 pub fn warn(node: &Node, text: String) {

@@ -4,25 +4,26 @@
 use std::collections::BTreeMap;
 
 use crdt::id::UserId;
-use crdt::note::{Field, Note};
+use crdt::note::{Field, Note, NoteStanding};
 use crdt::{Album, Change, FactId};
 use messages::News;
 
-use crate::run::Node;
+use crate::run::Snapshot;
 
-/// What the notes in one piece of news share: whether they came or went, who caused that, the guest who wrote them, and the field.
-type Group = (bool, Option<UserId>, Option<String>, Field);
+/// What the notes in one piece of news share: whether they came or went, who caused that, the guest who wrote them, the field, and
+/// what has become of them.
+type Group = (bool, Option<UserId>, Option<String>, Field, String);
 
 /// `causes` has the member who caused each change. Notes for which `is_told` holds have news of their own.
 pub(super) fn news_of_notes(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     changes: &[Change],
     causes: &[Option<UserId>],
     is_told: impl Fn(&FactId) -> bool,
 ) -> Vec<News> {
-    // By whether they came, who wrote or removed them, the guest behind that, and the field: the first note, and how many there are.
-    let mut groups: BTreeMap<_, (Note, u64)> = BTreeMap::new();
+    // For each group the first note, and how many there are.
+    let mut groups: BTreeMap<Group, (Note, u64)> = BTreeMap::new();
     for (change, cause) in changes.iter().zip(causes) {
         let (Change::Live { id } | Change::Dead { id }) = change else { continue };
         let Some(note) = album.note(id).filter(|note| note.field != Field::Source) else { continue };
@@ -38,9 +39,12 @@ pub(super) fn news_of_notes(
             }
             None => (None, note),
         };
-        groups.entry((author.is_some(), *cause, by, note.field)).or_insert((note, 0)).1 += 1;
+        groups
+            .entry((author.is_some(), *cause, by, note.field, standing_word(album, id)))
+            .or_insert((note, 0))
+            .1 += 1;
     }
-    let news = |((came, cause, guest, field), (note, count)): (Group, (Note, u64))| {
+    let news = |((came, cause, guest, field, standing), (note, count)): (Group, (Note, u64))| {
         let (name, hash) = match note.image {
             Some(file) => (album.images_of_blob(&file).into_iter().next()?.name, file.hex()),
             None if field.is_of_person()
@@ -59,7 +63,14 @@ pub(super) fn news_of_notes(
             key: note.key,
             value: note.value,
             taken_back: !came,
+            standing,
         })
     };
     groups.into_iter().filter_map(news).collect()
+}
+
+/// What has become of a note, in the word that `why --json` has for it too.
+pub(super) fn standing_word(album: &Album, note: &FactId) -> String {
+    let standing = album.standing_of(note).unwrap_or(NoteStanding::Void);
+    serde_json::json!(standing).as_str().unwrap_or_default().to_owned()
 }

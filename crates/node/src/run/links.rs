@@ -156,6 +156,9 @@ impl Node {
 
     /// Forgets what holds only as long as a device is linked.
     fn forget_link(&mut self, peer: PublicKey) {
+        if let Some((_, user)) = self.engine.linked().find(|(device, _)| *device == peer) {
+            self.remember_what_user_has(&user);
+        }
         self.note_ended_link(peer);
         self.note_what_links_show();
         exchange::on_link_down(self, &peer);

@@ -21,6 +21,7 @@ mod holding_back;
 mod large_edit;
 mod links;
 mod origin;
+pub(crate) mod past;
 mod peer_requests;
 pub mod rest;
 mod small_values;
@@ -147,6 +148,7 @@ impl Node {
     async fn end(&mut self) {
         crate::keep::store_receipts(self, true);
         self.note_what_links_show();
+        self.engine.linked().for_each(|(_, user)| self.remember_what_user_has(&user));
         if let Some(net) = self.net.take() {
             net.shutdown().await;
         }
@@ -177,6 +179,11 @@ impl Node {
     /// Carries out what the engine asks for, in its order, until nothing is left. An *op* is a signed change to an album, a
     /// *blob* the bytes of an image, and a *version* an image that was made from another one with filters.
     pub fn carry_out(&mut self) {
+        let feed = &self.readable.handle.blob_traffic.feed;
+        for message in self.readable.engine.take_messages(feed.is_watched()) {
+            feed.send(message);
+        }
+
         while let Some(action) = self.engine.poll() {
             // Idle peers also ask and answer, when they compare their albums.
             if !matches!(action, Action::Ask { .. } | Action::Answer { .. }) {

@@ -272,7 +272,7 @@ pub(crate) fn write_of(album: AlbumId, op: &Op) -> Write {
 const TIMED_ADDS_MAX: usize = 64;
 
 /// The writes that store the present time beside those ops that do not tell when they happened. A removal contains no time,
-/// and what an undo or a repeated add writes again has its old one.
+/// and what an undo or a repeated add writes again has its old one. The last write notes how far the album has got by now.
 pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write> {
     let arrival_time = clock_ms().to_le_bytes().to_vec();
     let may_need_arrival_time = |op: &&Arc<Op>| {
@@ -289,5 +289,6 @@ pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write>
         key: [album.0, op.hash.0].concat(),
         value: arrival_time.clone(),
     };
-    ops.iter().filter(may_need_arrival_time).map(write).collect()
+    let last_arrival = ops.last().map(|op| super::past::arrival_write(album, op.hash));
+    ops.iter().filter(may_need_arrival_time).map(write).chain(last_arrival).collect()
 }

@@ -293,7 +293,7 @@ impl Asker {
         let frame = replies.next().await?.ok()?;
         // Without its end mark read, the answer would fail on the other side.
         replies.next().await;
-        self.node.blob_traffic.asked(self.peer, question_bytes, frame.len());
+        self.node.blob_traffic.asked(self.peer, self.album, question_bytes, frame.len());
         let Ok(Answer::Have(answers)) = decode_answer(&frame) else { return None };
         Some((answers, decode_declined(&frame)))
     }

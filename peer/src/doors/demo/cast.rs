@@ -14,7 +14,7 @@ use super::process::{Process, own_command, wait_until};
 use super::samples;
 use super::settling::{self, Meetings, Unsettled};
 use super::world::list;
-use commands::api::{BlockAccount, Code, Failure, Result};
+use commands::api::{BlockAccount, Code, Failure, LoseGossip, Result};
 
 /// The name by which a story kills and restarts its central.
 pub(crate) const CENTRAL: &str = "central";
@@ -29,6 +29,8 @@ pub(crate) struct Cast {
     central: Option<Central>,
     /// The names of the peers in each group of a split. The peers that are in none form a group too.
     groups: Vec<Vec<String>>,
+    /// The share of the gossip that each peer loses, in percent. `None` unless a story is between `/lose` and `/heal`.
+    loss: Option<u8>,
     meetings: Meetings,
 }
 
@@ -58,6 +60,7 @@ impl Cast {
             peers: Vec::new(),
             central: None,
             groups: Vec::new(),
+            loss: None,
             meetings: Meetings::new(),
         })
     }
@@ -152,6 +155,22 @@ impl Cast {
         self.enforce_groups().await
     }
 
+    /// From now on each peer loses this share of the gossip. `None` ends that, and has the peers fetch what they have lost.
+    pub(crate) async fn lose(&mut self, loss: Option<u8>) -> Result<()> {
+        // Comparing when the loss begins puts the next regular comparison off, so that it does not spoil the story.
+        let repairs = self.loss.is_some() != loss.is_some();
+        self.loss = loss;
+
+        for peer in self.peers.iter().filter(|peer| peer.process.is_running()) {
+            peer.ask(LoseGossip { percent: loss.unwrap_or(0), repairs }).await?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn is_losing(&self) -> bool {
+        self.loss.is_some()
+    }
+
     /// The names of the peers in each group, with the group of those that the split has not named.
     pub(crate) fn groups(&self) -> Vec<Vec<String>> {
         let names = self.peers.iter().map(|peer| peer.name.clone());
@@ -169,7 +188,7 @@ impl Cast {
     }
 
     /// Has each running peer block the peers of the other groups, and unblock those of its own. A peer that was killed catches up
-    /// with that when it has started again. Until then the other side's block keeps the two apart.
+    /// with that when it has started again. Until then the other side's block keeps the two apart. The same goes for a loss.
     async fn enforce_groups(&mut self) -> Result<()> {
         for position in 0..self.peers.len() {
             let own_group = self.group_of(&self.peers[position].name);
@@ -185,7 +204,7 @@ impl Cast {
             }
             peer.cut_off_from = strangers;
         }
-        Ok(())
+        self.lose(self.loss).await
     }
 
     /// Kills a peer or the central without warning.
@@ -228,6 +247,7 @@ impl Cast {
             peer.start().await?;
         }
         self.split(&[]).await?;
+        self.lose(None).await?;
 
         for peer in &self.peers {
             let state = peer.replicas().await?;

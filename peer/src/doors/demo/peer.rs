@@ -76,6 +76,7 @@ impl Peer {
 
         let mut command = self.command()?;
         command.args(["up", "--replication", self.strategy]).args(LOOPBACK_FLAGS);
+        command.env(commands::api::DEMO_PEER_VARIABLE, "1");
         if is_first_start {
             command.args(["--register", "--user", &self.name]);
             command.arg("--password-file").arg(self.dir.join("password"));

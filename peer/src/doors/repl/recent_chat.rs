@@ -36,7 +36,7 @@ impl RecentChat {
             DoorTask::Ask(request) if !request.changes() => {}
             DoorTask::Show { .. }
             | DoorTask::Repeat { .. }
-            | DoorTask::Watch
+            | DoorTask::Watch(_)
             | DoorTask::Local(_)
             | DoorTask::ChangeSetting(_) => {}
             // Whatever may have changed an album is now the last thing to undo.

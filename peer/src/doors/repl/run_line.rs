@@ -81,7 +81,7 @@ impl Prompt<'_> {
             self.news.use_terminal(TerminalUse::Exclusive);
         }
         // Ctrl-C is the normal end of these, and needs no remark.
-        let only_shows = matches!(task, DoorTask::Watch | DoorTask::Repeat { .. });
+        let only_shows = matches!(task, DoorTask::Watch(_) | DoorTask::Repeat { .. });
         let is_invitation = offer::is_invitation(&task);
         let result = self.run_and_remember(task, &ui, is_chat, interrupt).await;
         if is_invitation && is_last && matches!(result, Some(Ok(()))) {

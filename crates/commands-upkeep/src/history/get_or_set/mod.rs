@@ -15,8 +15,9 @@ use engine::{Sizes, Strategy};
 use node::strategy_name;
 use serde_json::Value;
 
-pub(crate) use self::page::WriterNames;
+pub(crate) use self::page::{WriterNames, value_text};
 use commands_core::changes::history_reader::find_past_image;
+use commands_core::changes::moment::{Moment, read_album_at};
 use commands_core::prelude::*;
 
 /// Edits that a peer lacks in the example of what would be sent, unless `--behind` says otherwise.
@@ -55,6 +56,9 @@ pub struct GetOrSet {
     /// Show what would be sent to a peer that lacks the last N edits
     #[arg(long, value_name = "N", default_value_t = EDITS_BEHIND_DEFAULT)]
     pub behind: usize,
+    /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
+    #[arg(long, value_name = "MOMENT")]
+    pub at: Option<Moment>,
     /// Show only the elements of this image, live and removed
     #[arg(value_name = "NAME")]
     pub image: Option<String>,
@@ -94,13 +98,43 @@ pub struct OrSet {
     /// The name of the image to which the lists and their totals are limited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
+    /// The value of `--at`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Element {
     pub dot: RawDot,
     pub kind: String,
+    /// The file that it is about, in hex as other commands give it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hash: Option<String>,
+    /// The fact as it was signed, but without a vault's credentials and the words about a purged photo.
     pub value: Value,
+}
+
+impl Element {
+    pub(crate) fn read(album: &Album, id: &FactId) -> Self {
+        let text = match album.note(id) {
+            Some(note) if note.image.is_some_and(|file| album.is_file_purged(&file)) => {
+                Fact::Note(note).to_text()
+            }
+            _ => album.fact(id).map(|element| element.text).unwrap_or_default(),
+        };
+        let mut value: Value = serde_json::from_str(&messages::marks::escape_json(&text)).unwrap_or_default();
+        if let Some(credentials) = value.get_mut("credentials") {
+            *credentials = "hidden".into();
+        }
+
+        let file = ["image", "hash"].into_iter().find_map(|key| BlobHash::deserialize(&value[key]).ok());
+        Element {
+            dot: raw_dot(id.actor, id.seq),
+            kind: value["kind"].as_str().unwrap_or_default().to_owned(),
+            hash: file.map(|file| file.hex()),
+            value,
+        }
+    }
 }
 
 /// (actor, seq): identifies one added fact.
@@ -122,7 +156,9 @@ pub struct Actor {
 pub struct Tombstone {
     pub dot: RawDot,
     pub kind: String,
-    /// The fact as it was signed.
+    /// This field and the next are as in [`Element`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hash: Option<String>,
     pub value: Value,
     /// The ops that remove it, as (actor, last seq): an op has a number for each of its facts.
     pub by: Vec<RawDot>,
@@ -170,19 +206,17 @@ impl Command for GetOrSet {
     type Reply = OrSet;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let read_state = move |node: &Snapshot| {
-            let id = node.album(self.album.as_deref())?.id();
-
+        let (label, at) = (self.album.clone(), self.at.clone());
+        let read_state = move |node: &Snapshot, album: &Album| {
             // The costs are those of the whole album, and working them out reads all its ops.
-            let sizes = if self.image.is_none() { node.engine.snapshot().sizes(&id) } else { None };
-            let album = node.album(self.album.as_deref())?;
+            let sizes = if self.image.is_none() { node.engine.snapshot().sizes(&album.id()) } else { None };
 
             let found = self.image.as_ref().map(|name| find_past_image(album, name)).transpose()?;
             let (image, file) = found.unzip();
             let or_set = self.read_or_set(node, album, sizes.as_ref(), file);
             Ok(OrSet { image, ..or_set })
         };
-        node.read_snapshot(read_state).await?
+        read_album_at(node, label, at, read_state).await
     }
 }
 
@@ -204,19 +238,17 @@ impl GetOrSet {
 
         let mut live = album.live_facts();
         live.retain(is_listed);
-        let elements = cut_page(&live, self.limit, self.skip).iter().map(|id| {
-            let (kind, value) = read_fact(album, id);
-            Element { dot: raw_dot(id.actor, id.seq), kind, value }
-        });
+        let elements = cut_page(&live, self.limit, self.skip).iter().map(|id| Element::read(album, id));
         let mut tombstones = album.tombstones();
         tombstones.retain(|tombstone| is_listed(&tombstone.id));
         // `skip` is for the elements alone: of the other two lists the newest are shown on every page.
         let skip_none = 0;
         let removed = cut_page(&tombstones, self.limit, skip_none).iter().map(|tombstone| {
-            let (kind, value) = read_fact(album, &tombstone.id);
+            let Element { dot, kind, hash, value } = Element::read(album, &tombstone.id);
             Tombstone {
-                dot: raw_dot(tombstone.id.actor, tombstone.id.seq),
+                dot,
                 kind,
+                hash,
                 value,
                 by: tombstone.by.iter().map(|(actor, seq)| raw_dot(*actor, *seq)).collect(),
             }
@@ -261,6 +293,7 @@ impl GetOrSet {
             sends: sizes.map_or_else(Vec::new, |sizes| strategy_costs(sizes, self.behind)),
             digest: album.digest().hex(),
             image: None,
+            at: self.at.as_ref().map(|moment| moment.text.clone()),
         }
     }
 }
@@ -276,19 +309,8 @@ fn raw_dot(actor: ActorId, seq: u64) -> RawDot {
     (actor.to_string(), seq)
 }
 
-/// The kind of a fact, and its whole value.
-fn read_fact(album: &Album, id: &FactId) -> (String, Value) {
-    let text = album.fact(id).map(|element| messages::marks::escape_json(&element.text)).unwrap_or_default();
-    let mut value: Value = serde_json::from_str(&text).unwrap_or_default();
-    if let Some(credentials) = value.get_mut("credentials") {
-        *credentials = "hidden".into();
-    }
-    let kind = value.get("kind").and_then(|kind| kind.as_str());
-    (kind.unwrap_or_default().to_owned(), value)
-}
-
 /// Looks up the images and users that facts mention. The facts that name them may be on another page.
-fn names_in_facts<'a>(
+pub(crate) fn names_in_facts<'a>(
     node: &Snapshot,
     album: &Album,
     facts: impl Iterator<Item = &'a Value>,

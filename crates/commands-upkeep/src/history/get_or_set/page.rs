@@ -31,7 +31,9 @@ impl Show for OrSet {
         ];
         let shown_count = self.elements.len() as u64;
         let end = self.skipped + shown_count;
-        let argument = image.map(|name| format!(" {}", as_argument(name))).unwrap_or_default();
+        let mut argument =
+            self.at.as_ref().map(|at| format!(" --at {}", quote_if_needed(at))).unwrap_or_default();
+        argument.extend(image.map(|name| format!(" {}", as_argument(name))));
         Page {
             out: out.concat(),
             notes: String::new(),
@@ -240,7 +242,7 @@ fn title(what: &str, shown: u64, all: u64) -> String {
 }
 
 /// The part of a fact that people recognise; `--json` has all of it.
-fn value_text(kind: &str, fact: &Value, names: &BTreeMap<&str, &str>) -> String {
+pub(crate) fn value_text(kind: &str, fact: &Value, names: &BTreeMap<&str, &str>) -> String {
     let text = |key: &str| fact.get(key).and_then(Value::as_str).map(|text| shorten(text, VALUE_COLUMNS));
     let number = |key: &str| fact.get(key).and_then(Value::as_u64);
     let name_of = |hash: &str| match names.get(hash) {

@@ -24,8 +24,10 @@ pub struct CausalGraph {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct GraphNode {
     id: String,
-    /// The ids of the newest listed entries that its author had seen.
+    /// The ids of the newest commands that its author had seen, whether they are listed or not.
     parents: Vec<String>,
+    /// The ids of the newest listed entries that its author had seen. The lines lead to these.
+    listed_parents: Vec<String>,
     /// Its first dot.
     dot: RawDot,
     /// How many dots it has. They are numbered in a row.
@@ -49,7 +51,8 @@ impl CausalGraph {
             let first_removed = causes.removes.iter().take(REMOVED_DOTS_MAX);
             GraphNode {
                 id: command.id.hex(),
-                parents: causes.parents.iter().map(|position| commands[*position].id.hex()).collect(),
+                parents: album.parents_of(command).iter().map(|parent| parent.hex()).collect(),
+                listed_parents: causes.parents.iter().map(|position| commands[*position].id.hex()).collect(),
                 dot: (command.actor.to_string(), *causes.seqs.start()),
                 dot_count: causes.seqs.end() - causes.seqs.start() + 1,
                 removes: first_removed.map(|(actor, seq)| (actor.to_string(), *seq)).collect(),
@@ -67,7 +70,7 @@ impl CausalGraph {
 
         let mut out = String::new();
         for (node, label) in self.nodes.iter().zip(labels) {
-            let parents = node.parents.iter().map(Ancestor::Parent).collect();
+            let parents = node.listed_parents.iter().map(Ancestor::Parent).collect();
             let text = format!("{}\n{}", label.text, paint.dim(&node.dots_and_clock(&writers)));
             out += &renderer.next_row(&node.id, parents, label.symbol.to_string(), text);
         }

@@ -13,6 +13,7 @@ use commands_core::changes::arrivals::{fill_arrival_times, time_text};
 use commands_core::changes::effects::{LogEntry, effects_text, inherited_text, merge_text};
 use commands_core::changes::history_reader::{HistoryReader, find_past_image};
 use commands_core::changes::overruled::OverruledWork;
+use commands_core::changes::purged::with_later_purges;
 use commands_core::changes::summaries::{self, Summary};
 use commands_core::prelude::*;
 use commands_core::selection::select::{parse_count, users_named};
@@ -168,7 +169,7 @@ impl Log {
     }
 
     fn read_history(self, node: &Snapshot) -> Result<ReadHistory> {
-        let album = node.album(self.album.as_deref())?;
+        let album = &*with_later_purges(node, node.album(self.album.as_deref())?);
         let mut reader = HistoryReader::new(node, album);
         reader.is_brief = self.brief;
         let author = self.by.map(|name| {

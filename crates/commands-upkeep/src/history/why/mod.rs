@@ -19,6 +19,7 @@ use crate::history::get_or_set::{Actor, list_actors};
 use commands_core::changes::arrivals::fill_arrival_times;
 use commands_core::changes::carried::CarriedBy;
 use commands_core::changes::history_reader::{HistoryReader, dot_of_fact, find_past_image};
+use commands_core::changes::purged::with_later_purges;
 use commands_core::changes::removers::Removers;
 use commands_core::prelude::*;
 
@@ -163,7 +164,7 @@ impl Why {
 
     /// Reads the story, still without the times of arrival.
     fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story)> {
-        let album = node.album(self.album.as_deref())?;
+        let album = &*with_later_purges(node, node.album(self.album.as_deref())?);
         let (shown_name, hash) = find_past_image(album, &self.name)?;
         let mut reader = HistoryReader::new(node, album);
         let scenes = album.story(&hash).scenes.into_iter();

@@ -11,6 +11,7 @@ use engine::Kind;
 use node::health::traffic_counters::{CounterValues, Published};
 use node::strategy_name;
 
+use commands_core::command::Watched;
 use commands_core::prelude::*;
 
 /// Show network traffic, by kind and by peer
@@ -21,14 +22,21 @@ use commands_core::prelude::*;
 /// carry a little overhead for frames, subscriptions and heartbeats.
 ///
 /// To measure the traffic of one change, run /net --reset, make the change, and run /net again.
+///
+/// With --follow, each of these messages gets a line: whether it came or went, the peer, the album, its kind, the dots of its
+/// changes, its size, and what became of it.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype net --json
-  /net --reset")]
+  /net --reset
+  /net --follow")]
 pub struct Net {
     /// Reset the counters to zero
     #[arg(long)]
     pub reset: bool,
+    /// Print a line for each message, until stopped
+    #[arg(long, conflicts_with = "reset")]
+    pub follow: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -80,7 +88,10 @@ type FlowByKind = BTreeMap<Kind, engine::Flow>;
 
 impl Typed for Net {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
-    asks_as_typed!();
+
+    fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
+        Ok(if self.follow { DoorTask::Watch(Watched::Messages) } else { DoorTask::Ask(self.into()) })
+    }
 }
 
 impl Command for Net {

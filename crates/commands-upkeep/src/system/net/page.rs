@@ -65,7 +65,7 @@ fn kind_meaning(kind: &str) -> &'static str {
         "pull" => "what one of us lacked",
         "have" => "who holds which image?",
         "blobs" => "image bytes",
-        "refused" => "not allowed, or not understood",
+        "refused" => "not here yet, not allowed, or not understood",
         _ => "",
     }
 }

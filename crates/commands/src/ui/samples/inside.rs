@@ -18,6 +18,7 @@ pub(super) fn or_set() -> OrSet {
     let element = |at, value: serde_json::Value| Element {
         dot: at,
         kind: value["kind"].as_str().unwrap_or_default().to_owned(),
+        hash: (value["kind"] == "image").then(|| HASH.into()),
         value,
     };
     let image = |name: &str| serde_json::json!({"kind": "image", "name": name, "hash": FILE, "size": 736_000, "width": 768, "height": 512});
@@ -51,6 +52,7 @@ pub(super) fn or_set() -> OrSet {
         removed: vec![Tombstone {
             dot: dot(ALICE, 4),
             kind: "image".into(),
+            hash: Some(HASH.into()),
             value: image("kodim02.png"),
             by: vec![dot(ALICE, 7), dot(BOB, 1)],
         }],
@@ -66,6 +68,21 @@ pub(super) fn or_set() -> OrSet {
         ],
         digest: HASH.into(),
         image: None,
+        at: None,
+    }
+}
+
+pub(super) fn diff() -> AlbumDiff {
+    let OrSet { album, mut elements, actors, mentioned, .. } = or_set();
+    let added = elements.split_off(3);
+    AlbumDiff {
+        album,
+        from: HOSTILE_TEXT.into(),
+        to: "now".into(),
+        added,
+        removed: elements,
+        actors,
+        mentioned,
     }
 }
 

@@ -372,6 +372,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         ("or-set", Reply::new(inside::or_set())),
         ("or-set of an empty album", Reply::new(OrSet::default())),
+        ("diff", Reply::new(inside::diff())),
+        ("missed news", Reply::new(MissedNews::default())),
         ("added", added(3, 0)),
         ("added in part", added(1, 1)),
         (

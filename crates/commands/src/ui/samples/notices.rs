@@ -47,6 +47,7 @@ pub(in crate::ui) fn notices() -> Vec<Notice> {
             key: s(""),
             value: Some(s(HOSTILE_TEXT)),
             taken_back: false,
+            standing: s("counts"),
         },
         News::Noted {
             by: s("Oma (guest)"),
@@ -57,6 +58,7 @@ pub(in crate::ui) fn notices() -> Vec<Notice> {
             key: s("answer/waiting"),
             value: Some(s("")),
             taken_back: false,
+            standing: s("counts"),
         },
         News::Chat { user: s("bob"), text: s(HOSTILE_TEXT) },
         News::PeerJoined { user: s("bob"), device: s(OTHER_HASH), label: None },
@@ -88,6 +90,6 @@ pub(in crate::ui) fn notices() -> Vec<Notice> {
         .chain(albums::news())
         .chain(people::news())
         .chain(codes::news())
-        .map(|news| Notice { at: at(), news, album: Some(s("trip")) })
+        .map(|news| Notice { at: at(), news, album: Some(s("trip")), since: None })
         .collect()
 }

@@ -7,10 +7,12 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crdt::id::PublicKey;
-use engine::{Kind, Traffic};
+use crdt::id::{AlbumId, PublicKey};
+use engine::wire::Call;
+use engine::{Kind, Message, Traffic};
 use parking_lot::Mutex;
 
+use super::message_feed::MessageFeed;
 use super::staying_awake::TransferWatch;
 
 /// The rate of downloads is that of this long a time.
@@ -24,18 +26,21 @@ pub struct BlobTraffic {
     /// For each recent second with a download: its start, and the bytes that came.
     seconds: Arc<Mutex<VecDeque<(Instant, u64)>>>,
     transfer_watch: TransferWatch,
+    /// Gets each of these messages. The loop adds those of the engine.
+    pub(crate) feed: MessageFeed,
 }
 
 impl BlobTraffic {
     pub fn received(&self, peer: PublicKey, bytes: usize) {
-        self.lock().received(peer, Kind::Blobs, bytes);
+        self.count(Message::received(peer, Kind::Blobs, Message::ANSWER, bytes));
         self.count_download(bytes);
         self.transfer_watch.count(bytes);
     }
 
     /// Counts a request for the bytes of images.
-    pub(crate) fn requested(&self, peer: PublicKey, bytes: usize) {
-        self.sent(peer, bytes);
+    pub(crate) fn requested(&self, peer: PublicKey, call: &Call, bytes: usize) {
+        self.count(Message::sent(peer, Kind::Blobs, call.name(), bytes).about(call.album()));
+        self.transfer_watch.count(bytes);
         self.count_download(0);
     }
 
@@ -59,15 +64,19 @@ impl BlobTraffic {
     }
 
     pub fn sent(&self, peer: PublicKey, bytes: usize) {
-        self.lock().sent(peer, Kind::Blobs, bytes);
+        self.count(Message::sent(peer, Kind::Blobs, Message::ANSWER, bytes));
         self.transfer_watch.count(bytes);
     }
 
     /// Counts a question which blobs a peer has, and its answer.
-    pub(crate) fn asked(&self, peer: PublicKey, question_bytes: usize, answer_bytes: usize) {
-        let mut traffic = self.lock();
-        traffic.sent(peer, Kind::Have, question_bytes);
-        traffic.received(peer, Kind::Have, answer_bytes);
+    pub(crate) fn asked(&self, peer: PublicKey, album: AlbumId, question_bytes: usize, answer_bytes: usize) {
+        self.count(Message::sent(peer, Kind::Have, "have", question_bytes).about(album));
+        self.count(Message::received(peer, Kind::Have, Message::ANSWER, answer_bytes).about(album));
+    }
+
+    fn count(&self, message: Message) {
+        self.lock().count(&message);
+        self.feed.send(message);
     }
 
     /// Adds these counts to `traffic`, the table with the engine's counts.

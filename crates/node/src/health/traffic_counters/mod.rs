@@ -5,6 +5,7 @@
 //! reset and 1,000 until now, so `/net` shows 300. The command does the reading and subtracting, in `commands-upkeep/src/system/net/mod.rs`.
 
 mod blob_traffic;
+mod message_feed;
 mod staying_awake;
 
 use engine::Traffic;
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::run::clock_ms;
 
 pub use blob_traffic::BlobTraffic;
+pub(crate) use message_feed::MessageWatcher;
 
 /// Two counts of bytes: received, then sent.
 pub type BytesInAndOut = (u64, u64);

@@ -85,7 +85,7 @@ pub(crate) struct BlobSource<'a> {
 impl BlobSource<'_> {
     pub(crate) async fn request(&self, call: &Call) -> Result<Replies, Outcome> {
         let body = encode_call(call);
-        self.handle.blob_traffic.requested(self.peer, body.len());
+        self.handle.blob_traffic.requested(self.peer, call, body.len());
         self.net.request(self.peer, body).await.map_err(|_| Outcome::Broken)
     }
 

@@ -61,6 +61,10 @@ pub(crate) enum Action {
     Type(String),
     /// Without groups, this is `/heal`.
     Split(Vec<Vec<String>>),
+    /// The share of the gossip, in percent.
+    Lose(u8),
+    /// The names of the peers.
+    Burst(Vec<String>),
     Kill(String),
     Restart(String),
     Strategy {
@@ -194,17 +198,22 @@ impl Step {
             ("/split", _, _) => Action::Split(read_groups(&arguments.join(" "))?),
             ("/heal", [], _) => Action::Split(Vec::new()),
             ("/heal", _, _) => return Err(usage("/heal takes no names", "demo > /heal")),
+            ("/lose", _, _) => Action::Lose(read_percent(&arguments.concat())?),
+            ("/burst", [], _) => {
+                return Err(usage("/burst takes the names of peers", "demo > /burst bob carol"));
+            }
+            ("/burst", names, _) => Action::Burst(names.iter().map(|name| (*name).to_owned()).collect()),
             ("/kill", _, _) => Action::Kill(read_target(line, &command, &arguments)?),
             ("/restart", _, _) => Action::Restart(read_target(line, &command, &arguments)?),
             ("/strategy", _, peer) => read_strategy(peer, &arguments)?,
             (_, _, None) => {
                 let cause = format!(
-                    "only a peer can type {command}; the demo has /split, /heal, /kill, /restart and /strategy"
+                    "only a peer can type {command}; the demo has /split, /lose, /heal, /kill, /restart, /strategy and /burst"
                 );
                 return Err(usage(&cause, &format!("alice > {typed}")));
             }
             (_, _, Some(peer)) => {
-                refuse_unplayable(&command)?;
+                refuse_unplayable(&command, &arguments)?;
                 Action::Type(peer)
             }
         };
@@ -277,6 +286,13 @@ fn read_groups(text: &str) -> Result<Vec<Vec<String>>> {
     }
 }
 
+/// Reads `30%`.
+fn read_percent(text: &str) -> Result<u8> {
+    let percent =
+        text.strip_suffix('%').and_then(|number| number.parse().ok()).filter(|percent| *percent <= 100);
+    percent.ok_or_else(|| usage("/lose takes a share from 0% to 100%", "demo > /lose 30%"))
+}
+
 /// Whom `/kill` or `/restart` means: the name that follows it, or else the one at the prompt.
 fn read_target(line: &PromptedLine<'_>, command: &str, arguments: &[&str]) -> Result<String> {
     match arguments {
@@ -299,9 +315,13 @@ fn read_strategy(peer: Option<String>, arguments: &[&str]) -> Result<Action> {
 }
 
 /// Refuses the commands that would not return, or would not do what they do at a real prompt.
-fn refuse_unplayable(command: &str) -> Result<()> {
+fn refuse_unplayable(command: &str, arguments: &[&str]) -> Result<()> {
     let (why, hint) = match command.strip_prefix('/').and_then(bare::command_named) {
         Some("watch" | "watch-folder") => ("runs until Ctrl-C, so a story cannot have it", "leave it out"),
+        Some("net") if arguments.contains(&"--follow") => (
+            "--follow runs until Ctrl-C, so a story cannot have it",
+            "`calotype demo --messages` shows the same lines",
+        ),
         Some("quit") => ("does not end a peer of a story", "`demo > /kill NAME` does"),
         Some("register") => ("is not needed, because every peer has an account already", "leave it out"),
         _ => return Ok(()),
@@ -367,6 +387,10 @@ mod tests {
             ("demo > /kill", "takes one name"),
             ("demo > /split alice,bob carol", "| between groups"),
             ("demo > /split alice | Alice", "names alice twice"),
+            ("demo > /lose 101%", "from 0% to 100%"),
+            ("demo > /lose 0.3", "from 0% to 100%"),
+            ("demo > /burst", "names of peers"),
+            ("bob > /net --follow", "until Ctrl-C"),
             ("bob > /strategy fast", "op, delta or state"),
             ("! bob sees: cat.jpg", "might still come"),
             ("bob > /watch", "until Ctrl-C"),

@@ -4,6 +4,7 @@
 //! they are all connected again, and their albums are compared. This file runs that, and prints it as a session at a terminal.
 
 pub(crate) mod built_in;
+mod bursts;
 pub(crate) mod files;
 pub(crate) mod format;
 mod interactive;
@@ -41,6 +42,7 @@ pub(crate) struct Performance {
     /// Where the user's own photos are looked for.
     own_dirs: Vec<PathBuf>,
     is_interactive: bool,
+    shows_messages: bool,
 }
 
 /// What `--json` prints for a story that has passed.
@@ -94,7 +96,13 @@ impl Performance {
             None if flags.interactive => (String::new(), Story::default()),
             None => return Ok(None),
         };
-        Ok(Some(Performance { name, story, own_dirs, is_interactive: flags.interactive }))
+        Ok(Some(Performance {
+            name,
+            story,
+            own_dirs,
+            is_interactive: flags.interactive,
+            shows_messages: flags.messages,
+        }))
     }
 
     pub(crate) fn is_interactive(&self) -> bool {
@@ -113,6 +121,7 @@ impl Performance {
         let user_home = invocation.user_home.clone();
         let files = StoryFiles { typing_dir: cast.files_dir(), own_dirs: self.own_dirs.clone(), user_home };
         let mut player = Player::new(cast, files);
+        player.news.shows_messages = self.shows_messages;
 
         let mut steps = Vec::new();
         for step in &self.story.steps {

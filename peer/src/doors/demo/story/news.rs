@@ -11,8 +11,8 @@ use crate::doors::demo::cast::Cast;
 use crate::doors::demo::peer::Peer;
 use crate::doors::recipe_names::with_image_names;
 use crate::doors::repl::news_feed::{is_left_out, is_own_action};
-use commands::api::{News, Notice, PromptFacts, Result};
-use commands::ui::notice;
+use commands::api::{MessageLine, News, Notice, PromptFacts, Result};
+use commands::ui::{message_line, notice};
 
 /// News comes by a connection of its own, so some may still be on its way when the peers have settled.
 const QUIET_TIME: Duration = Duration::from_millis(15);
@@ -25,11 +25,23 @@ pub(crate) struct StepNews {
     pub connections: Vec<NewsLine>,
 }
 
+/// What a peer reports.
+enum Report {
+    Notice(Notice),
+    Message(MessageLine),
+}
+
 pub(crate) struct NewsCollector {
-    /// For each peer, the id of its process and the task that listens to it.
-    listeners: BTreeMap<String, (u32, AbortOnDropHandle<()>)>,
-    sender: UnboundedSender<(String, Notice)>,
-    receiver: UnboundedReceiver<(String, Notice)>,
+    /// Whether all messages between the peers count as news. Otherwise only those do that arrive between `/lose` and `/heal`.
+    pub shows_messages: bool,
+    /// For each peer, the id of its process and the tasks that listen to it.
+    listeners: BTreeMap<String, (u32, [AbortOnDropHandle<()>; 2])>,
+    sender: UnboundedSender<(String, Report)>,
+    receiver: UnboundedReceiver<(String, Report)>,
+    /// Whether gossip was being lost when this step began.
+    is_losing: bool,
+    /// The messages of this step that are shown.
+    messages: Vec<NewsLine>,
     /// What has come in this step, each with the name of its peer.
     notices: Vec<(String, Notice)>,
 }
@@ -37,12 +49,22 @@ pub(crate) struct NewsCollector {
 impl NewsCollector {
     pub(crate) fn new() -> Self {
         let (sender, receiver) = unbounded_channel();
-        NewsCollector { listeners: BTreeMap::new(), sender, receiver, notices: Vec::new() }
+        NewsCollector {
+            shows_messages: false,
+            listeners: BTreeMap::new(),
+            sender,
+            receiver,
+            is_losing: false,
+            messages: Vec::new(),
+            notices: Vec::new(),
+        }
     }
 
     /// Begins a step, and listens to the peers that have started since the last one. What a peer gets while it starts is no news.
     pub(crate) async fn begin_step(&mut self, cast: &Cast) -> Result<()> {
         self.notices.clear();
+        self.messages.clear();
+        self.is_losing = cast.is_losing();
 
         for peer in cast.peers().iter().filter(|peer| peer.process.is_running()) {
             let pid = peer.process.pid();
@@ -54,25 +76,40 @@ impl NewsCollector {
             stream.wait_until_accepted().await?;
 
             let (name, sender) = (peer.name.clone(), self.sender.clone());
-            let task = platform::tasks::spawn(async move {
+            let news_task = platform::tasks::spawn(async move {
                 while let Ok(Some(notice)) = stream.next().await {
-                    let _ = sender.send((name.clone(), notice));
+                    let _ = sender.send((name.clone(), Report::Notice(notice)));
                 }
             });
-            self.listeners.insert(peer.name.clone(), (pid, AbortOnDropHandle::new(task)));
+
+            let mut stream = peer.control().follow_messages().await?;
+            let (name, sender) = (peer.name.clone(), self.sender.clone());
+            let messages_task = platform::tasks::spawn(async move {
+                while let Ok(Some(message)) = stream.next_message().await {
+                    let _ = sender.send((name.clone(), Report::Message(message)));
+                }
+            });
+            self.listeners
+                .insert(peer.name.clone(), (pid, [news_task, messages_task].map(AbortOnDropHandle::new)));
         }
         Ok(())
     }
 
     /// All news of this step so far. `told_peer` has got a reply that tells what has happened in the album.
     pub(crate) async fn read(&mut self, cast: &Cast, told_peer: Option<&str>) -> Result<StepNews> {
-        while let Ok(Some((name, notice))) = tokio::time::timeout(QUIET_TIME, self.receiver.recv()).await {
-            if !is_left_out(&notice) {
-                self.notices.push((name, notice));
+        while let Ok(Some((name, report))) = tokio::time::timeout(QUIET_TIME, self.receiver.recv()).await {
+            match report {
+                Report::Notice(notice) if !is_left_out(&notice) => self.notices.push((name, notice)),
+                Report::Message(message)
+                    if self.shows_messages || (self.is_losing && message.direction == MessageLine::IN) =>
+                {
+                    self.messages.push(NewsLine { peer: name, text: message_line::text(&message) });
+                }
+                Report::Notice(_) | Report::Message(_) => {}
             }
         }
 
-        let mut news = StepNews::default();
+        let mut news = StepNews { lines: self.messages.clone(), ..StepNews::default() };
         for peer in cast.peers().iter().filter(|peer| peer.process.is_running()) {
             let is_told = told_peer == Some(&peer.name);
             let mut changes = Vec::new();

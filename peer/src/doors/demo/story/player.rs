@@ -23,7 +23,7 @@ const LISTS: [&str; 5] = ["get-images", "search", "timeline", "duplicates", "sta
 pub(crate) struct Player<'a> {
     pub cast: &'a mut Cast,
     pub files: StoryFiles,
-    news: NewsCollector,
+    pub news: NewsCollector,
     /// What each peer has got since it last typed a line.
     unread_news: Vec<NewsLine>,
     /// All news about connections. A real prompt holds that back for some seconds, so it can stand below later lines.
@@ -69,6 +69,11 @@ impl<'a> Player<'a> {
             Action::Type(name) => return self.type_line(name, step).await,
             Action::Nothing => String::new(),
             Action::Split(groups) => self.split(groups).await?,
+            Action::Lose(percent) => {
+                self.cast.lose(Some(*percent)).await?;
+                format!("each peer loses {percent}% of the gossip that it gets\n")
+            }
+            Action::Burst(names) => super::bursts::play(self.cast, names).await?,
             Action::Kill(name) => {
                 self.cast.kill(name).await?;
                 format!("{name} was killed\n")
@@ -165,6 +170,10 @@ impl<'a> Player<'a> {
 
     async fn split(&mut self, groups: &[Vec<String>]) -> Result<String> {
         self.cast.split(groups).await?;
+        if groups.is_empty() && self.cast.is_losing() {
+            self.cast.lose(None).await?;
+            return Ok("all peers reach each other, and lose no messages\n".to_owned());
+        }
         if groups.is_empty() {
             return Ok("the peers are no longer split\n".to_owned());
         }

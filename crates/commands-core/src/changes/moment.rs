@@ -1,0 +1,96 @@
+//! A moment in an album's history as people type it, for `--at` and `diff`: the ID of a change, a member, or a time.
+
+use std::convert::Infallible;
+use std::str::FromStr;
+
+use crdt::past::Point;
+
+use crate::arguments::when::parse_since;
+use crate::prelude::*;
+use crate::selection::select::users_named;
+
+const HINT: &str = "name a change by its ID from \0/log, a member, or a time such as 10m or 2026-01-31T18:30";
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Moment {
+    pub text: String,
+    /// What the text means if it is a time. The door works that out, because the node may run in another time zone.
+    time_ms: Option<u64>,
+}
+
+impl FromStr for Moment {
+    type Err = Infallible;
+
+    fn from_str(text: &str) -> Result<Self, Infallible> {
+        Ok(Moment { text: text.to_owned(), time_ms: parse_since(text).ok() })
+    }
+}
+
+impl Moment {
+    /// The ops that it means. Blocks.
+    pub fn find(&self, node: &Snapshot, album: &Album) -> Result<Point> {
+        let text = &self.text;
+        if text == "now" {
+            return Ok(album.point_now());
+        }
+
+        // An ID such as 1234567d reads as a time too, so IDs come first.
+        if let Some(point) = op_named(album, text)?.and_then(|op| album.point_of_command(&op)) {
+            return Ok(point);
+        }
+
+        if let Some(time_ms) = self.time_ms {
+            return node.point_at_time(album, time_ms)?.ok_or_else(|| {
+                let time = terminal::time::date_and_time(&rfc3339(time_ms));
+                let message =
+                    format!("this computer has no record of what it had of {} at {time}", album.name());
+                Failure::new(Code::NotFound, message, "name a later time, or a change by its ID from \0/log")
+            });
+        }
+
+        let not_found = format!("{text:?} is no change or member of {}, and no time", album.name());
+        let users = users_named(node, album, text, not_found, HINT)?;
+        let points: Vec<Point> = users.iter().map(|user| node.point_of_member(album, user)).collect();
+        Ok(album.join(&points))
+    }
+}
+
+/// The op whose ID begins with these digits, if there is one.
+pub fn op_named(album: &Album, digits: &str) -> Result<Option<CommandId>> {
+    match album.ops_named(digits)[..] {
+        [] => Ok(None),
+        [op] => Ok(Some(op)),
+        _ => {
+            let message = format!("the IDs of several changes begin with {digits}");
+            Err(Failure::new(Code::Ambiguous, message, "give more digits; \0/log --json has them all"))
+        }
+    }
+}
+
+/// As [`Handle::read_snapshot`], for one album. With a moment, the snapshot has the album as it was then.
+pub async fn read_album_at<T: Send + 'static>(
+    node: &Handle,
+    label: Option<String>,
+    moment: Option<Moment>,
+    read: impl FnOnce(&Snapshot, &Album) -> Result<T> + Send + 'static,
+) -> Result<T> {
+    let mut snapshot = node.with(|node| Box::new(node.snapshot())).await?;
+    let id = snapshot.album(label.as_deref())?.id();
+
+    if let Some(moment) = moment {
+        snapshot = blocking(move || turn_back(snapshot, id, &moment)).await?;
+    }
+    snapshot.read_off_loop(move |node| read(node, album_here(node, id)?)).await
+}
+
+fn turn_back(mut snapshot: Box<Snapshot>, id: AlbumId, moment: &Moment) -> Result<Box<Snapshot>> {
+    let album = album_here(&snapshot, id)?;
+    let earlier = album.at(&moment.find(&snapshot, album)?);
+    if !earlier.has_genesis() {
+        let message = format!("{} is not known to have anything of {}", moment.text, album.name());
+        return Err(Failure::new(Code::NotFound, message, "\0/peers shows who is connected"));
+    }
+
+    snapshot.show_instead(earlier);
+    Ok(snapshot)
+}

@@ -1,0 +1,114 @@
+//! `diff`: lists the elements (facts) that an album has at only one of two moments.
+//!
+//! Effects of `diff`: none.
+
+use crdt::FactId;
+
+use super::get_or_set::{Actor, Element, WriterNames, list_actors, names_in_facts, value_text};
+use commands_core::changes::moment::Moment;
+use commands_core::prelude::*;
+
+/// Show what differs between two moments, or what a member lacks
+///
+/// A moment is the ID of a change from /log, a time, or a member. A change means that change with all that its author had
+/// seen. A time, such as 10m or 2026-01-31T18:30, means what this computer had then. A member means what they were last
+/// known to have; they may have got more from others since.
+///
+/// The lines are the elements of /getOrSet. Those with + are only in the second album, and those with - only in the first.
+/// To see a whole album as it was, use --at with /getImages, /getMetadata or /getOrSet.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype diff 1h
+  calotype diff 64ee1c88 5b63f08f --json
+  /diff bob")]
+pub struct Diff {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The first moment
+    #[arg(value_name = "FROM")]
+    pub from: Moment,
+    /// The second moment
+    #[arg(value_name = "TO", default_value = "now")]
+    pub to: Moment,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct AlbumDiff {
+    pub album: String,
+    /// The moments as they were typed.
+    pub from: String,
+    pub to: String,
+    /// The elements that only `to` has, the oldest first.
+    pub added: Vec<Element>,
+    /// The elements that only `from` has.
+    pub removed: Vec<Element>,
+    /// This field and the next are as in `get-or-set`.
+    pub actors: Vec<Actor>,
+    pub mentioned: BTreeMap<String, String>,
+}
+
+impl Typed for Diff {
+    asks_in_album!();
+}
+
+impl Command for Diff {
+    const NAME: &str = "diff";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
+
+    type Reply = AlbumDiff;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        node.read_snapshot(move |node| self.read(node)).await?
+    }
+}
+
+impl Diff {
+    fn read(self, node: &Snapshot) -> Result<AlbumDiff> {
+        let album = node.album(self.album.as_deref())?;
+        let difference = album.diff(&self.from.find(node, album)?, &self.to.find(node, album)?);
+
+        let elements = |ids: &[FactId]| ids.iter().map(|id| Element::read(album, id)).collect::<Vec<_>>();
+        let (added, removed) = (elements(&difference.added), elements(&difference.removed));
+        let mentioned =
+            names_in_facts(node, album, added.iter().chain(&removed).map(|element| &element.value));
+
+        Ok(AlbumDiff {
+            album: album.name().to_owned(),
+            from: self.from.text,
+            to: self.to.text,
+            added,
+            removed,
+            actors: list_actors(node, album),
+            mentioned,
+        })
+    }
+}
+
+impl Show for AlbumDiff {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let writers = WriterNames::new(&self.actors);
+        let names: BTreeMap<&str, &str> = self.mentioned.iter().map(|(id, name)| (&**id, &**name)).collect();
+        let row = |sign: &str, element: &Element| {
+            vec![
+                left(sign),
+                left(writers.dot_text(&element.dot)).paint(|t| paint.dim(t)),
+                left(shorten(&element.kind, 20)),
+                left(value_text(&element.kind, &element.value, &names)),
+            ]
+        };
+        let mut rows: Vec<_> = self.removed.iter().map(|element| row("-", element)).collect();
+        rows.extend(self.added.iter().map(|element| row("+", element)));
+
+        let counts = match (self.added.len() as u64, self.removed.len()) {
+            (0, 0) => "no difference".to_owned(),
+            (added, removed) => {
+                format!("{} added, {removed} removed", human::count(added, "element", "elements"))
+            }
+        };
+        let heading = clean(&format!("{} from {} to {}: {counts}", self.album, self.from, self.to));
+        format!("{heading}\n{}", lay_out_rows("", &rows)).into()
+    }
+}

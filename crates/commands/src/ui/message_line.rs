@@ -1,0 +1,60 @@
+//! Puts a message between peers into one line, for `net --follow` and for stories.
+
+use messages::{MessageLine, SentOp};
+
+use commands_core::prelude::*;
+
+/// Width of what an op says, in columns.
+const SAYS_COLUMNS: usize = 60;
+
+/// `← alice  trip  edits  alice:6 rating cat.jpg 5  562 B  new`
+pub fn text(message: &MessageLine) -> String {
+    let arrow = if message.direction == MessageLine::IN { '←' } else { '→' };
+    let peer = message.user.clone().unwrap_or_else(|| human::short_id(&message.device));
+
+    let mut ops: Vec<String> = message.ops.iter().map(|op| op_text(op, message.op_count == 1)).collect();
+    if message.op_count > ops.len() as u64 {
+        ops.push(format!("({} ops)", message.op_count));
+    }
+    let outcome: Vec<String> =
+        message.outcome.iter().map(|(fate, count)| fate_text(fate, *count, message)).collect();
+
+    let parts = [
+        format!("{arrow} {}", shorten(&peer, USER_NAME_COLUMNS)),
+        shorten(message.album.as_deref().unwrap_or("-"), USER_NAME_COLUMNS),
+        clean(&format!("{} {}", message.kind, message.name)),
+        ops.join(" "),
+        human::bytes(message.bytes),
+        outcome.join(", "),
+        if message.skipped > 0 {
+            format!("({} earlier messages are not shown)", message.skipped)
+        } else {
+            String::new()
+        },
+    ];
+    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("  ")
+}
+
+/// `alice:6`, or `alice:6-9` for an op with several facts. The only op of a message also tells what it says.
+fn op_text(op: &SentOp, is_only_op: bool) -> String {
+    let (actor, first_seq) = &op.dot;
+    let mut text = format!("{}:{first_seq}", shorten(op.user.as_ref().unwrap_or(actor), USER_NAME_COLUMNS));
+    if op.last_seq > *first_seq {
+        text += &format!("-{}", op.last_seq);
+    }
+    if let Some(says) = op.says.as_ref().filter(|_| is_only_op) {
+        text += &format!(" {}", shorten(says, SAYS_COLUMNS));
+    }
+    text
+}
+
+fn fate_text(fate: &str, count: u64, message: &MessageLine) -> String {
+    let words = match fate {
+        "gap" => return "after a gap".to_owned(),
+        "differs" => return "heads differ".to_owned(),
+        "lost" => return "lost".to_owned(),
+        "waiting" => "waiting for its past",
+        other => other,
+    };
+    if count < message.op_count { format!("{count} {}", clean(words)) } else { clean(words) }
+}
