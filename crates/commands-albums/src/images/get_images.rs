@@ -167,10 +167,11 @@ impl Command for GetImages {
     }
 }
 
-/// Each album has a past of its own, and the index of places knows only the present.
+/// Each album has a past of its own, and the indices of words and places know only the present.
 pub(super) fn refuse_for_the_past(album: Option<&str>, select: &SelectFlags) -> Result<()> {
     let flag = match album {
         Some(ALL_ALBUMS) => "--all-albums",
+        _ if select.matching.is_some() => "--match",
         _ if select.place.is_some() => "--place",
         _ => return Ok(()),
     };

@@ -4,5 +4,8 @@ use crate::cli::watch;
 use commands_core::command::{Entry, Group};
 use commands_core::control::{FollowMessages, Watch};
 
-pub(crate) static COMMANDS: &[Entry] =
-    &[Entry::typed::<watch::Arguments>("watch", Group::Sharing), Entry::request::<Watch>(), Entry::request::<FollowMessages>()];
+pub(crate) static COMMANDS: &[Entry] = &[
+    Entry::typed::<watch::Arguments>("watch", Group::Sharing),
+    Entry::request::<Watch>(),
+    Entry::request::<FollowMessages>(),
+];
