@@ -8,6 +8,7 @@ use clap::Args;
 use lab_client::{File, Session, Wait};
 use messages::Code;
 use parking_lot::Mutex;
+use platform::disk::Destination;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::error::{self, Result};
@@ -32,6 +33,9 @@ pub(crate) struct Equalize {
     /// File to write; its ending chooses the format: .jpg, .png or .webp (default: FILE's name with -EQUALIZED, in the current folder)
     #[arg(short, long, value_name = "FILE")]
     out: Option<PathBuf>,
+    /// Replace that file if it exists
+    #[arg(long)]
+    force: bool,
     /// Address of the service
     #[arg(long, value_name = "URL", default_value_t = format!("http://127.0.0.1:{PORT}"))]
     service: String,
@@ -54,6 +58,7 @@ impl Equalize {
         })?;
         if let Some(out) = &self.out {
             output_format::check_name(out, &bytes)?;
+            Destination::new(out, self.force).check().map_err(|error| write_failure(out, &error))?;
         }
 
         let session = Session::open(&self.service, self.login_file.as_deref()).await?;
@@ -72,10 +77,7 @@ impl Equalize {
         let result_name = file.result_name.as_deref().unwrap_or_default();
         let out = self.out.unwrap_or_else(|| default_out(&self.from, result_name));
         let result = output_format::convert_for(&out, result).await?;
-        std::fs::write(&out, result).map_err(|error| {
-            let hint = "the service still has the result; choose another file with -o";
-            error::new(Code::Denied, format!("cannot write {}: {error}", out.display()), hint)
-        })?;
+        Destination::new(&out, self.force).write(&result).map_err(|error| write_failure(&out, &error))?;
         println!("wrote {}", out.display());
         if let Some(note) = file.error {
             eprintln!("  {}", terminal::clean(&note));
@@ -108,6 +110,15 @@ impl Equalize {
         let result = session.fetch_result(id, &on_wait).await?;
         Ok((file, result))
     }
+}
+
+fn write_failure(out: &Path, error: &std::io::Error) -> error::Error {
+    if error.kind() == std::io::ErrorKind::AlreadyExists {
+        let hint = "choose another file with -o, or replace it with --force";
+        return error::new(Code::Exists, format!("{} exists already", out.display()), hint);
+    }
+    let hint = "the service still has the result; choose another file with -o";
+    error::new(Code::Denied, format!("cannot write {}: {error}", out.display()), hint)
 }
 
 /// Removes the picture from the service, if it has arrived there, and ends the program.

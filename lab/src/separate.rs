@@ -153,7 +153,7 @@ impl Separate {
         if tags.is_empty() {
             tags = Tags::of_file(File::open(readable)?);
         }
-        let outputs = Outputs { folder, tags, mix: &self.mix };
+        let outputs = Outputs { folder, tags, mix: &self.mix, force: self.force };
 
         let is_new_folder = !folder.exists();
         std::fs::create_dir_all(folder).map_err(|error| cannot_write(folder, &error))?;

@@ -14,15 +14,16 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
 use parking_lot::Mutex;
+use platform::disk::{Destination, OutputFile};
 
 use crate::block_reader::{BlockInput, BlockReader};
-use crate::partial_file::PartialFile;
 use crate::{Error, Frame, Joiner, Result, STEMS, Separator, Song, Stems, Tags, block_count, count_frames};
 
 /// The name of the file in which some stems are mixed, without `.flac`.
@@ -36,6 +37,8 @@ pub struct Outputs<'a> {
     pub tags: Tags,
     /// The names of the stems that are added up in a fifth file, [`MIX`]. Without any there is no such file.
     pub mix: &'a [String],
+    /// Whether the files may replace older ones.
+    pub force: bool,
 }
 
 /// The result of taking a song apart.
@@ -48,7 +51,7 @@ pub struct Separated {
 }
 
 /// Takes a song file apart on `threads` threads. Writes `vocals.flac`, `drums.flac`, `bass.flac` and `other.flac` to an existing
-/// folder, each with the song's tags. These files appear, or replace older ones, only when all four are complete.
+/// folder, each with the song's tags. These files replace no others, and appear only when all four are complete.
 ///
 /// A song is worked on block by block. `may_go_on` is called with the number of finished blocks and of all blocks: once at the
 /// start, then after each block. If it returns `false`, the work stops and the result is `None`.
@@ -59,7 +62,7 @@ pub fn separate_file(
     threads: usize,
     may_go_on: impl FnMut(u64, u64) -> bool,
 ) -> Result<Option<Separated>> {
-    let outputs = Outputs { folder, tags: Tags::of_file(File::open(song)?), mix: &[] };
+    let outputs = Outputs { folder, tags: Tags::of_file(File::open(song)?), mix: &[], force: false };
     separate_file_into(song, outputs, separator, threads, may_go_on)
 }
 
@@ -71,17 +74,18 @@ pub fn separate_file_into(
     threads: usize,
     mut may_go_on: impl FnMut(u64, u64) -> bool,
 ) -> Result<Option<Separated>> {
-    let Outputs { folder, tags, mix } = outputs;
+    let Outputs { folder, tags, mix, force } = outputs;
     let frames = count_frames(File::open(song)?)?;
     if !may_go_on(0, block_count(frames)) {
         return Ok(None);
     }
+    // The files are begun at once, so that a folder that cannot be written to is reported before the long work.
     let mut partial_files = Vec::new();
-    for stem in STEMS {
-        partial_files.push(PartialFile::new(folder, stem)?);
-    }
-    if !mix.is_empty() {
-        partial_files.push(PartialFile::new(folder, MIX)?);
+    for name in STEMS.into_iter().chain((!mix.is_empty()).then_some(MIX)) {
+        let begun = Destination::new(folder.join(format!("{name}.flac")), force).begin();
+        partial_files.push(begun.map_err(|error| {
+            std::io::Error::new(error.kind(), format!("cannot write to {}: {error}", folder.display()))
+        })?);
     }
     let reader = Mutex::new(BlockReader::new(Song::open(File::open(song)?)?, frames));
     let is_stopped = AtomicBool::new(false);
@@ -97,7 +101,7 @@ pub fn separate_file_into(
         for file in &partial_files {
             let (frame_sender, finished_frames) = sync_channel::<Vec<Frame>>(1);
             frame_senders.push(frame_sender);
-            writers.push(scope.spawn(|| file.write(finished_frames, &tags)));
+            writers.push(scope.spawn(|| write_flac(file, finished_frames, &tags)));
         }
         let is_complete = join_blocks(separated_blocks, frames, &mut may_go_on, |stems| {
             let mixed = (!mix.is_empty()).then(|| mix_stems(&stems, mix));
@@ -118,8 +122,17 @@ pub fn separate_file_into(
         return Ok(None);
     }
     let lost_pieces = reader.into_inner().lost_pieces();
-    let files = partial_files.into_iter().map(PartialFile::finish).collect::<Result<_>>()?;
+    let files = partial_files.iter().map(|file| file.path().to_owned()).collect();
+    partial_files.into_iter().try_for_each(OutputFile::finish)?;
     Ok(Some(Separated { files, lost_pieces }))
+}
+
+/// Writes all sound that arrives, until the channel is closed.
+fn write_flac(file: &OutputFile, frames: Receiver<Vec<Frame>>, tags: &Tags) -> Result<()> {
+    let mut flac = crate::Flac::with_tags(BufWriter::new(file.as_file().try_clone()?), tags)?;
+    frames.iter().try_for_each(|frames| flac.push(&frames))?;
+    flac.finish()?;
+    Ok(())
 }
 
 /// A separating thread: takes the next block that no thread has yet, and sends its number and its stems. It goes on until the song

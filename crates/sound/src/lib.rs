@@ -35,7 +35,6 @@ mod flac;
 mod frame_bytes;
 mod grid;
 mod join;
-mod partial_file;
 mod resample;
 mod separate;
 mod song;

@@ -4,9 +4,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use platform::disk;
 pub(crate) use platform::disk::{space as disk_space, sync_folder as sync_dir};
-use tempfile::NamedTempFile;
 
 use crate::Hash;
 
@@ -45,23 +43,6 @@ pub fn sync_user_dir(path: &Path) -> io::Result<()> {
     match sync_dir(path) {
         Err(e) if matches!(e.kind(), io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidInput) => Ok(()),
         other => other,
-    }
-}
-
-/// Gives a complete temporary file its name, unless something has that name already (`AlreadyExists`).
-pub fn rename_without_replacing(temp: NamedTempFile, dest: &Path) -> io::Result<()> {
-    match temp.persist_noclobber(dest) {
-        Ok(_) => Ok(()),
-        Err(e) if e.error.kind() == io::ErrorKind::AlreadyExists => Err(e.error),
-        // That needs RENAME_NOREPLACE or hard links. exFAT through FUSE and some network disks have neither, and each refuses
-        // with an error of its own. Any other cause will fail the second way too.
-        Err(e) => {
-            // This closes the file, because some network disks rename no open one.
-            let mut path = e.file.into_temp_path();
-            disk::move_without_replacing(&path, dest)?;
-            path.disable_cleanup(true);
-            Ok(())
-        }
     }
 }
 

@@ -50,7 +50,7 @@ pub use db::{
     Write, open_database,
 };
 pub use empty_folders::{is_empty_except, is_empty_folder, is_left_by_system};
-pub use files::{hex, is_full, rename_without_replacing, sync_user_dir, unhex};
+pub use files::{hex, is_full, sync_user_dir, unhex};
 pub use home::{Home, HomeError, PRIVATE_BYTES_MAX, PrivateError};
 
 /// 32 bytes of BLAKE3: the name of an album, an op's header or a blob.

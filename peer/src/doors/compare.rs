@@ -5,13 +5,13 @@
 //! result is a report with figures, and a picture of the difference, which is drawn beside the two and may be written to a file.
 
 use std::ops::ControlFlow;
-use std::path::PathBuf;
 
 use codec::{Decoded, Media};
 use filters::{Raster, Recipe, Samples};
+use platform::disk::Destination;
 
 use super::image_file::media_for;
-use super::new_file::replace_file;
+use super::new_file::{check_destination, write_failure};
 use super::preview::{ReportWithDrawing, for_display};
 use super::run_blocking;
 use commands::api::{Code, ComparedImage, Failure, ImageComparison, PictureFile, Result, ShownImage};
@@ -23,11 +23,12 @@ use decoder::explain::ExplainedError as _;
 /// Errors: the bytes cannot be decoded; `usage` if their proportions differ; the file cannot be written.
 pub(crate) async fn compare(
     shown: ShownImage,
-    out: Option<PathBuf>,
+    out: Option<Destination>,
     width: Option<u16>,
     ui: Ui,
 ) -> ReportWithDrawing<ImageComparison> {
-    let media = out.as_deref().map(media_for).transpose()?;
+    let media = out.as_ref().map(|out| media_for(&out.path)).transpose()?;
+    out.iter().try_for_each(check_destination)?;
     let Some(other) = &shown.source else {
         return Err(Failure::new(Code::Internal, "there is one image only", "please report this"));
     };
@@ -35,13 +36,13 @@ pub(crate) async fn compare(
     let a = picture::decode_file(&shown.image, &decoder, None).await?;
     // The decoder has to know that `a` is still in memory. Otherwise it could wait for ever for the memory that `a` holds.
     let b = picture::decode_file(other, &decoder, Some(&a)).await?;
-    let output = DifferenceFile { path: out, media };
+    let output = DifferenceFile { out, media };
     run_blocking(move || compare_decoded(&shown, a, b, &output, width, &ui)).await?
 }
 
 /// Where the difference of two pictures is written, if it is.
 struct DifferenceFile {
-    path: Option<PathBuf>,
+    out: Option<Destination>,
     media: Option<Media>,
 }
 
@@ -66,10 +67,10 @@ fn compare_decoded(
     // Small differences would look black. So they are multiplied by the greatest whole factor that keeps the largest within 255.
     let gain = 255 / comparison.largest.max(1);
     let difference = amplify(comparison.difference, gain);
-    if let (Some(path), Some(media)) = (&output.path, output.media) {
+    if let (Some(out), Some(media)) = (&output.out, output.media) {
         let no_metadata = codec::Metadata::default();
         let encoded = codec::encode_file(media, &difference, &no_metadata).map_err(|e| e.failure())?;
-        replace_file(path, &encoded.bytes)?;
+        out.write(&encoded.bytes).map_err(|error| write_failure(&out.path, &error))?;
     }
     let [histogram_a, histogram_b] = comparison.histograms.map(Vec::from);
     let report = ImageComparison {
@@ -85,7 +86,7 @@ fn compare_decoded(
         mse: comparison.mse,
         largest: comparison.largest,
         differing: comparison.differing,
-        path: output.path.as_ref().map(|path| path.display().to_string()),
+        path: output.out.as_ref().map(|out| out.path.display().to_string()),
         gain,
     };
     if ui.json {

@@ -3,8 +3,6 @@
 //! A terminal with real pixels gets the photo itself, if that is on this computer. If it cannot be decoded, as a RAW file or a
 //! damaged one, its preview is drawn instead.
 
-use std::path::PathBuf;
-
 use commands::api::{Code, Failure, Picture, Reply, Request, Result, ShownImage};
 use commands::control::Control;
 use commands::load_recipe;
@@ -17,7 +15,7 @@ use super::preview::{PreviewOptions, ReportWithDrawing};
 
 /// Where and how the result of `preview` is shown; see [`PreviewOptions`].
 pub(crate) struct PreviewOutput {
-    pub out: Option<PathBuf>,
+    pub out: Option<platform::disk::Destination>,
     pub width: Option<u16>,
     pub beside: bool,
 }

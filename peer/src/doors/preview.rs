@@ -4,15 +4,15 @@
 //! filters it, and either writes the result to a file or returns a drawing of it for the terminal.
 
 use std::ops::ControlFlow;
-use std::path::PathBuf;
 
 use codec::Media;
 use filters::{Raster, Recipe};
+use platform::disk::Destination;
 use tokio_util::sync::CancellationToken;
 
 use super::apply::filter_progress;
 use super::image_file::media_for;
-use super::new_file::replace_file;
+use super::new_file::{check_destination, write_failure};
 use super::run_blocking;
 use commands::NobodyFound;
 use commands::api::{PreviewReport, Reply, Result, ShownImage};
@@ -30,7 +30,7 @@ pub(crate) type ReportWithDrawing<T> = Result<(T, Option<String>)>;
 pub(crate) struct PreviewOptions {
     pub recipe: Recipe,
     /// The file to write in full size. Without one the picture is drawn on the terminal.
-    pub out: Option<PathBuf>,
+    pub out: Option<Destination>,
     /// Columns of the drawing.
     pub width: Option<u16>,
     /// Whether to draw the source beside the result.
@@ -45,7 +45,8 @@ pub(crate) async fn preview(
     ui: Ui,
     stop: CancellationToken,
 ) -> ReportWithDrawing<Reply> {
-    let media = options.out.as_deref().map(media_for).transpose()?;
+    let media = options.out.as_ref().map(|out| media_for(&out.path)).transpose()?;
+    options.out.iter().try_for_each(check_destination)?;
     let picture_in_memory = None;
     let source = picture::decode_file(&shown.image, &Decoder::own(), picture_in_memory).await?;
     run_blocking(move || filter_for_preview(&shown, source, &options, media, &ui, &stop)).await?
@@ -96,8 +97,8 @@ fn filter_for_preview(
         let encoded = codec::encode_file(media, &raster, &metadata).map_err(|e| e.failure())?;
         let facts = std::fs::File::open(&shown.image.path).map(SourceFacts::read).unwrap_or_default();
         let bytes = LastTouches::after_recipe(facts, &source.probe, &options.recipe).give_to(encoded.bytes);
-        replace_file(out, &bytes)?;
-        report.path = Some(out.display().to_string());
+        out.write(&bytes).map_err(|error| write_failure(&out.path, &error))?;
+        report.path = Some(out.path.display().to_string());
         report.size = Some(bytes.len() as u64);
         return Ok((Reply::new(report), None));
     }

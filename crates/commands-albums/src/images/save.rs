@@ -8,6 +8,7 @@ use std::path::Path;
 use node::images::import::IMAGE_ENDINGS;
 use node::stacks::{self, Reach};
 use node::storage::blobs::{discard_if_damaged, reporting_bytes};
+use platform::disk::Destination;
 use store::BlobError;
 
 use crate::images::export::ExportReport;
@@ -209,8 +210,8 @@ impl Command for Save {
         let size = match &picture.finished {
             Some(file) => {
                 path = with_ending_for(&file.bytes, path);
-                let (target, bytes, force) = (path.clone(), file.bytes.clone(), self.force);
-                let written = blocking(move || write_file(&target, &bytes, force)).await;
+                let (destination, bytes) = (Destination::new(&path, self.force), file.bytes.clone());
+                let written = blocking(move || destination.write(&bytes)).await;
                 written.map_err(|error| save_failure(&path, error))?;
                 file.bytes.len() as u64
             }
@@ -231,17 +232,6 @@ fn with_ending_for(file: &[u8], path: PathBuf) -> PathBuf {
     match promised.zip(codec::file_name_endings(file)) {
         Some((promised, fitting @ [usual, ..])) if !fitting.contains(&promised) => path.with_extension(usual),
         _ => path,
-    }
-}
-
-fn write_file(path: &Path, bytes: &[u8], force: bool) -> std::io::Result<()> {
-    let mut temp = platform::private::ordinary_temp_file(path.parent().unwrap_or(Path::new(".")))?;
-    std::io::Write::write_all(&mut temp, bytes)?;
-    platform::disk::sync(temp.as_file())?;
-
-    match force {
-        true => platform::disk::persist(temp, path),
-        false => temp.persist_noclobber(path).map(drop).map_err(|error| error.error),
     }
 }
 

@@ -9,6 +9,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use platform::disk::Destination;
+
 use super::{Command, Reply, Request};
 use crate::arguments::context::{OwnerProof, PasswordSource, RecoveryWordsSource};
 use crate::settings::SettingChange;
@@ -57,7 +59,7 @@ pub enum DoorTask {
     Preview {
         request: Request,
         /// File to write the result to, instead of showing it.
-        out: Option<PathBuf>,
+        out: Option<Destination>,
         width: Option<u16>,
         /// Whether to show the unfiltered image beside the result.
         beside: bool,
@@ -66,7 +68,7 @@ pub enum DoorTask {
     Compare {
         request: Request,
         /// File to write the difference picture to.
-        out: Option<PathBuf>,
+        out: Option<Destination>,
         width: Option<u16>,
     },
     /// Make a link that pairs a browser with the gallery, and show it.

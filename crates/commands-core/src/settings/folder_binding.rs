@@ -74,7 +74,10 @@ impl FolderBinding {
 
     /// Fails with `AlreadyExists` if another home has been quicker.
     pub fn create(&self, config_file: &Path, setting: &str) -> io::Result<()> {
-        store::rename_without_replacing(self.to_temp_file(config_file)?, &path_beside(config_file, setting))
+        platform::disk::persist_without_replacing(
+            self.to_temp_file(config_file)?,
+            &path_beside(config_file, setting),
+        )
     }
 
     pub(super) fn remove(config_file: &Path, setting: &str) -> io::Result<()> {

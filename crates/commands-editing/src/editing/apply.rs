@@ -21,7 +21,7 @@ pub const THREADS_MAX: u32 = 256;
 ///
 /// The file extension of OUT chooses the format. A .png file keeps everything. A .webp file is lossless, with 8 bits. A
 /// .jpg file has 8 bits, quality 92 and no transparency, so transparent areas become white. An existing OUT is replaced
-/// only if the command succeeds. `calotype filters` lists the filters.
+/// only with --force. `calotype filters` lists the filters.
 ///
 /// GIFs, animated WebPs and videos are filtered frame by frame if OUT ends in .gif (255 colours per frame), .webp
 /// (lossless) or .mp4. Reading a video and writing an .mp4 file need ffmpeg. A .png or .jpg file gets only the first frame.
@@ -55,6 +55,9 @@ pub struct Apply {
     /// Remove the GPS location from the result
     #[arg(long)]
     pub strip_gps: bool,
+    /// Replace OUT if it exists
+    #[arg(long)]
+    pub force: bool,
 }
 
 impl Apply {
@@ -139,7 +142,8 @@ impl Apply {
         let size = PhotoSize::new(report.width, report.height);
 
         // The offered line writes the same file again, so it must not bring the location back.
-        let flags = Vec::from_iter(self.strip_gps.then(|| "--strip-gps".to_owned()));
+        let mut flags = Vec::from_iter(self.strip_gps.then(|| "--strip-gps".to_owned()));
+        flags.push("--force".to_owned());
         offer_stronger(&self.recipe, size, "calotype apply", &[from.as_str(), to.as_str()], &flags)
     }
 }

@@ -40,9 +40,12 @@ pub struct Arguments {
     /// Name of the other image (default: the source of A)
     #[arg(value_name = "B")]
     pub other: Option<String>,
-    /// Also write the difference to this file (.png, .jpg or .webp); an existing file is overwritten
+    /// Also write the difference to this file (.png, .jpg or .webp)
     #[arg(long, short, value_name = "FILE")]
     pub output: Option<OsString>,
+    /// Replace that file if it exists
+    #[arg(long, requires = "output")]
+    pub force: bool,
     /// Columns to use (default: the terminal's)
     #[arg(long, value_name = "COLUMNS", value_parser = clap::value_parser!(u16).range(1..=500))]
     pub width: Option<u16>,
@@ -53,6 +56,7 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;
+        let out = out.map(|path| platform::disk::Destination::new(path, self.force));
         let picture = Picture {
             album: context.album(),
             name: self.name,

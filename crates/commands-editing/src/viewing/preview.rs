@@ -31,9 +31,12 @@ pub struct Preview {
     pub name: String,
     /// Filters to apply, as in grayscale+blur:2
     pub recipe: String,
-    /// Write the result to this file instead (.png, .jpg or .webp); an existing file is overwritten
+    /// Write the result to this file instead (.png, .jpg or .webp)
     #[arg(long, short, value_name = "FILE", conflicts_with_all = ["width", "source"])]
     pub output: Option<OsString>,
+    /// Replace that file if it exists
+    #[arg(long, requires = "output")]
+    pub force: bool,
     /// Columns to use (default: the terminal's)
     #[arg(long, value_name = "COLUMNS", value_parser = clap::value_parser!(u16).range(1..=500))]
     pub width: Option<u16>,
@@ -51,6 +54,7 @@ impl Typed for Preview {
         let recipe =
             parsed_recipe.map_err(|wrong| Failure::new(Code::Usage, wrong.to_string(), wrong.hint()))?;
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;
+        let out = out.map(|path| platform::disk::Destination::new(path, self.force));
         let picture = Picture {
             album: context.album(),
             name: self.name,

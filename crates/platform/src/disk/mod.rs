@@ -6,6 +6,7 @@ mod labels;
 mod mounts;
 mod moving;
 mod network;
+mod output;
 mod shared_sync;
 mod status_time;
 #[cfg_attr(unix, path = "unix.rs")]
@@ -17,8 +18,9 @@ pub use cloning::clone_into;
 pub use identity::{disk_number, may_share_disk};
 pub use labels::{has_label, set_label};
 pub use mounts::{is_unmounted, mount_point};
-pub use moving::move_without_replacing;
+pub use moving::{move_without_replacing, persist_without_replacing};
 pub use network::network_file_system;
+pub use output::{Destination, IfExists, OutputFile};
 pub use shared_sync::SharedSync;
 pub use status_time::status_time;
 pub use system::*;

@@ -3,6 +3,25 @@
 use std::io;
 use std::path::Path;
 
+use tempfile::NamedTempFile;
+
+/// Gives a complete temporary file its name, unless something has that name already (`AlreadyExists`).
+pub fn persist_without_replacing(temp: NamedTempFile, dest: &Path) -> io::Result<()> {
+    match temp.persist_noclobber(dest) {
+        Ok(_) => Ok(()),
+        Err(e) if e.error.kind() == io::ErrorKind::AlreadyExists => Err(e.error),
+        // That needs RENAME_NOREPLACE or hard links. exFAT through FUSE and some network disks have neither, and each refuses
+        // with an error of its own. Any other cause will fail the second way too.
+        Err(e) => {
+            // This closes the file, because some network disks rename no open one.
+            let mut path = e.file.into_temp_path();
+            move_without_replacing(&path, dest)?;
+            path.disable_cleanup(true);
+            Ok(())
+        }
+    }
+}
+
 /// Renames a file. Fails with `AlreadyExists` if something has the new name.
 pub fn move_without_replacing(from: &Path, to: &Path) -> io::Result<()> {
     // Some disks refuse the flag, each with an error of its own. Any other cause will fail the second way too.

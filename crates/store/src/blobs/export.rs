@@ -6,13 +6,12 @@
 use std::io::{self, Write as _};
 use std::path::Path;
 
-use platform::disk::SharedSync;
-use tempfile::NamedTempFile;
+use platform::disk::{Destination, OutputFile, SharedSync};
 
 use crate::blobs::early_sync::EarlySync;
 use crate::blobs::paths::write_error;
 use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs};
-use crate::{Hash, rename_without_replacing, sync_user_dir};
+use crate::{Hash, sync_user_dir};
 
 /// Threads that write copies: while one waits for the disk, the others read and hash.
 const THREADS: usize = 4;
@@ -27,14 +26,14 @@ const SHARING_MIN: usize = 16;
 struct UnnamedCopy<'a> {
     size: u64,
     dest: &'a Path,
-    temp: NamedTempFile,
+    output: OutputFile,
 }
 
 impl Blobs {
     /// Copies a blob, verified, to a file of the user's. The file appears whole or not at all. Returns its size in
     /// bytes.
     pub fn export(&self, hash: &Hash, dest: &Path, overwrite: bool) -> Result<u64, BlobError> {
-        let size = self.write_copy(hash, dest, overwrite)?.sync()?.name(overwrite)?;
+        let size = self.write_copy(hash, dest, overwrite)?.sync()?.name()?;
         sync_user_dir(folder_of(dest)).map_err(write_error(dest, size))?;
         Ok(size)
     }
@@ -58,10 +57,10 @@ impl Blobs {
             let shared = (left.len() >= SHARING_MIN).then(|| SharedSync::of(folder_of(dest))).flatten();
             let some = left.iter().take(if shared.is_some() { SHARING_MAX } else { OPEN_MAX });
             let unnamed: Vec<_> = some.map(|(hash, dest)| self.write_copy(hash, dest, overwrite)).collect();
-            let files = unnamed.iter().flatten().map(|copy| copy.temp.as_file());
+            let files = unnamed.iter().flatten().map(|copy| copy.output.as_file());
             let are_synced = shared.is_some_and(|shared| shared.sync(files));
             let synced = unnamed.into_iter().map(|copy| if are_synced { copy } else { copy?.sync() });
-            results.extend(synced.map(|copy| copy?.name(overwrite)));
+            results.extend(synced.map(|copy| copy?.name()));
         }
         results
     }
@@ -75,15 +74,13 @@ impl Blobs {
         let Some(size) = self.paths.size(hash) else {
             return Err(BlobError::Missing { hash: *hash });
         };
-        if !overwrite && dest.symlink_metadata().is_ok() {
-            return Err(BlobError::Exists { path: dest.into() });
-        }
-        let write_failed = write_error(dest, size);
-        let mut temp = platform::private::ordinary_temp_file(folder_of(dest)).map_err(&write_failed)?;
+        let write_failed = output_error(dest, size);
+        let mut output = Destination::new(dest, overwrite).begin().map_err(&write_failed)?;
+        let temp = &mut output.temp;
 
-        if platform::disk::clone_into(&self.paths.blob(hash), &mut temp).map_err(&write_failed)? {
+        if platform::disk::clone_into(&self.paths.blob(hash), temp).map_err(&write_failed)? {
             self.read_copy_in_pieces(temp.path(), hash, &mut |_| Ok(()))?;
-            return Ok(UnnamedCopy { size, dest, temp });
+            return Ok(UnnamedCopy { size, dest, output });
         }
 
         // A film that cannot fit is refused before it fills the disk.
@@ -98,7 +95,7 @@ impl Blobs {
             written.and_then(|()| early_sync.note_written(temp.as_file(), piece.len())).map_err(&write_failed)
         })?;
         early_sync.wait().map_err(&write_failed)?;
-        Ok(UnnamedCopy { size, dest, temp })
+        Ok(UnnamedCopy { size, dest, output })
     }
 }
 
@@ -108,24 +105,20 @@ fn folder_of(dest: &Path) -> &Path {
 
 impl UnnamedCopy<'_> {
     fn sync(self) -> Result<Self, BlobError> {
-        platform::disk::sync(self.temp.as_file()).map_err(write_error(self.dest, self.size))?;
+        platform::disk::sync(self.output.as_file()).map_err(write_error(self.dest, self.size))?;
         Ok(self)
     }
 
     /// Gives a synced copy its name. Returns its size. The name is durable once its folder is synced.
-    fn name(self, overwrite: bool) -> Result<u64, BlobError> {
-        let UnnamedCopy { size, dest, temp } = self;
-        let write_failed = write_error(dest, size);
-        let renamed = match overwrite {
-            true => platform::disk::persist(temp, dest),
-            false => rename_without_replacing(temp, dest),
-        };
-        match renamed {
-            Ok(()) => Ok(size),
-            Err(e) if e.kind() == io::ErrorKind::AlreadyExists => {
-                Err(BlobError::Exists { path: dest.into() })
-            }
-            Err(e) => Err(write_failed(e)),
-        }
+    fn name(self) -> Result<u64, BlobError> {
+        self.output.finish_synced().map_err(output_error(self.dest, self.size))?;
+        Ok(self.size)
+    }
+}
+
+fn output_error(dest: &Path, size: u64) -> impl Fn(io::Error) -> BlobError {
+    move |error| match error.kind() {
+        io::ErrorKind::AlreadyExists => BlobError::Exists { path: dest.into() },
+        _ => write_error(dest, size)(error),
     }
 }

@@ -17,7 +17,7 @@ use versions::VersionError;
 
 use super::clip_source::{Source, film_origin, open_source};
 use super::ms_since;
-use crate::doors::new_file::{NewFile, write_failure};
+use crate::doors::new_file::{finish_file, write_failure};
 use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Progress, Result};
 use commands::ui::{Meter, Ui};
@@ -60,7 +60,7 @@ pub(crate) struct ClipOptions {
     pub strip_gps: bool,
     /// Whether the location of a video is written into the new file.
     pub adds_place: bool,
-    pub to: PathBuf,
+    pub to: platform::disk::Destination,
     /// The type of the new file.
     pub kind: ClipKind,
     pub recipe: Recipe,
@@ -107,8 +107,9 @@ fn filter(
     let origin = is_video.then(|| film_origin(&from, adds_place));
     let self_test = run_self_test(&recipe, &engine, media, kind)?;
     // This temporary file is deleted if the function returns before `finish`.
-    let file = NewFile::beside(&to)?;
-    let buffered_file = || file.second_handle().map(BufWriter::new).map_err(|e| write_failure(&to, &e));
+    let file = to.begin().map_err(|error| write_failure(&to.path, &error))?;
+    let buffered_file =
+        || file.as_file().try_clone().map(BufWriter::new).map_err(|e| write_failure(&to.path, &e));
     let mut writer: Box<dyn ClipWriter + Send> = match kind {
         ClipKind::Gif => Box::new(GifWriter::new(buffered_file()?, info.plays)),
         ClipKind::Webp => {
@@ -116,7 +117,7 @@ fn filter(
             Box::new(WebpWriter::new(buffered_file()?, info.plays, metadata))
         }
         ClipKind::Mp4 => {
-            Box::new(video::VideoWriter::with_origin(file.path(), sound, &origin.unwrap_or_default())?)
+            Box::new(video::VideoWriter::with_origin(file.temp.path(), sound, &origin.unwrap_or_default())?)
         }
     };
     if kind == ClipKind::Webp {
@@ -137,14 +138,16 @@ fn filter(
     let clip = match result {
         _ if stop.is_cancelled() => return Ok(Outcome::Stopped),
         Err(VersionError::Filter(FilterError::Cancelled)) => return Ok(Outcome::Stopped),
-        Err(VersionError::WriteClip(codec::ClipError::Io(error))) => return Err(write_failure(&to, &error)),
+        Err(VersionError::WriteClip(codec::ClipError::Io(error))) => {
+            return Err(write_failure(&to.path, &error));
+        }
         result => result.map_err(|error| error.failure_of(from.display()))?,
     };
     let written_frames = clip.frames - writer.dropped_frames();
     drop(writer);
-    let size = file.finish()?;
+    let size = finish_file(file)?;
     Ok(Outcome::Done(Box::new(ApplyReport {
-        path: to.display().to_string(),
+        path: to.path.display().to_string(),
         size,
         recipe: recipe.to_string(),
         width: clip.width,

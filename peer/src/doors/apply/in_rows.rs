@@ -22,7 +22,7 @@ use tokio::sync::mpsc;
 
 use super::still::{Job, Written};
 use super::{filter_progress, ms_since};
-use crate::doors::new_file::{NewFile, write_failure};
+use crate::doors::new_file::write_failure;
 use crate::doors::run_blocking;
 use commands::api::Result;
 use commands::ui::Meter;
@@ -109,9 +109,9 @@ fn filter_pieces(
 ) -> Result<Outcome> {
     let filter = job.recipe.for_rows(source.shape, job.tile).map_err(|error| error.failure())?;
     let Some(mut filter) = filter else { return Ok(Outcome::NotPossible) };
-    let (shape, file) = (filter.result_shape(), NewFile::beside(&job.to)?);
-    let write_failed = |error| write_failure(&job.to, &error);
-    let mut out = file.second_handle().map_err(write_failed)?;
+    let write_failed = |error| write_failure(&job.to.path, &error);
+    let (shape, file) = (filter.result_shape(), job.to.begin().map_err(write_failed)?);
+    let mut out = file.as_file().try_clone().map_err(write_failed)?;
     let metadata = source.metadata.after_recipe(source.probe, &job.recipe);
     let encoder = RowEncoder::new(job.media, shape, &metadata, &mut out).map_err(write_failed)?;
     let Some(mut encoder) = encoder else { return Ok(Outcome::NotPossible) };

@@ -16,11 +16,13 @@ use std::time::Instant;
 
 use codec::Media;
 use filters::{Draft, Progress, Recipe, RecipeError};
+use platform::disk::Destination;
 use tokio_util::sync::CancellationToken;
 
 use self::clip::ClipKind;
 use super::image_file::{decode_file, media_for, read_file};
 use super::interrupt::Interrupt;
+use super::new_file::check_destination;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
 use commands::NobodyFound;
 use commands::api::{self, ApplyReport, Code, Failure, Reply, Result};
@@ -40,7 +42,7 @@ struct Options<'a> {
     strip_gps: bool,
     /// Whether the location of a video, a TIFF or a RAW is written into the new file. That of other files comes with their EXIF.
     adds_place: bool,
-    to: PathBuf,
+    to: Destination,
     recipe: &'a str,
     /// How many rows the filters work on at a time; `None` leaves the choice to them.
     tile: Option<u32>,
@@ -60,7 +62,7 @@ pub(crate) fn run(invocation: &Invocation, flags: &Apply) -> Result<u8> {
 async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> Result<u8> {
     let context = invocation.context(&invocation.flags);
     let from = paths::resolve_one_file(&flags.from, &context)?;
-    let to = paths::make_absolute(&flags.to, &context);
+    let to = Destination::new(paths::make_absolute(&flags.to, &context), flags.force);
     let adds_place = !flags.strip_gps && !context.settings.strip_gps.value;
     let options =
         Options { from, strip_gps: flags.strip_gps, adds_place, to, recipe: &flags.recipe, tile: flags.tile };
@@ -107,11 +109,12 @@ async fn apply(
     let (strip_gps, adds_place, tile) = (*strip_gps, *adds_place, *tile);
     let recipe = commands::apply::spell_recipe(recipe)?;
     commands::apply::refuse_looks(&recipe)?;
-    let clip_kind = ClipKind::of(to);
-    let still_media = still_format(from, to, clip_kind)?;
+    let clip_kind = ClipKind::of(&to.path);
+    let still_media = still_format(from, &to.path, clip_kind)?;
     let decoder = Decoder::own();
     let recipe = Box::pin(sizing::fit_to_file(recipe, from, &decoder, stop)).await?;
     let draft: Draft = recipe.parse().map_err(|error: RecipeError| error.failure())?;
+    check_destination(to)?;
     let Some(recipe) = complete_recipe(draft, &decoder, stop).await? else { return Ok(None) };
     let pool = Arc::new(pool);
     // A WebP can hold a still picture or a clip, so there the source decides.

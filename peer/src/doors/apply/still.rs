@@ -12,6 +12,7 @@ use std::time::Instant;
 
 use codec::{Media, Probe, SelfTest};
 use filters::{Recipe, Shape};
+use platform::disk::{Destination, OutputFile};
 use tokio_util::sync::CancellationToken;
 use versions::finishing::{LastTouches, SourceFacts};
 
@@ -19,7 +20,7 @@ use super::clip_source::film_origin;
 use super::in_rows::{self, Outcome};
 use super::{Applied, filter_progress, ms_since, round_ms};
 use crate::doors::image_file::read_file;
-use crate::doors::new_file::{NewFile, write_failure};
+use crate::doors::new_file::{finish_file, write_failure};
 use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Result};
 use commands::apply::finds_nobody;
@@ -31,7 +32,7 @@ use decoder::{Decoder, Decoding, Picture};
 /// What is to be made of a still picture.
 pub(crate) struct Job {
     pub from: PathBuf,
-    pub to: PathBuf,
+    pub to: Destination,
     /// The type of the new file.
     pub media: Media,
     /// Whether the location of a video, a TIFF or a RAW is written into the new file.
@@ -58,7 +59,7 @@ impl Job {
 
 /// The new file, which does not have its name yet, and what is in it.
 pub(crate) struct Written {
-    pub file: NewFile,
+    pub file: OutputFile,
     pub shape: Shape,
     pub pixel_hash: [u8; 32],
     pub encoder: &'static str,
@@ -97,15 +98,14 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
     let Written { file, shape, pixel_hash, encoder, filter_ms, encode_ms } = written;
     let decode_ms = ms_since(start) - filter_ms - encode_ms;
 
-    let to = job.to.clone();
     let touches = LastTouches::after_recipe(facts, &source.probe, &job.recipe);
     let finish = move || {
-        let touched = file.second_handle().and_then(|handle| touches.give_to_file(handle));
-        touched.map_err(|error| write_failure(&to, &error))?;
-        file.finish()
+        let touched = file.as_file().try_clone().and_then(|handle| touches.give_to_file(handle));
+        touched.map_err(|error| write_failure(file.path(), &error))?;
+        finish_file(file)
     };
     let report = ApplyReport {
-        path: job.to.display().to_string(),
+        path: job.to.path.display().to_string(),
         size: run_blocking(finish).await??,
         recipe: job.recipe.to_string(),
         width: shape.width,
@@ -227,7 +227,7 @@ fn filter_at_once(job: &Job, picture: &Picture) -> Result<Option<Written>> {
         rayon::join(|| codec::encode_file(job.media, &result, &metadata), || result.pixel_hash());
     let codec::Encoded { bytes, encoder, .. } = encoded.map_err(|error| error.failure())?;
     self_test.check(encoder).map_err(|error| error.failure())?;
-    let file = NewFile::with_bytes(&job.to, &bytes)?;
+    let file = job.to.begin_with(&bytes).map_err(|error| write_failure(&job.to.path, &error))?;
     Ok(Some(Written {
         file,
         shape: result.shape(),

@@ -1,11 +1,12 @@
 //! Writes images into a new ZIP archive, for `export --zip`. The archive grows in a temporary file beside its path, and gets
 //! its name only when it is complete. The bytes come from `Blobs`, this machine's store of image files.
 
+use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
-use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
-use tempfile::NamedTempFile;
+use platform::disk::{Destination, IfExists, OutputFile};
+use store::{BlobError, Blobs, sync_user_dir};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
@@ -19,21 +20,18 @@ const CHECKED_BYTES_MAX: u64 = 32 << 20;
 
 pub(crate) struct ArchiveWriter {
     path: PathBuf,
-    zip: ZipWriter<BufWriter<NamedTempFile>>,
+    zip: ZipWriter<BufWriter<File>>,
+    output: OutputFile,
     /// Names of the files in it. If two images have the same bytes, the archive has them once.
     names: BTreeSet<String>,
 }
 
 impl ArchiveWriter {
     pub(crate) fn open(path: PathBuf) -> Result<Self> {
-        if path.symlink_metadata().is_ok() {
-            let message = BlobError::Exists { path }.to_string();
-            return Err(Failure::new(Code::Exists, message, "choose another name, or move that file away"));
-        }
-        let folder = path.parent().unwrap_or(Path::new("/"));
-        let file =
-            platform::private::ordinary_temp_file(folder).map_err(|error| archive_failure(&path, &error))?;
-        Ok(Self { zip: ZipWriter::new(BufWriter::new(file)), path, names: BTreeSet::new() })
+        let destination = Destination { path: path.clone(), if_exists: IfExists::Refuse };
+        let output = destination.begin().map_err(|error| archive_failure(&path, &error))?;
+        let file = output.as_file().try_clone().map_err(|error| archive_failure(&path, &error))?;
+        Ok(Self { zip: ZipWriter::new(BufWriter::new(file)), output, path, names: BTreeSet::new() })
     }
 
     fn add_image(&mut self, blobs: &Blobs, image: &ImageToWrite) -> Result<WriteOutcome> {
@@ -47,7 +45,7 @@ impl ArchiveWriter {
             .compression_method(CompressionMethod::Stored)
             .large_file(size >= zip::ZIP64_BYTES_THR)
             .last_modified_time(archive_time(&image.time));
-        let ArchiveWriter { path, zip, names } = self;
+        let ArchiveWriter { path, zip, names, .. } = self;
         let zip_failure = |error: zip::result::ZipError| archive_failure(path, &error.into());
         // What is aborted stays in the archive's file unless something is written over it. So a photo is checked before.
         let checked = match size <= CHECKED_BYTES_MAX {
@@ -86,6 +84,10 @@ impl ArchiveWriter {
 
 /// The failure for an archive that cannot be written.
 fn archive_failure(path: &Path, error: &std::io::Error) -> Failure {
+    if error.kind() == std::io::ErrorKind::AlreadyExists {
+        let message = BlobError::Exists { path: path.to_owned() }.to_string();
+        return Failure::new(Code::Exists, message, "choose another name, or move that file away");
+    }
     if error.kind() == std::io::ErrorKind::StorageFull {
         let message = format!("disk full: {} is not written", path.display());
         return Failure::new(Code::DiskFull, message, "free some space and try again");
@@ -156,10 +158,8 @@ impl ImageWriter for ArchiveWriter {
         }
         let path = &self.path;
         let move_into_place = || {
-            let mut file = self.zip.finish()?.into_inner().map_err(std::io::IntoInnerError::into_error)?;
-            file.flush()?;
-            platform::disk::sync(file.as_file())?;
-            rename_without_replacing(file, path)?;
+            self.zip.finish()?.flush()?;
+            self.output.finish()?;
             sync_user_dir(path.parent().unwrap_or(Path::new("/")))
         };
         move_into_place().map_err(|error| archive_failure(path, &error))

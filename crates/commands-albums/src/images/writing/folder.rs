@@ -5,12 +5,12 @@
 //! already. Then `Blobs`, this machine's store of image files, copies the others in one call.
 
 use std::fs::File;
-use std::io::{self, Read as _, Write as _};
+use std::io::{self, Read as _};
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
-use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
-use tempfile::NamedTempFile;
+use platform::disk::Destination;
+use store::{BlobError, Blobs, sync_user_dir};
 
 use super::shown::FinishedWriter;
 use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
@@ -89,12 +89,7 @@ impl FinishedWriter for FolderWriter {
         }
 
         self.create_folder_of(&path)?;
-        let written = write_unnamed(&path, bytes).and_then(|temp| {
-            platform::disk::sync(temp.as_file())?;
-            rename_without_replacing(temp, &path)
-        });
-
-        match written {
+        match Destination::new(&path, self.force).write(bytes) {
             Ok(()) => {
                 // Some disks keep no such time.
                 let _ = set_time(&path, &image.time);
@@ -176,15 +171,11 @@ impl ImageWriter for FolderWriter {
             let replaces = there.is_some_and(|bytes| {
                 super::sidecars::is_of_earlier_export(&image.album, &image.hash, &bytes)
             });
-            let temp =
-                write_unnamed(&path, sidecar.text.as_bytes()).map_err(|error| io_failure(&path, error))?;
-            unnamed.push((sidecar.name, path, temp, replaces));
+            let begun = Destination::new(&path, replaces).begin_with(sidecar.text.as_bytes());
+            unnamed.push((sidecar.name, path, begun));
         }
-        for (name, path, temp, replaces) in unnamed {
-            let named = platform::disk::sync(temp.as_file()).and_then(|()| match replaces {
-                true => platform::disk::persist(temp, &path),
-                false => rename_without_replacing(temp, &path),
-            });
+        for (name, path, begun) in unnamed {
+            let named = begun.and_then(platform::disk::OutputFile::finish);
             let is_taken =
                 |kind| matches!(kind, io::ErrorKind::AlreadyExists | io::ErrorKind::InvalidFilename);
             match named {
@@ -215,12 +206,6 @@ pub(crate) fn io_failure(path: &Path, source: io::Error) -> Failure {
 pub(super) fn read_sidecar(path: &Path) -> Option<Vec<u8>> {
     let (file, mut bytes) = (path.is_file().then(|| File::open(path))?.ok()?, Vec::new());
     file.take(metadata::limits::XMP_BYTES_MAX as u64).read_to_end(&mut bytes).ok().map(|_| bytes)
-}
-
-fn write_unnamed(path: &Path, bytes: &[u8]) -> io::Result<NamedTempFile> {
-    let mut temp = platform::private::ordinary_temp_file(path.parent().unwrap_or(Path::new(".")))?;
-    temp.write_all(bytes)?;
-    Ok(temp)
 }
 
 /// Reads the time of a photo. That of a camera's clock has no zone, and is read in this machine's.

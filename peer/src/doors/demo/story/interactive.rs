@@ -1,7 +1,6 @@
 //! `calotype demo -i`: one prompt for all peers. A line that begins with a name and `>` is typed by that peer, and so are the
 //! lines after it. Each line is a step of a story, and `/saveStory` writes them into a file.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use super::format::{Action, Step, Story};
@@ -185,8 +184,7 @@ impl Session<'_> {
         let text: String = introductions.chain(self.lines.iter().cloned()).map(|line| line + "\n").collect();
 
         let is_own_file = self.saved_file.as_ref() == Some(&path);
-        let file = if is_own_file { std::fs::File::create(&path) } else { std::fs::File::create_new(&path) };
-        file.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|error| {
+        platform::disk::Destination::new(&path, is_own_file).write(text.as_bytes()).map_err(|error| {
             Failure::new(
                 Code::Denied,
                 format!("cannot write {name}: {error}"),
