@@ -76,7 +76,7 @@ pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, Me, Outcome, Token};
 pub use exclusions::Exclusions;
-pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, Room, Spare};
+pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, ProofRule, Question, Room, Spare};
 pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven, quit_lines};
 use links::Links;
 pub use member_news::{MemberOpIds, NewsRecord, NewsToStore, Pause, PauseCause};

@@ -427,6 +427,7 @@ fn a_restored_backup_undoes_the_purge_of_an_only_copy() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);
     let bob = world.home("bob");
+    world.home("alice").ok(&["storage", "copies", "1"]);
     world.home("alice").ok(&["storage", "keep", "previews"]);
     add(&world, &bob, 1);
     bob.ok(&["backup", "stick"]);

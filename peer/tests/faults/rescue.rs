@@ -293,7 +293,7 @@ fn without_checkpoints_the_originals_of_an_emptied_database_can_be_added_again()
     // Nothing that makes disk space takes the files.
     alice.ok(&["create-album", "afterwards"]);
     alice.ok(&["storage", "keep", "previews"]);
-    alice.run(&["free-space"], "");
+    alice.run(&["free-space", "--yes"], "");
     alice.ok(&["delete-album", "afterwards", "--yes"]);
     alice.ok(&["quit-album", "afterwards", "--yes"]);
 

@@ -235,7 +235,7 @@ fn the_place_is_read_before_an_original_is_freed() {
     alice.ok(&["add-image", "a.jpg"]);
     world.sync(&["alice", "bob"]);
     wait_for("the original to be freed", || {
-        (alice.run(&["free-space", "a.jpg"], "").code == 0).then_some(())
+        (alice.run(&["free-space", "--yes", "a.jpg"], "").code == 0).then_some(())
     });
     peers.pop().unwrap().kill();
     let image = alice.json(&["get-metadata", "--name", "a.jpg"])["images"][0].take();

@@ -22,6 +22,7 @@ fn a_copy_takes_no_room_stays_a_version_and_reaches_the_other_members() {
     let mut peers = world.trip(&["alice", "bob"]);
     let _carol_up = world.up("carol", &["--register"]);
     let (alice, bob, carol) = (world.home("alice"), world.home("bob"), world.home("carol"));
+    alice.ok(&["storage", "copies", "1"]);
     alice.ok(&["storage", "keep", "previews"]);
     alice.ok(&["create-album", "Best", "of", "all"]);
     alice.ok(&["add-user", "carol"]);

@@ -9,6 +9,7 @@ use crate::world::{Home, World, bitmap, wait_for};
 /// `holder` adds three photos. Alice fetches only here.bmp, and removes old.bmp.
 fn leave_originals_at(world: &World, holder: &str) {
     let alice = world.home("alice");
+    alice.ok(&["storage", "copies", "1"]);
     alice.ok(&["storage", "keep", "previews"]);
     for (name, height) in [("here.bmp", 400), ("lake.bmp", 401), ("old.bmp", 402)] {
         std::fs::write(world.path(name), bitmap(400, height)).unwrap();

@@ -33,7 +33,7 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
 
     // Bob relies on Alice while Carol is off, and then Alice on Carol while Bob is off.
     assert_eq!(peers.pop().unwrap().end(), 0);
-    bob.ok(&["free-space", "purged.bmp", "expired.bmp"]);
+    bob.ok(&["free-space", "--yes", "purged.bmp", "expired.bmp"]);
     assert_eq!(peers.pop().unwrap().end(), 0);
     end_purge_delay(&world);
     let _carol_up = carol.up(&[]);
@@ -94,7 +94,7 @@ fn status_right_after_a_sync_names_the_freed_photos_that_others_have_purged() {
         let name = format!("{round}.bmp");
         write_photo(&world, &name, bitmap(64, 48 + round));
         bob.ok(&["add-image", &name]);
-        wait_for("alice's proof", || (bob.run(&["free-space", &name], "").code == 0).then_some(()));
+        wait_for("alice's proof", || (bob.run(&["free-space", "--yes", &name], "").code == 0).then_some(()));
 
         bob.ok(&["offline"]);
         alice.ok(&["purge", &name, "--yes"]);
@@ -202,7 +202,7 @@ fn a_quit_during_the_delay_sets_the_last_copy_aside() {
     bob.ok(&["add-image", "lake.bmp"]);
     world.sync(&users);
     for home in [&bob, &alice] {
-        wait_for("a proof", || (home.run(&["free-space"], "").code == 0).then_some(()));
+        wait_for("a proof", || (home.run(&["free-space", "--yes"], "").code == 0).then_some(()));
     }
 
     alice.ok(&["purge", "lake.bmp", "--yes"]);

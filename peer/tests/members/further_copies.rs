@@ -95,7 +95,7 @@ fn a_backup_on_another_disk_makes_photos_safe_until_it_is_emptied_and_permits_no
     assert_eq!(alice.json(&["holders"])["verdicts"], verdicts);
     assert!(!alice.ok(&["holders", "--copies", "1"]).contains("a.bmp"));
 
-    alice.run(&["free-space"], "");
+    alice.run(&["free-space", "--yes"], "");
     assert_eq!(alice.json(&["get-images"])["images"][0]["local"], true);
 
     stick.pull_out();

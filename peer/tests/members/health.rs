@@ -91,7 +91,7 @@ fn homes_on_one_computer_are_one_copy_and_freeing_between_them_warns() {
     assert_eq!((&image["copies"], &image["computers"]), (&json!(2), &json!(1)));
     assert_eq!(alice.json(&["status"])["safe_images"], 1);
 
-    let freed = alice.run(&["free-space"], "");
+    let freed = alice.run(&["free-space", "--yes"], "");
     assert!(freed.code == 0 && freed.out.contains("1 original"), "{freed:?}");
     assert!(freed.err.contains("only another home on this computer has 1 original"), "{freed:?}");
 
@@ -141,6 +141,7 @@ fn a_vault_without_the_originals_does_not_say_that_all_is_in_it() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);
     let alice = world.home("alice");
+    alice.ok(&["storage", "copies", "1"]);
     alice.ok(&["storage", "keep", "previews"]);
     std::fs::write(world.path("a.bmp"), bitmap(600, 600)).unwrap();
     world.home("bob").ok(&["add-image", "a.bmp"]);
@@ -228,7 +229,7 @@ fn a_running_node_tells_of_a_lost_original_at_once() {
     alice.ok(&["add-vault", stick.to_str().unwrap(), "--name", "stick"]);
     alice.ok(&["sync"]);
     alice.ok(&["storage", "trust", "stick"]);
-    alice.ok(&["free-space"]);
+    alice.ok(&["free-space", "--yes"]);
     assert_eq!(verdict(&alice), "1 photo of holidays exists only in a vault");
 
     files_in(&stick.join("packs")).iter().for_each(|pack| std::fs::remove_file(pack).unwrap());

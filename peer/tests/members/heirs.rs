@@ -44,7 +44,7 @@ pub(super) fn has_file(world: &World, user: &str, seed: u8) -> bool {
 
 pub(super) fn free_the_lake(world: &World, user: &str) {
     wait_for("the lake is freed", || {
-        world.home(user).run(&["free-space", "lake.bmp"], "");
+        world.home(user).run(&["free-space", "--yes", "lake.bmp"], "");
         (!has_file(world, user, 1)).then_some(())
     });
 }

@@ -141,6 +141,30 @@ fn the_last_copy_stays_also_if_the_other_is_rotten_or_two_free_at_once() {
 }
 
 #[test]
+fn own_originals_are_left_to_one_other_member_only_by_consent() {
+    let world = World::new();
+    let _peers = world.trip(&["bob", "alice"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    photos(&world, 4, 400);
+    alice.ok(&["add-image", "photos/0.bmp", "photos/1.bmp", "photos/2.bmp"]);
+    bob.ok(&["add-image", "photos/3.bmp"]);
+    wait_for_copies(&alice, &[2; 4]);
+
+    let asked = alice.run(&["free-space"], "");
+    assert!(asked.code == 2 && asked.err.contains("--yes"), "{asked:?}");
+    assert_eq!(local_names(&alice).len(), 4);
+    alice.ok(&["free-space", "0.bmp", "--yes"]);
+
+    // One round frees all that may go, so the others have been refused when Bob's photo is gone.
+    alice.ok(&["storage", "keep", "previews"]);
+    let left = wait_for("Bob's photo to go", || Some(local_names(&alice)).filter(|names| names.len() < 3));
+    assert_eq!(left, ["1.bmp", "2.bmp"]);
+
+    alice.ok(&["storage", "copies", "1"]);
+    wait_for("her own to go", || local_names(&alice).is_empty().then_some(()));
+}
+
+#[test]
 fn a_home_stays_below_its_limit_and_exports_an_album_that_is_larger() {
     const LIMIT: u64 = 50_000_000;
     let world = World::new();

@@ -20,6 +20,7 @@ fn a_photo_is_lost_once_its_adder_has_said_no_and_until_it_is_added_again() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob", "carol"]);
     let [alice, bob, carol] = ["alice", "bob", "carol"].map(|name| world.home(name));
+    alice.ok(&["storage", "copies", "1"]);
     alice.ok(&["storage", "keep", "previews"]);
     assert_eq!(peers.pop().unwrap().end(), 0);
     add_lake(&world, &bob);
@@ -55,12 +56,12 @@ fn an_own_photo_is_not_lost_if_a_machine_that_is_off_may_have_got_it_from_a_thir
     assert_eq!(peers.pop().unwrap().end(), 0);
     add_lake(&world, &alice);
     wait_for_copies(&alice, 2);
-    alice.ok(&["free-space"]);
+    alice.ok(&["free-space", "--yes"]);
     wait_for_copies(&bob, 1);
     assert_eq!(peers.pop().unwrap().end(), 0);
     let carols = carol.up(&[]);
     wait_for_copies(&bob, 2);
-    bob.ok(&["free-space"]);
+    bob.ok(&["free-space", "--yes"]);
     assert_eq!(carols.end(), 0);
 
     let _alices = alice.up(&[]);

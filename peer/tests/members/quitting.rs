@@ -32,7 +32,7 @@ fn an_old_receipt_deletes_nothing_and_what_is_set_aside_can_be_added_again_or_de
     let world = World::new();
     let mut peers = lake_for_all(&world, &["alice", "carol", "bob"]);
     let (alice, carol) = (world.home("alice"), world.home("carol"));
-    alice.ok(&["free-space"]);
+    alice.ok(&["free-space", "--yes"]);
     assert_eq!(peers.pop().unwrap().end(), 0);
     wait_for_copies(&carol, "trip", 2);
     assert!(refused(&carol, &["quit-album"], "usage").contains("1 image (lake.bmp) unconfirmed"));
@@ -85,7 +85,7 @@ fn the_trash_goes_by_proofs_too() {
     let world = World::new();
     let _peers = lake_for_all(&world, &["alice", "bob", "carol"]);
     let (alice, bob, carol) = (world.home("alice"), world.home("bob"), world.home("carol"));
-    alice.ok(&["free-space"]);
+    alice.ok(&["free-space", "--yes"]);
     wait_for_copies(&bob, "trip", 2);
     alice.ok(&["remove-image", "lake.bmp"]);
     world.sync(&["alice", "bob", "carol"]);
@@ -123,12 +123,12 @@ fn a_moved_photo_counts_where_its_album_was_entered_and_can_be_freed() {
     wait_for_copies(&alice, "best", 1);
     bob.ok(&["enter-album", "best"]);
     wait_for_copies(&alice, "best", 2);
-    assert_eq!(alice.json(&["free-space", "--album", "best"])["freed"], json!(["lake.bmp"]));
+    assert_eq!(alice.json(&["free-space", "--yes", "--album", "best"])["freed"], json!(["lake.bmp"]));
 
     // Bob's copy does not count for an album that he is not in.
     alice.ok(&["create-album", "private"]);
     alice.ok(&["add-image", "lake.bmp", "--album", "private"]);
-    let run = alice.run(&["free-space", "--album", "best"], "");
+    let run = alice.run(&["free-space", "--yes", "--album", "best"], "");
     assert!(run.code == 7 && run.err.contains("a copy for private"), "{run:?}");
     let verdicts = json!([{"places": 1, "safe": false, "safe_in_other_album": true}]);
     assert_eq!(alice.json(&["holders", "--album", "private"])["verdicts"], verdicts);

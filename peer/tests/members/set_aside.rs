@@ -99,7 +99,7 @@ fn whoever_purges_a_photo_that_its_adder_has_freed_sets_it_aside() {
     fs::write(world.path("lake.bmp"), &photo).unwrap();
     bob.ok(&["add-image", "lake.bmp"]);
     world.sync(&users);
-    bob.ok(&["free-space"]);
+    bob.ok(&["free-space", "--yes"]);
     wait_for("alice to hear of it", || (!alice.ok(&["holders"]).contains("bob")).then_some(()));
 
     let purged = alice.json(&["purge", "lake.bmp", "--yes"]);
@@ -157,11 +157,12 @@ fn a_housemate_proves_no_copy_and_hands_its_files_over_when_it_is_removed() {
     alice.ok(&["household", "add", "mia", "--album", "holidays"]);
     wait_for("mia's copy", || alice.ok(&["holders"]).contains("mia").then_some(()));
     for home in ["alice", "alice/household/mia"] {
-        let freeing = world.home(home).run(&["free-space", "--album", "holidays"], "");
+        let freeing = world.home(home).run(&["free-space", "--yes", "--album", "holidays"], "");
         assert!(freeing.code == 7 && stored_file(&world, home, &photo).exists(), "{freeing:?}");
     }
 
     // An earlier release would have freed it.
+    alice.ok(&["storage", "copies", "1"]);
     alice.ok(&["storage", "keep", "previews"]);
     assert_eq!(up.end(), 0);
     fs::remove_file(stored_file(&world, "alice", &photo)).unwrap();

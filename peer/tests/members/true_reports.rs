@@ -75,6 +75,7 @@ fn another_computers_pack_gets_an_hour_to_arrive_in_a_folder() {
     let Some(library) = faketime_library() else { return };
     let world = World::new();
     let (alice, bob) = share_by_stick(&world);
+    alice.ok(&["storage", "copies", "1"]);
     alice.ok(&["storage", "keep", "previews"]);
     std::fs::write(world.path("lake.bmp"), bitmap(400, 400)).unwrap();
     bob.ok(&["add-image", "lake.bmp"]);

@@ -105,7 +105,7 @@ fn a_removed_member_counts_only_their_own_places_and_can_copy_what_is_here() {
     large_photo(&world, "freed.bmp", 404);
     alice.ok(&["add-image", "kept.bmp", "freed.bmp"]);
     wait_for_verdict(&bob, "2 photos: all on 2 computers");
-    bob.ok(&["free-space", "freed.bmp"]);
+    bob.ok(&["free-space", "--yes", "freed.bmp"]);
 
     alice.ok(&["remove-user", "bob"]);
     wait_for("the removal", || cautions(&bob, "removed").pop());

@@ -22,6 +22,8 @@ enum Step {
     Delete(Vec<BlobHash>, Vec<BlobHash>),
 }
 
+const USUAL_RULE: engine::ProofRule = engine::ProofRule { copies: 1, trusts_one_person: false };
+
 fn world_with_photos(seed: u64, people: usize, count: usize) -> (World, AlbumId, Vec<BlobHash>) {
     let mut world = World::of(seed, people, Strategy::Op);
     let album = world.shared_album(Role::Contributor);
@@ -76,6 +78,7 @@ fn advance(world: &mut World, at: PeerIndex, mut freeing: Freeing, step: Step) -
 fn free_at_random(seed: u64) -> usize {
     let (mut world, album, blobs) = world_with_photos(seed, 4, 3);
     let copies = 1 + seed as usize % 2;
+    let rule = engine::ProofRule { copies, trusts_one_person: true };
     let mut work: [Option<(Freeing, Step)>; 3] = Default::default();
     let copies_of =
         |world: &World, blob| (0..3).filter(|at| world.peers[*at].disk.blobs.contains(blob)).count();
@@ -102,9 +105,7 @@ fn free_at_random(seed: u64) -> usize {
             _ => {
                 work[at] = match work[at].take() {
                     Some((freeing, step)) => advance(&mut world, at, freeing, step),
-                    None => {
-                        Some((world.with_engine(at, |it, _| it.begin_freeing(&blobs, copies)), Step::Ask))
-                    }
+                    None => Some((world.with_engine(at, |it, _| it.begin_freeing(&blobs, rule)), Step::Ask)),
                 }
             }
         }
@@ -128,6 +129,40 @@ fn free_at_random(seed: u64) -> usize {
 fn no_last_copy_goes_whoever_frees_at_whatever_moment() {
     let deleted: usize = (0..80).map(free_at_random).sum();
     assert!(deleted > 40, "only {deleted} copies were freed, so little was tested");
+}
+
+#[test]
+fn an_own_original_is_left_to_an_own_computer_or_two_people_and_not_to_one() {
+    let [ann, bob, cleo, anns_second, bobs_second] = [0, 1, 2, 3, 4];
+    let trusting = engine::ProofRule { trusts_one_person: true, ..USUAL_RULE };
+
+    // Ann has added the photo. Each row has who frees it, who else is there, and whether it goes.
+    let table: [(PeerIndex, &[PeerIndex], _, bool); 6] = [
+        (ann, &[bob], USUAL_RULE, false),
+        (ann, &[bob, bobs_second], USUAL_RULE, false),
+        (ann, &[bob, cleo], USUAL_RULE, true),
+        (ann, &[anns_second], USUAL_RULE, true),
+        (ann, &[bob], trusting, true),
+        (bob, &[cleo], USUAL_RULE, true),
+    ];
+    for (freer, others, rule, goes) in table {
+        let (mut world, album, blobs) = world_with_photos(6, 3, 1);
+        for owner in [ann, bob] {
+            let second = world.add_device_of(owner);
+            world.open(second, album);
+        }
+        world.settle(album);
+        world.run(2_000);
+        (0..5).filter(|at| *at != freer && !others.contains(at)).for_each(|at| world.crash(at));
+        world.run(10_000);
+        assert_eq!(world.engine(freer).has_provers(&blobs[0], rule), goes, "{freer} with {others:?}");
+
+        let mut work = Some((world.with_engine(freer, |it, _| it.begin_freeing(&blobs, rule)), Step::Ask));
+        while let Some((freeing, step)) = work {
+            work = advance(&mut world, freer, freeing, step);
+        }
+        assert_eq!(!world.peers[freer].disk.blobs.contains(&blobs[0]), goes, "{freer} with {others:?}");
+    }
 }
 
 #[test]
@@ -177,7 +212,8 @@ fn receipts_follow_the_holders_and_outlast_a_restart() {
 fn who_asks_for_a_proof_does_not_count_until_it_has_kept_the_file() {
     let (mut world, album, blobs) = world_with_photos(3, 2, 1);
     let count = |world: &World| world.engine(1).copies_in(world.album(1, album)).count(&blobs[0]);
-    let (asker, freeing) = (world.peers[0].key(), world.with_engine(0, |it, _| it.begin_freeing(&blobs, 1)));
+    let (asker, freeing) =
+        (world.peers[0].key(), world.with_engine(0, |it, _| it.begin_freeing(&blobs, USUAL_RULE)));
     world.with_engine(1, |engine, _| engine.on_asked_to_prove(asker, &album, &blobs));
     world.run(2_000);
     assert_eq!(count(&world), 1);

@@ -61,7 +61,7 @@ use commands_members::account::recovery_words::RecoveryWords;
 use commands_members::account::revoke_device::RevokeDevice;
 use commands_members::account::set_name::SetName;
 use commands_members::keep::delete_set_aside::DeleteSetAside;
-use commands_members::keep::free_space::FreeSpace;
+use commands_members::keep::free_space::{FreeSpace, OwnOriginals};
 use commands_members::keep::holders::Holders;
 use commands_members::keep::last_copies::{CutOff, LastCopies, LastCopiesConsent};
 use commands_members::keep::pin::Pin;
@@ -634,6 +634,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
                 album: page.album()?,
                 names: Vec::new(),
                 select: page.if_chosen(Input::select)?.unwrap_or_default(),
+                own_originals: OwnOriginals::Keep,
             })
         }),
         "purge" => at_home(|page| {

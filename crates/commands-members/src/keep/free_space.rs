@@ -20,6 +20,9 @@ use commands_core::selection::select::SelectFlags;
 /// The files of the edits that these photos have had before are deleted without a proof. If you go back to such an edit,
 /// it is calculated again.
 ///
+/// An original that you added needs a computer or a trusted vault of yours, or two other members. If only one other member
+/// has it, the command asks first; --yes answers.
+///
 /// Without names or flags, the command frees all originals of the album that are not pinned. /pin downloads selected
 /// originals again, and /storage keep all downloads all of them.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -40,6 +43,17 @@ pub struct FreeSpace {
     pub all_albums: bool,
     #[command(flatten)]
     pub select: SelectFlags,
+    #[arg(skip)]
+    pub own_originals: OwnOriginals,
+}
+
+/// What becomes of the user's own originals of which only one other person has a copy.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub enum OwnOriginals {
+    #[default]
+    Ask,
+    Keep,
+    Free,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -64,11 +78,27 @@ impl Typed for FreeSpace {
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
+        if context.flags.yes {
+            self.own_originals = OwnOriginals::Free;
+        }
         Ok(DoorTask::Ask(self.into()))
     }
 }
 
 impl FreeSpace {
+    /// The question about the user's own originals with these names.
+    fn question(self, names: &[String]) -> Question {
+        let text = format!(
+            "Only one other member has a copy of {} that you added: {}\n\
+             If that member removes you or loses the files, you cannot get them back.\n",
+            human::count(names.len() as u64, "original", "originals"),
+            human::list_names(names, 10)
+        );
+        let confirmed = FreeSpace { own_originals: OwnOriginals::Free, ..self };
+        let otherwise = Otherwise::Stop("nothing was freed".to_owned());
+        Question::new(text, "Leave your own originals to one other member?", confirmed, otherwise)
+    }
+
     /// The names and files of the images that are meant.
     fn chosen_images(&self, shelf: &Shelf<'_>) -> Result<Vec<(String, BlobHash)>> {
         let find_named = |names: &[String]| {
@@ -128,18 +158,27 @@ impl Command for FreeSpace {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
+        let request = self.clone();
         let find = move |shelf: &Shelf<'_>| {
             let name = shelf.single().map_or("all albums", Album::name).to_owned();
-            Ok((name, self.chosen_images(shelf)?))
+            Ok((name, request.chosen_images(shelf)?))
         };
         let (album, images) = meant.read(node, find).await?;
 
-        let photos = images.iter().map(|(_, blob)| *blob).collect();
-        let (earlier_edits, bytes_of_edits) = keep::free_replaced_edits(node, photos).await?;
+        let files: BTreeSet<BlobHash> = images.iter().map(|(_, blob)| *blob).collect();
+        let mut rule = node.with(|node| keep::limits(node).proof_rule()).await?;
+        rule.trusts_one_person |= self.own_originals == OwnOriginals::Free;
+        if self.own_originals == OwnOriginals::Ask && !rule.trusts_one_person {
+            let at_stake = keep::left_to_one_person(node, files.clone(), rule).await?;
+            let named = images.iter().filter(|(_, blob)| at_stake.contains(blob));
+            let names: Vec<String> = named.map(|(name, _)| name.clone()).collect();
+            if !names.is_empty() {
+                return Err(self.question(&names).into());
+            }
+        }
 
-        let (freed, reasons) =
-            keep::free_with_reasons(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender)
-                .await?;
+        let (earlier_edits, bytes_of_edits) = keep::free_replaced_edits(node, files.clone()).await?;
+        let (freed, reasons) = keep::free_with_reasons(node, files, rule, progress_sender).await?;
         let refused = freed.refused.clone();
         let is_stopped = progress_sender.is_closed();
         let report = move |node: &Snapshot| {

@@ -24,8 +24,10 @@ const MEMBERS_SHOWN: usize = 6;
 /// "keep previews" keeps no originals of this album on this computer, except pinned ones. "keep all" is the default.
 /// Originals are downloaded when you need them, and the last copy of an original is never deleted.
 ///
-/// With "copies 2", an original is freed only if two other computers have it. "trust NAME" lets a vault of this album count
-/// as one of those copies, and "distrust NAME" reverts that.
+/// An original is freed only if another computer has it. For one that you added, that must be a computer of yours, or else
+/// two other members must have it. With "copies 1", one member is enough. With "copies 2", every original needs two other
+/// computers. "copies default" reverts both. "trust NAME" lets a vault of this album count as a computer of yours, and
+/// "distrust NAME" reverts that.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype storage --json
@@ -37,7 +39,7 @@ pub struct Arguments {
     /// What to set
     #[arg(value_name = "limit|keep|copies|trust", requires = "value", ignore_case = true)]
     pub setting: Option<StorageSetting>,
-    /// For limit, a size or none; for keep, all or previews; for copies, a number; otherwise the name of a vault
+    /// For limit, a size or none; for keep, all or previews; for copies, a number or default; otherwise the name of a vault
     #[arg(value_name = "VALUE", allow_negative_numbers = true)]
     pub value: Vec<String>,
     /// Keep or trust in all albums, later ones too
@@ -80,8 +82,9 @@ impl Typed for Arguments {
             (Some(StorageSetting::Keep), "all") => Some(StorageChange::Keep(Kept::All)),
             (Some(StorageSetting::Keep), "previews") => Some(StorageChange::Keep(Kept::Previews)),
             (Some(StorageSetting::Keep), _) => return Err(refuse("cannot be kept", "write all or previews")),
+            (Some(StorageSetting::Copies), "default") => Some(StorageChange::Copies(None)),
             (Some(StorageSetting::Copies), text) => match text.parse() {
-                Ok(copies @ 1..=COPIES_MAX) => Some(StorageChange::Copies(copies)),
+                Ok(copies @ 1..=COPIES_MAX) => Some(StorageChange::Copies(Some(copies))),
                 _ => return Err(refuse("is no number of copies", "write a whole number from 1 to 9")),
             },
         };
@@ -118,7 +121,8 @@ pub struct Storage {
 pub enum StorageChange {
     Limit(Option<u64>),
     Keep(Kept),
-    Copies(u8),
+    /// `None` for the default.
+    Copies(Option<u8>),
 }
 
 impl StorageChange {
@@ -128,7 +132,7 @@ impl StorageChange {
             Self::Limit(Some(bytes)) if (bytes as f64) < LIMIT_MIN => {
                 ("the limit is too little", "the least is 20 MB")
             }
-            Self::Copies(copies) if !(1..=COPIES_MAX).contains(&copies) => {
+            Self::Copies(Some(copies)) if !(1..=COPIES_MAX).contains(&copies) => {
                 ("this is no number of copies", "1 to 9")
             }
             _ => return Ok(self),
@@ -249,7 +253,11 @@ impl Storage {
                 keep::change_limits(node, move |it| it.bytes = bytes).await?
             }
             Some(StorageChange::Copies(copies)) => {
-                keep::change_limits(node, move |it| it.copies = copies).await?
+                let change = move |limits: &mut keep::Limits| {
+                    limits.copies = copies.unwrap_or(1);
+                    limits.trusts_one_person = copies == Some(1);
+                };
+                keep::change_limits(node, change).await?
             }
             Some(StorageChange::Keep(kept)) => {
                 let mut ids = BTreeSet::<AlbumId>::new();
@@ -286,7 +294,7 @@ impl Storage {
             let mut albums: Vec<AlbumUse> =
                 (0..all.len()).map(|index| use_of(node, all[index], &all[..index], &mut bytes)).collect();
             albums.sort_by(|a, b| (b.bytes, &a.album).cmp(&(a.bytes, &b.album)));
-            let keep::Limits { bytes: limit, copies } = keep::limits(node);
+            let keep::Limits { bytes: limit, copies, .. } = keep::limits(node);
             let other_bytes = other_bytes.saturating_sub(set_aside.iter().map(|folder| folder.bytes).sum());
             StorageUse {
                 bytes,

@@ -2,7 +2,7 @@
 //!
 //! 1. The device marks the file as *being freed*. From now until it is deleted or kept, it neither vouches for it nor sends it.
 //! 2. It asks other devices to prove that they have the file. The shell asks, and checks the proofs.
-//! 3. With enough proofs in each album that names the file, the shell deletes it.
+//! 3. With enough proofs in each album that names the file, the shell deletes it. [`ProofRule`] says what is enough.
 //!
 //! Of all devices that have deleted a file, take the one that marked it last. Those who gave it their proofs had the file after that
 //! mark, and had none of their own. To delete it they would have to mark it later, so they still have it. This needs no clock, and
@@ -12,15 +12,40 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash, PublicKey, VaultId};
+use crdt::id::{AlbumId, BlobHash, PublicKey, UserId, VaultId};
 
 use super::{Permit, trash_files};
 use crate::Engine;
+
+/// Which proofs are enough to free a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ProofRule {
+    /// How many devices and trusted vaults must prove it in each album. Less than one counts as one.
+    pub copies: usize,
+    /// Whether the user's own originals may be left to one other person, who could remove the user or delete them. If not, they
+    /// need a proof from the user's own device or trusted vault, or from two people.
+    pub trusts_one_person: bool,
+}
+
+/// Who decides about a copy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Keeper {
+    User,
+    Other(UserId),
+}
+
+/// Whether no single other person can take all of these copies from the user.
+fn is_beyond_one_person(keepers: impl Iterator<Item = Keeper>) -> bool {
+    let keepers: BTreeSet<Keeper> = keepers.collect();
+    keepers.contains(&Keeper::User) || keepers.len() >= 2
+}
 
 /// Files that are being freed. It must be handed to [`Engine::end_freeing`].
 #[must_use]
 pub struct Freeing {
     copies: usize,
+    /// The files that must not be left to one other person.
+    guarded: BTreeSet<BlobHash>,
     /// For each file and each album that names it: who has proved it.
     proofs: BTreeMap<BlobHash, BTreeMap<AlbumId, BTreeSet<Prover>>>,
     asked: BTreeSet<(PublicKey, AlbumId)>,
@@ -28,8 +53,17 @@ pub struct Freeing {
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Prover {
-    Device(PublicKey),
+    Device(PublicKey, Keeper),
     Vault(VaultId),
+}
+
+impl Prover {
+    fn keeper(&self) -> Keeper {
+        match self {
+            Prover::Device(_, keeper) => *keeper,
+            Prover::Vault(_) => Keeper::User,
+        }
+    }
 }
 
 /// Asks a device for proofs.
@@ -41,24 +75,31 @@ pub struct Question {
     pub album: AlbumId,
     /// The files.
     pub blobs: Vec<BlobHash>,
+    keeper: Keeper,
 }
 
 impl Freeing {
     /// Only the album that is quit needs proofs: a file that another one names is not deleted.
     pub(super) fn for_quit(album: AlbumId, marked: Vec<BlobHash>, copies: usize) -> Self {
         let proofs = marked.into_iter().map(|blob| (blob, [(album, BTreeSet::new())].into())).collect();
-        Freeing { copies: copies.max(1), proofs, asked: BTreeSet::new() }
+        Freeing { copies: copies.max(1), guarded: BTreeSet::new(), proofs, asked: BTreeSet::new() }
+    }
+
+    /// Whether a file that must not be left to one other person would be. The proofs of all its albums count together.
+    fn rests_on_one_person(&self, blob: &BlobHash) -> bool {
+        let provers = self.proofs.get(blob).into_iter().flat_map(BTreeMap::values).flatten();
+        self.guarded.contains(blob) && !is_beyond_one_person(provers.map(Prover::keeper))
     }
 
     pub(super) fn has_proofs(&self, album: &AlbumId, blob: &BlobHash) -> bool {
         let provers = self.proofs.get(blob).and_then(|albums| albums.get(album));
-        provers.is_some_and(|provers| provers.len() >= self.copies)
+        provers.is_some_and(|provers| provers.len() >= self.copies) && !self.rests_on_one_person(blob)
     }
 
     /// Notes a right proof in the answer to a question of this freeing.
     pub fn note_proof(&mut self, question: &Question, blob: &BlobHash) {
         if let Some(provers) = self.proofs.get_mut(blob).and_then(|albums| albums.get_mut(&question.album)) {
-            provers.insert(Prover::Device(question.peer));
+            provers.insert(Prover::Device(question.peer, question.keeper));
         }
     }
 
@@ -77,8 +118,8 @@ impl Freeing {
 }
 
 impl Engine {
-    /// Marks those of the files that are here and not being freed already. Each is to stay on `copies` other devices, at least one.
-    pub fn begin_freeing(&mut self, blobs: &[BlobHash], copies: usize) -> Freeing {
+    /// Marks those of the files that are here and not being freed already.
+    pub fn begin_freeing(&mut self, blobs: &[BlobHash], rule: ProofRule) -> Freeing {
         let mut proofs = BTreeMap::new();
         // An album that is being read again may name them too.
         for blob in blobs.iter().filter(|_| self.failed_albums.is_empty()) {
@@ -89,7 +130,24 @@ impl Engine {
                 proofs.insert(*blob, albums);
             }
         }
-        Freeing { copies: copies.max(1), proofs, asked: BTreeSet::new() }
+        let guarded = proofs.keys().copied().filter(|blob| self.is_guarded(blob, rule)).collect();
+        Freeing { copies: rule.copies.max(1), guarded, proofs, asked: BTreeSet::new() }
+    }
+
+    /// Whether a file is an original that the user has added, and the rule does not leave those to one other person. A version
+    /// is not meant, since its recipe makes it again.
+    fn is_guarded(&self, blob: &BlobHash, rule: ProofRule) -> bool {
+        let me = self.me().map(|me| me.author.user());
+        let mut entries = self.albums().flat_map(|album| album.images_of_blob(blob));
+        !rule.trusts_one_person
+            && entries.any(|view| Some(view.added_by) == me && view.image.version.is_none())
+    }
+
+    /// `None` if the device is not linked.
+    fn keeper_of(&self, peer: &PublicKey) -> Option<Keeper> {
+        let user = self.links.user(peer)?;
+        let is_me = self.me().is_some_and(|me| me.author.user() == user);
+        Some(if is_me { Keeper::User } else { Keeper::Other(user) })
     }
 
     /// Says which devices are other homes of this household. They have the very same file on the same disk, so they prove nothing.
@@ -103,12 +161,18 @@ impl Engine {
     }
 
     /// Whether enough devices that could prove a file are linked, by their receipts. Trusted vaults count too.
-    pub fn has_provers(&self, blob: &BlobHash, copies: usize) -> bool {
-        let mut albums = self.albums().filter(|album| album.names_blob(blob));
-        albums.all(|album| {
-            self.provers(album.id(), *blob).len() + self.transfer.vaults.count_trusted(album.id(), blob)
-                >= copies
-        })
+    pub fn has_provers(&self, blob: &BlobHash, rule: ProofRule) -> bool {
+        let mut keepers = Vec::new();
+        for album in self.albums().filter(|album| album.names_blob(blob)) {
+            let devices = self.provers(album.id(), *blob);
+            let vault_count = self.transfer.vaults.count_trusted(album.id(), blob);
+            if devices.len() + vault_count < rule.copies {
+                return false;
+            }
+            keepers.extend(devices.iter().filter_map(|peer| self.keeper_of(peer)));
+            keepers.extend((vault_count > 0).then_some(Keeper::User));
+        }
+        is_beyond_one_person(keepers.into_iter()) || !self.is_guarded(blob, rule)
     }
 
     /// The linked devices that would be asked for proofs if the user quit an album.
@@ -143,7 +207,7 @@ impl Engine {
         let me = self.me().map(|me| me.author.user());
         let mut questions: BTreeMap<(bool, PublicKey, AlbumId), Vec<BlobHash>> = BTreeMap::new();
         for (blob, albums) in &freeing.proofs {
-            for (album, _) in albums.iter().filter(|(_, provers)| provers.len() < freeing.copies) {
+            for (album, _) in albums.iter().filter(|(album, _)| !freeing.has_proofs(album, blob)) {
                 for peer in self
                     .provers(*album, *blob)
                     .into_iter()
@@ -155,7 +219,7 @@ impl Engine {
         }
         let ((_, peer, album), blobs) = questions.pop_first()?;
         freeing.asked.insert((peer, album));
-        Some(Question { peer, album, blobs })
+        Some(Question { peer, album, blobs, keeper: self.keeper_of(&peer)? })
     }
 
     /// The files that may be deleted now. One may have been pinned, removed or added to another album since it was marked.
@@ -163,6 +227,7 @@ impl Engine {
         let is_proven = |(blob, albums): &(&BlobHash, &BTreeMap<AlbumId, BTreeSet<Prover>>)| {
             self.albums().filter(|album| album.names_blob(blob)).map(Album::id).eq(albums.keys().copied())
                 && albums.values().all(|provers| provers.len() >= freeing.copies)
+                && !freeing.rests_on_one_person(blob)
                 && !self.policy().pinned.contains(blob)
                 && self.failed_albums.is_empty()
         };

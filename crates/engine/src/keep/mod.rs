@@ -23,7 +23,7 @@ use crate::transfer::{blobs_of_album, blobs_with_hash};
 pub use crdt::fact::{OWNERS_QUIT_LINE, QUIT_LINE};
 pub(crate) use departures::Quitters;
 pub use departures::quit_lines;
-pub use freeing::{Freeing, Question};
+pub use freeing::{Freeing, ProofRule, Question};
 pub use permit::Permit;
 pub use quitting::{Original, OtherUse, Quitting, Unproven};
 pub(crate) use receipts::Receipts;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crdt::fact::{Image, Version};
 use crdt::id::{AlbumId, BlobHash};
-use engine::Spare;
+use engine::{ProofRule, Spare};
 use messages::{Failure, Progress};
 
 use super::{change_policy, is_holder_near, is_starting, proofs};
@@ -31,6 +31,7 @@ pub struct Freed {
 pub async fn free_with_reasons(
     handle: &Handle,
     blobs: BTreeSet<BlobHash>,
+    rule: ProofRule,
     progress: &ProgressSender,
 ) -> Result<(Freed, BTreeSet<String>), Failure> {
     let (handle, progress) = (handle.clone(), progress.clone());
@@ -55,7 +56,7 @@ pub async fn free_with_reasons(
             (spares, marks)
         };
         let (spares, mut marks) = handle.read_snapshot(plan).await?;
-        wait_for_first_links(&handle, &spares).await?;
+        wait_for_first_links(&handle, &spares, rule).await?;
         let new_marks = marks.clone();
         // On a full disk this cannot be stored, and freeing must work all the more.
         if let Err(failure) = change_policy(&handle, |policy| policy.freed.extend(new_marks)).await {
@@ -66,7 +67,7 @@ pub async fn free_with_reasons(
         let mut reasons = BTreeSet::new();
         for group in groups(&spares, |spare| spare.size).take_while(|_| !progress.is_closed()) {
             let _ = progress.try_send(Progress::new("checking the other copies", done, total, "bytes"));
-            let shared_bytes = free_group(&handle, group, &mut freed, &mut reasons).await?;
+            let shared_bytes = free_group(&handle, group, rule, &mut freed, &mut reasons).await?;
             freed.bytes -= shared_bytes;
             done = group.iter().fold(done, |sum, spare| sum.saturating_add(spare.size));
         }
@@ -115,12 +116,35 @@ pub async fn free_replaced_edits(handle: &Handle, photos: BTreeSet<BlobHash>) ->
     handle.with(delete).await
 }
 
+/// Those of the files that `rule` keeps only because they are the user's own, and would be left to one other person.
+pub async fn left_to_one_person(
+    handle: &Handle,
+    blobs: BTreeSet<BlobHash>,
+    rule: ProofRule,
+) -> Result<BTreeSet<BlobHash>, Failure> {
+    let find_spares = move |node: &Snapshot| {
+        let mut spares = node.engine.spare_originals(node.now());
+        spares.retain(|spare| blobs.contains(&spare.blob));
+        spares
+    };
+    let spares = handle.read_snapshot(find_spares).await?;
+    wait_for_first_links(handle, &spares, rule).await?;
+
+    let trusting = ProofRule { trusts_one_person: true, ..rule };
+    let find = move |node: &Snapshot| {
+        let files = spares.iter().map(|spare| spare.blob);
+        files
+            .filter(|file| node.engine.has_provers(file, trusting) && !node.engine.has_provers(file, rule))
+            .collect()
+    };
+    handle.read_snapshot(find).await
+}
+
 /// A node that was started for one command has no links yet.
-async fn wait_for_first_links(handle: &Handle, spares: &[Spare]) -> Result<(), Failure> {
+async fn wait_for_first_links(handle: &Handle, spares: &[Spare], rule: ProofRule) -> Result<(), Failure> {
     let Some(blob) = spares.first().map(|spare| spare.blob) else { return Ok(()) };
     let is_early = move |node: &mut Node| {
-        let copies = node.keep.limits.copies.into();
-        is_starting(node) && is_holder_near(node, &blob) && !node.engine.has_provers(&blob, copies)
+        is_starting(node) && is_holder_near(node, &blob) && !node.engine.has_provers(&blob, rule)
     };
     while handle.with(is_early).await? {
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -146,15 +170,14 @@ pub(crate) fn groups<T>(mut files: &[T], size_of: fn(&T) -> u64) -> impl Iterato
 pub(super) async fn free_group(
     handle: &Handle,
     group: &[Spare],
+    rule: ProofRule,
     freed: &mut Freed,
     reasons: &mut BTreeSet<String>,
 ) -> Result<u64, Failure> {
     let whole_home = handle.require_whole_home().await?;
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
     Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
-    let begin = move |node: &mut Node| {
-        node.readable.engine.begin_freeing(&blobs, node.readable.keep.limits.copies.into())
-    };
+    let begin = move |node: &mut Node| node.engine.begin_freeing(&blobs, rule);
     let mut freeing = proofs::gather(handle, handle.with(begin).await?, &mut BTreeSet::new()).await?;
     for vault in handle.vaults.all() {
         reasons.extend(Box::pin(vault.prove(&mut freeing)).await);

@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use crdt::id::{AlbumId, BlobHash};
 use decoder::explain::ExplainedError as _;
-use engine::{Engine, Policy};
+use engine::{Engine, Policy, ProofRule};
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 use store::{Blobs, Db, Write};
@@ -36,7 +36,7 @@ use crate::run::{Handle, Node, Snapshot, clock_ms};
 pub use crate::custody::{is_holder_near, is_starting};
 pub(crate) use deleting::delete;
 pub(crate) use freeing::groups;
-pub use freeing::{Freed, free_replaced_edits, free_with_reasons};
+pub use freeing::{Freed, free_replaced_edits, free_with_reasons, left_to_one_person};
 pub use tending::borrow;
 pub(crate) use tending::{start, store_receipts_while_partial};
 
@@ -54,6 +54,16 @@ pub struct Limits {
     pub bytes: Option<u64>,
     /// On how many other machines an original must stay when it is freed here.
     pub copies: u8,
+    /// Whether the user has chosen that one other person's copy is enough for their own originals too.
+    #[serde(default)]
+    pub trusts_one_person: bool,
+}
+
+impl Limits {
+    /// Which proofs are enough to free a file.
+    pub fn proof_rule(self) -> ProofRule {
+        ProofRule { copies: self.copies.into(), trusts_one_person: self.trusts_one_person }
+    }
 }
 
 #[derive(Clone)]
@@ -78,7 +88,7 @@ pub(crate) struct Keep {
 impl Default for Keep {
     fn default() -> Self {
         Keep {
-            limits: Limits { bytes: None, copies: 1 },
+            limits: Limits { bytes: None, copies: 1, trusts_one_person: false },
             is_disk_the_limit: true,
             has_told_of_disk: false,
             has_told_of_limit: false,

@@ -172,7 +172,7 @@ fn other_computer_of(node: &Node, device: &PublicKey) -> Option<String> {
 
 /// Returns the files for which a proof came, each with whether it is right. `None` if nothing came in time.
 async fn ask(handle: &Handle, net: &Net, question: &Question) -> Option<Vec<(BlobHash, bool)>> {
-    let Question { peer, album, blobs } = question.clone();
+    let Question { peer, album, blobs, .. } = question.clone();
     let bytes: u64 = blobs.iter().filter_map(|blob| handle.blobs.size(&blob.0)).sum();
     let nonce = Digest(random_bytes());
     let body =

@@ -86,7 +86,8 @@ struct Look {
 impl Look {
     fn at(engine: &Engine, limits: Limits) -> Self {
         let (intake, policy) = (engine.intake(), engine.policy());
-        let choices = [policy.previews_only.len(), policy.pinned.len(), limits.copies.into()];
+        let proofs = usize::from(limits.copies) * 2 + usize::from(limits.trusts_one_person);
+        let choices = [policy.previews_only.len(), policy.pinned.len(), proofs];
         let choices =
             choices.iter().fold(limits.bytes.unwrap_or(0), |sum, it| sum.rotate_left(16) ^ *it as u64);
         let things = engine.blob_count() + engine.albums().map(crdt::Album::image_count).sum::<usize>();
@@ -135,14 +136,13 @@ impl Keep {
         is_disk_short: bool,
         refused: &BTreeSet<BlobHash>,
     ) -> Vec<Spare> {
-        let copies = limits.copies.into();
         let mut spares = engine.spare_originals(now);
         spares.retain(|spare| {
             let is_unneeded = !spare.is_kept && (spare.used_at.is_none() || is_disk_short);
             let goes = (is_unneeded || excess > 0)
                 && spare.used_at.is_none_or(|at| now >= at + IN_USE_MS)
                 && !refused.contains(&spare.blob)
-                && engine.has_provers(&spare.blob, copies);
+                && engine.has_provers(&spare.blob, limits.proof_rule());
             excess = excess.saturating_sub(if goes { spare.size } else { 0 });
             goes
         });
@@ -346,7 +346,7 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
         while began.elapsed() < ROUND_MAX
             && let Some(group) = groups.next()
         {
-            free_group(&handle, group, &mut freed, &mut BTreeSet::new()).await?;
+            free_group(&handle, group, limits.proof_rule(), &mut freed, &mut BTreeSet::new()).await?;
         }
         tending.wants_to_free = excess > 0 || !spares.is_empty();
         has_room |= freed.bytes > 0;

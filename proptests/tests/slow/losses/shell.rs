@@ -86,7 +86,9 @@ impl Family {
         let Shell { work: work @ None, .. } = &mut self.shells[at] else { return };
         let freeing = self.world.with_engine(at, |engine, now| {
             let spares = engine.spare_originals(now).into_iter().filter(|spare| !spare.is_kept);
-            engine.begin_freeing(&spares.map(|spare| spare.blob).collect::<Vec<_>>(), 1)
+            // The most that a user can allow.
+            let rule = engine::ProofRule { copies: 1, trusts_one_person: true };
+            engine.begin_freeing(&spares.map(|spare| spare.blob).collect::<Vec<_>>(), rule)
         });
         *work = Some(Work { freeing, quit: None, asked: None });
     }

@@ -7,7 +7,7 @@ use engine::limits::BORROWED_MS;
 use engine::{Engine, Freeing, Question};
 use proptests::world::{PeerIndex, people};
 
-use super::{CHEAT, History, NAMES, Place, computer_of, housemate_of};
+use super::{ADDER, CHEAT, History, NAMES, Place, computer_of, housemate_of};
 
 /// Files that are being freed.
 pub(crate) struct Work {
@@ -75,8 +75,7 @@ impl History {
             }
         }
 
-        let freeing =
-            self.purging.world.with_engine(at, |engine, _| engine.begin_freeing(&files, self.copies));
+        let freeing = self.purging.world.with_engine(at, |engine, _| engine.begin_freeing(&files, self.rule));
         let work =
             Work { freeing, files, began_at: self.step, proved_on: BTreeSet::new(), left_to_vaults: None };
         self.nodes[at].work = Some(work);
@@ -91,10 +90,10 @@ impl History {
         let offering = (0..2).filter(|vault| self.nodes[at].offers[*vault].contains(file));
         let (trusted, untrusted): (Vec<_>, Vec<_>) =
             offering.partition(|vault| self.vaults[*vault].is_trusted);
-        let are_enough = devices.len() + trusted.len() >= self.copies;
+        let are_enough = devices.len() + trusted.len() >= self.rule.copies;
         self.note_if(!are_enough && !untrusted.is_empty(), "offered by an untrusted vault");
 
-        let has_provers = self.world().engine(at).has_provers(file, self.copies);
+        let has_provers = self.world().engine(at).has_provers(file, self.rule);
         assert!(are_enough || !has_provers, "{self}: peer {at} expects proofs that nobody can give");
         has_provers
     }
@@ -131,6 +130,7 @@ impl History {
             *last_freeing = this_freeing.max(*last_freeing);
 
             self.events.push("freed");
+            self.note_if(at == ADDER && !self.rule.trusts_one_person, "freed by its adder");
             self.note_if(
                 work.left_to_vaults.iter().flatten().any(|it| it == file),
                 "freed thanks to a vault",
@@ -138,6 +138,12 @@ impl History {
         }
 
         for file in work.files.iter().filter(|file| !gone.contains(file)) {
+            let has_one_proof = work.proved_on.iter().filter(|(_, proved)| proved == file).count() == 1;
+            self.note_if(
+                at == ADDER && has_one_proof && self.rule.copies == 1,
+                "kept by its adder although one other person has it",
+            );
+
             let is_next_door = housemate_of(at).is_some_and(|other| self.holds(other, file));
             self.note_if(is_next_door, "kept although a housemate has it");
             self.note_if(self.vaults[0].lists_falsely(file), "kept although a vault lists it");

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, HeaderHash};
-use engine::{Policy, Strategy};
+use engine::{Policy, ProofRule, Strategy};
 use proptests::world::purging::{DELAY_MS, Purging};
 use proptests::world::{PeerIndex, World, people};
 use rand::Rng as _;
@@ -22,13 +22,17 @@ use vaults::{Download, Vault};
 const HOUSEMATES: [PeerIndex; 2] = [1, 2];
 /// It claims to have every file, but its proofs are wrong and its disk does not count. The peers before it are honest.
 const CHEAT: PeerIndex = 4;
+/// It has added all the photos.
+const ADDER: PeerIndex = 0;
 const NAMES: [&str; 4] = ["a.jpg", "b.jpg", "c.jpg", "d.jpg"];
 const STEPS: usize = 400;
 
 /// Each of these must happen in some history, or the checks that concern it prove nothing.
-const EVENTS: [&str; 13] = [
+const EVENTS: [&str; 15] = [
     "freed",
     "freed thanks to a vault",
+    "freed by its adder",
+    "kept by its adder although one other person has it",
     "kept although a housemate has it",
     "kept although a vault lists it",
     "kept because it is in use",
@@ -71,8 +75,7 @@ struct Node {
 struct History {
     purging: Purging,
     album: AlbumId,
-    /// How many copies must stay elsewhere when a file is freed.
-    copies: usize,
+    rule: ProofRule,
     step: usize,
     nodes: [Node; CHEAT],
     vaults: [Vault; 2],
@@ -89,13 +92,13 @@ impl History {
     fn new(seed: u64) -> History {
         let mut world = World::of(seed, CHEAT + 1, Strategy::Op);
         let album = world.shared_album(Role::Curator);
-        NAMES.iter().for_each(|name| world.add_image(0, album, name));
+        NAMES.iter().for_each(|name| world.add_image(ADDER, album, name));
         world.settle(album);
 
         let mut history = History {
             purging: Purging::new(world),
             album,
-            copies: 1 + seed as usize % 2,
+            rule: ProofRule { copies: 1 + seed as usize % 2, trusts_one_person: seed % 4 == 2 },
             step: 0,
             nodes: Default::default(),
             vaults: [Vault::new(true), Vault::new(seed.is_multiple_of(3))],
@@ -216,7 +219,13 @@ impl History {
                 Place::Vault(vault) => self.vaults[*vault].is_trusted,
             });
 
-            let is_safe = places.len() >= self.copies || self.purges.contains_key(file);
+            // Each computer is one person's, and a trusted vault is as good as the adder's own disk.
+            let is_in_vault = places.iter().any(|place| matches!(place, Place::Vault(_)));
+            let needs_two_people =
+                *freer == computer_of(ADDER) && !self.rule.trusts_one_person && !is_in_vault;
+            let needed = if needs_two_people { 2 } else { self.rule.copies };
+
+            let is_safe = places.len() >= needed || self.purges.contains_key(file);
             assert!(is_safe, "{self}: {freer:?} has freed a file that is only in {places:?}");
         }
     }

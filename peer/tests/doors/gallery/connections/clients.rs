@@ -202,7 +202,7 @@ fn the_senders_folder_outlasts_freeing_and_a_restored_backup() {
     nextcloudcmd(&world, &phone).unwrap();
     phone.settled(&alice, 1);
     world.sync(&["alice", "bob"]);
-    wait_for("the freeing", || (alice.run(&["free-space", "a.bmp"], "").code == 0).then_some(()));
+    wait_for("the freeing", || (alice.run(&["free-space", "--yes", "a.bmp"], "").code == 0).then_some(()));
     nextcloudcmd(&world, &phone).unwrap();
     phone.settled(&alice, 1);
     assert_eq!(alice.json(&["get-images"])["images"][0]["local"], false);
