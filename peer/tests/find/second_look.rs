@@ -120,6 +120,27 @@ fn an_original_does_not_go_for_its_edit() {
 }
 
 #[test]
+fn a_scan_does_not_go_for_a_copy_that_is_a_few_percent_larger() {
+    if !are_installed(&["convert"]) {
+        return;
+    }
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    let percents = [101, 102, 103, 104];
+    for percent in percents {
+        draw(&world, &format!("scan{percent}.png"), (600, 400), |x, y| photo(percent % 100, x / 2, y / 2));
+        let words = format!("scan{percent}.png -resize {percent}% larger{percent}.png");
+        output_of(Command::new("convert").args(words.split(' ')).current_dir(world.path("in")));
+    }
+    home.ok(&["add-image", "in"]);
+
+    let said = home.run(&["keep-best", "--all"], "").err;
+    assert!(said.contains("look alike, but both stay"), "{said}");
+    let names = home.names();
+    assert!(percents.iter().all(|percent| names.contains(&format!("scan{percent}.png"))), "{names:?}");
+}
+
+#[test]
 fn place_date_and_camera_are_never_lost() {
     if !are_installed(&["exiftool"]) {
         return;

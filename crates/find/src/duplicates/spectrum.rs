@@ -21,6 +21,8 @@ const BLURRED_TIMES: f32 = 8.0;
 const RETOUCHED_TIMES: f32 = 2.0;
 /// A copy may be enlarged if the power falls this many times where the waves of the smaller one end.
 const ENLARGED_TIMES: f32 = 6.0;
+/// Up to this ratio of their sides, the waves do not tell whether one copy was enlarged or the other shrunk.
+const NEAR_SIZE: f32 = 1.06;
 
 pub(super) struct Spectrum {
     /// The mean power of each cosine, from the flat one to the finest.
@@ -69,13 +71,13 @@ impl Spectrum {
         if is_softer(BLURRED_TIMES) {
             return Some(Ordering::Less);
         }
-        if self.side < 1.02 * other.side {
-            return match is_sharper(BLURRED_TIMES) {
-                true => Some(Ordering::Greater),
-                false => {
-                    (!is_softer(RETOUCHED_TIMES) && !is_sharper(RETOUCHED_TIMES)).then_some(Ordering::Equal)
-                }
-            };
+        if self.side < NEAR_SIZE * other.side {
+            if is_sharper(BLURRED_TIMES) {
+                return Some(Ordering::Greater);
+            }
+            let is_retouched = is_softer(RETOUCHED_TIMES) || is_sharper(RETOUCHED_TIMES);
+            let is_scaled = self.side > other.side;
+            return (!is_retouched && !is_scaled).then_some(Ordering::Equal);
         }
         let finer = large(1.15, 1.5);
         let fall = small(0.6, 0.9) / finer;
