@@ -65,7 +65,7 @@ pub(crate) fn of_gray(curve: &[u8]) -> Vec<u8> {
     write_profile(b"GRAY", &[(b"desc", TEXT), (b"cprt", TEXT), (b"wtpt", WHITE), (b"kTRC", curve)])
 }
 
-fn value_of_tag<'a>(icc: &'a [u8], name: &[u8; 4]) -> Option<&'a [u8]> {
+pub(crate) fn value_of_tag<'a>(icc: &'a [u8], name: &[u8; 4]) -> Option<&'a [u8]> {
     let tag_count = read_number(icc, TAGS_START - 4, 4)?.min(TAGS_MAX) as usize;
     let mut tags = (0..tag_count).map(|index| TAGS_START + index * TAG_LEN);
     let tag = tags.find(|tag| icc.get(*tag..*tag + 4).is_some_and(|found| found == name))?;

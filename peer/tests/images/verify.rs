@@ -435,6 +435,37 @@ fn versions_that_a_release_made_without_the_colour_space_are_verified_and_recrea
 }
 
 #[test]
+fn versions_that_a_release_made_without_the_cmyk_profile_are_verified_and_recreated() {
+    if !are_installed(&["convert"]) {
+        return;
+    }
+    let world = World::new();
+    let home = world.home("alice");
+    home.ok(&["register", "alice", "--password-file", "pw"]);
+    home.ok(&["create-album", "trip"]);
+
+    let names = super::formats::cmyk::write_cmyk_files(&world);
+    for name in names {
+        home.ok(&["add-image", name]);
+        let source = std::fs::read(world.path(name)).unwrap();
+
+        // The release gets the same pixels as of a file whose profile is not for CMYK.
+        let mut without_profile = source.clone();
+        let colours = source.windows(8).position(|bytes| bytes == b"CMYKLab ").unwrap();
+        without_profile[colours] = b'x';
+        let (mut version, file) = made(&without_profile, "crop:0,0,8,8");
+        version.source = BlobHash(*blake3::hash(&source).as_bytes());
+        Still::open(&world, "alice").publish(entry(&format!("old-{name}"), version, &file));
+    }
+
+    let _peer = home.up(&[]);
+    for name in names.map(|name| format!("old-{name}")) {
+        wait_for(&name, || image(&world, "alice", &name).filter(|image| image["local"] == true));
+        assert_eq!(home.json(&["verify", &name])["verified"], true, "{name}");
+    }
+}
+
+#[test]
 fn previews_without_the_colour_space_are_made_anew_although_a_release_has_examined_them() {
     if !are_installed(&["avifenc", "cjxl", "convert", "ffmpeg", "ffprobe"]) {
         return;

@@ -1,18 +1,19 @@
 //! Lets a file be decoded as earlier releases did, so that the versions which they made of it can be checked.
 //!
-//! These releases squeezed the light of HDR in another way, took the largest JPEG of a RAW for the photo whatever it showed, and
-//! left the colours of a TIFF multiplied by their alpha.
+//! These releases squeezed the light of HDR in another way, took the largest JPEG of a RAW for the photo whatever it showed, left
+//! the colours of a TIFF multiplied by their alpha, and ignored the profile of a CMYK picture.
+//!
 //! A decoder process gets nothing but a file. So the wish for the earlier reading is a mark in a copy of the file.
 
 use super::Decoded;
 use super::hdr::heic_curve_positions;
 use super::ids::{
-    EARLIER_HDR_HEIC_DECODER, EARLIER_HDR_PNG_DECODER, MORE_RAW_DECODER, PREMULTIPLIED_TIFF_DECODER,
-    RAW_DECODER, RAW_PREVIEW_DECODER, without_colour_suffix,
+    CMYK_TIFF_DECODER, EARLIER_HDR_HEIC_DECODER, EARLIER_HDR_PNG_DECODER, MORE_RAW_DECODER,
+    PREMULTIPLIED_TIFF_DECODER, RAW_DECODER, RAW_PREVIEW_DECODER, without_colour_suffix,
 };
 use crate::media::Media;
 
-/// The mark at the end of a PNG, a TIFF or a RAW.
+/// The mark at the end of any file but a HEIC.
 const END_MARK: &[u8] = b"\0calotype: decode as earlier releases did\0";
 /// The mark in a HEIC, whose tiles are decoded one by one: the first of the two bytes for the curve. It is 0 in real files,
 /// since ITU-T H.273 has no code above 255.
@@ -26,7 +27,7 @@ pub(super) enum Reading {
 }
 
 impl Reading {
-    /// The reading that a PNG, a TIFF or a RAW asks for, and the file without the mark.
+    /// The reading that such a file asks for, and the file without the mark.
     pub(super) fn by_end_of(file: &[u8]) -> (Reading, &[u8]) {
         match file.strip_suffix(END_MARK) {
             Some(unmarked) => (Reading::Earlier, unmarked),
@@ -45,8 +46,9 @@ impl Reading {
 pub fn for_earlier_releases(file: &[u8]) -> Option<Vec<u8>> {
     match Media::sniff(file).ok()? {
         Media::Heic => Some(with_marked_curves(file)),
-        Media::Tiff if crate::tiff::is_premultiplied(file) => Some([file, END_MARK].concat()),
-        media if media == Media::Png || media.is_raw() => Some([file, END_MARK].concat()),
+        media if matches!(media, Media::Png | Media::Jpeg | Media::Tiff) || media.is_raw() => {
+            Some([file, END_MARK].concat())
+        }
         _ => None,
     }
 }
@@ -60,6 +62,7 @@ pub fn for_earlier_decoder(file: &[u8], pixel_engine: &str) -> Option<Vec<u8>> {
         | RAW_DECODER
         | MORE_RAW_DECODER
         | RAW_PREVIEW_DECODER => for_earlier_releases(file),
+        CMYK_TIFF_DECODER => None,
         _ if Media::sniff(file).ok()? == Media::Tiff && !decoder.starts_with(PREMULTIPLIED_TIFF_DECODER) => {
             for_earlier_releases(file)
         }

@@ -203,7 +203,7 @@ fn squeezed(light: f64, knee: f64) -> f64 {
 }
 
 /// The curve of sRGB (IEC 61966-2-1).
-fn srgb(light: f64) -> f64 {
+pub(super) fn srgb(light: f64) -> f64 {
     if light <= 0.003_130_8 { 12.92 * light } else { 1.055 * power(light, 1.0 / 2.4) - 0.055 }
 }
 

@@ -50,6 +50,8 @@ pub const DECODERS: &[&str] = &[
     COLOUR_IDS[8].1,
     PREMULTIPLIED_TIFF_DECODER,
     COLOUR_IDS[9].1,
+    CMYK_JPEG_DECODER,
+    CMYK_TIFF_DECODER,
 ];
 /// Decoders, each with its id for a file whose colour space is not that of an embedded profile. The pixels are the same, but a
 /// version of such a file contains a profile that earlier releases would not write.
@@ -65,6 +67,9 @@ const COLOUR_IDS: [(&str, &str); 10] = [
     (decoder_id(Media::Heic), "heic-decoder-0.1.1+colour"),
     (PREMULTIPLIED_TIFF_DECODER, "tiff-0.11.3+alpha+colour"),
 ];
+/// CMYK pictures, converted to sRGB by their profile.
+pub(super) const CMYK_JPEG_DECODER: &str = "zune-jpeg-0.5.15+cmyk";
+pub(super) const CMYK_TIFF_DECODER: &str = "tiff-0.11.3+cmyk";
 /// HDR pictures, converted to sRGB.
 pub(super) const HDR_PNG_DECODER: &str = "png-0.18.1+hdr-2";
 pub(super) const HDR_HEIC_DECODER: &str = "heic-decoder-0.1.1+hdr-2";
@@ -125,6 +130,11 @@ impl Probe {
     /// Whether the colours in the file have to be divided by their alpha.
     pub(super) fn is_premultiplied(&self) -> bool {
         without_colour_suffix(self.decoder).unwrap_or(self.decoder) == PREMULTIPLIED_TIFF_DECODER
+    }
+
+    /// Whether the file is CMYK, and its pixels are converted by its profile.
+    pub fn has_ink_profile(&self) -> bool {
+        [CMYK_JPEG_DECODER, CMYK_TIFF_DECODER].contains(&self.decoder)
     }
 
     /// Whether the file is HDR, so that its pixels are converted.

@@ -9,6 +9,7 @@
 //! | a check of the whole file, and a preview | [`probe_for_preview`] | [`decode_for_preview`] |
 //! | only a preview | [`probe_for_preview`] | [`decode_small`] |
 
+mod cmyk;
 mod dates;
 mod earlier;
 mod hdr;

@@ -5,14 +5,16 @@
 //! people, and a [`Reader`] for the second step. The function for PNG, GIF, WebP, BMP and most TIFFs is in
 //! [`super::image_crate`].
 
-use filters::{Channels, Raster};
+use filters::{Channels, Raster, Samples};
 use image::ImageDecoder;
 
+use super::cmyk::InkTable;
 use super::dates::PngBlocks;
 use super::earlier::Reading;
 use super::ids::{
-    EARLIER_HDR_PNG_DECODER, OTHER_RAW_JPEG_DECODER, OTHER_RAW_PREVIEW_DECODER, PREMULTIPLIED_TIFF_DECODER,
-    RAW_PREVIEW_DECODER, SCANNED_TIFF_DECODER, decoder_id, with_colour_suffix,
+    CMYK_JPEG_DECODER, CMYK_TIFF_DECODER, EARLIER_HDR_PNG_DECODER, OTHER_RAW_JPEG_DECODER,
+    OTHER_RAW_PREVIEW_DECODER, PREMULTIPLIED_TIFF_DECODER, RAW_PREVIEW_DECODER, SCANNED_TIFF_DECODER,
+    decoder_id, with_colour_suffix,
 };
 use super::image_crate::read_samples;
 use super::{
@@ -59,6 +61,10 @@ pub(super) enum Reader<'a> {
     ScannedTiff(&'a [u8], ScannedTiff, Limits),
     /// A TIFF that was made of the preview in a RAW.
     RawPreview(Vec<u8>, Channels, Limits),
+    /// A CMYK JPEG with the table of its profile.
+    CmykJpeg(&'a [u8], jpeg::Headers, InkTable),
+    /// The same for a TIFF.
+    CmykTiff(&'a [u8], Limits, InkTable),
     /// A decoder of the crate `image`, and how to convert its samples.
     Image(Box<dyn ImageDecoder + 'a>, Channels, Option<Hdr>),
 }
@@ -71,15 +77,46 @@ impl<'a> Opened<'a> {
         limits: &Limits,
     ) -> Result<Opened<'a>, CodecError> {
         let mut opened = match media {
-            Media::Jpeg => Opened::jpeg(purpose, bytes, limits),
+            Media::Jpeg | Media::Tiff => Opened::maybe_cmyk(purpose, media, bytes, limits),
             #[cfg(feature = "heic")]
             Media::Heic => Opened::heic(purpose, bytes, limits),
             raw if raw.is_raw() => Opened::raw(purpose, raw, bytes, limits),
             Media::Png => Opened::png(bytes, limits),
-            Media::Tiff => Opened::tiff(bytes, limits),
             other => Opened::by_crate_image(other, bytes, limits),
         }?;
         opened.find_colour_space(bytes);
+        Ok(opened)
+    }
+
+    /// Opens a JPEG or a TIFF. If it is CMYK and has a profile that can be read, that takes the place of the plain formula.
+    fn maybe_cmyk(
+        purpose: Purpose,
+        media: Media,
+        bytes: &'a [u8],
+        limits: &Limits,
+    ) -> Result<Opened<'a>, CodecError> {
+        let (reading, bytes) = Reading::by_end_of(bytes);
+        let mut opened = match media {
+            Media::Jpeg => Opened::jpeg(purpose, bytes, limits)?,
+            _ => Opened::tiff(reading, bytes, limits)?,
+        };
+        let profile = match &opened.reader {
+            _ if reading == Reading::Earlier => None,
+            Reader::Jpeg(_, headers) if headers.cmyk => headers.icc.as_deref(),
+            Reader::Image(decoder, ..)
+                if decoder.original_color_type() == image::ExtendedColorType::Cmyk8 =>
+            {
+                tiff_directory::profile(bytes)
+            }
+            _ => None,
+        };
+        let Some(table) = profile.and_then(InkTable::of_profile) else { return Ok(opened) };
+
+        opened.notes.retain(|note| note != CMYK_NOTE);
+        (opened.reader, opened.probe.decoder) = match opened.reader {
+            Reader::Jpeg(_, headers) => (Reader::CmykJpeg(bytes, headers, table), CMYK_JPEG_DECODER),
+            _ => (Reader::CmykTiff(bytes, *limits, table), CMYK_TIFF_DECODER),
+        };
         Ok(opened)
     }
 
@@ -113,6 +150,7 @@ impl<'a> Opened<'a> {
             Reader::Jpeg(_, headers) => headers.channels,
             #[cfg(feature = "heic")]
             Reader::Heic(_, channels, _) => *channels,
+            Reader::CmykJpeg(..) | Reader::CmykTiff(..) => Channels::Rgb,
             Reader::ScannedTiff(_, scanned, _) => scanned.channels,
             Reader::Image(_, channels, _) | Reader::RawPreview(_, channels, _) => *channels,
         }
@@ -131,8 +169,7 @@ impl<'a> Opened<'a> {
         Ok(opened)
     }
 
-    fn tiff(bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
-        let (reading, bytes) = Reading::by_end_of(bytes);
+    fn tiff(reading: Reading, bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
         let mut opened = Opened::by_crate_image(Media::Tiff, bytes, limits)?;
         let has_alpha = matches!(opened.channels(), Channels::GrayAlpha | Channels::Rgba);
         if reading == Reading::Current && has_alpha && tiff_directory::is_premultiplied(bytes) {
@@ -337,7 +374,23 @@ impl<'a> Opened<'a> {
             }
             Reader::Jpeg(bytes, headers) => {
                 let pixels = jpeg::pixels(bytes, &headers)?;
-                (stored(headers.channels, pixels.samples), pixels.damaged)
+                (stored(headers.channels, Samples::U8(pixels.samples)), pixels.damaged)
+            }
+            Reader::CmykJpeg(bytes, headers, table) => {
+                let inks = jpeg::inks(bytes, &headers)?;
+                (stored(Channels::Rgb, Samples::U8(table.convert(inks.samples))), inks.damaged)
+            }
+            Reader::CmykTiff(bytes, limits, table) => {
+                match crate::scanned_tiff::unpack(bytes.to_vec(), &limits)? {
+                    tiff::decoder::DecodingResult::U8(inks)
+                        if inks.len() as u64 == 4 * u64::from(width) * u64::from(height) =>
+                    {
+                        (stored(Channels::Rgb, Samples::U8(table.convert(inks))), None)
+                    }
+                    _ => {
+                        return Err(CodecError::damaged("TIFF", "it does not have four inks for each pixel"));
+                    }
+                }
             }
             #[cfg(feature = "heic")]
             Reader::Heic(bytes, _, limits) if probe.only_small => (crate::heic::small(bytes, &limits)?, None),

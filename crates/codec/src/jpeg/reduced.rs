@@ -93,7 +93,7 @@ mod tests {
     fn a_reduced_picture_looks_like_the_whole_one() {
         for (name, bytes) in kinds() {
             let headers = headers(&bytes).unwrap();
-            let Samples::U8(whole) = pixels(&bytes, &headers).unwrap().samples else { panic!("8 bits") };
+            let whole = pixels(&bytes, &headers).unwrap().samples;
             let count = headers.channels.count();
             for (side, factor) in [(60, 2), (30, 4), (10, 8), (67, 2), (17, 8)] {
                 let raster = reduced(&bytes, &headers, side).expect(&name);

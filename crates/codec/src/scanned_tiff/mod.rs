@@ -214,7 +214,7 @@ fn ends_early() -> CodecError {
 }
 
 /// Unpacks the samples as the file stores them.
-fn unpack(file: Vec<u8>, limits: &Limits) -> Result<DecodingResult, CodecError> {
+pub(crate) fn unpack(file: Vec<u8>, limits: &Limits) -> Result<DecodingResult, CodecError> {
     let bytes_max = usize::try_from(limits.decoded_bytes_max).unwrap_or(usize::MAX);
     let mut decoder_limits = TiffLimits::default();
     (decoder_limits.decoding_buffer_size, decoder_limits.intermediate_buffer_size) = (bytes_max, bytes_max);

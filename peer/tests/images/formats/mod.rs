@@ -1,6 +1,7 @@
 //! What cards, phones and old disks hold: films and RAW of many makers, HDR, dates in odd places, and files that are not meant.
 
 mod builds;
+pub(super) mod cmyk;
 pub(super) mod colour_spaces;
 mod dates;
 mod films;

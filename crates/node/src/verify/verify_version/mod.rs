@@ -89,7 +89,7 @@ pub fn recipe_with_background(
     };
 
     let completed = with_background_from(&file)?;
-    // The author may have had an earlier release, which gets other pixels of HDR and of some RAWs.
+    // The author may have had an earlier release, which gets other pixels of HDR, of CMYK and of some RAWs.
     if completed.is_err()
         && let Some(marked) = codec::for_earlier_releases(&file)
     {
@@ -198,7 +198,8 @@ pub(crate) fn decode_as_author(
     Ok(picture)
 }
 
-/// The earliest releases took the samples of an HDR picture as they are, and name the plain decoder for that.
+/// The earliest releases took the samples of an HDR picture as they are, and name the plain decoder for that. So do the
+/// releases that ignored the profile of a CMYK picture.
 fn decode_pixels_as_author(
     version: &Version,
     source: &[u8],
@@ -210,12 +211,16 @@ fn decode_pixels_as_author(
 
     let picture = decode(source)?;
     let probe = &picture.decoded.probe;
-    if !probe.is_hdr() || probe.pixel_engine() == version.pixel_engine {
-        return Ok(picture);
-    }
+    let marked = match probe {
+        _ if probe.pixel_engine() == version.pixel_engine => None,
+        _ if probe.is_hdr() => Some(codec::without_hdr_mark(source)),
+        _ if probe.has_ink_profile() => codec::for_earlier_releases(source),
+        _ => None,
+    };
+    let Some(marked) = marked else { return Ok(picture) };
     // Its memory is needed for the next one.
     drop(picture);
-    decode(&codec::without_hdr_mark(source))
+    decode(&marked)
 }
 
 /// If the source cannot be decoded, no version was made from it, so the statement is false. A source that is too large
