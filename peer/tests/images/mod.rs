@@ -21,6 +21,7 @@ mod heal;
 mod history;
 mod large;
 mod library;
+mod looking_first;
 mod many;
 mod notes;
 pub(crate) mod open;

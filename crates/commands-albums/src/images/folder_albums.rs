@@ -32,7 +32,7 @@ pub(super) async fn add_as_albums(
         if progress_sender.is_closed() {
             break;
         }
-        if AddImage::finds_nothing_in(node, folder.clone()).await? {
+        if request.finds_nothing_in(node, folder.clone()).await? {
             empty_folders.push(name);
             continue;
         }

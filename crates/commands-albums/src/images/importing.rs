@@ -78,7 +78,7 @@ pub(crate) async fn import_part(
         let read_group = Arc::clone(import).read_group(Arc::clone(&files), first);
         (first < total).then(|| AbortOnDropHandle::new(platform::tasks::spawn(read_group)))
     };
-    let mut group_store = GroupStore::new(node, total, bar.1 >= INDEXED_FILES_MIN);
+    let mut group_store = GroupStore::new(node, total, bar.1 >= INDEXED_FILES_MIN && !import.is_dry_run());
     let (mut read_count, mut done_count) = (0, 0);
     let mut reading = start_reading(0);
     let mut checks: VecDeque<FileCheck> = VecDeque::new();

@@ -9,7 +9,7 @@ use std::ffi::OsString;
 use decoder::DecodeError;
 use node::images::import::{self, FailedFile};
 
-use crate::images::add_image::{AddImage, AddedImages, FoundBy};
+use crate::images::add_image::{AddImage, AddedImages, FoundBy, read_exclusions};
 use crate::images::adding::entries_of;
 use crate::images::file_stamp::FileStamp;
 use crate::images::grown_file::{AddedBytes, GrownFile, remove_halves};
@@ -38,6 +38,9 @@ pub struct Arguments {
     /// Remove the GPS location from the photos
     #[arg(long)]
     pub strip_gps: bool,
+    /// Leave out files and folders with such a name, as add-image does; can be repeated
+    #[arg(long, value_name = "PATTERN")]
+    pub exclude: Vec<String>,
 }
 
 impl Typed for Arguments {
@@ -51,7 +54,8 @@ impl Typed for Arguments {
                 .because(Reason::MissingFolder { folder: dir.display().to_string() }));
         }
         let strip_gps = self.strip_gps || context.settings.strip_gps.value;
-        Ok(DoorTask::WatchFolder(WatchedFolder { album: context.album(), dir, strip_gps }))
+        let exclusions = read_exclusions(&self.exclude, std::slice::from_ref(&dir))?;
+        Ok(DoorTask::WatchFolder(WatchedFolder { album: context.album(), dir, strip_gps, exclusions }))
     }
 }
 

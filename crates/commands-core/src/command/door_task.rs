@@ -94,6 +94,7 @@ pub struct WatchedFolder {
     pub album: Option<String>,
     pub dir: PathBuf,
     pub strip_gps: bool,
+    pub exclusions: node::images::import::Exclusions,
 }
 
 /// What kind of link to the gallery is to be made.

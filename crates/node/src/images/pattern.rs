@@ -6,7 +6,7 @@ use unicode_normalization::UnicodeNormalization as _;
 /// Largest number of characters in a pattern: no name is that long.
 pub(crate) const PATTERN_CHARS_MAX: usize = 512;
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Pattern {
     glob: glob::Pattern,
     /// Whether capital and small letters differ. They do if the pattern has a capital letter, as in fd and in ripgrep's

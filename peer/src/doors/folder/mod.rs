@@ -91,6 +91,9 @@ pub(crate) async fn run_as_job(
             findings.remarks.push(readability_line(folder, folder_error.as_ref()));
         }
 
+        findings.changed.retain(|path| !folder.exclusions.excludes(path));
+        findings.left_out.retain(|(path, _)| !folder.exclusions.excludes(path));
+
         for path in &findings.gone {
             retries.remove(path);
             not_added.remove(path);

@@ -9,6 +9,7 @@
 
 pub mod again;
 mod classic;
+mod dry_run;
 mod people;
 mod previews;
 mod removed;
@@ -21,7 +22,7 @@ mod words;
 use std::ffi::OsString;
 
 use crdt::fact::Image;
-use node::images::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
+use node::images::import::{self, CheckedFile, EXCLUDED, Exclusions, FoundPath, Import, ImportedFile};
 use node::images::library::SentFolders;
 use node::loading::{AlbumUse, OneAlbum};
 
@@ -60,12 +61,16 @@ use commands_core::rights::will_contribute;
 /// --version-of adds a picture that you have edited in another program as a version of its photo. Nobody can verify such a
 /// version. If the photo has a crop or a box that hides something, --show asks first.
 ///
+/// --dry-run checks the files and lists those that would be added, but adds nothing. --exclude leaves out the files and
+/// folders whose names match a pattern, also in ZIP files. A pattern with a slash matches the end of a path.
+///
 /// With exactly three arguments, NAME HASH SIZE, the command adds an entry without a file. HASH is the file's BLAKE3 hash
 /// in 64 hex digits, and SIZE is its size in bytes. Another member can supply the file later. For experiments, you can use
 /// any word as the hash.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype add-image ~/trip/*.jpg ~/more
+  calotype add-image /media/card --exclude '*.CR3' --exclude private --dry-run
   calotype add-image ~/Pictures/*/ --as-albums
   calotype add-image ~/Downloads/takeout-*.zip --tag-folders
   calotype add-image retouched.jpg --version-of IMG_0042.JPG --show
@@ -87,11 +92,17 @@ pub struct Arguments {
     #[arg(long, conflicts_with = "name")]
     pub as_albums: bool,
     /// Add a single picture as a version of this photo
-    #[arg(long, value_name = "IMAGE", conflicts_with_all = ["as_albums", "tag_folders"])]
+    #[arg(long, value_name = "IMAGE", conflicts_with_all = ["as_albums", "tag_folders", "dry_run", "exclude"])]
     pub version_of: Option<String>,
     /// Show that version in the album, in place of the photo
     #[arg(long, requires = "version_of")]
     pub show: bool,
+    /// Leave out files and folders with such a name, in any case of letters; can be repeated
+    #[arg(long, value_name = "PATTERN")]
+    pub exclude: Vec<String>,
+    /// List what would be added, and add nothing
+    #[arg(long, conflicts_with = "as_albums")]
+    pub dry_run: bool,
 }
 
 impl Typed for Arguments {
@@ -110,13 +121,18 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(add.into()));
         }
 
-        if let Some(classic) = AddClassic::of_words(&self.paths, context.album())? {
+        // An entry without a file has nothing to look at, so with --dry-run all words are paths.
+        if !self.dry_run
+            && let Some(classic) = AddClassic::of_words(&self.paths, context.album())?
+        {
             return Ok(DoorTask::Ask(classic.into()));
         }
 
         // `Summer trip 2024` has the form NAME WORD SIZE too, but a folder of that name goes first.
         paths::refuse_split_path(&self.paths, context)?;
-        if let Some(classic) = classic::with_any_word(&self.paths, context)? {
+        if !self.dry_run
+            && let Some(classic) = classic::with_any_word(&self.paths, context)?
+        {
             return Ok(DoorTask::Ask(classic.into()));
         }
 
@@ -133,6 +149,8 @@ impl Typed for Arguments {
             strip_gps: self.strip_gps || context.settings.strip_gps.value,
             tag_folders: self.tag_folders,
             as_albums: self.as_albums,
+            exclude: self.exclude,
+            dry_run: self.dry_run,
             found_by: None,
         };
         Ok(DoorTask::Ask(add.into()))
@@ -150,6 +168,9 @@ pub struct AddImage {
     pub tag_folders: bool,
     /// Whether each path is a folder that goes into an album of its name.
     pub as_albums: bool,
+    /// The patterns of `--exclude`.
+    pub exclude: Vec<String>,
+    pub dry_run: bool,
     /// Who chose the paths. `None`: the user has typed them.
     pub found_by: Option<FoundBy>,
 }
@@ -198,6 +219,9 @@ impl Command for AddImage {
         let album = node.with(move |node| node.album_id(label.as_deref()).ok()).await?;
 
         let (report, command) = self.add_files(found_by, node, progress_sender).await?;
+        if report.would_add.is_some() {
+            return report.into_result().map(AddReply::Images);
+        }
 
         // Without `--as`, a file that counts as added is new to the album.
         let may_be_known = has_name || report.added.is_empty();
@@ -237,9 +261,11 @@ impl AddImage {
     }
 
     /// Whether a folder could be read, and has no photo or video at all.
-    pub(super) async fn finds_nothing_in(node: &Handle, folder: PathBuf) -> Result<bool> {
+    pub(super) async fn finds_nothing_in(&self, node: &Handle, folder: PathBuf) -> Result<bool> {
         let home = node.with(|node| node.home.path().to_owned()).await?;
-        let (sources, report) = blocking(move || Sources::find(vec![folder], None, &home)).await?;
+        let exclusions = read_exclusions(&self.exclude, std::slice::from_ref(&folder))?;
+        let (sources, report) =
+            blocking(move || Sources::find(vec![folder], exclusions, None, &home)).await?;
 
         let is_readable = report.failed.iter().all(|failed| failed.code == Code::NotFound);
         Ok(sources.file_count() == 0 && report.left_out.is_empty() && is_readable)
@@ -266,7 +292,9 @@ impl AddImage {
         let unwanted = removed::unwanted_files(node, id, &found_by, &self.paths).await?;
         let frames = previews::sent_frames(sent.as_ref());
         let home = node.with(|node| node.home.path().to_owned()).await?;
-        let (mut sources, mut report) = blocking(move || Sources::find(self.paths, sent, &home)).await?;
+        let exclusions = read_exclusions(&self.exclude, &self.paths)?;
+        let (mut sources, mut report) =
+            blocking(move || Sources::find(self.paths, exclusions, sent, &home)).await?;
         if name.is_some() && sources.file_count() != 1 {
             let message = format!("--as gives one name, but there are {} files", sources.file_count());
             let hint = "add them without --as, or one at a time";
@@ -274,9 +302,15 @@ impl AddImage {
         }
         let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
         let import = Import::new(node, id, name, self.strip_gps).await.without(unwanted).with_frames(frames);
-        let import = import.awaiting_paused_copies(matches!(found_by, FoundBy::Watcher));
+        let import =
+            import.awaiting_paused_copies(matches!(found_by, FoundBy::Watcher)).with_dry_run(self.dry_run);
         let (outcomes, mut found) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
+        if self.dry_run {
+            let mut report = report.with_dry_run(node, id, outcomes).await?;
+            report.paths_mut().for_each(|path| sources.show_origin(path));
+            return Ok((report, None));
+        }
         settle_sidecars(node, id, &outcomes, &mut found).await?;
         let (mut images, mut removed_files, mut told_files) = (Vec::new(), Vec::new(), Vec::new());
         let stated_of = |path: &PathBuf| match &found_by {
@@ -352,13 +386,22 @@ async fn keep_again(node: &Handle, files: BTreeSet<BlobHash>) -> Result<()> {
         .await
 }
 
+/// Reads the patterns of `--exclude`, for an import of these paths.
+pub fn read_exclusions(patterns: &[String], paths: &[PathBuf]) -> Result<Exclusions> {
+    Exclusions::new(patterns, paths)
+        .map_err(|hint| Failure::new(Code::Usage, "a pattern of --exclude is wrong", hint))
+}
+
 /// Finds the files to import at these paths, which may be folders. The report gets what cannot be imported.
-fn list_files(paths: &[PathBuf], report: &mut AddedImages) -> Vec<PathBuf> {
+fn list_files(paths: &[PathBuf], is_excluded: IsExcluded<'_>, report: &mut AddedImages) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    import::find_files(paths, &mut |found| files.extend(report.note_found(found)));
+    import::find_files(paths, &mut |found| files.extend(report.note_found(found, is_excluded)));
     report.left_out.sort_by(|one, other| one.kind.cmp(&other.kind));
     files
 }
+
+/// Tells whether `--exclude` leaves out the file with this path.
+type IsExcluded<'a> = &'a dyn Fn(&std::path::Path) -> bool;
 
 /// An image that the album does not have yet.
 struct NewImage {
@@ -394,8 +437,12 @@ fn sort_bursts(images: Vec<NewImage>) -> Vec<NewImage> {
 
 impl AddedImages {
     /// Returns a file that is to be imported, and notes anything else.
-    fn note_found(&mut self, found: FoundPath) -> Option<PathBuf> {
+    fn note_found(&mut self, found: FoundPath, is_excluded: IsExcluded<'_>) -> Option<PathBuf> {
         match found {
+            FoundPath::File(path) | FoundPath::Unsupported(path, _) if is_excluded(&path) => {
+                self.passed_over.entry(EXCLUDED.to_owned()).or_default().push(path.display().to_string());
+            }
+            FoundPath::Failed(failure) if is_excluded(failure.path.as_ref()) => {}
             FoundPath::File(path) => return Some(path),
             FoundPath::Failed(failure) => self.failed.push(failure),
             FoundPath::Unsupported(path, kind) => {

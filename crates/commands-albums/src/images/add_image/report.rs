@@ -20,6 +20,9 @@ const SINGLE_FAILURES_MAX: usize = 10;
 pub struct AddedImages {
     pub album: String,
     pub added: Vec<ImageEntry>,
+    /// Only for `--dry-run`: the paths of the files that would be added.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub would_add: Option<Vec<String>>,
     /// Files whose bytes the album had already.
     pub already: Vec<KnownImage>,
     /// Files in folders whose images were removed from the album, and stay so.
@@ -107,7 +110,7 @@ impl AddedImages {
     /// The command's result. If some files could not be added, it is a failure that also carries what was added.
     pub fn into_result(self) -> Result<AddedImages> {
         let (failed_count, done_count) =
-            (self.failed.len(), self.added.len() + self.already.len() + self.waiting.unwrap_or(0) as usize);
+            (self.failed.len(), self.new_count() + self.already.len() + self.waiting.unwrap_or(0) as usize);
         let failure = match self.failed.first() {
             None if self.left_out.is_empty() => return Ok(self),
             None => {
@@ -120,6 +123,14 @@ impl AddedImages {
                 let message = format!("{}: {}", first.path, first.message);
                 Failure::new(first.code, message, first.hint.clone())
             }
+            Some(_) if self.would_add.is_some() => {
+                let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
+                Failure::new(
+                    Code::Partial,
+                    message,
+                    "nothing was added, as this is a dry run; see each message",
+                )
+            }
             Some(_) => {
                 let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
                 let undo = if self.added.is_empty() { "" } else { "; \0/undo takes the new ones back" };
@@ -131,6 +142,11 @@ impl AddedImages {
             }
         };
         Err(failure.with_reply(self))
+    }
+
+    /// How many images were added, or would be.
+    fn new_count(&self) -> usize {
+        self.would_add.as_ref().map_or(self.added.len(), Vec::len)
     }
 
     /// Why the file with this path has failed or was left out on purpose, if that is so.
@@ -149,6 +165,7 @@ impl AddedImages {
         (self.already.iter_mut().map(|file| &mut file.path))
             .chain(self.removed.iter_mut().map(|file| &mut file.path))
             .chain(self.failed.iter_mut().map(|file| &mut file.path))
+            .chain(self.would_add.iter_mut().flatten())
             .chain(&mut self.stripped)
             .chain(&mut self.side_files_unread)
             .chain(self.left_out.iter_mut().flat_map(|files| &mut files.paths))
@@ -156,9 +173,10 @@ impl AddedImages {
             .chain(self.words_left_out.iter_mut().map(|file| &mut file.path))
     }
 
-    /// The lines below the summary. They are as few for a library as for three photos.
+    /// The lines below the summary. Except in a dry run, they are as few for a library as for three photos.
     fn details(&self, paint: Paint) -> String {
-        let mut lines = Vec::new();
+        let mut lines: Vec<String> =
+            self.would_add.iter().flatten().map(|path| clean(path).to_string()).collect();
         match &self.added[..] {
             [] => {}
             [image] => {
@@ -244,8 +262,9 @@ impl AddedImages {
 
     /// `added 3 images to trip, 1 already here, 2 failed`
     fn summary(&self) -> String {
-        let count = human::count(self.added.len() as u64, "image", "images");
-        let mut parts = vec![format!("added {count} to {}", clean(&self.album))];
+        let count = human::count(self.new_count() as u64, "image", "images");
+        let verb = if self.would_add.is_some() { "would add" } else { "added" };
+        let mut parts = vec![format!("{verb} {count} to {}", clean(&self.album))];
         if !self.already.is_empty() {
             parts.push(format!("{} already here", self.already.len()));
         }
@@ -313,7 +332,7 @@ impl Show for AddedImages {
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let all_failed = self.added.is_empty()
+        let all_failed = self.new_count() == 0
             && self.already.is_empty()
             && self.waiting.is_none()
             && !self.failed.is_empty();

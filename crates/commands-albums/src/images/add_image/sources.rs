@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use node::images::import::{Import, ImportedFile, failed_file, name_as_text};
+use node::images::import::{EXCLUDED, Exclusions, Import, ImportedFile, failed_file, name_as_text};
 use node::images::library::{
     Archives, FoundWords, SentFolders, Surroundings, Withheld, WordsReader, archives_at,
 };
@@ -19,6 +19,7 @@ pub(super) struct Sources {
     files: Vec<PathBuf>,
     archive_paths: Vec<PathBuf>,
     archives: Arc<Archives>,
+    exclusions: Exclusions,
     reader: Arc<WordsReader>,
     /// What they are unpacked into.
     _folder: Option<tempfile::TempDir>,
@@ -28,6 +29,7 @@ impl Sources {
     /// Searches the folders and opens the archives. What cannot be imported is in the report. It blocks.
     pub(super) fn find(
         mut paths: Vec<PathBuf>,
+        exclusions: Exclusions,
         sent: Option<SentFolders>,
         home: &Path,
     ) -> Result<(Sources, AddedImages)> {
@@ -36,7 +38,7 @@ impl Sources {
             found.iter().filter(|it| !paths.contains(it)).filter_map(|it| it.parent()).collect();
         paths.retain(|path| !found.contains(path));
         let mut report = AddedImages::default();
-        let files = list_files(&paths, &mut report);
+        let files = list_files(&paths, &|path| exclusions.excludes(path), &mut report);
         // Such a folder need have no image of its own.
         report.failed.retain(|failed| !in_folders.contains(&Path::new(&failed.path)));
         report.passed_over.retain(|_, paths| {
@@ -56,7 +58,7 @@ impl Sources {
             (archives, failed) = Archives::open(found.clone(), made.path().to_owned());
             report.failed.extend(failed);
             for found in archives.take_not_unpacked() {
-                report.note_found(found);
+                report.note_found(found, &|path| exclusions.excludes(&origin_of(&archives, path)));
             }
             folder = Some(made);
         }
@@ -64,7 +66,10 @@ impl Sources {
         let surroundings = sent.map_or_else(on_disk, Surroundings::Sent);
         let (named, archives) = (paths.into_iter().collect(), Arc::new(archives));
         let reader = Arc::new(WordsReader::within(Arc::clone(&archives), surroundings));
-        Ok((Sources { named, files, archive_paths: found, archives, reader, _folder: folder }, report))
+        Ok((
+            Sources { named, files, archive_paths: found, archives, exclusions, reader, _folder: folder },
+            report,
+        ))
     }
 
     pub(super) fn file_count(&self) -> usize {
@@ -88,9 +93,11 @@ impl Sources {
         while first < self.archives.entry_count() && !progress_sender.is_closed() {
             let (archives, sender, mut so_far) =
                 (Arc::clone(&self.archives), progress_sender.clone(), std::mem::take(report));
+            let exclusions = self.exclusions.clone();
             let mut batch;
             (batch, *report) = blocking(move || {
-                let find = |folder: &Path| list_files(&[folder.to_owned()], &mut so_far);
+                let is_excluded = |path: &Path| exclusions.excludes(&origin_of(&archives, path));
+                let find = |folder: &Path| list_files(&[folder.to_owned()], &is_excluded, &mut so_far);
                 (archives.unpack_batch(first, find, &sender), so_far)
             })
             .await;
@@ -110,7 +117,8 @@ impl Sources {
             blocking(move || drop(batch)).await;
         }
         report.left += (self.archives.entry_count() - first) as u64;
-        let has_any = !outcomes.is_empty() || report.left > 0 || !report.left_out.is_empty();
+        let has_excluded = report.passed_over.contains_key(EXCLUDED);
+        let has_any = has_excluded || !outcomes.is_empty() || report.left > 0 || !report.left_out.is_empty();
         if let Some(path) =
             self.archive_paths.first().filter(|_| !has_any && !had_failures && report.failed.is_empty())
         {
@@ -177,10 +185,13 @@ impl Sources {
         below.iter().map(name_as_text).collect()
     }
 
-    /// Turns the path of an unpacked file into that by which people know it: `takeout.zip/Takeout/a.jpg`.
+    /// As [`origin_of`], for a path in a report.
     pub(super) fn show_origin(&self, path: &mut String) {
-        if let Some((archive, inside)) = self.archives.origin(Path::new(path)) {
-            *path = archive.join(inside).display().to_string();
-        }
+        *path = origin_of(&self.archives, Path::new(path)).display().to_string();
     }
+}
+
+/// The path by which people know a file. For an unpacked one that is `takeout.zip/Takeout/a.jpg`.
+fn origin_of(archives: &Archives, path: &Path) -> PathBuf {
+    archives.origin(path).map_or_else(|| path.to_owned(), |(archive, inside)| archive.join(inside))
 }

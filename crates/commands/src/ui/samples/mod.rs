@@ -170,6 +170,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         Reply::new(AddedImages {
             shown_for: None,
             waiting: None,
+            would_add: None,
             seen_by: Vec::new(),
             album: album(),
             added: images().into_iter().take(n).collect(),

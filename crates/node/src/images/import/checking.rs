@@ -58,13 +58,19 @@ impl Import {
         let (hash, size, whole, film) = match content {
             Content::Whole(hash) => (hash, bytes.len() as u64, Some(bytes), None),
             Content::Film(film) => {
-                let (size, copied) =
-                    (film.size, self.films.copy(&self.handle.blobs, film, &path, &name).await);
+                let (size, copied) = (
+                    film.size,
+                    self.films.copy(&self.handle.blobs, film, &path, &name, self.is_dry_run).await,
+                );
                 if state_before.has_changed(&path) {
                     return Err(still_copied(&path));
                 }
                 let (hash, copy) = copied.map_err(|failure| file_failure(&path, failure))?;
                 match self.names_in_album(vec![hash]).await.remove(&hash) {
+                    // A dry run makes no copy, so it has not learned whether the bytes are here.
+                    Some(name) if self.is_dry_run => {
+                        return Ok(ImportedFile::Known(KnownFile { path, hash, name }));
+                    }
                     Some(name) if copy.is_none() => {
                         self.handle
                             .enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs: vec![hash] }));
@@ -91,7 +97,7 @@ impl Import {
         let micros = taken.map_or(0, |taken| taken.micros);
         let no_preview = decoded.no_preview;
         let shown_poorly = decoded.shown_poorly;
-        let bytes = whole.into_iter().chain(decoded.preview).collect();
+        let bytes = whole.into_iter().chain(decoded.preview).filter(|_| !self.is_dry_run).collect();
         Ok(ImportedFile::New(Box::new(CheckedFile {
             path,
             image,

@@ -84,13 +84,14 @@ impl FilmCopier {
         self.turn.lock().await
     }
 
-    /// Returns the film's hash, and its copy unless the home has these bytes undamaged.
+    /// Returns the film's hash, and its copy unless the home has these bytes undamaged or this is a dry run.
     pub(crate) async fn copy(
         &self,
         blobs: &Blobs,
         film: Film,
         path: &Path,
         name: &str,
+        is_dry_run: bool,
     ) -> Result<(BlobHash, Option<StagedBlob>), Failure> {
         let [checking, copying] = ["checking", "importing"].map(|doing| match self.progress_sender.clone() {
             Some(sender) => reporting_bytes(blobs, sender, format!("{doing} {name}")),
@@ -108,9 +109,9 @@ impl FilmCopier {
             let failure = |error: BlobError| error.failure();
             let sizes = || checking.list().unwrap_or_default().into_iter().map(|(_, size)| size).collect();
             // A film that is added again needs no room for a second copy.
-            if stored_sizes.get_or_init(sizes).contains(&film.size) {
+            if is_dry_run || stored_sizes.get_or_init(sizes).contains(&film.size) {
                 let hash = checking.hash_source(&mut open()?, &path, film.size).map_err(failure)?;
-                if checking.read_in_pieces(&hash, &mut |_| Ok(())).is_ok() {
+                if is_dry_run || checking.read_in_pieces(&hash, &mut |_| Ok(())).is_ok() {
                     return Ok((BlobHash(hash), None));
                 }
             }

@@ -12,6 +12,7 @@
 
 mod checking;
 pub(crate) mod dating;
+mod exclusions;
 mod file_state;
 mod film;
 mod finding;
@@ -36,6 +37,7 @@ use crate::images::library::WordsReader;
 use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;
+pub use exclusions::{EXCLUDED, Exclusions};
 pub(crate) use finding::judge_by_name;
 pub use finding::{
     FolderEntry, JudgedFile, count_left_out_pictures, judge_entry, judge_file, list_unopened_files,
@@ -63,6 +65,8 @@ pub struct Import {
     strip_gps: bool,
     /// Whether a picture whose end is missing counts as still being copied if it was written lately.
     awaits_paused_copies: bool,
+    /// Whether the files are only checked, and nothing is stored.
+    is_dry_run: bool,
     /// When they are added, milliseconds since 1970.
     added_ms: u64,
     /// Decodes the pictures of this import, in child processes.
@@ -96,6 +100,7 @@ impl Import {
             name,
             strip_gps,
             awaits_paused_copies: false,
+            is_dry_run: false,
             added_ms: clock_ms(),
             decoders,
             unwanted,
@@ -124,6 +129,15 @@ impl Import {
     /// The same import, for a caller that tries again later if a file may still be being copied.
     pub fn awaiting_paused_copies(self, awaits_paused_copies: bool) -> Import {
         Import { awaits_paused_copies, ..self }
+    }
+
+    /// The same import, which stores nothing if this is true.
+    pub fn with_dry_run(self, is_dry_run: bool) -> Import {
+        Import { is_dry_run, ..self }
+    }
+
+    pub fn is_dry_run(&self) -> bool {
+        self.is_dry_run
     }
 
     /// The same import, without these files.
