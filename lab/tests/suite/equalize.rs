@@ -56,11 +56,16 @@ async fn the_command_writes_the_result_beside_where_it_runs() {
             .output()
             .unwrap()
     };
-    for _ in 0..2 {
-        let done = run(&["scan.png"]);
+    for flags in [&[][..], &["--force"]] {
+        let done = run(&[&["scan.png"], flags].concat());
         assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
         assert_eq!(String::from_utf8_lossy(&done.stdout), "wrote scan-EQUALIZED.png\n");
     }
+    for words in [&["scan.png"][..], &["scan.png", "-o", "scan.png"]] {
+        let refused = run(words);
+        assert!(!refused.status.success() && String::from_utf8_lossy(&refused.stderr).contains("--force"));
+    }
+    assert!(std::fs::read(service.path().join("scan.png")).unwrap() == png(&source));
     let made = std::fs::read(service.path().join("scan-EQUALIZED.png")).unwrap();
     assert_eq!(decoded(&made), filtered(&source, "equalize"));
     std::fs::write(service.path().join("text.png"), "no picture").unwrap();

@@ -236,7 +236,7 @@ fn a_recipe_from_file_to_file() {
     );
     assert!(done["decode_ms"].is_number() && done["filter_ms"].is_number() && done["encode_ms"].is_number());
     // Threads and tiles do not show in the pixels, odd as they may be.
-    let soft = ["apply", "in.bmp", "soft.png", "blur:3+resize:31x17+edges"];
+    let soft = ["apply", "--force", "in.bmp", "soft.png", "blur:3+resize:31x17+edges"];
     let plain = home.json(&soft);
     for more in [&["--threads", "1"][..], &["--tile", "1"], &["--threads", "3", "--tile", "7"]] {
         assert_eq!(home.json(&[&soft[..], more].concat())["pixel_hash"], plain["pixel_hash"], "{more:?}");
@@ -253,15 +253,20 @@ fn a_recipe_from_file_to_file() {
 
     // One's own file may be replaced; what fails replaces nothing.
     let before = std::fs::read(world.path("out.png")).unwrap();
-    assert_eq!(home.run(&["apply", "out.png", "out.png", "crop:3,0,9,9"], "").code, 2);
+    for from in ["in.bmp", "out.png"] {
+        let refusal = world::set_ups::refused(&home, &["apply", from, "out.png", "sepia"], "exists");
+        assert!(refusal.contains("--force"), "{refusal}");
+    }
+    assert_eq!(home.run(&["apply", "--force", "out.png", "out.png", "crop:3,0,9,9"], "").code, 2);
     std::fs::write(world.path("notes.png"), "no picture").unwrap();
-    assert_eq!(home.run(&["apply", "notes.png", "out.png", "sepia"], "").code, 1);
-    assert_eq!(home.run(&["apply", "gone.png", "out.png", "sepia"], "").code, 4);
+    assert_eq!(home.run(&["apply", "--force", "notes.png", "out.png", "sepia"], "").code, 1);
+    assert_eq!(home.run(&["apply", "--force", "gone.png", "out.png", "sepia"], "").code, 4);
     assert_eq!(home.run(&["apply", "in.bmp", "out.tif", "sepia"], "").code, 2);
     assert_eq!(home.run(&["apply", "in.bmp", "nowhere/out.png", "sepia"], "").code, 4);
     std::fs::write(world.path("large.bmp"), world::bitmap(2000, 2000)).unwrap();
     let slow = ["median:20"; 8].join("+");
-    let mut child = home.command(&["apply", "large.bmp", "out.png", &slow]).capture_output().spawn().unwrap();
+    let mut child =
+        home.command(&["apply", "--force", "large.bmp", "out.png", &slow]).capture_output().spawn().unwrap();
     let pid = rustix::process::Pid::from_child(&child);
     // In the background of a script SIGINT is ignored until the program has its own handler.
     world::wait_for("a handler of SIGINT", || {
@@ -272,7 +277,7 @@ fn a_recipe_from_file_to_file() {
     rustix::process::kill_process(pid, rustix::process::Signal::INT).unwrap();
     assert!(!child.wait().unwrap().success());
     assert_eq!(std::fs::read(world.path("out.png")).unwrap(), before);
-    home.ok(&["apply", "out.png", "out.png", "crop:0,0,1,1"]);
+    home.ok(&["apply", "--force", "out.png", "out.png", "crop:0,0,1,1"]);
     assert_ne!(std::fs::read(world.path("out.png")).unwrap(), before);
     let strays = std::fs::read_dir(world.path(".")).unwrap().flatten();
     let strays: Vec<_> =

@@ -49,7 +49,7 @@ fn the_files_are_those_of_the_whole_picture() {
             let whole =
                 recipe.parse::<Recipe>().unwrap().apply(&decoded.raster, &mut |_| ControlFlow::Continue(()));
             let whole = whole.unwrap();
-            let report = home.json(&["apply", "source", name, recipe, "--threads", threads]);
+            let report = home.json(&["apply", "--force", "source", name, recipe, "--threads", threads]);
             assert_eq!(
                 report["pixel_hash"],
                 blake3::Hash::from(whole.pixel_hash()).to_hex().as_str(),

@@ -43,7 +43,7 @@ fn apply_puts_a_picture_a_colour_or_nothing_behind_a_person() {
     write_pictures(&world);
     let home = world.home("alice");
     for (what, behind) in [("sea.png", &SEA[..]), ("#00b140", &[0, 0xb1, 0x40]), ("none", &[0; 4])] {
-        home.ok(&["apply", "her.png", "out.png", &format!("background:{what}")]);
+        home.ok(&["apply", "--force", "her.png", "out.png", &format!("background:{what}")]);
         assert_eq!(pixel(&world, "out.png", WALL), behind, "{what}");
         assert_eq!(pixel(&world, "out.png", PERSON)[..3], pixel(&world, "her.png", PERSON), "{what}");
         std::fs::remove_file(world.path("out.png")).unwrap();
@@ -99,8 +99,8 @@ fn people_read_the_name_of_a_background_and_scripts_its_hash() {
     for line in [
         "filter her.png background:sea.png+sepia --as new.webp",
         "filter --all background:sea.png+sepia",
-        "apply her.png out.png background:sea.png+sepia",
-        "preview her.png background:sea.png+sepia -o out.png",
+        "apply --force her.png out.png background:sea.png+sepia",
+        "preview --force her.png background:sea.png+sepia -o out.png",
         "get-images",
         "info her.png",
         "verify new.webp",
@@ -134,10 +134,10 @@ fn the_reply_says_when_nobody_was_found() {
         ("filter sea.png background:white", true),
         ("filter sea.png backdrop:invert", true),
         ("filter her.png crop:60,0,2,2+background:none", true),
-        ("apply sea.png out.png background:none", true),
-        ("preview sea.png background:none -o out.png", true),
+        ("apply --force sea.png out.png background:none", true),
+        ("preview --force sea.png background:none -o out.png", true),
         ("filter her.png background:white", false),
-        ("apply her.png out.png background:none", false),
+        ("apply --force her.png out.png background:none", false),
         ("filter sea.png sepia", false),
     ] {
         let run = alice.run(&line.split(' ').collect::<Vec<_>>(), "");
@@ -158,7 +158,10 @@ fn short_forms_of_a_recipe_are_stored_in_full() {
 
     assert_eq!(alice.json(&["filter", "her.png", "blur"])["image"]["recipe"], "blur:2");
     assert_eq!(alice.json(&["preview", "her.png", "background", "red"])["recipe"], "background:red");
-    assert_eq!(alice.json(&["apply", "her.png", "out.png", "brightness", "-20"])["recipe"], "brightness:-20");
+    assert_eq!(
+        alice.json(&["apply", "--force", "her.png", "out.png", "brightness", "-20"])["recipe"],
+        "brightness:-20"
+    );
 
     let script = alice.run(&[], "/filter her.png blur 3\n");
     assert!(script.out.contains("blur:3 of her.png"), "{script:?}");

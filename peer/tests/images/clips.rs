@@ -58,7 +58,7 @@ fn a_clip_from_file_to_file() {
     let mut hashes = Vec::new();
     for out in ["out.gif", "out.webp"] {
         for more in [&[][..], &["--threads", "3", "--tile", "7"]] {
-            let done = home.json(&[&["apply", "in.gif", out, "sepia+flip:h"], more].concat());
+            let done = home.json(&[&["apply", "--force", "in.gif", out, "sepia+flip:h"], more].concat());
             assert_eq!((&done["frames"], &done["length_ms"]), (&5.into(), &350.into()), "{done}");
             hashes.push(done["pixel_hash"].clone());
             let (info, frames) = read(&std::fs::read(world.path(out)).unwrap());

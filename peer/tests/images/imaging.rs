@@ -166,6 +166,11 @@ fn looked_at_before_it_is_added() {
     let bins = versions["a"]["histogram"].as_array().unwrap();
     let pixels: u64 = bins.iter().map(|bin| bin.as_u64().unwrap()).sum();
     assert_eq!((bins.len(), pixels), (256, 32 * 24));
+    for words in [["compare", "large.bmp", "large.bmp"], ["preview", "large.bmp", "invert"]] {
+        let before = std::fs::read(world.path("seen.webp")).unwrap();
+        crate::world::set_ups::refused(&home, &[&words[..], &["-o", "seen.webp"]].concat(), "exists");
+        assert!(std::fs::read(world.path("seen.webp")).unwrap() == before);
+    }
     let same = home.json(&["compare", "large.bmp", "large.bmp", "-o", "nothing.png"]);
     assert_eq!(
         (&same["identical"], &same["psnr"], &same["ssim"], &same["mse"]),
@@ -195,7 +200,7 @@ fn colours_of_another_image() {
     let name = made["image"]["name"].as_str().unwrap();
     assert_eq!(name, "large.transfer+blur-2.webp");
     // The same by the album, by a preview and by files.
-    let seen = home.json(&["preview", "large.bmp", "transfer:b.bmp+blur:2", "-o", "seen.webp"]);
+    let seen = home.json(&["preview", "--force", "large.bmp", "transfer:b.bmp+blur:2", "-o", "seen.webp"]);
     assert_eq!(seen["recipe"], recipe.as_str());
     let applied = home.json(&["apply", "large.bmp", "seen2.webp", "transfer:b.bmp+blur:2"]);
     assert_eq!(applied["recipe"], recipe.as_str());
@@ -259,7 +264,7 @@ fn the_place_is_taken_out() {
     let said = home.run(&["apply", "odd.jpg", "odd.png", "invert", "--strip-gps"], "");
     assert!(said.err.contains("may still tell where it was taken"), "{said:?}");
     for (flag, expect) in [(None, true), (Some("--strip-gps"), false)] {
-        let args = ["apply", "plain.jpg", "applied.jpg", "invert"];
+        let args = ["apply", "--force", "plain.jpg", "applied.jpg", "invert"];
         home.ok(&args.into_iter().chain(flag).collect::<Vec<_>>());
         let bytes = std::fs::read(world.path("applied.jpg")).unwrap();
         assert_eq!(bytes.windows(place.len()).any(|window| window == place), expect);

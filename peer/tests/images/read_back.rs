@@ -63,7 +63,7 @@ fn an_mp4_is_read_back() {
             writer.add(&frame.unwrap(), 40).unwrap();
         }
         writer.finish().unwrap();
-        world.home("nobody").ok(&["apply", "in.webp", "out.mp4", "invert"]);
+        world.home("nobody").ok(&["apply", "--force", "in.webp", "out.mp4", "invert"]);
         let mut ffmpeg = Command::new("ffmpeg");
         ffmpeg.args(["-nostdin", "-v", "error", "-i"]).arg(world.path("out.mp4"));
         let video = output_of(ffmpeg.args(["-r", "25", "-f", "rawvideo", "-pix_fmt", "rgb24", "-"]));

@@ -38,7 +38,7 @@ fn the_recipe_begins_at_the_first_word_that_names_no_image() {
         ("enhance 40%", "enhance:40"),
     ] {
         assert_eq!(recipe_of(&alice, &format!("filter small.bmp {typed}")), stored);
-        assert_eq!(alice.json(&words(&format!("apply small.bmp out.png {typed}")))["recipe"], stored);
+        assert_eq!(alice.json(&words(&format!("apply --force small.bmp out.png {typed}")))["recipe"], stored);
         assert_eq!(alice.json(&words(&format!("preview small.bmp {typed}")))["recipe"], stored);
     }
 

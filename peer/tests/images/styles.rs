@@ -21,7 +21,7 @@ fn painted_in_a_style() {
     );
     assert_eq!(home.json(&["verify", "large.style-starry.webp"])["verified"], true);
     let pixels = |flags: &[&str]| {
-        home.json(&[&["apply", "large.bmp", "out.png", "style:starry"], flags].concat())["pixel_hash"].clone()
+        home.json(&[&["apply", "--force", "large.bmp", "out.png", "style:starry"], flags].concat())["pixel_hash"].clone()
     };
     let one = pixels(&["--threads", "1"]);
     assert!(one.is_string());
@@ -44,7 +44,7 @@ fn painted_in_the_style_of_another_image() {
     assert_eq!(home.json(&["verify", "a.style+blur-2.webp"])["verified"], true);
 
     // Nobody is in the picture: all of it is background.
-    let behind = home.json(&["apply", "a.bmp", "out.webp", "backdrop:style:starry"]);
+    let behind = home.json(&["apply", "--force", "a.bmp", "out.webp", "backdrop:style:starry"]);
     assert_eq!(behind["recipe"], "backdrop:style:starry");
     // A mistyped style is no image either.
     for command in [&["filter", "a.bmp", "style:stary"][..], &["apply", "a.bmp", "out.webp", "style:stary"]] {

@@ -38,7 +38,7 @@ fn add_pictures(world: &World, home: &Home<'_>) {
 
 /// The pixels that somebody sees who applies the recipe to an image.
 fn seen(world: &World, home: &Home<'_>, image: &str, recipe: &str) -> Raster {
-    home.ok(&["preview", image, recipe, "-o", "seen.png"]);
+    home.ok(&["preview", "--force", image, recipe, "-o", "seen.png"]);
     let file = std::fs::read(world.path("seen.png")).unwrap();
     codec::decode(&file, &codec::Limits::default()).unwrap().raster
 }
