@@ -94,7 +94,7 @@ fn a_single_command_keeps_its_pixels_and_offers_the_stronger_line() {
         ("filter wide.bmp style:ink", "calotype filter wide.bmp resize:1500+style:ink"),
         ("filter --all oil", "oil:auto"),
         ("preview wide.bmp blur -o out.png", "calotype preview wide.bmp blur:8"),
-        ("apply wide.bmp out.png blur", "calotype apply wide.bmp out.png blur:8"),
+        ("apply wide.bmp new.png blur", "calotype apply wide.bmp new.png blur:8 --force"),
     ] {
         let run = home.run(&words(line), "");
         assert!(run.code == 0 && run.err.contains(offer), "{line}: {run:?}");

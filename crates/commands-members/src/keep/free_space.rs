@@ -48,12 +48,14 @@ pub struct FreeSpace {
 }
 
 /// What becomes of the user's own originals of which only one other person has a copy.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub enum OwnOriginals {
     #[default]
     Ask,
+    /// They go, if they are the ones that the question has listed.
+    Free(Consent),
+    /// They stay, and the others go.
     Keep,
-    Free,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -78,23 +80,20 @@ impl Typed for FreeSpace {
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
-        if context.flags.yes {
-            self.own_originals = OwnOriginals::Free;
-        }
         Ok(DoorTask::Ask(self.into()))
     }
 }
 
 impl FreeSpace {
     /// The question about the user's own originals with these names.
-    fn question(self, names: &[String]) -> Question {
+    fn question(self, names: &[String], consent: Consent) -> Question {
         let text = format!(
             "Only one other member has a copy of {} that you added: {}\n\
              If that member removes you or loses the files, you cannot get them back.\n",
             human::count(names.len() as u64, "original", "originals"),
             human::list_names(names, 10)
         );
-        let confirmed = FreeSpace { own_originals: OwnOriginals::Free, ..self };
+        let confirmed = FreeSpace { own_originals: OwnOriginals::Free(consent), ..self };
         let otherwise = Otherwise::Stop("nothing was freed".to_owned());
         Question::new(text, "Leave your own originals to one other member?", confirmed, otherwise)
     }
@@ -167,13 +166,16 @@ impl Command for FreeSpace {
 
         let files: BTreeSet<BlobHash> = images.iter().map(|(_, blob)| *blob).collect();
         let mut rule = node.with(|node| keep::limits(node).proof_rule()).await?;
-        rule.trusts_one_person |= self.own_originals == OwnOriginals::Free;
-        if self.own_originals == OwnOriginals::Ask && !rule.trusts_one_person {
+        if self.own_originals != OwnOriginals::Keep && !rule.trusts_one_person {
             let at_stake = keep::left_to_one_person(node, files.clone(), rule).await?;
-            let named = images.iter().filter(|(_, blob)| at_stake.contains(blob));
-            let names: Vec<String> = named.map(|(name, _)| name.clone()).collect();
-            if !names.is_empty() {
-                return Err(self.question(&names).into());
+            let needed = Consent::to(&at_stake);
+            rule.trusts_one_person =
+                matches!(&self.own_originals, OwnOriginals::Free(given) if given.covers(&needed));
+
+            if !at_stake.is_empty() && !rule.trusts_one_person {
+                let named = images.into_iter().filter(|(_, blob)| at_stake.contains(blob));
+                let names: Vec<String> = named.map(|(name, _)| name).collect();
+                return Err(self.question(&names, needed).into());
             }
         }
 
