@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 
 use crdt::Album;
+use crdt::fact::Image;
 use crdt::id::{AlbumId, BlobHash, PublicKey, UserId, VaultId};
 
 use super::{Permit, trash_files};
@@ -134,13 +135,15 @@ impl Engine {
         Freeing { copies: rule.copies.max(1), guarded, proofs, asked: BTreeSet::new() }
     }
 
-    /// Whether a file is an original that the user has added, and the rule does not leave those to one other person. A version
-    /// is not meant, since its recipe makes it again.
+    /// Whether the user has added a file that cannot be made again, and the rule does not leave those to one other person.
     fn is_guarded(&self, blob: &BlobHash, rule: ProofRule) -> bool {
+        // The pixel engine of a recipe is `DECODER/FILTERS`. A version from another program names no such pair.
+        let has_recipe =
+            |image: &Image| image.version.as_ref().is_some_and(|it| it.pixel_engine.contains('/'));
+
         let me = self.me().map(|me| me.author.user());
         let mut entries = self.albums().flat_map(|album| album.images_of_blob(blob));
-        !rule.trusts_one_person
-            && entries.any(|view| Some(view.added_by) == me && view.image.version.is_none())
+        !rule.trusts_one_person && entries.any(|view| Some(view.added_by) == me && !has_recipe(&view.image))
     }
 
     /// `None` if the device is not linked.
