@@ -67,7 +67,7 @@ pub use decode::{for_earlier_decoder, for_earlier_releases, has_hdr_mark};
 pub use decode::{forget_found_colour_space, png_without_colour_codes};
 pub use encode::{
     ENCODER_JPEG, ENCODER_PNG, ENCODER_WEBP, ENCODERS, EncodeError, Encoded, encode_as, encode_file,
-    encode_filtered, encode_version, encode_version_by,
+    encode_filtered, encode_jpeg_file, encode_version, encode_version_by,
 };
 pub use error::CodecError;
 pub use exif::Camera;

@@ -10,6 +10,7 @@ mod by_rating;
 mod cameras;
 pub(crate) mod clips;
 mod decoder;
+mod delivery;
 #[cfg(target_os = "linux")]
 pub(crate) mod exfat;
 mod export_web;

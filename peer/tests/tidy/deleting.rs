@@ -9,6 +9,7 @@ const MAKERS_OF_PERMITS: &[&str] = &[
     "answers/src/mailbox/mod.rs",
     "answers/src/mailbox/taking.rs",
     "commands-albums/src/images/export_web/folder.rs",
+    "commands-albums/src/images/writing/delivery.rs",
     "commands-albums/src/images/writing/followed/leftovers.rs",
     "commands-members/src/keep/delete_set_aside.rs",
     "commands-sharing/src/phones/sent_files.rs",

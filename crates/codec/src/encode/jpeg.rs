@@ -1,7 +1,8 @@
 //! Writes a picture as a JPEG: packs its metadata into *segments*, the pieces of at most 64 KiB in which a JPEG has it, and
 //! hands them with the pixels to our own encoder, [`JpegWriter`].
 //!
-//! [`write_jpeg`] writes a whole picture. [`start_jpeg_file`] is for a caller that adds the rows itself.
+//! [`write_jpeg`] writes a whole picture. [`start_jpeg_file`] is for a caller that adds the rows itself. Our encoder keeps the
+//! colour of every pixel, so [`write_subsampled_jpeg`] leaves small files to the crate `jpeg-encoder`.
 
 use filters::Shape;
 
@@ -34,6 +35,26 @@ pub(crate) fn write_jpeg(
     Ok(Encoded { bytes: writer.finish(), media: Media::Jpeg, encoder })
 }
 
+/// Writes a JPEG of red, green and blue in which each four pixels share their colour (4:2:0), as libjpeg does by default.
+pub(super) fn write_subsampled_jpeg(
+    samples: &[u8],
+    (width, height): (u16, u16),
+    quality: u8,
+    metadata: &Metadata,
+) -> Result<Vec<u8>, EncodeError> {
+    let to_error = EncodeError::from_encoder(ENCODER_JPEG);
+    let mut bytes = Vec::new();
+    let mut encoder = jpeg_encoder::Encoder::new(&mut bytes, quality);
+    encoder.set_sampling_factor(jpeg_encoder::SamplingFactor::R_4_2_0);
+    encoder.set_chroma_subsampling_method(jpeg_encoder::ChromaSubsamplingMethod::Average);
+
+    for (number, content) in metadata_segments(metadata)? {
+        encoder.add_app_segment(number, content).map_err(|error| to_error(&error))?;
+    }
+    encoder.encode(samples, width, height, jpeg_encoder::ColorType::Rgb).map_err(|error| to_error(&error))?;
+    Ok(bytes)
+}
+
 /// Begins the JPEG that [`encode_file`](super::encode_file) writes of a picture without alpha. Also returns the id of the encoder.
 pub(crate) fn start_jpeg_file(
     shape: Shape,
@@ -52,7 +73,18 @@ fn start_jpeg(
     metadata: &Metadata,
 ) -> Result<(JpegWriter, &'static str), EncodeError> {
     let to_error = EncodeError::from_encoder(ENCODER_JPEG);
-    // Application segments, each with its number: 1 (APP1) for EXIF and XMP, 13 for IPTC, 2 for the colour profile.
+    let to_u16 = |side: u32| u16::try_from(side).map_err(|error| to_error(&error));
+    let size = (to_u16(size.0)?, to_u16(size.1)?);
+    let colors = if colors == 1 { Colors::Gray } else { Colors::Rgb };
+    Ok((
+        JpegWriter::new(size, colors, quality, &metadata_segments(metadata)?),
+        encoder_id(ENCODER_JPEG, metadata.xmp.is_some() || metadata.iptc.is_some()),
+    ))
+}
+
+/// Application segments, each with its number: 1 (APP1) for EXIF and XMP, 13 for IPTC, 2 for the colour profile.
+fn metadata_segments(metadata: &Metadata) -> Result<Vec<(u8, Vec<u8>)>, EncodeError> {
+    let to_error = EncodeError::from_encoder(ENCODER_JPEG);
     let mut segments = Vec::new();
     let exif = metadata.exif.as_deref().filter(|exif| exif.len() <= JPEG_EXIF_MAX);
     segments.extend(exif.map(|exif| (1, [b"Exif\0\0", exif].concat())));
@@ -67,11 +99,5 @@ fn start_jpeg(
             |(number, chunk): (u8, &[u8])| (2, [&b"ICC_PROFILE\0"[..], &[number, count], chunk].concat());
         segments.extend((1..=count).zip(chunks).map(segment));
     }
-    let to_u16 = |side: u32| u16::try_from(side).map_err(|error| to_error(&error));
-    let size = (to_u16(size.0)?, to_u16(size.1)?);
-    let colors = if colors == 1 { Colors::Gray } else { Colors::Rgb };
-    Ok((
-        JpegWriter::new(size, colors, quality, &segments),
-        encoder_id(ENCODER_JPEG, xmp.is_some() || iptc.is_some()),
-    ))
+    Ok(segments)
 }

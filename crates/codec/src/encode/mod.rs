@@ -8,6 +8,7 @@
 //! | [`encode_version_by`] | a version once more, with the bytes that the encoder which it names gave |
 //! | [`encode_as`] | the same bytes as for a version, but in a format that the caller chooses |
 //! | [`encode_file`] | a file for other programs, whose bytes no peer has to make again |
+//! | [`encode_jpeg_file`] | the same as a JPEG of a chosen quality |
 
 mod error;
 mod ids;
@@ -35,6 +36,8 @@ use webp::write_webp;
 
 /// JPEG quality of a version, from 1 to 100.
 const QUALITY: u8 = 92;
+/// From this quality on, a JPEG keeps the colour of every pixel. libvips and ImageMagick draw the same line.
+const FULL_COLOUR_QUALITY_MIN: u8 = 90;
 /// Longest side of a WebP, in pixels.
 pub(crate) const WEBP_SIDE_MAX: u32 = 16_383;
 /// Longest side of a JPEG, in pixels.
@@ -152,6 +155,21 @@ pub fn encode_as(media: Media, raster: &Raster, metadata: &Metadata) -> Result<E
 /// no larger. A later release of this program may write other bytes, so no album may refer to them.
 pub fn encode_file(media: Media, raster: &Raster, metadata: &Metadata) -> Result<Encoded, EncodeError> {
     write_as(media, raster, metadata, Compression::Quick)
+}
+
+/// Writes a JPEG like [`encode_file`], with a quality from 1 to 100 on the scale of libjpeg.
+pub fn encode_jpeg_file(raster: &Raster, metadata: &Metadata, quality: u8) -> Result<Vec<u8>, EncodeError> {
+    let KeptMetadata { metadata, .. } = kept_metadata(raster, metadata, XmpRules::Meta3)?;
+    let (Ok(width), Ok(height)) = (u16::try_from(raster.width), u16::try_from(raster.height)) else {
+        let side = raster.width.max(raster.height);
+        return Err(EncodeError::Side { media: Media::Jpeg, side, most: JPEG_SIDE_MAX });
+    };
+
+    let (samples, colors) = (eight_bit::opaque_samples(raster), raster.channels.colors());
+    if colors == 3 && quality < FULL_COLOUR_QUALITY_MIN {
+        return jpeg::write_subsampled_jpeg(&samples, (width, height), quality, &metadata);
+    }
+    Ok(write_jpeg(&samples, (raster.width, raster.height), colors, quality, &metadata)?.bytes)
 }
 
 fn write_as(

@@ -11,6 +11,7 @@ use crate::images::export_shown::ExportShown;
 use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
 use crate::images::finished::{FileWishes, JpegWish};
+use crate::images::name_pattern::NamePattern;
 use crate::images::purpose::Purpose;
 use crate::images::watched_output::WatchedForOthers;
 use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
@@ -32,6 +33,13 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 /// --size makes small JPEGs for other people. They have only their date, the album's caption, and the photographer and
 /// copyright. Videos keep only their pictures, sound and date. --keep-gps also keeps the location. A photo is left out
 /// while another album hides a part of it.
+///
+/// --credit names the member who added a photo as its photographer, if the file names none. --as 'weekend-##' numbers the
+/// files in the order of the selection, and renames nothing in the album.
+///
+/// A later export with --shown, --jpeg, --size or --as updates the files that such an export of this album has written into
+/// the folder. It deletes those whose photo has a new name, or whose number is no longer used. A file that somebody has
+/// changed or added stays as it is.
 ///
 /// --sidecars writes an XMP file x.jpg.xmp next to each x.jpg. It contains the caption, tags, people, comments, rating,
 /// date, location and rotation, and who added the photo. Other photo programs can read these files, and so can add-image.
@@ -60,6 +68,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
   calotype export ~/best --sort rating --limit 20
   calotype export ~/prints --shown --tag print
   calotype export ~/to-send --size 2048
+  calotype export ~/paper --tag best --sort taken --size 3000 --credit --as 'weekend-##'
   calotype export ~/library --sidecars --by-date
   calotype export ~/Pictures/trip --follow --by-date
   calotype export --web /media/usb/trip --taken 2024
@@ -95,6 +104,16 @@ pub struct Arguments {
     #[arg(long, value_name = "PIXELS", conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     #[arg(value_parser = clap::value_parser!(u32).range(16..=65_535))]
     pub size: Option<u32>,
+    /// As --jpeg, with this quality from 1 to 100 (default: 85 with --size, otherwise 92)
+    #[arg(long, value_name = "N", conflicts_with_all = ["web", "follow", "sidecars", "no_stacks", "all_albums"])]
+    #[arg(value_parser = clap::value_parser!(u8).range(1..=100))]
+    pub quality: Option<u8>,
+    /// With --size, name the member who added a photo as its creator, if the file names none
+    #[arg(long, requires = "size")]
+    pub credit: bool,
+    /// As --shown, and number the files; ## stands for the number
+    #[arg(long = "as", value_name = "PATTERN", conflicts_with_all = ["web", "follow", "sidecars", "no_stacks", "all_albums"])]
+    pub pattern: Option<String>,
     /// As --shown, and remove the GPS location from each file
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     pub strip_gps: bool,
@@ -107,9 +126,13 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    fn wants_jpegs(&self) -> bool {
+        self.jpeg || self.size.is_some() || self.quality.is_some()
+    }
+
     fn purpose(&self) -> Purpose {
         // A converted photo is meant to be passed on, so it must not show what an edit leaves out.
-        if !(self.shown || self.jpeg || self.size.is_some() || self.strip_gps) {
+        if !(self.shown || self.wants_jpegs() || self.strip_gps || self.pattern.is_some()) {
             return Purpose::Archive;
         }
 
@@ -119,9 +142,9 @@ impl Arguments {
 
     /// What the user wants of finished files. `None` for an archive.
     fn wishes(&self) -> Option<FileWishes> {
-        let jpeg = (self.jpeg || self.size.is_some()).then_some(JpegWish { long_side: self.size });
+        let jpeg = self.wants_jpegs().then_some(JpegWish { long_side: self.size, quality: self.quality });
         let purpose = self.purpose();
-        (purpose != Purpose::Archive).then_some(FileWishes { purpose, jpeg })
+        (purpose != Purpose::Archive).then_some(FileWishes { purpose, jpeg, credits: self.credit })
     }
 }
 
@@ -149,13 +172,14 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(ExportWeb { album: context.album(), dir, select }.into()));
         }
         let wishes = self.wishes();
+        let pattern = self.pattern.as_deref().map(NamePattern::new).transpose()?;
         let (album, select) =
             (context.album(), SelectFlags { stacks: self.stacks.are_taken(), ..self.select });
         let layout = self.layout;
         if let Some(zip) = self.zip {
             let export = ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout };
             return Ok(DoorTask::Ask(match wishes {
-                Some(wishes) => ExportShown::for_archive(export, wishes).into(),
+                Some(wishes) => ExportShown::for_archive(export, wishes, pattern).into(),
                 None => export.into(),
             }));
         }
@@ -167,7 +191,7 @@ impl Typed for Arguments {
             layout,
         };
         Ok(match wishes {
-            Some(wishes) => DoorTask::Ask(ExportShown::for_folder(export, wishes).into()),
+            Some(wishes) => DoorTask::Ask(ExportShown::for_folder(export, wishes, pattern).into()),
             None if self.all_albums => DoorTask::Ask(ExportTree::instead_of(export)?.into()),
             None if self.follow => DoorTask::Follow(export.into()),
             None => DoorTask::Ask(export.into()),
@@ -208,6 +232,9 @@ pub struct ExportReport {
     pub missing: Vec<String>,
     /// Files that are there with other bytes, and stayed.
     pub clashes: Vec<String>,
+    /// Files of an earlier export of finished files that this one has made needless.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deleted: Vec<String>,
     /// How many of the images the album shows turned. Their files are not.
     pub turned: u64,
     /// Only for `--web`.
@@ -303,6 +330,10 @@ pub(crate) fn chosen_images(
     Ok(images)
 }
 
+pub(super) fn deleted_text(names: &[String]) -> String {
+    format!("deleted, as left over from an earlier export: {}", human::list_names(names, 10))
+}
+
 impl Show for ExportReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         if let Some(web) = &self.web {
@@ -322,7 +353,7 @@ impl Show for ExportReport {
             0 => String::new(),
             _ => format!("{reason}: {}\n", human::list_names(names, 10)),
         };
-        let notes = note(&self.missing, "no copy on this computer, so not written")
+        let mut notes = note(&self.missing, "no copy on this computer, so not written")
             + &note(&self.clashes, "another file of that name is there, so not written")
             + &note(
                 &cleared.kept,
@@ -332,6 +363,7 @@ impl Show for ExportReport {
             + &note(&cleared.removed, REMOVED_REMARK)
             + &note(&cleared.recovered, RECOVERED_REMARK)
             + &crate::images::save::turned_note(self.turned);
+        notes.extend((!self.deleted.is_empty()).then(|| deleted_text(&self.deleted) + "\n"));
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }
 }

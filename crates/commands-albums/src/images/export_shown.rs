@@ -6,13 +6,14 @@ use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
 use node::storage::blobs::discard_if_damaged;
 
-use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
+use super::export::{Export, ExportLayout, ExportReport, ExportZip, deleted_text, nothing_to_pack};
 use super::files::write_failure;
 use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, no_jpeg};
+use super::name_pattern::NamePattern;
 use super::own_picture::picture_for;
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, ListedFile, finished_images};
-use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
+use super::writing::{ArchiveWriter, Delivery, DeliveryWriter, ImageToWrite, WriteOutcome, write_images};
 use commands_core::common::transfers;
 use commands_core::outsiders::left_out::undecoded_kind;
 use commands_core::prelude::*;
@@ -30,6 +31,7 @@ pub(crate) struct ExportShown {
     select: SelectFlags,
     by_date: bool,
     wishes: FileWishes,
+    pattern: Option<NamePattern>,
 }
 
 /// What a command is going to write.
@@ -55,35 +57,57 @@ impl Command for ExportShown {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (path, is_archive) = (self.path.clone(), self.is_archive);
-        let album = self.album.clone();
-        let listing = node.read_snapshot(move |node| self.list(node)).await??;
+        let pattern = self.pattern.as_ref().map(|pattern| pattern.text().to_owned());
+        let list = move |node: &Snapshot| {
+            let album = node.album(self.album.as_deref())?;
+            let listing = self.list(node, album)?;
+            let photos =
+                listing.images.iter().map(|(image, _)| (image.file.name.clone(), image.named_file(album)));
+            Ok::<_, Failure>((album.id(), BTreeMap::from_iter(photos), listing))
+        };
+        let (album, photos_by_name, listing) = node.read_snapshot(list).await??;
 
         if is_archive {
             if listing.images.is_empty() && listing.refused.is_empty() {
                 return Err(nothing_to_pack(&listing.report.album));
             }
             let writer = blocking(move || ArchiveWriter::open(path)).await?;
-            Box::pin(write(node, writer, listing, progress_sender)).await
-        } else {
-            let watched = WatchedForOthers::find(node, album).await?;
-            let writer = blocking(move || watched.open_export(path)).await?;
-            Box::pin(write(node, writer, listing, progress_sender)).await
+            return Box::pin(write(node, writer, listing, progress_sender)).await;
+        }
+
+        let watched = WatchedForOthers::find(node, Some(album.hex())).await?;
+        let dir = path.clone();
+        let folder = blocking(move || watched.open_export(dir)).await?;
+        let delivery = Delivery::read(node, album, path, pattern, photos_by_name).await?;
+        let writer = DeliveryWriter::new(delivery.clone(), folder)?;
+        let result = Box::pin(write(node, writer, listing, progress_sender)).await;
+
+        // What was written is noted also if other files have failed.
+        let deleted = delivery.finish(node, progress_sender.is_closed()).await;
+        match result {
+            Ok(report) => Ok(ExportReport { deleted: deleted?, ..report }),
+            Err(failure) => Err(match deleted.unwrap_or_default().as_slice() {
+                [] => failure,
+                names => {
+                    Failure { message: format!("{}; {}", failure.message, deleted_text(names)), ..failure }
+                }
+            }),
         }
     }
 }
 
 impl ExportShown {
-    pub(super) fn for_folder(export: Export, wishes: FileWishes) -> Self {
+    pub(super) fn for_folder(export: Export, wishes: FileWishes, pattern: Option<NamePattern>) -> Self {
         let Export { album, dir, select, layout } = export;
         let select = SelectFlags { stacks: true, ..select };
-        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date, wishes }
+        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date, wishes, pattern }
     }
 
-    pub(super) fn for_archive(export: ExportZip, wishes: FileWishes) -> Self {
+    pub(super) fn for_archive(export: ExportZip, wishes: FileWishes, pattern: Option<NamePattern>) -> Self {
         let ExportZip { album, zip, select, layout } = export;
         ExportShown {
             is_archive: true,
-            ..Self::for_folder(Export { album, dir: zip, select, layout }, wishes)
+            ..Self::for_folder(Export { album, dir: zip, select, layout }, wishes, pattern)
         }
     }
 
@@ -96,17 +120,21 @@ impl ExportShown {
         wish.is_met_by(&view.image) || undecoded_kind(&view).is_some_and(UndecodedMedia::is_film)
     }
 
-    fn list(&self, node: &Snapshot) -> Result<Listing> {
-        let album = node.album(self.album.as_deref())?;
+    fn list(&self, node: &Snapshot, album: &Album) -> Result<Listing> {
         let stacks = node::stacks::current(node, album);
 
         let views = self.select.find(node, album)?.views;
         let top_of = |file: BlobHash| stacks.top_above(&file).unwrap_or(file);
-        let photos: BTreeSet<BlobHash> = views.iter().map(|view| top_of(view.image.hash)).collect();
+        // Each photo with its number, in the order of the selection.
+        let mut numbers = BTreeMap::new();
+        for view in &views {
+            let next_number = numbers.len() + 1;
+            numbers.entry(top_of(view.image.hash)).or_insert(next_number);
+        }
 
         let mut pictures = Vec::new();
         let mut refused = Vec::new();
-        for photo in photos.iter().filter_map(|photo| album.images_of_blob(photo).pop()) {
+        for photo in numbers.keys().filter_map(|photo| album.images_of_blob(photo).pop()) {
             match picture_for(album, &stacks, &photo) {
                 Ok(picture) => pictures.push(picture.image.hash),
                 Err(refusal) => refused.push((photo.name, refusal)),
@@ -123,6 +151,10 @@ impl ExportShown {
         }
 
         for (image, _) in &mut images {
+            if let Some((pattern, number)) = self.pattern.as_ref().zip(numbers.get(&top_of(image.hash))) {
+                image.file.name = pattern.file_name(*number, numbers.len(), &image.file.name);
+                image.file.former_name.clone_from(&image.file.name);
+            }
             image.lay_out(node, album, ExportLayout { by_date: self.by_date, ..ExportLayout::default() });
         }
 

@@ -23,6 +23,8 @@ use commands_core::common::transfers;
 use commands_core::prelude::*;
 
 const KEEP_GPS_HINT: &str = "--jpeg converts a photo; --keep-gps writes the file with its location";
+/// The JPEG quality of a picture for others, unless the user has chosen one.
+const QUALITY_FOR_OTHERS: u8 = 85;
 
 /// What has to be done with a stored file. It gives the same bytes each time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -49,6 +51,8 @@ pub struct Finishing {
     purpose: Purpose,
     /// The album's caption, for a picture for others.
     caption: Option<String>,
+    /// The creator of a picture for others whose file names none.
+    credit: Option<String>,
     /// Whether the picture and its format stay as they are stored, and only metadata is removed.
     only_strips: bool,
 }
@@ -59,19 +63,26 @@ pub struct FileWishes {
     pub purpose: Purpose,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub jpeg: Option<JpegWish>,
+    /// Whether a picture for others names the member who added it, if its file names no creator.
+    pub credits: bool,
 }
 
 /// The wish that all pictures go out as JPEGs.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct JpegWish {
     /// The most pixels that the long side may have. A smaller picture is not enlarged.
     pub long_side: Option<u32>,
+    /// From 1 to 100. With it, a picture that is a JPEG already is written anew too.
+    #[serde(default)]
+    pub quality: Option<u8>,
 }
 
 impl JpegWish {
     pub(crate) fn is_met_by(self, picture: &Image) -> bool {
         let fits = |shape: &Shape| self.long_side.is_none_or(|side| shape.width.max(shape.height) <= side);
-        media_of(picture) == Some(Media::Jpeg) && picture.shape.as_ref().is_some_and(fits)
+        self.quality.is_none()
+            && media_of(picture) == Some(Media::Jpeg)
+            && picture.shape.as_ref().is_some_and(fits)
     }
 }
 
@@ -158,6 +169,7 @@ impl Finishing {
             conversion: None,
             purpose,
             caption: None,
+            credit: None,
             only_strips: false,
         }
     }
@@ -165,6 +177,11 @@ impl Finishing {
     /// Whether the picture and its format stay as they are stored.
     pub(crate) fn only_strips_place(&self) -> bool {
         self.only_strips
+    }
+
+    /// The same with a creator for a picture for others, in case its file names none.
+    pub(crate) fn with_credit(self, credit: Option<String>) -> Self {
+        Finishing { credit, ..self }
     }
 
     /// The same in another format, such as the one that a typed name promises.
@@ -180,11 +197,14 @@ impl Finishing {
         picture: &Image,
         photo: &Image,
         named: &Image,
-        FileWishes { purpose, jpeg }: FileWishes,
+        FileWishes { purpose, jpeg, .. }: FileWishes,
     ) -> Option<Self> {
         let turn = Photo::among(among, photo.hash).turn_of(album, &picture.hash);
         let conversion = match purpose.is_for_others() {
-            true => Some(jpeg.unwrap_or(JpegWish { long_side: None })),
+            true => {
+                let wish = jpeg.unwrap_or_default();
+                Some(JpegWish { quality: wish.quality.or(Some(QUALITY_FOR_OTHERS)), ..wish })
+            }
             false => jpeg.filter(|wish| !wish.is_met_by(picture)),
         };
 
@@ -332,7 +352,8 @@ impl Finishing {
     async fn finish_for_others(&self, decoder: &Decoder, bytes: Vec<u8>) -> Result<FinishedFile> {
         let origin =
             Origin { taken: self.taken.clone(), place: self.place.filter(|_| self.purpose.keeps_place()) };
-        let said = ForOthers { origin, caption: self.caption.clone(), ..ForOthers::credits_in(&bytes) };
+        let mut said = ForOthers { origin, caption: self.caption.clone(), ..ForOthers::credits_in(&bytes) };
+        said.creator = said.creator.or_else(|| self.credit.clone());
 
         let listed = move |own: &Metadata| Metadata {
             icc: own.icc.clone(),
@@ -392,15 +413,19 @@ impl Finishing {
     ) -> Result<Vec<u8>> {
         let picture = decoder.decode(bytes).await.map_err(|error| error.failure())?;
         let (media, turn) = (self.media(), self.turn);
-        let long_side = self.conversion.and_then(|wish| wish.long_side);
+        let JpegWish { long_side, quality } = self.conversion.unwrap_or_default();
 
         blocking(move || {
             // The whole of it moves here, with the memory that is reserved for it.
             let picture = picture;
             let small = shrunk(&picture.decoded.raster, long_side)?;
             let raster = turned(&small, turn)?;
-            let encoded = codec::encode_file(media, &raster, &new_metadata(&picture.decoded.metadata));
-            encoded.map(|file| file.bytes).map_err(|error| error.failure())
+            let metadata = new_metadata(&picture.decoded.metadata);
+            let encoded = match quality {
+                Some(quality) => codec::encode_jpeg_file(&raster, &metadata, quality),
+                None => codec::encode_file(media, &raster, &metadata).map(|file| file.bytes),
+            };
+            encoded.map_err(|error| error.failure())
         })
         .await
     }

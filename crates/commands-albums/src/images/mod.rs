@@ -18,6 +18,7 @@ pub mod get_metadata;
 mod grown_file;
 pub mod importing;
 pub mod info;
+pub mod name_pattern;
 pub mod own_picture;
 pub mod purpose;
 pub mod rate_image;

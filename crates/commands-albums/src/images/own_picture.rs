@@ -40,7 +40,7 @@ impl OnePicture {
             let photo = stacks.top_above(&named.image.hash).and_then(|top| album.images_of_blob(&top).pop());
             let photo = photo.unwrap_or_else(|| named.clone());
 
-            let wishes = FileWishes { purpose, jpeg: None };
+            let wishes = FileWishes { purpose, jpeg: None, credits: false };
             let finishing =
                 Finishing::of(album, &[album], &picture.image, &photo.image, &named.image, wishes)?;
             let finishing = finishing.map(|finishing| finishing.in_format(format, &picture.image));

@@ -333,7 +333,7 @@ impl SaveImages {
                 }
             }
 
-            let wishes = FileWishes { purpose: self.purpose, jpeg: None };
+            let wishes = FileWishes { purpose: self.purpose, jpeg: None, credits: false };
             let shown: Vec<BlobHash> = pictures.iter().map(|(_, picture)| *picture).collect();
             images = finished_images(node, album, &[album], &stacks, &shown, wishes);
 

@@ -193,7 +193,7 @@ fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> Result<(&'a str, &'a 
 
 /// A stem with a number: in the place of its last run of `#`, or else behind it. All `count` numbers have the same width, so that
 /// the names sort as they do.
-fn numbered(stem: &str, number: usize, count: usize) -> String {
+pub(crate) fn numbered(stem: &str, number: usize, count: usize) -> String {
     let digits = count.to_string().len();
     let Some((before, after)) = stem.rsplit_once('#') else {
         return format!("{stem}-{number:0digits$}");

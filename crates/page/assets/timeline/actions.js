@@ -125,7 +125,8 @@ async function takeHeartBack({ images }) {
 /**
  * Gives one file or one archive, also for the photos of several albums.
  * @param {Targets} targets
- * @param {{finished?: boolean, stacks?: boolean, jpegs?: object, strip_gps?: boolean}} form One finished file for each photo, or all its files as stored.
+ * @param {{finished?: boolean, stacks?: boolean, jpegs?: object, strip_gps?: boolean, credit?: boolean, names?: string | null}} form
+ *   One finished file for each photo, or all its files as stored.
  */
 async function download(targets, form) {
   const groups = byOwnAlbum(targets).map(({ api, images }) => ({ api, images: idsOf(form.stacks ? images : images.map(asShown)) }));

@@ -82,7 +82,7 @@ export function askPlace(what, note, submit) {
   });
 }
 
-/** Resolves to the fields `jpegs` and `strip_gps` of `api/download`, or to null. @param {string} what */
+/** Resolves to the fields `jpegs`, `strip_gps`, `credit` and `names` of `api/download`, or to null. @param {string} what */
 export function askJpegSize(what) {
   /** @type {(value: string, label: string, hint: string) => HTMLElement} */
   const choice = (value, label, hint) =>
@@ -93,13 +93,34 @@ export function askJpegSize(what) {
     choice(String(SMALL_SIDE), t("Small"), t("For a message: at most {n} pixels on the long side", { n: SMALL_SIDE })),
   ];
   const withoutPlace = tickBox(t("Remove the place from photos and videos"));
-  // A small picture is meant for others.
-  sizes[1].addEventListener("change", () => (withoutPlace.input.checked = true));
+  const credit = tickBox(t("Name whoever added a photo as its photographer, if the photo names nobody"));
+  credit.input.disabled = true;
+
+  // A small picture is meant for others, and only such a picture gets a credit.
+  sizes[0].addEventListener("change", () => Object.assign(credit.input, { disabled: true, checked: false }));
+  sizes[1].addEventListener("change", () => {
+    withoutPlace.input.checked = true;
+    credit.input.disabled = false;
+  });
+
+  const quality = h("input", { type: "number", name: "quality", min: 1, max: 100, step: 1 });
+  const names = h("input", { name: "names", pattern: "[^.\\/\\\\][^\\/\\\\]*", maxlength: 60, autocomplete: "off", dir: "auto" });
 
   return formDialog({
     title: `${t("Download")} · ${what}`,
-    fields: [h("div", null, sizes), withoutPlace.element],
+    fields: [
+      h("div", null, sizes),
+      withoutPlace.element,
+      credit.element,
+      field(t("JPEG quality"), quality, t("From 1 to 100. Left empty, it suits the size.")),
+      field(t("Numbered file names"), names, t("For example weekend-##. Left empty, the photos keep their names.")),
+    ],
     yes: t("Download"),
-    submit: async ({ side }) => ({ jpegs: { long_side: Number(side) || null }, strip_gps: withoutPlace.input.checked }),
+    submit: async ({ side }) => ({
+      jpegs: { long_side: Number(side) || null, quality: Number(quality.value) || null },
+      strip_gps: withoutPlace.input.checked,
+      credit: credit.input.checked,
+      names: names.value.trim() || null,
+    }),
   });
 }

@@ -30,8 +30,8 @@ use super::responses::{Answer, QUERY_HINT, or_failure, response, set_header};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{
-    Borrow, Code, Failure, FileRecipient, FileWishes, FinishedList, JpegWish, ListFinished, OriginalFile,
-    OriginalFiles, Originals, PageImage, Purpose, Result,
+    Borrow, Code, Failure, FileRecipient, FileWishes, FinishedList, JpegWish, ListFinished, NamePattern,
+    OriginalFile, OriginalFiles, Originals, PageImage, Purpose, Result,
 };
 use commands::sharing::Guest;
 use commands::ui::json;
@@ -77,6 +77,12 @@ struct DownloadRequest {
     /// Only for finished files: whether they lose their place. Without it, small ones do and others do not.
     #[serde(default)]
     strip_gps: Option<bool>,
+    /// Only for small JPEGs: as `export --credit`.
+    #[serde(default)]
+    credit: bool,
+    /// As `export --as`. The files are numbered in the order of `images`, and then of `others`.
+    #[serde(default)]
+    names: Option<String>,
     /// Only for finished files: they are turned and dated as among all photos.
     #[serde(default)]
     among_all: bool,
@@ -201,6 +207,10 @@ impl Download {
             let name = originals.missing.first().map_or("the image", String::as_str);
             let why = format!("the bytes of {name} are not here yet");
             return Err(Failure::new(Code::NotFound, why, "they come from members who have them"));
+        }
+
+        if let Some(pattern) = &wish.names {
+            wish.number_files(&NamePattern::new(pattern)?, &mut originals.files);
         }
 
         let hashes: Vec<String> = originals.files.iter().map(|file| file.hash.clone()).collect();
@@ -340,6 +350,18 @@ impl DownloadRequest {
         Purpose::of_shown(is_made_small, self.strip_gps.map(|strips| !strips))
     }
 
+    /// Puts the files into the order in which the page has named them, and gives them numbered names.
+    fn number_files(&self, pattern: &NamePattern, files: &mut [OriginalFile]) {
+        let images = self.images.iter().chain(self.others.values().flatten());
+        let positions: BTreeMap<&String, usize> = images.map(|image| &image.hash).zip(0..).collect();
+        files.sort_by_key(|file| positions.get(&file.hash).copied().unwrap_or(usize::MAX));
+
+        let count = files.len();
+        for (number, file) in (1..).zip(files) {
+            file.name = pattern.file_name(number, count, &file.name);
+        }
+    }
+
     /// The files of these images of one album, in the form that the request asks for.
     async fn list_files(&self, gallery: &Gallery, album: &str, images: &[PageImage]) -> Result<FinishedList> {
         let originals =
@@ -349,9 +371,13 @@ impl DownloadRequest {
             return Err(Failure::new(Code::Usage, "a picture needs at least one pixel", QUERY_HINT));
         }
 
+        if self.jpegs.and_then(|jpegs| jpegs.quality).is_some_and(|quality| !(1..=100).contains(&quality)) {
+            return Err(Failure::new(Code::Usage, "the quality goes from 1 to 100", QUERY_HINT));
+        }
+
         let purpose = self.purpose();
         if purpose != Purpose::Archive {
-            let wishes = FileWishes { purpose, jpeg: self.jpegs };
+            let wishes = FileWishes { purpose, jpeg: self.jpegs, credits: self.credit };
             return gallery.node.ask(ListFinished { originals, wishes, among_all: self.among_all }).await;
         }
 

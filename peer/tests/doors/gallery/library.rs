@@ -44,6 +44,34 @@ fn one_download_has_small_jpegs_of_several_albums_under_free_names() {
 }
 
 #[test]
+fn a_download_has_the_names_the_credit_and_the_quality_that_an_export_has() {
+    let world = World::new();
+    let home = world::set_ups::album(&world);
+    home.ok(&["export", "out", "--size", "50", "--quality", "40", "--credit"]);
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    let images = [these(&home, &["c.bmp"]), these(&home, &["a.bmp"])].map(|images| json!(images)[0].clone());
+    let prepare = |names: &str, quality: u8| {
+        let jpegs = json!({"long_side": 50, "quality": quality});
+        let request =
+            json!({"images": images, "finished": true, "jpegs": jpegs, "credit": true, "names": names});
+        browser.post("api/download", JSON, request.to_string().as_bytes()).json()
+    };
+    let archive = browser.get(prepare("day-##", 40)["path"].as_str().unwrap()).body;
+    let mut archive = zip::ZipArchive::new(Cursor::new(archive)).unwrap();
+    for (name, exported) in [("day-01.jpg", "out/c.jpg"), ("day-02.jpg", "out/a.jpg")] {
+        let mut bytes = Vec::new();
+        archive.by_name(name).unwrap().read_to_end(&mut bytes).unwrap();
+        assert!(bytes == std::fs::read(world.path(exported)).unwrap(), "{name}");
+    }
+
+    for (names, quality) in [("../day-##", 40), ("day-##", 0), ("day-##", 101)] {
+        assert_eq!(prepare(names, quality)["error"]["code"], "usage", "{names} {quality}");
+    }
+}
+
+#[test]
 fn a_heart_that_is_taken_back_gives_the_earlier_stars_back() {
     let world = World::new();
     let home = world::set_ups::album(&world);

@@ -74,7 +74,8 @@ impl Command for AddVersion {
         let has_name = name.is_some();
         let import = Import::new(node, id, name, self.strip_gps).await;
         let home = node.with(|node| node.home.path().to_owned()).await?;
-        let (mut sources, mut report) = blocking(move || Sources::find(self.paths, None, &home)).await?;
+        let (mut sources, mut report) =
+            blocking(move || Sources::find(self.paths, Default::default(), None, &home)).await?;
         if sources.file_count() > 1 {
             return Err(one_file_only());
         }

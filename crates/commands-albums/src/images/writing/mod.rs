@@ -6,6 +6,7 @@
 //! files, which checks them against their hash.
 
 mod archive;
+mod delivery;
 mod folder;
 mod followed;
 pub mod shown;
@@ -19,6 +20,7 @@ use store::Blobs;
 
 pub(crate) use self::archive::ArchiveWriter;
 pub use self::archive::archive_time;
+pub(crate) use self::delivery::{Delivery, DeliveryWriter};
 pub(crate) use self::folder::FolderWriter;
 pub(super) use self::folder::io_failure;
 pub use self::folder::{create_folder, file_time};
@@ -66,6 +68,11 @@ pub struct ImageToWrite {
 }
 
 impl ImageToWrite {
+    /// The file of the entry whose name it has. For an edit that is shown, that is its photo's.
+    pub(crate) fn named_file(&self, album: &Album) -> BlobHash {
+        album.image(&self.id).map_or(self.hash, |view| view.image.hash)
+    }
+
     /// Gives it its folder and the words of its sidecar, if the export has those.
     pub fn lay_out(&mut self, node: &Snapshot, album: &Album, layout: ExportLayout) {
         let Some(view) = (layout.sidecars || layout.by_date).then(|| album.image(&self.id)).flatten() else {

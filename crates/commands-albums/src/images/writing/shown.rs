@@ -58,6 +58,13 @@ pub fn finished_images(
             if wishes.purpose.is_for_others() {
                 finishing = check_for_others(picture.image.hash, photo).and(finishing);
             }
+            // What a member has taken in for a guest is not that member's work.
+            if wishes.credits
+                && album.guest_behind(&photo.image.hash, photo.image.at, photo.added_by).is_none()
+            {
+                let credit = Some(node.name_of(&photo.added_by));
+                finishing = finishing.map(|finishing| finishing.map(|it| it.with_credit(credit)));
+            }
             listed.push((names.len(), picture.image.hash, picture.image.size, named.clone(), finishing));
         }
         names.push((name, named.image.hash));

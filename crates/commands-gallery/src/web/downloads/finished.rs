@@ -4,6 +4,7 @@
 
 use super::{OriginalFile, OriginalFiles, Originals};
 pub use commands_albums::images::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, JpegWish};
+pub use commands_albums::images::name_pattern::NamePattern;
 pub use commands_albums::images::purpose::Purpose;
 use commands_albums::images::writing::shown::finished_images;
 use commands_core::common::transfers;
