@@ -7,7 +7,7 @@
 //! | [`read_apple`] | reads a list of iCloud's export, the sidecar of a whole folder |
 //! | [`write_xmp`] | makes the sidecar of an export |
 //! | [`NameMask::of`] | takes the names of people out of a file for outsiders |
-//! | `rewrite` | turns a file that leaves the album, gives it its date, place and resolution, and takes second pictures out |
+//! | `rewrite` | turns a file that leaves the album, gives it its date, place, words and resolution, and takes second pictures out |
 //!
 //! The bytes may come from anywhere. Nothing here recurses by them, and time and memory are bounded by [`limits`].
 

@@ -1,17 +1,18 @@
-//! Changes the EXIF of a JPEG, PNG or WebP, and gives the file EXIF if it has none.
+//! Changes the EXIF or the XMP of a JPEG, PNG or WebP, and gives the file such a block if it has none.
 
 use containers::blocks::Container;
 use containers::tiff::{self, Tiff};
 use containers::{in_memory, jpeg, png, webp, xmp};
 
 use super::exif_block::{Directory, ExifBlock, Value};
-use super::with_png_chunk;
+use super::{PNG_HEADER_END, png_chunk, with_png_chunk};
 use crate::Orientation;
 
 const IMAGE_ID: u16 = 0x800d;
 const JPEG_PREFIX: &[u8] = b"Exif\0\0";
 const JPEG_APP0: u8 = 0xe0;
 /// Flags in a WebP's chunk `VP8X` (RFC 9649, §2.7).
+const WEBP_HAS_XMP: u8 = 0x04;
 const WEBP_HAS_EXIF: u8 = 0x08;
 const WEBP_HAS_ALPHA: u8 = 0x10;
 
@@ -54,11 +55,29 @@ pub(super) fn with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Ve
 pub(super) fn with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {
     match Container::of(file)? {
         Container::Jpeg(0) => jpeg_with_exif(file, change),
-        Container::Webp => webp_with_exif(file, change),
+        Container::Webp => {
+            let block = change(ExifBlock::new(webp_chunk(file, b"EXIF")))?.into_bytes();
+            webp_with_metadata(file, Some(&block), webp_chunk(file, b"XMP "))
+        }
         Container::Png => {
             let old = png::chunks(file, png::CHUNKS_START).find(|chunk| chunk.kind == *b"eXIf");
             let old_block = old.and_then(|chunk| file.get(in_memory(&chunk.body)));
             with_png_chunk(file, b"eXIf", &change(ExifBlock::new(old_block))?.into_bytes())
+        }
+        _ => None,
+    }
+}
+
+/// The file with this XMP packet. A PNG must have none yet. `None` if it has another format, or no room for the packet.
+pub(super) fn with_xmp(file: &[u8], packet: &[u8]) -> Option<Vec<u8>> {
+    match Container::of(file)? {
+        Container::Jpeg(0) => jpeg_with_segment(file, jpeg::XMP_HEAD, packet),
+        Container::Webp => webp_with_metadata(file, webp_chunk(file, b"EXIF"), Some(packet)),
+        Container::Png => {
+            // Five zeros follow the keyword of a text that is not compressed and names no language.
+            let chunk = png_chunk(b"iTXt", &[png::XMP_KEYWORD, &[0; 5], packet].concat());
+            let (header, rest) = file.split_at_checked(PNG_HEADER_END)?;
+            Some([header, &chunk, rest].concat())
         }
         _ => None,
     }
@@ -73,30 +92,35 @@ fn jpeg_segment(file: &[u8], head: &[u8]) -> Option<std::ops::Range<usize>> {
 }
 
 fn jpeg_with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {
-    let old = jpeg_segment(file, JPEG_PREFIX);
-    let block = change(ExifBlock::new(old.clone().map(|body| &file[body])))?.into_bytes();
-    let length = u16::try_from(2 + JPEG_PREFIX.len() + block.len()).ok()?;
-
-    // JFIF has to stay the first segment.
-    let jfif = jpeg::segment_at(file, 2).filter(|segment| segment.marker == JPEG_APP0);
-    let behind_jfif = jfif.map_or(2, |segment| segment.body.end as usize);
-    let (start, end) = old.map_or((behind_jfif, behind_jfif), |body| (body.start - 4, body.end));
-
-    Some(
-        [&file[..start], &[0xff, jpeg::APP1], &length.to_be_bytes(), JPEG_PREFIX, &block, &file[end..]]
-            .concat(),
-    )
+    let old = jpeg_segment(file, JPEG_PREFIX).map(|body| &file[body]);
+    jpeg_with_segment(file, JPEG_PREFIX, &change(ExifBlock::new(old))?.into_bytes())
 }
 
-fn webp_with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {
-    let chunks = || webp::chunks(file, webp::CHUNKS_START);
-    let content = |kind: &[u8; 4]| file.get(in_memory(&chunks().find(|chunk| chunk.kind == *kind)?.body));
+/// A JPEG with this content in the segment that begins with `head`.
+fn jpeg_with_segment(file: &[u8], head: &[u8], content: &[u8]) -> Option<Vec<u8>> {
+    let length = u16::try_from(2 + head.len() + content.len()).ok()?;
 
-    let mut header = match content(b"VP8X") {
+    // JFIF has to stay the first segment, and EXIF the next.
+    let jfif = jpeg::segment_at(file, 2).filter(|segment| segment.marker == JPEG_APP0);
+    let behind_jfif = jfif.map_or(2, |segment| segment.body.end as usize);
+    let behind_exif = jpeg_segment(file, JPEG_PREFIX).map_or(behind_jfif, |body| body.end);
+    let old = jpeg_segment(file, head);
+    let (start, end) = old.map_or((behind_exif, behind_exif), |body| (body.start - 4, body.end));
+
+    Some([&file[..start], &[0xff, jpeg::APP1], &length.to_be_bytes(), head, content, &file[end..]].concat())
+}
+
+fn webp_chunk<'a>(file: &'a [u8], kind: &[u8; 4]) -> Option<&'a [u8]> {
+    let chunk = webp::chunks(file, webp::CHUNKS_START).find(|chunk| chunk.kind == *kind)?;
+    file.get(in_memory(&chunk.body))
+}
+
+fn webp_with_metadata(file: &[u8], exif: Option<&[u8]>, xmp: Option<&[u8]>) -> Option<Vec<u8>> {
+    let mut header = match webp_chunk(file, b"VP8X") {
         Some(header) => header.to_vec(),
-        None => extended_webp_header(content(b"VP8L")?)?,
+        None => extended_webp_header(webp_chunk(file, b"VP8L")?)?,
     };
-    *header.first_mut()? |= WEBP_HAS_EXIF;
+    *header.first_mut()? |= exif.map_or(0, |_| WEBP_HAS_EXIF) | xmp.map_or(0, |_| WEBP_HAS_XMP);
 
     let mut out = b"RIFF\0\0\0\0WEBP".to_vec();
     let mut push = |kind: &[u8; 4], body: &[u8]| {
@@ -107,11 +131,15 @@ fn webp_with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {
     };
 
     push(b"VP8X", &header);
-    for chunk in chunks().filter(|chunk| !matches!(&chunk.kind, b"VP8X" | b"EXIF" | b"XMP ")) {
+    for chunk in webp::chunks(file, webp::CHUNKS_START)
+        .filter(|chunk| !matches!(&chunk.kind, b"VP8X" | b"EXIF" | b"XMP "))
+    {
         push(&chunk.kind, file.get(in_memory(&chunk.body))?);
     }
-    push(b"EXIF", &change(ExifBlock::new(content(b"EXIF")))?.into_bytes());
-    if let Some(packet) = content(b"XMP ") {
+    if let Some(block) = exif {
+        push(b"EXIF", block);
+    }
+    if let Some(packet) = xmp {
         push(b"XMP ", packet);
     }
 

@@ -2,6 +2,7 @@
 //!
 //! The stored file of a version cannot have these changes: other members make it again to verify it, and compare its bytes.
 
+mod album_words;
 mod exif_block;
 mod exif_fields;
 mod for_others;
@@ -14,6 +15,7 @@ use std::io::{self, Read, Seek};
 use containers::blocks::Container;
 use containers::{Budget, Pieces, Source as _, jpeg, png};
 
+pub use album_words::with_album_words;
 pub use exif_fields::{turned_jpeg, with_image_id};
 pub use for_others::ForOthers;
 pub use origin::Origin;

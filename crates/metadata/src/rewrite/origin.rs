@@ -164,7 +164,7 @@ impl Origin {
 }
 
 /// Where a JPEG has the data sets of IPTC.
-fn iptc_in_jpeg(file: &[u8]) -> Option<std::ops::Range<usize>> {
+pub(super) fn iptc_in_jpeg(file: &[u8]) -> Option<std::ops::Range<usize>> {
     if Container::of(file)? != Container::Jpeg(0) {
         return None;
     }

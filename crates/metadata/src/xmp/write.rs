@@ -35,12 +35,24 @@ pub(crate) fn write_for_others(said: &ForOthers) -> Option<String> {
     ]
     .concat();
 
-    let description =
-        format!(r#"<rdf:Description rdf:about="" xmlns:dc="{DC}">{properties}</rdf:Description>"#);
-    let packet = format!(
-        r#"<x:xmpmeta xmlns:x="adobe:ns:meta/"><rdf:RDF xmlns:rdf="{RDF}">{description}</rdf:RDF></x:xmpmeta>"#
-    );
-    (!properties.is_empty()).then_some(packet)
+    (!properties.is_empty()).then(|| with_dc_properties(None, &properties))
+}
+
+/// A packet inside a file that also has this caption and these tags.
+pub(crate) fn with_words(packet: Option<&str>, caption: Option<&str>, tags: &[String]) -> String {
+    let caption = caption.map(|caption| in_any_language("dc:description", caption)).unwrap_or_default();
+    let tags = list("dc:subject", "Bag", tags.iter().map(|tag| element("rdf:li", tag)).collect());
+    with_dc_properties(packet, &(caption + &tags))
+}
+
+/// Adds properties of Dublin Core to a packet, or makes one of them.
+fn with_dc_properties(packet: Option<&str>, properties: &str) -> String {
+    let new_start = format!(r#"<x:xmpmeta xmlns:x="adobe:ns:meta/"><rdf:RDF xmlns:rdf="{RDF}">"#);
+    let old_parts = packet.and_then(|packet| packet.split_once("</rdf:RDF>"));
+    let (start, end) = old_parts.unwrap_or((&new_start, "</x:xmpmeta>"));
+    format!(
+        r#"{start}<rdf:Description rdf:about="" xmlns:dc="{DC}">{properties}</rdf:Description></rdf:RDF>{end}"#
+    )
 }
 
 fn in_any_language(name: &str, text: &str) -> String {
@@ -52,8 +64,7 @@ fn write_after(mut properties: Vec<String>, words: &Words) -> String {
     // An export also states that there is no caption and no tag. Else other programs would show those inside the file.
     let is_export = words.exported.is_some();
     if let Some(caption) = words.caption.as_deref().or(is_export.then_some("")) {
-        let item = format!("<rdf:li xml:lang=\"x-default\">{}</rdf:li>", escape(caption));
-        properties.push(list("dc:description", "Alt", vec![item]));
+        properties.push(in_any_language("dc:description", caption));
     }
     properties.push(list("dc:subject", "Bag", words.tags.iter().map(|tag| element("rdf:li", tag)).collect()));
     if words.tags.is_empty() && (is_export || words.has_cleared_tags) {

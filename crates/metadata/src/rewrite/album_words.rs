@@ -1,0 +1,144 @@
+//! Writes an album's caption and tags into a file, in place of those that it came with. What a member has replaced or taken off must
+//! not stay in any of the formats, since each program reads another one first.
+
+use std::collections::BTreeSet;
+
+use containers::blocks::{Block, Container, Reach};
+use containers::tiff::Tiff;
+use containers::{in_memory, photoshop, png, xmp};
+
+use super::exif_block::{Directory, ExifBlock, Value};
+use super::exif_fields::{with_exif, with_xmp};
+use super::origin::iptc_in_jpeg;
+use crate::xmp::with_words;
+use crate::{Words, read_embedded};
+
+/// Where the formats keep one kind of words.
+struct Fields {
+    /// Without their prefixes.
+    xmp: &'static [&'static str],
+    /// Numbers of data sets in the second record (IIM 4.2, chapter 6).
+    iptc: &'static [u8],
+    /// Tags of the first directory, with those of Windows.
+    exif: &'static [u16],
+}
+
+const CAPTION: Fields = Fields { xmp: &["description", "ImageDescription"], iptc: &[120], exif: &[0x010e] };
+const TITLE: Fields =
+    Fields { xmp: &["title", "Headline"], iptc: &[5, 105], exif: &[0x9c9b, 0x9c9c, 0x9c9f] };
+/// The one list that is written anew.
+const KEYWORDS: Fields = Fields { xmp: &["subject"], iptc: &[], exif: &[] };
+const OTHER_KEYWORDS: Fields = Fields {
+    xmp: &[
+        "hierarchicalSubject", "weightedFlatSubject", "TagsList", "LastKeywordXMP", "LastKeywordIPTC",
+        "CatalogSets", "categories", "Keywords",
+    ],
+    iptc: &[25],
+    exif: &[0x9c9e],
+};
+const PEOPLE: Fields = Fields { xmp: &["PersonInImage", "Regions", "RegionInfo"], iptc: &[], exif: &[] };
+
+/// The JPEG, PNG or WebP with this caption and these tags, and no others. `None` if it has them already, or has another format.
+pub fn with_album_words(file: &[u8], caption: Option<&str>, tags: &[String]) -> Option<Vec<u8>> {
+    let container = Container::of(file)
+        .filter(|it| matches!(it, Container::Jpeg(0) | Container::Png | Container::Webp))?;
+    let outdated = outdated_fields(&read_embedded(std::io::Cursor::new(file)).words, caption, tags);
+    if outdated.is_empty() {
+        return None;
+    }
+
+    let mut old_packet = None;
+    // A packet that cannot be unpacked is replaced as a whole.
+    let _ = container.blocks(file, Reach::Whole, |block, content| {
+        if block == Block::Xmp && old_packet.is_none() {
+            old_packet = content.whole().map(|packet| packet.into_owned());
+        }
+    });
+
+    let file = if container == Container::Png { without_texts_for_words(file) } else { file.to_vec() };
+    // Some cameras fill all of the 64 KiB that a JPEG has for EXIF.
+    let exif_tags: Vec<u16> = outdated.iter().flat_map(|fields| fields.exif).copied().collect();
+    let mut file = with_exif(&file, &|block| without_fields(block, &exif_tags))
+        .or_else(|| with_exif(&file, &|block| without_fields(block.compact_copy()?, &exif_tags)))
+        .unwrap_or(file);
+    remove_iptc(&mut file, |number| outdated.iter().any(|fields| fields.iptc.contains(&number)));
+
+    // Both properties are written anew in any case.
+    let is_outdated = |name: &str| {
+        let name = name.rsplit(':').next().unwrap_or(name);
+        ["description", "subject"].contains(&name) || outdated.iter().any(|fields| fields.xmp.contains(&name))
+    };
+    let rest = old_packet.and_then(|packet| xmp::without_properties(&packet, is_outdated));
+    let rest = rest.and_then(|packet| String::from_utf8(packet).ok());
+
+    // A JPEG has room for only 64 KiB. The old words go even if the new ones do not fit.
+    let packets = [with_words(rest.as_deref(), caption, tags), with_words(None, caption, &[])];
+    packets.iter().find_map(|packet| with_xmp(&file, packet.as_bytes()))
+}
+
+/// Which of a file's `own` words disagree with the album.
+fn outdated_fields(own: &Words, caption: Option<&str>, tags: &[String]) -> Vec<Fields> {
+    let caseless =
+        |tags: &[String]| -> BTreeSet<String> { tags.iter().map(|tag| tag.to_lowercase()).collect() };
+    let (own_tags, tags) = (caseless(&own.tags), caseless(tags));
+    let has_other_caption = own.shown_caption() != caption;
+    // A title stays only where it was not the caption, and cannot become that.
+    let is_title_apart = caption.is_some() && own.shown_caption() != own.title.as_deref();
+
+    let judged = [
+        (CAPTION, has_other_caption),
+        (TITLE, has_other_caption && !is_title_apart),
+        (KEYWORDS, own_tags != tags),
+        (OTHER_KEYWORDS, !own_tags.is_subset(&tags)),
+        (PEOPLE, own.people.iter().any(|person| !tags.contains(&person.name.to_lowercase()))),
+    ];
+    judged.into_iter().filter(|(_, is_outdated)| *is_outdated).map(|(fields, _)| fields).collect()
+}
+
+/// `None` if the block has none of them.
+fn without_fields(block: ExifBlock, tags: &[u16]) -> Option<ExifBlock> {
+    // Removing a field leaves its text in the block, so that is overwritten first.
+    let before = block.into_bytes();
+    let (exif, mut wiped) = (Tiff::new(&before)?, before.clone());
+    for range in tags.iter().filter_map(|tag| exif.value_range(&exif.find_first(*tag)?)) {
+        wiped[range].fill(0);
+    }
+
+    if wiped == before {
+        return None;
+    }
+
+    let mut block = ExifBlock::new(Some(&wiped));
+    let absent: Vec<_> = tags.iter().map(|tag| (*tag, Value::Absent)).collect();
+    block.set(Directory::First, &absent)?;
+    Some(block)
+}
+
+/// The other data sets of a JPEG move together, and zeros fill the rest, so that nothing else moves.
+fn remove_iptc(file: &mut [u8], is_unwanted: impl Fn(u8) -> bool) {
+    let Some(range) = iptc_in_jpeg(file) else { return };
+    let sets = photoshop::data_sets(&file[range.clone()]);
+    let kept_sets = sets.filter(|set| set.kind[0] != 2 || !is_unwanted(set.kind[1]));
+
+    let mut kept: Vec<u8> = kept_sets.flat_map(|set| set.bytes).copied().collect();
+    kept.resize(range.len(), 0);
+    file[range].copy_from_slice(&kept);
+}
+
+/// A PNG without its XMP, and without the other texts in which programs repeat a caption or keywords.
+fn without_texts_for_words(file: &[u8]) -> Vec<u8> {
+    let mut out = file[..png::CHUNKS_START as usize].to_vec();
+    for chunk in png::chunks(file, png::CHUNKS_START) {
+        let body = in_memory(&chunk.body);
+        let keyword = file.get(body.clone()).and_then(|body| body.split(|byte| *byte == 0).next());
+        let keyword =
+            keyword.filter(|_| matches!(&chunk.kind, b"tEXt" | b"zTXt" | b"iTXt")).unwrap_or_default();
+        let has_words = matches!(keyword, png::XMP_KEYWORD | b"Title" | b"Description")
+            || matches!(keyword.strip_prefix(png::HEX_KEYWORD_HEAD), Some(b"xmp" | b"iptc" | b"8bim"));
+        if !has_words {
+            // Its checksum follows the body.
+            out.extend(&file[chunk.start as usize..file.len().min(body.end + 4)]);
+        }
+    }
+    out
+}
