@@ -76,6 +76,8 @@ fn filter_for_preview(
     let found_nobody = !source.probe.frames_ignored && finds_nobody(&options.recipe, &source.raster);
     let nobody_found = Vec::from_iter(found_nobody.then(|| shown.image.name.clone()));
 
+    let lacks_frames = source.probe.frames_ignored && options.out.is_some();
+
     let mut report = PreviewReport {
         album: shown.album.clone(),
         source: shown.image.name.clone(),
@@ -88,6 +90,7 @@ fn filter_for_preview(
         size: None,
         damaged: source.damaged,
         nobody: NobodyFound { nobody_found },
+        first_frame_only: Vec::from_iter(lacks_frames.then(|| shown.image.name.clone())),
     };
     if let (Some(out), Some(media)) = (&options.out, media) {
         let mut metadata = source.metadata.after_recipe(&source.probe, &options.recipe).into_owned();

@@ -115,3 +115,50 @@ fn a_png_is_dated_by_the_metadata_in_its_texts() {
         vec![json!(["2019-07-14T18:30:00"]); 3]
     );
 }
+
+#[test]
+fn whatever_uses_only_the_first_frame_says_so() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    ffmpeg(&world, "-f lavfi -i testsrc=s=32x24:r=4:d=1 -f apng moving.png");
+    ffmpeg(&world, "-f lavfi -i testsrc=s=32x24 -frames:v 1 still.png");
+    home.ok(&["add-image", "moving.png", "still.png"]);
+    home.ok(&["turn", "moving.png", "still.png", "90"]);
+
+    for line in [
+        "apply NAME.png NAME.webp flip:h",
+        "preview NAME.png invert --out preview-NAME.png",
+        "save NAME.png saved-NAME.png",
+        "export out-NAME --jpeg --name NAME.png",
+        "filter NAME.png flip:h --show",
+        "filter NAME.png invert --separate",
+    ] {
+        for name in ["moving", "still"] {
+            let line = line.replace("NAME", name);
+            let run = home.run(&Vec::from_iter(line.split(' ')), "");
+            let is_told = run.err.contains("only the first frame or page");
+            assert_eq!((run.code, is_told), (0, name == "moving"), "{line}: {run:?}");
+        }
+    }
+}
+
+#[test]
+fn an_exported_jpeg_has_the_ending_of_its_format() {
+    let world = World::new();
+    let home = album(&world);
+    std::fs::create_dir(world.path("in")).unwrap();
+    for (seed, name) in (1..).zip(["a.DNG", "b.HEIC", "c.JPEG", "d"]) {
+        world.image("plain.bmp", seed);
+        home.ok(&["apply", "plain.bmp", "plain.jpg", "invert"]);
+        std::fs::rename(world.path("plain.jpg"), world.path("in").join(name)).unwrap();
+    }
+    home.ok(&["add-image", "in"]);
+
+    home.ok(&["export", "out", "--jpeg"]);
+    for name in ["a.jpg", "b.jpg", "c.JPEG", "d.jpg"] {
+        assert!(world.path("out").join(name).is_file(), "{name}");
+    }
+}

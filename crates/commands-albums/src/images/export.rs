@@ -237,6 +237,9 @@ pub struct ExportReport {
     pub deleted: Vec<String>,
     /// How many of the images the album shows turned. Their files are not.
     pub turned: u64,
+    /// Images whose files have only the first of their frames or pages.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_frame_only: Vec<String>,
     /// Only for `--web`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub web: Option<Box<WebPage>>,
@@ -364,6 +367,9 @@ impl Show for ExportReport {
             + &note(&cleared.recovered, RECOVERED_REMARK)
             + &crate::images::save::turned_note(self.turned);
         notes.extend((!self.deleted.is_empty()).then(|| deleted_text(&self.deleted) + "\n"));
+        notes.extend(
+            commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
+        );
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }
 }

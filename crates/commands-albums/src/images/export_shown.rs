@@ -206,6 +206,7 @@ pub(super) async fn write(
             }
         };
         report.turned += u64::from(file.lacks_turn);
+        report.first_frame_only.extend(file.lacks_frames.then(|| image.shown_name.clone()));
 
         let name = image.file.name.clone();
         let outcome;

@@ -1,6 +1,6 @@
 //! The *finished file* of a picture, which `save`, `open`, `export --shown` and the gallery's Download give. It is upright, and has
-//! the date and the place that the album shows. An edit has the resolution of its original and no second picture. An original that
-//! is neither edited, turned nor corrected is not finished: it stays byte for byte.
+//! the date, the place, the caption and the tags that the album shows. An edit has the resolution of its original and no second
+//! picture. An original that is neither edited, turned nor corrected is not finished: it stays byte for byte.
 //!
 //! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
 //! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG. If the user asks for JPEGs
@@ -13,7 +13,7 @@ use codec::{FilmChanges, FilmNotes, Media, Metadata, UndecodedMedia};
 use crdt::fact::{Image, Shape};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use metadata::rewrite::turned_jpeg;
+use metadata::rewrite::{turned_jpeg, with_album_words};
 use node::find::photo::Photo;
 use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts};
 
@@ -49,12 +49,30 @@ pub struct Finishing {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     conversion: Option<JpegWish>,
     purpose: Purpose,
-    /// The album's caption, for a picture for others.
-    caption: Option<String>,
+    /// `None` if the file keeps the words that it has.
+    words: Option<AlbumWords>,
     /// The creator of a picture for others whose file names none.
     credit: Option<String>,
     /// Whether the picture and its format stay as they are stored, and only metadata is removed.
     only_strips: bool,
+}
+
+/// What the album says of a photo.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct AlbumWords {
+    caption: Option<String>,
+    tags: Vec<String>,
+}
+
+impl AlbumWords {
+    fn of(album: &Album, photo: &Image, named: &Image) -> AlbumWords {
+        let caption = album.caption(&named.hash).or_else(|| album.caption(&photo.hash));
+        let tags: BTreeSet<&str> = album.tags(&named.hash).chain(album.tags(&photo.hash)).collect();
+        AlbumWords {
+            caption: caption.map(str::to_owned),
+            tags: tags.into_iter().map(str::to_owned).collect(),
+        }
+    }
 }
 
 /// What the user wants of finished files.
@@ -98,6 +116,8 @@ pub struct FinishedFile {
     pub bytes: Vec<u8>,
     /// Whether it is a clip that the album shows turned.
     pub lacks_turn: bool,
+    /// Whether it has only the first of several frames or pages.
+    pub lacks_frames: bool,
 }
 
 fn media_of(image: &Image) -> Option<Media> {
@@ -151,6 +171,7 @@ impl Finishing {
         Ok(Some(Finishing {
             turn: album.turn(&picture.hash),
             media: shape.media.clone(),
+            words: Some(AlbumWords::of(album, photo, named)),
             only_strips: true,
             ..Self::unchanged(purpose)
         }))
@@ -168,7 +189,7 @@ impl Finishing {
             loses_place: false,
             conversion: None,
             purpose,
-            caption: None,
+            words: None,
             credit: None,
             only_strips: false,
         }
@@ -244,7 +265,6 @@ impl Finishing {
         };
         let original = picture.version.as_ref().map(|_| photo.hash.hex());
         let loses_exif = media_of(photo) == Some(Media::Tiff) || node::stacks::is_raw(photo);
-        let caption = album.caption(&named.hash).or_else(|| album.caption(&photo.hash));
         Some(Finishing {
             turn,
             original,
@@ -254,7 +274,7 @@ impl Finishing {
             place,
             loses_place: loses_exif && purpose.keeps_place(),
             conversion,
-            caption: caption.filter(|_| purpose.is_for_others()).map(str::to_owned),
+            words: Some(AlbumWords::of(album, photo, named)),
             ..Self::unchanged(purpose)
         })
     }
@@ -296,8 +316,16 @@ impl Finishing {
     pub(crate) fn file_name(finishing: Option<&Self>, picture: &Image, named: &Image) -> String {
         let finishing = finishing.filter(|finishing| !finishing.only_strips_place());
 
+        // A name may lie: Apple's exports have JPEGs that end in `.DNG`. RAW files have too many endings to be judged so.
+        let ending = named.name.rsplit_once('.').map_or(String::new(), |(_, ending)| ending.to_lowercase());
+        let fits_name = |media: Media| match media {
+            Media::Jpeg => ["jpg", "jpeg"].contains(&&ending[..]),
+            Media::Png | Media::Webp => ending == media.extension(),
+            _ => Some(media) == media_of(named),
+        };
+
         match finishing.map(Self::media).or_else(|| media_of(picture)) {
-            Some(media) if Some(media) != media_of(named) => {
+            Some(media) if !fits_name(media) => {
                 let stem = named
                     .name
                     .rsplit_once('.')
@@ -336,7 +364,10 @@ impl Finishing {
         recipient: FileRecipient,
     ) -> Result<FinishedFile> {
         let file = match (self.only_strips, self.purpose) {
-            (true, _) => FinishedFile { bytes, lacks_turn: self.turn != 0 },
+            (true, _) => {
+                let bytes = self.with_words(bytes, recipient);
+                FinishedFile { bytes, lacks_turn: self.turn != 0, lacks_frames: false }
+            }
             (false, Purpose::ForOthers { .. }) => return self.finish_for_others(decoder, bytes).await,
             (false, _) => self.finish_picture(decoder, bytes, recipient).await?,
         };
@@ -346,13 +377,24 @@ impl Finishing {
 
         let purpose = self.purpose;
         let bytes = blocking(move || without_place(file.bytes, purpose)).await?;
-        Ok(FinishedFile { bytes, lacks_turn: file.lacks_turn })
+        Ok(FinishedFile { bytes, ..file })
+    }
+
+    /// Replaces the words that the file came with. An outsider is not told the album's tags, and gets no words.
+    fn with_words(&self, file: Vec<u8>, recipient: FileRecipient) -> Vec<u8> {
+        let Some(AlbumWords { caption, tags }) = &self.words else { return file };
+        let changed = match recipient {
+            FileRecipient::Member => with_album_words(&file, caption.as_deref(), tags),
+            FileRecipient::Outsider => with_album_words(&file, None, &[]),
+        };
+        changed.unwrap_or(file)
     }
 
     async fn finish_for_others(&self, decoder: &Decoder, bytes: Vec<u8>) -> Result<FinishedFile> {
         let origin =
             Origin { taken: self.taken.clone(), place: self.place.filter(|_| self.purpose.keeps_place()) };
-        let mut said = ForOthers { origin, caption: self.caption.clone(), ..ForOthers::credits_in(&bytes) };
+        let caption = self.words.as_ref().and_then(|words| words.caption.clone());
+        let mut said = ForOthers { origin, caption, ..ForOthers::credits_in(&bytes) };
         said.creator = said.creator.or_else(|| self.credit.clone());
 
         let listed = move |own: &Metadata| Metadata {
@@ -361,11 +403,11 @@ impl Finishing {
             xmp: said.to_xmp(),
             iptc: None,
         };
-        let bytes = self.write_anew(decoder, &bytes, listed).await?;
+        let (bytes, lacks_frames) = self.write_anew(decoder, &bytes, listed).await?;
 
         let touches =
             LastTouches { resolution: self.dots_per_inch.map(Resolution), ..LastTouches::default() };
-        Ok(FinishedFile { bytes: touches.give_to(bytes), lacks_turn: false })
+        Ok(FinishedFile { bytes: touches.give_to(bytes), lacks_turn: false, lacks_frames })
     }
 
     async fn finish_picture(
@@ -374,24 +416,25 @@ impl Finishing {
         mut bytes: Vec<u8>,
         recipient: FileRecipient,
     ) -> Result<FinishedFile> {
-        let mut lacks_turn = false;
+        let (mut lacks_turn, mut lacks_frames) = (false, false);
 
         if self.original.is_some() {
             bytes = LastTouches { wipes_second_pictures: true, ..LastTouches::default() }.give_to(bytes);
         }
 
         if self.conversion.is_some() {
-            bytes = self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
+            (bytes, lacks_frames) = self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
         } else if self.turn != 0 || self.changes_format {
             if let Some(jpeg) = turned_jpeg(&bytes, self.turn).filter(|_| !self.changes_format) {
                 bytes = jpeg;
             } else if !is_clip(decoder, &bytes).await? {
-                bytes = self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
+                (bytes, lacks_frames) =
+                    self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
             } else if self.original.is_some() {
                 lacks_turn = self.turn != 0;
             } else {
                 // An original that cannot be turned is untouched.
-                return Ok(FinishedFile { bytes, lacks_turn: self.turn != 0 });
+                return Ok(FinishedFile { bytes, lacks_turn: self.turn != 0, lacks_frames });
             }
         }
 
@@ -401,16 +444,20 @@ impl Finishing {
             origin: Origin { taken: self.taken.clone(), place },
             wipes_second_pictures: false,
         };
-        Ok(FinishedFile { bytes: touches.give_to(bytes), lacks_turn })
+        Ok(FinishedFile {
+            bytes: self.with_words(touches.give_to(bytes), recipient),
+            lacks_turn,
+            lacks_frames,
+        })
     }
 
-    /// `new_metadata` makes the metadata of the new file from that of the old one.
+    /// `new_metadata` makes the metadata of the new file from that of the old one. Also returns whether frames were left out.
     async fn write_anew(
         &self,
         decoder: &Decoder,
         bytes: &[u8],
         new_metadata: impl FnOnce(&Metadata) -> Metadata + Send + 'static,
-    ) -> Result<Vec<u8>> {
+    ) -> Result<(Vec<u8>, bool)> {
         let picture = decoder.decode(bytes).await.map_err(|error| error.failure())?;
         let (media, turn) = (self.media(), self.turn);
         let JpegWish { long_side, quality } = self.conversion.unwrap_or_default();
@@ -425,7 +472,7 @@ impl Finishing {
                 Some(quality) => codec::encode_jpeg_file(&raster, &metadata, quality),
                 None => codec::encode_file(media, &raster, &metadata).map(|file| file.bytes),
             };
-            encoded.map_err(|error| error.failure())
+            Ok((encoded.map_err(|error| error.failure())?, picture.decoded.probe.frames_ignored))
         })
         .await
     }

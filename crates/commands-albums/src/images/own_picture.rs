@@ -62,6 +62,11 @@ impl OnePicture {
         self.finished.as_ref().map_or(self.image.turn != 0, |file| file.lacks_turn)
     }
 
+    /// Its name, if its file has only the first of several frames or pages.
+    pub fn first_frame_only(&self) -> Vec<String> {
+        self.finished.iter().filter(|file| file.lacks_frames).map(|_| self.image.name.clone()).collect()
+    }
+
     /// A name for the finished file by which the system chooses the right program.
     pub fn fitting_name(&self) -> Option<String> {
         let endings = codec::file_name_endings(&self.finished.as_ref()?.bytes)?;

@@ -151,6 +151,9 @@ pub struct SavedFile {
     /// Whether the album shows the image turned, and this file is not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_turn: bool,
+    /// Names the source if only the first of its frames or pages was used.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_frame_only: Vec<String>,
     /// Names of the files of its stack that were left out, because the path is that of one file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
@@ -218,9 +221,16 @@ impl Command for Save {
             None => copy_stored(node, &picture.image, path.clone(), self.force, progress_sender).await?,
         };
 
-        let lacks_turn = picture.lacks_turn();
-        Ok(SavedFile { name: picture.image.name, path: path.display().to_string(), size, lacks_turn, left }
-            .into())
+        let (lacks_turn, first_frame_only) = (picture.lacks_turn(), picture.first_frame_only());
+        Ok(SavedFile {
+            name: picture.image.name,
+            path: path.display().to_string(),
+            size,
+            lacks_turn,
+            first_frame_only,
+            left,
+        }
+        .into())
     }
 }
 
@@ -359,6 +369,9 @@ impl Show for SavedFile {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (name, path) = (clean(&self.name), clean(&self.path));
         let mut notes = turned_note(self.lacks_turn.into());
+        notes.extend(
+            commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
+        );
         if !self.left.is_empty() {
             notes += &format!("a folder as the path would also take {}\n", human::list_names(&self.left, 5));
         }

@@ -43,6 +43,12 @@ pub fn unremoved_place_note(paths: &[String], parts: &[String]) -> String {
     )
 }
 
+/// Says of which files only the first frame or page was used, without a line end. `None` if there are none.
+pub fn first_frame_note(names: &[String]) -> Option<String> {
+    let names = (!names.is_empty()).then(|| human::list_names(names, 5))?;
+    Some(format!("only the first frame or page of {names} is used"))
+}
+
 /// One line about a file or image that failed among others:
 /// `  lake.jpg: not downloaded yet; /sync fetches what online members have`.
 pub fn item_line(name: &str, message: &str, hint: &str) -> String {

@@ -97,6 +97,9 @@ pub struct ApplyReport {
     pub peak_bytes: Option<u64>,
     #[serde(flatten)]
     pub nobody: NobodyFound,
+    /// Names the source if only the first of its frames or pages was used.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_frame_only: Vec<String>,
     /// Offers a better recipe, if this one hardly shows or clips.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hint: Option<String>,
@@ -125,6 +128,9 @@ impl Show for ApplyReport {
         };
         let mut notes = damaged + &unsure;
         notes.extend(self.nobody.line());
+        notes.extend(
+            commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
+        );
         notes.extend(self.hint.iter().map(|hint| format!("{hint}\n")));
 
         Page {

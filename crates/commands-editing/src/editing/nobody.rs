@@ -1,4 +1,5 @@
-//! Notices when `background` or `backdrop` has found nobody in a photo, and so has changed all of it.
+//! Notices when `background` or `backdrop` has found nobody in a photo, and so has changed all of it; and when a filter has used
+//! only the first frame or page of a file.
 
 use crdt::fact::Image;
 use filters::Recipe;
@@ -39,6 +40,41 @@ pub(crate) async fn sources_without_person(
     id: AlbumId,
     versions: &[ImageEntry],
 ) -> Vec<String> {
+    let mut names = Vec::new();
+    for version in images_of(node, id, versions).await {
+        names.extend(source_without_person(node, id, version).await);
+    }
+    names
+}
+
+/// The names of the animated PNGs and the TIFFs of several pages of which these versions were made. Of other animations all frames
+/// are filtered.
+pub(crate) async fn sources_with_more_frames(
+    node: &Handle,
+    id: AlbumId,
+    versions: &[ImageEntry],
+) -> Vec<String> {
+    let made = images_of(node, id, versions).await;
+    let find_sources = move |node: &Snapshot| {
+        let Ok(album) = album_here(node, id) else { return Vec::new() };
+        let may_have_more = |source: &Image| {
+            source.shape.as_ref().is_some_and(|shape| matches!(&shape.media[..], "image/png" | "image/tiff"))
+        };
+        made.iter().filter_map(|made| still_source(album, made)).filter(may_have_more).collect::<Vec<Image>>()
+    };
+
+    let mut names = Vec::new();
+    for source in node.read_snapshot(find_sources).await.unwrap_or_default() {
+        let (blobs, hash) = (node.blobs.clone(), source.hash);
+        let Ok(file) = blocking(move || blobs.read(&hash.0)).await else { continue };
+        if node.decoder.describe(file).await.is_ok_and(|file| file.description.probe.frames_ignored) {
+            names.push(source.name);
+        }
+    }
+    names
+}
+
+async fn images_of(node: &Handle, id: AlbumId, versions: &[ImageEntry]) -> Vec<Image> {
     let hashes: Vec<BlobHash> =
         versions.iter().filter_map(|version| BlobHash::from_hex(&version.hash)).collect();
     let find_versions = move |node: &Snapshot| {
@@ -46,12 +82,7 @@ pub(crate) async fn sources_without_person(
         let views = hashes.iter().filter_map(|hash| album.images_of_blob(hash).into_iter().next());
         views.map(|view| view.image).collect::<Vec<Image>>()
     };
-
-    let mut names = Vec::new();
-    for version in node.read_snapshot(find_versions).await.unwrap_or_default() {
-        names.extend(source_without_person(node, id, version).await);
-    }
-    names
+    node.read_snapshot(find_versions).await.unwrap_or_default()
 }
 
 /// Also `None` if it cannot be told. The version is in the album by now, so nothing here may fail the command.

@@ -51,6 +51,7 @@ impl Command for Locate {
         let purpose = if self.original { Purpose::Archive } else { Purpose::OWN_PICTURE };
         let picture = OnePicture::find(node, (self.album, self.name), purpose, None, progress_sender).await?;
         let (lacks_turn, fitting_name) = (picture.lacks_turn(), picture.fitting_name());
+        let first_frame_only = picture.first_frame_only();
         let OnePicture { image, finished } = picture;
 
         let path = match finished.zip(fitting_name) {
@@ -66,6 +67,7 @@ impl Command for Locate {
             path: path.display().to_string(),
             size: path.metadata().map_or(0, |about| about.len()),
             lacks_turn,
+            first_frame_only,
             left: Vec::new(),
         })
     }

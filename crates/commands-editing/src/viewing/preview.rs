@@ -81,6 +81,9 @@ pub struct PreviewReport {
     pub damaged: Option<String>,
     #[serde(flatten)]
     pub nobody: NobodyFound,
+    /// Names the source if only the first of its frames or pages was used.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_frame_only: Vec<String>,
 }
 
 impl Show for PreviewReport {
@@ -102,6 +105,9 @@ impl Show for PreviewReport {
         let mut notes = damage_note(&self.source, self.damaged.as_deref());
         notes.extend(hint.map(|hint| format!("{hint}\n")));
         notes.extend(self.nobody.line());
+        notes.extend(
+            commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
+        );
 
         Page {
             out,

@@ -166,6 +166,7 @@ fn filter(
         encode_ms: 0.0,
         peak_bytes: Memory::of_this_process().peak(),
         nobody: Default::default(),
+        first_frame_only: Vec::new(),
         hint: None,
     })))
 }

@@ -104,6 +104,7 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
         touched.map_err(|error| write_failure(file.path(), &error))?;
         finish_file(file)
     };
+    let lacks_frames = source.probe.frames_ignored || video_format.is_some();
     let report = ApplyReport {
         path: job.to.path.display().to_string(),
         size: run_blocking(finish).await??,
@@ -126,6 +127,7 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
         encode_ms: round_ms(encode_ms),
         peak_bytes: source.peak_bytes,
         nobody: Default::default(),
+        first_frame_only: Vec::from_iter(lacks_frames.then(|| job.from.display().to_string())),
         hint: None,
     };
     Ok(Some(Applied { report, found_nobody: source.found_nobody }))

@@ -98,3 +98,47 @@ fn words_dates_and_places_of_an_export_are_read_back() {
         );
     }
 }
+
+#[test]
+fn the_words_in_a_file_that_is_written_anew_are_read_back() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    let more =
+        ["-m", "-XMP:HierarchicalSubject=Health|diagnosis", "-XPKeywords=diagnosis", "-XMP:Creator=Ann"];
+    let names = ["a.jpg", "b.png", "c.webp", "cleared.jpg", "exact.jpg"];
+    for (seed, name) in (1..).zip(names) {
+        picture(&world, &home, &format!("in/{name}"), seed, &[&OLD_WORDS[..], &more].concat());
+    }
+    home.ok(&["add-image", "in"]);
+    for name in names {
+        home.ok(&["caption", name, if name == "cleared.jpg" { "--clear" } else { "a day <out>" }]);
+        home.ok(&["untag", "diagnosis", name]);
+    }
+    home.ok(&["turn", "a.jpg", "90"]);
+    home.ok(&["set-date", "b.png", "c.webp", "cleared.jpg", "--to", "1965"]);
+    home.ok(&["export", "out", "--shown"]);
+
+    let bytes = |name: &str| std::fs::read(world.path(name)).unwrap();
+    assert_eq!(bytes("out/exact.jpg"), bytes("in/exact.jpg"));
+    for name in &names[..4] {
+        let path = format!("out/{name}");
+        let expected = match *name {
+            "cleared.jpg" => json!([null, null, "Health", "Ann", null]),
+            _ => json!(["a day <out>", "ward 4", "Health", "Ann", null]),
+        };
+        assert_eq!(
+            read(&world, &path, &["Description", "Title", "Subject", "Creator", "Warning"]),
+            expected,
+            "{name}"
+        );
+
+        // Windows writes two bytes for each letter, and a PNG may have its texts packed.
+        let all = [bytes(&path), exiftool(&world, &["-a", &path])].concat();
+        let text = String::from_utf8_lossy(&all).replace('\0', "");
+        assert!(!text.contains("clinic") && !text.contains("diagnosis"), "{name}");
+        home.ok(&["apply", &path, &format!("decoded-{name}"), "invert"]);
+    }
+}

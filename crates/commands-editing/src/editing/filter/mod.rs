@@ -30,7 +30,9 @@ use self::named::images_to_filter;
 use self::plan::{Planned, Wanted, plan};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm, spell_for_lab};
-use crate::editing::nobody::{NobodyFound, source_without_person, sources_without_person};
+use crate::editing::nobody::{
+    NobodyFound, source_without_person, sources_with_more_frames, sources_without_person,
+};
 use crate::editing::together;
 use crate::editing::versions::sizing::{offer_stronger, read_size};
 use crate::editing::versions::upright::{Wording, read_upright};
@@ -410,8 +412,14 @@ pub(crate) async fn add_version(
     let same_file_as = is_of_other_photo.then(|| filtered.image.name.clone());
 
     let nobody_found = Vec::from_iter(Box::pin(source_without_person(node, id, made)).await);
-    let remarks =
-        FilterRemarks { nobody: NobodyFound { nobody_found }, same_file_as, ..FilterRemarks::default() };
+    let first_frame_only =
+        Box::pin(sources_with_more_frames(node, id, std::slice::from_ref(&filtered.image))).await;
+    let remarks = FilterRemarks {
+        nobody: NobodyFound { nobody_found },
+        first_frame_only,
+        same_file_as,
+        ..FilterRemarks::default()
+    };
     Ok(FilteredImage { remarks, ..filtered })
 }
 
@@ -468,6 +476,7 @@ impl Command for FilterMany {
 
         let wording = self.wording;
         let mut report = Box::pin(self.add_versions(node, id, progress_sender)).await?;
+        report.remarks.first_frame_only = Box::pin(sources_with_more_frames(node, id, &report.made)).await;
         if wording == Wording::Typed {
             report.remarks.nobody.nobody_found = tokio::select! {
                 names = sources_without_person(node, id, &report.made) => names,

@@ -77,6 +77,9 @@ pub struct FailedVersion {
 pub struct FilterRemarks {
     #[serde(flatten)]
     pub nobody: NobodyFound,
+    /// The photos of which only the first frame or page was filtered.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub first_frame_only: Vec<String>,
     /// The image that has the very bytes of the result, though it was not made of this photo.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub same_file_as: Option<String>,
@@ -108,6 +111,7 @@ pub struct FilterRemarks {
 impl FilterRemarks {
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::from_iter(self.nobody.note());
+        warnings.extend(page::first_frame_note(&self.first_frame_only));
         warnings.extend(self.hide.warnings());
         warnings.extend(self.lab_notes.iter().map(|note| clean(note).to_string()));
 

@@ -93,7 +93,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
         .visitor_details(
             "later_work nobody_found same_file_as edited links_of_others public_links unchanged hint",
         )
-        .full_details("unedited replaced lab_notes"),
+        .full_details("unedited replaced lab_notes first_frame_only"),
     reply::<NotedImages>("album field id changed unchanged undated places replacement_seen_by")
         .visitor_details("kept_edits links_of_others"),
     reply::<CopiedImages>("album to to_id moved id copied already left seen_by")
@@ -104,7 +104,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
          events",
     )
     .visitor_details("edit_of nobody_found same_file_as edited links_of_others public_links unchanged hint")
-    .full_details("next_picture keep_id unedited replaced lab_notes"),
+    .full_details("next_picture keep_id unedited replaced lab_notes first_frame_only"),
     reply::<VersionVerdict>(
         "album name hash source version_of recipe pixel_engine verified differs step why",
     ),

@@ -39,6 +39,7 @@ fn previewed() -> PreviewReport {
         size: Some(12_345),
         damaged: Some(HOSTILE_TEXT.into()),
         nobody: Default::default(),
+        first_frame_only: Vec::new(),
     }
 }
 

@@ -33,7 +33,7 @@ use super::named::images_to_filter;
 use super::{FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages};
 use commands_core::arguments::recipe_words::open_form;
 
-use crate::editing::nobody::sources_without_person;
+use crate::editing::nobody::{sources_with_more_frames, sources_without_person};
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::upright::Wording;
 use commands_albums::images::adding::{check_image_name, entries_of, require_right_to_add};
@@ -277,6 +277,7 @@ impl Command for EditPhotos {
         let wording = self.wording;
         let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
         let mut report = Box::pin(self.edit(node, attention, progress_sender)).await?;
+        report.remarks.first_frame_only = Box::pin(sources_with_more_frames(node, id, &report.made)).await;
         if looks_for_person && wording == Wording::Typed {
             report.remarks.nobody.nobody_found = tokio::select! {
                 names = sources_without_person(node, id, &report.made) => names,
