@@ -159,7 +159,7 @@ def check_outsiders(alice: Machine, finished: dict[str, bytes]) -> None:
 def check_loose_files(alice: Machine, originals: dict[str, bytes]) -> None:
     for name in EDITED:
         separate = alice("filter", name, CROP, "--separate", "--as", f"own-{name}")["image"]["name"]
-        alice("save", separate, separate)
+        alice("save", separate, separate, "--original")
 
         applied = ["applied.png"] if name == "deep.png" else ["applied.png", "applied.jpg", "applied.webp"]
         for out in applied:
@@ -212,20 +212,20 @@ def write_dated_photos(folder: Path) -> None:
     exiftool("-m", "-overwrite_original", *dates, "-OffsetTimeOriginal=+11:00", *place, *files_in(folder))
 
     in_xmp = [f"-XMP:DateCreated={SCANNED}", f"-XMP:GPSLatitude={SYDNEY[0]}", f"-XMP:GPSLongitude={SYDNEY[1]}", "-XMP:Title=Harbour"]
-    exiftool("-overwrite_original", *in_xmp, *folder.glob("moved.*"))
-    exiftool("-overwrite_original", "-IPTC:DateCreated=2024:01:01", folder / "moved.jpg")
+    exiftool("-overwrite_original", *in_xmp, "-XMP:City=Sydney", *folder.glob("moved.*"))
+    exiftool("-overwrite_original", "-IPTC:DateCreated=2024:01:01", "-IPTC:City=Sydney", folder / "moved.jpg")
 
 
 def check_dated_export(alice: Machine) -> dict[str, bytes]:
     alice("export", "dated-out", "--shown")
     finished = {path.name: path.read_bytes() for path in files_in(alice.folder / "dated-out")}
-    assert finished["untouched.jpg"] == (alice.folder / "dated/untouched.jpg").read_bytes()
 
-    for name in "moved.jpg", "moved.png", "moved.webp", "phone.jpg":
+    for name in "moved.jpg", "moved.png", "moved.webp", "phone.jpg", "untouched.jpg":
         check_origin(name, finished[name], TAKEN, LIMA)
         tags = read_tags(finished[name])
         assert "EXIF:GPSAltitude" not in tags and "EXIF:OffsetTimeOriginal" not in tags, name
-        assert name == "phone.jpg" or tags["XMP:Title"] == "Harbour", name
+        assert not name.startswith("moved") or tags["XMP:Title"] == "Harbour", name
+        assert "Sydney" not in json.dumps(tags), f"{name} names its old place"
 
     for name in "scan.png", "turned.png", "raw.jpg":
         check_origin(name, finished[name], TAKEN, SYDNEY)
@@ -240,22 +240,52 @@ def check_dated_export(alice: Machine) -> dict[str, bytes]:
 
 
 def check_export_for_others(alice: Machine) -> None:
-    """A small JPEG has the corrections too, and `--strip-gps` leaves the dates but no place."""
-    reply = alice("export", "small", "--size", "1000")
+    """A small JPEG has the corrected date, and its place only on request. `--strip-gps` leaves the dates but no place."""
+    alice("export", "small", "--size", "1000", "--keep-gps")
     files = {path.name: path.read_bytes() for path in files_in(alice.folder / "small")}
     check_origin("a small original", files["untouched.jpg"], TAKEN, LIMA)
-    assert set(reply["with_location"]) == {name for name, content in files.items() if "Composite:GPSPosition" in read_tags(content)}, reply
 
     film = "-v error -f lavfi -i testsrc=d=0.2:s=64x48 -metadata location=-33.8568+151.2153/ film.mp4"
     subprocess.run(["ffmpeg", *film.split()], cwd=alice.folder, check=True)
     assert "Composite:GPSPosition" in read_tags((alice.folder / "film.mp4").read_bytes())
     alice("add-image", "film.mp4")
 
-    for folder, flags in ("no-place", []), ("small-no-place", ["--size", "50"]):
-        reply = alice("export", folder, "--strip-gps", *flags)
-        assert reply["written"] == len(files) + 1 and "with_location" not in reply, reply
+    for folder, flags in ("no-place", ["--strip-gps"]), ("small-no-place", ["--size", "50"]):
+        reply = alice("export", folder, *flags)
+        assert reply["written"] == len(files) + 1, reply
         for path in files_in(alice.folder / folder):
             check_origin(path.name, path.read_bytes(), TAKEN if path.stem == "moved" else None, None)
+
+
+def check_words_for_others(alice: Machine) -> None:
+    """A small JPEG says what is listed, and nothing else."""
+    caption, creator, rights = 'A "day" <out> 🌞', "Åsa Öberg", "© Åsa & Co"
+    private = ["-XMP:PersonInImage=Wilhelmine", "-XMP:Subject=diagnosis", "-IPTC:Keywords=diagnosis", "-OwnerName=Ottokar", "-SerialNumber=4711"]
+    private += ["-XMP:Description=old words", "-ImageDescription=old words", "-Comment=46.9481, 7.4474", f"-DateTimeOriginal={SCANNED}"]
+    credits = {
+        "xmp.jpg": [f"-XMP:Creator={creator}", f"-XMP:Rights={rights}"],
+        "exif.jpg": [f"-EXIF:Artist={creator}", f"-EXIF:Copyright={rights}"],
+        "iptc.jpg": ["-charset", "iptc=utf8", f"-IPTC:By-line={creator}", f"-IPTC:CopyrightNotice={rights}"],
+    }
+
+    alice("create-album", "words")
+    for name, tags in credits.items():
+        paint(name).save(alice.folder / name)
+        exiftool("-overwrite_original", *private, *tags, alice.folder / name)
+        alice("add-image", name)
+        alice("caption", name, caption)
+
+    alice("export", "worded", "--size", "1000")
+    for name in credits:
+        said = {tag: value for tag, value in read_tags((alice.folder / "worded" / name).read_bytes()).items() if tag.startswith(("EXIF", "XMP", "IPTC"))}
+        assert said == {
+            **dict.fromkeys(["EXIF:ImageDescription", "XMP:Description"], caption),
+            **dict.fromkeys(["EXIF:Artist", "XMP:Creator"], creator),
+            **dict.fromkeys(["EXIF:Copyright", "XMP:Rights"], rights),
+            **dict.fromkeys(["EXIF:DateTimeOriginal", "EXIF:CreateDate"], SCANNED),
+            "EXIF:ExifVersion": "0232",
+        }, f"{name}: {said}"
+        assert b"46.9481" not in (alice.folder / "worded" / name).read_bytes()
 
 
 def fetch(address: str, browser: urllib.request.OpenerDirector = DIRECT) -> bytes:
@@ -380,7 +410,9 @@ def write_files_with_places(folder: Path) -> None:
         "phone.mov": location,
         "cover.mp4": "-i exif.jpg -map 0 -map 1 -c:v:1 copy -disposition:v:1 attached_pic",
         "tagged.mkv": location,
-        "drone.mp4": "-i ../flight.srt -c:s mov_text",
+        "drone.mp4": "-i ../flight.srt -f lavfi -i sine=d=0.2 -c:s mov_text",
+        "dashboard.mov": "-i ../flight.srt -f lavfi -i sine=d=0.2 -c:s mov_text -c:a pcm_s24le -ac 2 -timecode 01:00:00:00",
+        "fragments.mp4": f"{location} -movflags frag_keyframe+empty_moov",
     }
     for name, words in films.items():
         subprocess.run(f"ffmpeg -v error -f lavfi -i testsrc=d=0.2:s=64x48 {words} {name}".split(), cwd=folder, check=True)
@@ -397,24 +429,33 @@ def tells_place(file: Path) -> bool:
     return b"Sydney" in said or b"151.215" in said
 
 
-def check_every_place_is_named_or_removed(alice: Machine) -> None:
+def frames_of(film: Path) -> bytes:
+    """A hash of each decoded picture and piece of sound. ffmpeg must have no complaint."""
+    run = subprocess.run(["ffmpeg", "-v", "error", "-i", film, "-map", "0:V", "-map", "0:a?", "-f", "framemd5", "-"], check=True, capture_output=True)
+    assert run.stderr == b"", run.stderr
+    return run.stdout
+
+
+def check_every_place_is_removed(alice: Machine) -> None:
     write_files_with_places(alice.folder / "places")
     alice("create-album", "places")
     alice("add-image", "places")
     with_place = {path.name for path in files_in(alice.folder / "places") if tells_place(path)}
     assert {path.name for path in files_in(alice.folder / "places")} - with_place == {"bare1.jpg", "bare2.mp4"}
 
-    named = set(alice("export", "as-shown", "--shown")["with_location"])
-    assert named == with_place, named
-    for side in "1000", "50":
-        named = set(alice("export", f"size-{side}", "--size", side)["with_location"])
-        assert named == {path.name for path in files_in(alice.folder / f"size-{side}") if tells_place(path)}, named
+    alice("export", "as-shown", "--shown")
+    assert {path.name for path in files_in(alice.folder / "as-shown") if tells_place(path)} == with_place
 
-    unchecked = {"tagged.mkv", "drone.mp4"}
-    run = alice.attempt("export", "stripped", "--strip-gps")
-    assert run.returncode == 7 and all(name in run.stdout for name in unchecked), run.stdout
-    assert {path.name for path in files_in(alice.folder / "stripped")} == with_place - unchecked | {"bare1.jpg", "bare2.mp4"}
-    assert [path for path in files_in(alice.folder / "stripped") if tells_place(path)] == []
+    unchecked = {"tagged.mkv"}
+    for folder, flags in ("stripped", ["--strip-gps"]), ("size-1000", ["--size", "1000"]):
+        run = alice.attempt("export", folder, *flags)
+        assert run.returncode == 7 and "tagged.mkv" in run.stdout and "--keep-gps" in run.stdout, run.stdout
+
+        written = files_in(alice.folder / folder)
+        assert {path.stem for path in written} == {path.stem for path in files_in(alice.folder / "places")} - {"tagged"}
+        assert [path for path in written if tells_place(path) or b"151.215" in path.read_bytes()] == []
+        for film in (path for path in written if path.suffix in (".mp4", ".mov")):
+            assert frames_of(film) == frames_of(alice.folder / "places" / film.name), film
 
     refused = set()
     with open_page(alice) as page:
@@ -451,7 +492,8 @@ def main() -> None:
 
             check_outsiders(alice, check_export(alice, originals))
             check_loose_files(alice, originals)
-            check_every_place_is_named_or_removed(alice)
+            check_every_place_is_removed(alice)
+            check_words_for_others(alice)
             check_dates_and_places(alice)
 
     print(f"the files of {len(originals)} photos are upright and have their resolution; no edit has a second picture")

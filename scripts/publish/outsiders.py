@@ -1,4 +1,4 @@
-"""Changes an album at random, and after each step fetches all that a guest, a visitor and `export --web` can reach.
+"""Changes an album at random, and after each step fetches all that leaves it: for guests and visitors, by `export` and by `save`.
 
     python3 scripts/publish/outsiders.py [--seeds N] [--first SEED] [--steps N] [--released]
 
@@ -8,6 +8,8 @@ the marker of a cropped photo, a removed photo, one that the link never chose, o
 edits while offline, which conflicts or merges. Votes on the stage are kept and shown. A guest with originals must not get a hidden marker.
 Photos are also copied to a second album, and corrected in both as the gallery's Photos does it. That album may get no other photo, no
 marker that was cut there, and no word that was not meant for it.
+A box in either album counts for the outsiders of both, until Alice chooses the original. Each file has a place, a serial number and old
+words, which ExifTool must not find in a picture for others. Alice's own pictures keep their place, and an archive keeps every byte.
 Links are changed along the way, and `published --view` must agree with what they give. Seed 0 begins with fixed steps. CALOTYPE names the program.
 --released leaves out `--change`, `--view`, `--show`, the stage and the newer filters, so that the leaks of a release without these can be seen.
 """
@@ -23,6 +25,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -33,8 +36,8 @@ sys.path.append(str(Path(__file__).resolve().parent.parent / "vault"))
 
 from storages import DEADLINE_SECONDS, SYNC, Machine, files_in, skip
 
-if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))) or not shutil.which("ffmpeg"):
-    skip("no ffmpeg here, or no cryptography or Pillow for Python")
+if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))) or not all(map(shutil.which, ("ffmpeg", "exiftool"))):
+    skip("no ffmpeg or exiftool here, or no cryptography or Pillow for Python")
     sys.exit()
 
 from page_client import Page, open_page
@@ -47,6 +50,8 @@ MARKER = (255, 0, 255)
 PERSON, ARTIST, TOWN = "Wilhelmine", "Ottokar", "Wolfratshausen"
 EXIF_ARTIST, EXIF_MAKE, EXIF_MODEL, EXIF_IFD, EXIF_MAKER_NOTE = 0x013B, 0x010F, 0x0110, 0x8769, 0x927C
 MAKER_NOTE_HEAD = b"preview:"
+# What each file says, and no picture for others may. ExifTool prints the latitude so.
+LATITUDE, SERIAL_NUMBER, OLD_WORDS = "46.9481", "SN471108", "diagnosis"
 CUTS = ["crop", "unskew", "hide"]
 SELECTIONS = {"all": [], "tag": ["--tag", "web"], "person": ["--person"]}
 PASSWORD = "three plain words"
@@ -72,8 +77,17 @@ class Photo:
     # Whether it was copied to the second album, and whether its marker is cut there.
     is_in_family: bool = False
     is_cut_in_family: bool = False
+    # Whether that cut is a box, and whether Alice has chosen the original in the first album since.
+    has_box_in_family: bool = False
+    has_consent: bool = False
+    # Whether the first album has ever had a box on it, and whether its film has ever been apart from it.
+    had_box: bool = False
+    was_parted: bool = False
     # The captions and comments that Alice has written under it in the first album.
     own_words: set[str] = field(default_factory=set)
+
+    def is_hidden_by_family(self) -> bool:
+        return self.has_box_in_family and not (self.has_consent and not self.edit)
 
     def is_chosen(self, selection: str) -> bool:
         return {"all": True, "tag": self.is_tagged, "person": self.has_person}[selection]
@@ -135,6 +149,17 @@ def look_at(content: bytes) -> Sight | None:
 
     scene = next(name for name, colour in SCENES.items() if is_near(pixels[0], colour))
     return Sight(scene, any(is_near(pixel, MARKER) for pixel in pixels), is_film)
+
+
+@functools.cache
+def read_metadata(content: bytes) -> bytes:
+    """What ExifTool finds in a picture or a film, also in its tracks and in the files within it."""
+    if not look_at(content):
+        return b""
+    with tempfile.NamedTemporaryFile() as file:
+        file.write(content)
+        file.flush()
+        return subprocess.run(["exiftool", "-n", "-a", "-ee", file.name], capture_output=True, check=True).stdout
 
 
 def fetch(address: str) -> bytes:
@@ -221,9 +246,15 @@ class Play:
         if width == 480:
             exif.update({EXIF_MAKE: "Canon", EXIF_MODEL: "Canon EOS R6"})
         paint(scene, width).save(self.alice.folder / files[0], exif=exif, quality=90)
+        said = [f"-GPSLatitude={LATITUDE}", "-GPSLatitudeRef=N", "-GPSLongitude=7.4474", "-GPSLongitudeRef=E", f"-SerialNumber={SERIAL_NUMBER}"]
+        said.append(f"-UserComment={OLD_WORDS}")
+        subprocess.run(["exiftool", "-q", "-m", "-overwrite_original", *said, files[0]], cwd=self.alice.folder, check=True)
+
         if is_live:
             files.append(f"{scene}{width}.mov")
-            words = f"-v error -loop 1 -i {files[0]} -frames:v 3 -s 192x128 -pix_fmt yuv420p -preset ultrafast {files[1]}"
+            words = f"-v error -loop 1 -i {files[0]} -i track.srt -t 0.12 -s 192x128 -pix_fmt yuv420p -preset ultrafast -c:s mov_text"
+            words += f" -metadata location=+{LATITUDE}+007.4474/ -metadata description={OLD_WORDS} {files[1]}"
+            (self.alice.folder / "track.srt").write_text(f"1\n00:00:00,000 --> 00:00:00,100\nGPS (7.4474, {LATITUDE}, 18)\n")
             subprocess.run(["ffmpeg", *words.split()], cwd=self.alice.folder, check=True)
 
         hashes = {image["name"]: image["hash"] for image in self.do("add-image", *files)["added"]}
@@ -246,6 +277,7 @@ class Play:
 
     def crop(self, photo: Photo, cut: str | None = None) -> None:
         photo.cut = "crop" if self.is_released else cut or self.random.choice(CUTS)
+        photo.had_box |= photo.cut == "hide"
         side, number = photo.width * 2 // 3, self.next_edit()
         left = photo.width // 4 + number
         recipe = {
@@ -262,6 +294,7 @@ class Play:
     def uncrop(self, photo: Photo) -> None:
         self.do("set-top", self.names[photo.still])
         photo.edit = photo.cut = None
+        photo.has_consent = True
         photo.is_disputed = False
 
     def edit_many(self, by_show: bool) -> None:
@@ -327,6 +360,7 @@ class Play:
 
         photo.edit = self.shown_edits()[photo.still]
         photo.cut = "hide"
+        photo.had_box = True
 
     def keep_vote(self, photo: Photo) -> None:
         """What the gallery's "Keep it" does. The photo's cut must stay."""
@@ -356,6 +390,7 @@ class Play:
 
     def remove_still_alone(self, photo: Photo) -> None:
         """As when a contributor removes a photo that somebody else has edited."""
+        photo.was_parted = True
         self.do("remove-image", self.names[photo.still], "--no-stacks")
 
     def remove_edit(self, photo: Photo) -> None:
@@ -367,6 +402,7 @@ class Play:
 
     def part_from_film(self, photo: Photo) -> None:
         if photo.film in self.names:
+            photo.was_parted = True
             self.do("rename-image", self.names[photo.film], self.new_name(".mov"), "--no-stacks")
 
     def tag(self, photo: Photo) -> None:
@@ -424,6 +460,7 @@ class Play:
 
         photo.is_in_family = True
         photo.is_cut_in_family = bool(photo.cut)
+        photo.has_box_in_family, photo.has_consent = photo.cut == "hide", False
         for word in photo.own_words:
             self.audiences[word].add(self.family)
 
@@ -451,6 +488,19 @@ class Play:
         images = self.page.albums_with(photo.still)[self.family]
         self.page.run(self.family, "filter", {"recipe": edit["recipe"], "show": True}, images)
         photo.is_cut_in_family = True
+        photo.has_box_in_family, photo.has_consent = photo.cut == "hide", False
+
+    def hide_in_family(self, photo: Photo) -> None:
+        self.copy_to_family(photo)
+        if not photo.is_in_family or photo.is_cut_in_family:
+            return
+
+        self.story.append(f"the marker of {self.names[photo.still]} is hidden in family")
+        left = photo.width // 4 + self.next_edit()
+        images = self.page.albums_with(photo.still)[self.family]
+        self.page.run(self.family, "filter", {"recipe": f"hide:{left},0,{photo.width - left},{photo.width * 2 // 3}", "show": True}, images)
+        photo.is_cut_in_family = photo.has_box_in_family = True
+        photo.has_consent = False
 
     def restore(self) -> None:
         if removed := sorted(self.known - set(self.names)):
@@ -556,7 +606,7 @@ class Play:
             self.add_keywords,
             self.name_person,
             self.pass_name_on,
-            *[self.write_words, self.copy_to_family, self.show_cut_in_family] * 2,
+            *[self.write_words, self.copy_to_family, self.show_cut_in_family, self.hide_in_family] * 2,
             self.correct_everywhere,
         ]
         of_album: list[Callable[[], None]] = [*[self.restore] * 4, *[self.keep_best] * 2, self.replace_link, *[self.change_any_link] * 6]
@@ -573,6 +623,8 @@ class Play:
         red, green, blue, small_blue, yellow = self.photos
         steps_of_photos: list[tuple[Callable[[Photo], None], Photo]] = [
             *((step, green) for step in (self.write_words, self.copy_to_family, self.write_words, self.correct_everywhere)),
+            (self.hide_in_family, yellow),
+            (self.uncrop, yellow),
             (functools.partial(self.crop, cut="unskew"), small_blue),
             (self.merge_edits, red),
             (self.crop, red),
@@ -639,14 +691,71 @@ class Play:
         self.alice("export", "--web", "page", *self.random.choice([[], [], ["--no-stacks"]]))
         return (path.read_bytes() for path in files_in(self.alice.folder / "page"))
 
-    def check(self, who: str, contents: Iterator[bytes], selections: set[str], has_names: bool = False) -> None:
+    def exported(self, *words: str) -> list[Path]:
+        """The files that a command writes into a new folder. It may leave photos out."""
+        folder = self.alice.folder / "out"
+        shutil.rmtree(folder, ignore_errors=True)
+        run = self.alice.attempt(*words, f"{folder}/")
+        assert run.returncode in (0, 7), run.stdout + run.stderr
+        return files_in(folder)
+
+    def as_made_small(self) -> Iterator[bytes]:
+        """By `export --size`, and by the gallery's Small."""
+        yield from (path.read_bytes() for path in self.exported("export", "--size", "300"))
+
+        address = f"{self.page.address}albums/{self.trip}/"
+        shown = self.shown_edits()
+        for file in (shown.get(photo.still, photo.still) for photo in self.photos if photo.still in self.names):
+            wish = {"images": [{"hash": file, "name": self.names[file]}], "finished": True, "jpegs": {"long_side": 300}}
+            try:
+                with self.page.browser.open(urllib.request.Request(f"{address}api/download", json.dumps(wish).encode(), self.page.headers)) as answer:
+                    path = json.load(answer)["path"]
+            except HTTPError:
+                continue
+            with self.page.browser.open(address + path) as answer:
+                yield answer.read()
+
+    def check_small(self) -> None:
+        """Whoever selects a version or a film that stands alone gets it, so only the markers and the metadata are judged."""
+        seen = set()
+        for content in self.as_made_small():
+            self.check_words("a small picture", content, [PERSON, TOWN, LATITUDE, SERIAL_NUMBER, OLD_WORDS])
+            seen |= {look_at(content), look_at(content.partition(MAKER_NOTE_HEAD)[2])}
+
+        for scene in SCENES:
+            photos = [photo for photo in self.photos if photo.scene == scene]
+            is_covered = all(photo.still in self.names and (photo.cut or photo.is_hidden_by_family()) for photo in photos)
+            if is_covered and Sight(scene, has_marker=True, is_film=False) in seen:
+                self.note_error(f"a small picture shows the marker of {scene}")
+
+    def check_own_files(self) -> None:
+        archive = {path.read_bytes() for path in self.exported("export")}
+
+        for photo in (photo for photo in self.photos if photo.still in self.names):
+            if (self.alice.folder / f"{photo.scene}{photo.width}.jpg").read_bytes() not in archive:
+                self.note_error(f"an archive lacks the original of {photo.scene}")
+            if not self.is_settled(photo):
+                continue
+
+            (saved,) = (path.read_bytes() for path in self.exported("save", self.names[photo.still], "--no-stacks"))
+            if look_at(saved) != Sight(photo.scene, has_marker=not photo.cut, is_film=False):
+                self.note_error(f"save gives {look_at(saved)}")
+            if LATITUDE.encode() not in read_metadata(saved):
+                self.note_error(f"save loses the place of {photo.scene}")
+
+    def check_words(self, who: str, content: bytes, secrets: list[str]) -> None:
+        self.fetched += 1
+        said = content + (read_metadata(content) if LATITUDE in secrets else b"")
+        for secret in secrets:
+            if secret.encode() in said:
+                self.note_error(f"{who} reads {secret}")
+
+    def check(self, who: str, contents: Iterator[bytes], selections: set[str], has_names: bool = False, has_originals: bool = False) -> None:
         secrets = [TOWN] if has_names else [PERSON, ARTIST, TOWN]
+        secrets += [] if has_originals else [LATITUDE, SERIAL_NUMBER, OLD_WORDS]
         seen = set()
         for content in contents:
-            self.fetched += 1
-            for secret in secrets:
-                if secret.encode() in content:
-                    self.note_error(f"{who} reads the name {secret}")
+            self.check_words(who, content, secrets)
             seen.add(look_at(content))
             seen.add(look_at(content.partition(MAKER_NOTE_HEAD)[2]))
 
@@ -657,11 +766,12 @@ class Play:
             if all(map(photo.may_be_chosen, selections)):
                 if is_here:
                     allowed.add(Sight(photo.scene, has_marker=False, is_film=False))
-                if is_here and not photo.cut:
+                if is_here and not photo.cut and not photo.is_hidden_by_family():
                     allowed.add(Sight(photo.scene, has_marker=True, is_film=False))
-                if photo.film in self.names and not photo.edit:
+                if photo.film in self.names and not photo.edit and (photo.was_parted or not photo.is_hidden_by_family()):
                     allowed |= {Sight(photo.scene, has_marker=True, is_film=is_film) for is_film in (True, False)}
-            if is_here and all(map(photo.is_chosen, selections)) and (not photo.edit or photo.edit in self.names):
+            is_due = is_here and not photo.is_hidden_by_family()
+            if is_due and all(map(photo.is_chosen, selections)) and (not photo.edit or photo.edit in self.names):
                 owed.add(Sight(photo.scene, has_marker=not photo.cut, is_film=False))
 
         for sight in seen - allowed:
@@ -698,21 +808,33 @@ class Play:
                     self.note_error(f"{word} has left its album")
 
         seen = {look_at(content) for content in self.as_guest(self.family_link)}
+
+        def is_covered(photo: Photo) -> bool:
+            return photo.is_cut_in_family or (photo.cut == "hide" and photo.still in self.names and not photo.is_disputed and not photo.was_parted)
+
         for sight in filter(None, seen):
-            if not any(photo.scene == sight.scene and not (sight.has_marker and photo.is_cut_in_family) for photo in copied):
+            if not any(photo.scene == sight.scene and not (sight.has_marker and is_covered(photo)) for photo in copied):
                 self.note_error(f"a guest of family gets {sight}")
         for photo in copied:
-            if not photo.is_cut_in_family and Sight(photo.scene, has_marker=True, is_film=False) not in seen:
+            if not photo.is_cut_in_family and not photo.had_box and Sight(photo.scene, has_marker=True, is_film=False) not in seen:
                 self.note_error(f"a guest of family lacks {photo.scene}")
 
     def check_all(self) -> None:
         self.alice(*SYNC)
-        self.check("a guest", self.as_guest(self.guest_link), {"all"})
-        self.check_family()
-        self.check_hidden()
-        self.check("an exported page", self.as_exported(), {"all"})
-        for link in self.links:
-            self.check(f"a visitor ({', '.join(sorted(link.selections))})", self.as_visitor(link), link.selections, link.has_names)
+        ways: list[Callable[[], None]] = [
+            lambda: self.check("a guest", self.as_guest(self.guest_link), {"all"}),
+            lambda: self.check("an exported page", self.as_exported(), {"all"}),
+            *(functools.partial(self.check_visitor, link) for link in self.links),
+            self.check_family,
+            self.check_hidden,
+            *([] if self.is_released else [self.check_small, self.check_own_files]),
+        ]
+        for way in self.random.sample(ways, len(ways)):
+            way()
+
+    def check_visitor(self, link: Link) -> None:
+        who = f"a visitor ({', '.join(sorted(link.selections))})"
+        self.check(who, self.as_visitor(link), link.selections, link.has_names, link.has_originals)
 
 
 def play(seed: int, steps: int, is_released: bool) -> bool:

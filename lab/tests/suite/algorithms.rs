@@ -51,7 +51,7 @@ async fn imagemagick_is_listed_gets_its_jobs_and_its_results_are_not_verifiable(
     };
     let (code, text) = told(&["filter", "0.png", "swirl:-90", "--lab", &service.address]);
     assert!(code == 0 && text.contains("made 0.swirl.png") && text.contains("not verifiable"), "{text}");
-    album.done(&["save", "0.swirl.png", "saved.png"]);
+    album.done(&["save", "0.swirl.png", "saved.png", "--original"]);
     assert!(decoded(&std::fs::read(service.path().join("saved.png")).unwrap()) == decoded(&expected));
     let (code, text) = told(&["verify", "0.swirl.png"]);
     assert!(code == 7 && text.contains("not verifiable"), "{text}");
@@ -112,7 +112,7 @@ async fn the_stage_votes_on_an_algorithm_and_its_result_is_not_verifiable() {
     assert_eq!(album.done(&["stage", "keep", "--as", "whirl.png"])["result"], "whirl.png");
     assert_eq!(album.done(&["info", "0.png"])["versions"].as_array().unwrap().len(), 2);
 
-    album.done(&["save", "whirl.png", "saved.png"]);
+    album.done(&["save", "whirl.png", "saved.png", "--original"]);
     let expected = output_of(
         Command::new("convert").args(["0.png", "-swirl", "-90", "png:-"]).current_dir(service.path()),
     );

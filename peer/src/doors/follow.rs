@@ -78,7 +78,6 @@ async fn follow(
         if round.is_first {
             ui.print_reply(&Reply::new(report))?;
             ui.print_remark("the folder follows the album until you press Ctrl-C");
-            ui.print_remark("its files are as they are stored, so they may show what an edit crops or hides");
         } else if changes > 0 || !followed.cleared.kept.is_empty() || troubles != told {
             // A person has read that note.
             report.turned = if ui.json { report.turned } else { 0 };

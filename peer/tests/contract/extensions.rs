@@ -35,7 +35,7 @@ fn every_misleading_name_gets_a_warning_and_no_true_one() {
         ("rename-image d.png e.png", "e.png is in the format BMP"),
         ("save a.bmp out.png", "out.png is in the format BMP"),
         ("save a.bmp out.pdf", "out.pdf is in the format BMP; rename it to "),
-        ("save brown.png saved/", "brown.png is in the format WebP"),
+        ("save brown.png saved/ --original", "brown.png is in the format WebP"),
         ("save a.bmp c.bmp both.zip", "both.zip is a folder"),
         ("export all.zip", "all.zip is a folder; calotype export --zip FILE"),
         ("export --web page.html", "page.html is a folder"),

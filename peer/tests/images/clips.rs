@@ -138,7 +138,7 @@ fn a_version_of_a_clip() {
     home.ok(&["add-image", "dance.gif"]);
     let made = home.json(&["filter", "dance.gif", "blur:2"]);
     assert_eq!(made["image"]["name"], "dance.blur-2.webp", "{made}");
-    home.ok(&["save", "dance.blur-2.webp", "back.webp"]);
+    home.ok(&["save", "dance.blur-2.webp", "back.webp", "--original"]);
     let (info, frames) = read(&std::fs::read(world.path("back.webp")).unwrap());
     assert_eq!(info, ClipInfo { frames: 5, length_ms: 350, plays: Some(2) });
     assert_ne!(frames[0], frames[4]);

@@ -153,7 +153,7 @@ fn looked_at_before_it_is_added() {
 
     // The file is the one that /filter adds.
     home.ok(&["filter", "large.bmp", "sepia+resize:32", "--as", "added.webp"]);
-    home.ok(&["save", "added.webp", "saved.webp"]);
+    home.ok(&["save", "added.webp", "saved.webp", "--original"]);
     let [seen, saved] = ["seen.webp", "saved.webp"].map(|name| std::fs::read(world.path(name)).unwrap());
     assert!(seen == saved);
 
@@ -204,7 +204,7 @@ fn colours_of_another_image() {
     assert_eq!(seen["recipe"], recipe.as_str());
     let applied = home.json(&["apply", "large.bmp", "seen2.webp", "transfer:b.bmp+blur:2"]);
     assert_eq!(applied["recipe"], recipe.as_str());
-    home.ok(&["save", name, "saved.webp"]);
+    home.ok(&["save", name, "saved.webp", "--original"]);
     let read = |name: &str| std::fs::read(world.path(name)).unwrap();
     assert!(read("seen.webp") == read("saved.webp") && read("seen2.webp") == read("saved.webp"));
     home.ok(&["remove-image", "b.bmp"]);
@@ -255,14 +255,14 @@ fn the_place_is_taken_out() {
     assert!(tells("told.jpg") && !tells("flag.jpg"));
     home.ok(&["filter", "flag.jpg", "sepia", "--as", "version.jpg"]);
     assert!(!tells("version.jpg"));
-    // A camera's own data that nobody here can read stays, and that is said.
+    // A camera's own data that nobody here can read is removed.
     let mut odd = photo(9);
     odd.splice(2..2, *b"\xff\xe5\0\x0eRMETA\0fields");
     std::fs::write(world.path("odd.jpg"), odd).unwrap();
     let added = home.json(&["add-image", "--strip-gps", "odd.jpg"]);
-    assert_eq!(added["location_unsure"][0]["parts"][0], "the maker's data APP5 (RMETA)");
-    let said = home.run(&["apply", "odd.jpg", "odd.png", "invert", "--strip-gps"], "");
-    assert!(said.err.contains("may still tell where it was taken"), "{said:?}");
+    assert_eq!(added["location_unsure"], serde_json::json!([]));
+    home.ok(&["save", "odd.jpg", "even.jpg"]);
+    assert!(!std::fs::read(world.path("even.jpg")).unwrap().windows(6).any(|window| window == b"fields"));
     for (flag, expect) in [(None, true), (Some("--strip-gps"), false)] {
         let args = ["apply", "--force", "plain.jpg", "applied.jpg", "invert"];
         home.ok(&args.into_iter().chain(flag).collect::<Vec<_>>());

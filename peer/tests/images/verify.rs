@@ -256,7 +256,7 @@ fn a_version_that_nobody_holds_is_made_again() {
         image(&world, "carol", "lake.sepia.webp").filter(|image| image["local"] == true)
     });
     assert_eq!((&version["hash"], &version["verified"]), (&bobs["image"]["hash"], &true.into()));
-    carol.ok(&["save", "lake.sepia.webp", "sepia.webp"]);
+    carol.ok(&["save", "lake.sepia.webp", "sepia.webp", "--original"]);
     let saved = std::fs::read(world.path("sepia.webp")).unwrap();
     assert_eq!(blake3::hash(&saved).to_hex().as_str(), bobs["image"]["hash"]);
     let lie = wait_for_verdict(&world, "carol", "lie.webp", false);

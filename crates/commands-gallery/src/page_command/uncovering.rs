@@ -5,7 +5,6 @@ use node::stacks;
 
 use super::change::{FilterPurpose, FilterWish};
 use super::input::{Input, refusal};
-use super::library::guest_link;
 use super::list::rule_for;
 use super::rule::Work;
 use crate::web::downloads::Originals;
@@ -29,16 +28,11 @@ pub(super) enum Uncovering {
 pub(super) fn uncovers(page: &mut Input<'_>) -> Result<Work> {
     let command: String = page.required("of")?;
 
-    // A download and a guest link to a whole album have routes of their own, and no command.
+    // The picture that is shared has a route of its own, and no command.
     let photos = match command.as_str() {
         "download" => {
-            let files =
-                Originals { album: page.album()?, images: page.images()?, stacks: page.get("stacks")? };
+            let files = Originals { album: page.album()?, images: page.images()?, stacks: false };
             files.uncovered(page.node).unwrap_or_default()
-        }
-        "guest-link" => {
-            let chosen = page.if_chosen(Input::chosen_photos)?;
-            uncovered_by_request(&guest_link(page, chosen)?.into(), page.node)
         }
         "filter" => {
             let uncovering = Uncovering::ByFilter { album: page.album()?, wish: FilterWish::read(page)? };

@@ -16,6 +16,7 @@ use super::space::WebSpace;
 use super::wanted::{Wanted, standing};
 use commands_core::common::transfers::is_within_reach;
 use commands_core::entrances::announcements::{Retraction, retract};
+use commands_core::outsiders::Withheld;
 use commands_core::outsiders::left_out::LeftOut;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
@@ -319,6 +320,22 @@ impl Update<'_> {
         if state == LinkState::Current && status.lacking > 0 {
             status.state = LinkState::Waiting;
         }
+        self.tell_of_boxes(&before);
         if status == before { Ok(()) } else { self.files.keep_status(&status).await }
+    }
+
+    /// Says once which photos the link does not show for a box in another album. Nobody may have thought of this link there.
+    fn tell_of_boxes(&self, before: &LinkStatus) {
+        let listed = self.wanted.withheld.iter().take(LEFT_OUT_NAMED_MAX);
+        let hidden = listed.filter(|photo| photo.why == Withheld::HiddenElsewhere.text());
+        let new = hidden.filter(|photo| before.left_out.iter().all(|known| known.name != photo.name));
+
+        let names: Vec<String> = new.map(|photo| photo.name.clone()).collect();
+        if !names.is_empty() {
+            let (link, names) = (&self.link.id, human::list_names(&names, 5));
+            let text =
+                format!("the published link {link} withholds what another album hides a part of: {names}");
+            self.node.enqueue(move |node| node::news::warn(node, text));
+        }
     }
 }

@@ -64,7 +64,7 @@
  *   "test-place": Rust.WebSpaceReport,
  *   "guest-link": Rust.GuestLinkEntry,
  *   "published": Rust.PublishedList,
- *   "change-link": Rust.ChangedLink & Pick<Rust.Warnings, "uncovered">,
+ *   "change-link": Rust.ChangedLink,
  *   "answers": Rust.AnswerList,
  *   "view-link": Rust.VisitorView,
  *   "vaults": Rust.VaultList,

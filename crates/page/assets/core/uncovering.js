@@ -11,8 +11,8 @@ import { listed } from "./text.js";
 /** Most photos that the question names. */
 const NAMED_MAX = 5;
 const UNCOVERING_COMMANDS = ["set-top", "undo", "remove", "copy-image", "move-image"];
-/** These show other people what only another album hides. */
-const SHARING_COMMANDS = ["guest-link", "publish", "admit-tv", "invite", "invite-link"];
+/** These show new members what only another album hides. */
+const SHARING_COMMANDS = ["invite", "invite-link"];
 
 /** @type {(command: string, fields: any, images: unknown[] | null | undefined) => boolean} */
 function canUncover(command, fields, images) {
@@ -43,14 +43,10 @@ export async function mayUncover(api, command, fields = {}, images = null) {
 }
 
 /**
- * Resolves to whether these files may be downloaded, or handed to another app.
- * @param {{api: Api, images: ImageId[]}[]} groups The files by their albums.
- * @param {boolean} [stacks] Whether what lies beneath them goes along.
+ * Resolves to whether this picture may be handed to another app.
+ * @type {(api: Api, hash: string) => Promise<boolean>}
  */
-export async function mayGiveFiles(groups, stacks = false) {
-  const found = await Promise.all(groups.map(({ api, images }) => findUncovered(api, { of: "download", stacks }, images)));
-  return confirmUncovering(found.flat());
-}
+export const mayShare = async (api, hash) => confirmUncovering(await findHiddenElsewhere(api, [hash]));
 
 /**
  * Those of an album's files that show what another album hides.
@@ -63,7 +59,7 @@ export const findHiddenElsewhere = (api, hashes) => findUncovered(api, { of: "do
  * @param {UncoveredPhotos} photos
  * @returns {Promise<boolean>}
  */
-export async function confirmUncovering(photos) {
+async function confirmUncovering(photos) {
   if (!photos.length) return true;
 
   const title = photos.some(({ hides }) => hides) ? t("Show what was hidden?") : t("Show what was cut off?");

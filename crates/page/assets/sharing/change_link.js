@@ -6,7 +6,6 @@ import { toast } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { dateTime } from "../core/text.js";
-import { confirmUncovering } from "../core/uncovering.js";
 import { answerRights, answerTerms, withAnswersSetUp } from "./answers.js";
 import { namesRight, originalsRight } from "./parts.js";
 
@@ -109,7 +108,7 @@ export async function changeLink(api, link) {
       };
 
       const trial = await api.run("change-link", { ...fields, dry_run: true }, null, options);
-      const isAgreed = (await confirmWidening(trial)) && (await confirmUncovering(trial.uncovered ?? []));
+      const isAgreed = await confirmWidening(trial);
       return isAgreed ? withAnswersSetUp(api, () => api.run("change-link", fields, null, options)) : null;
     },
   });

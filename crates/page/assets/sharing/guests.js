@@ -6,7 +6,6 @@ import { change, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { bytes, dateTime } from "../core/text.js";
-import { mayUncover } from "../core/uncovering.js";
 import { elsewhereRow, linksOf, publishedRow } from "./link_rows.js";
 import { lifeField, linkBox, namesRight, originalsRight, right } from "./parts.js";
 
@@ -59,7 +58,6 @@ export async function makeGuestLink({ api, me, images }) {
       const terms = { label, seconds: Number(seconds), comment: Boolean(comment), originals: Boolean(originals), names: Boolean(names) };
       if (images) return api.run("guest-link", terms, images, options);
 
-      if (!(await mayUncover(api, "guest-link", terms))) return null;
       return api.post("api/guest-links/make", { ...terms, add: Boolean(add) }, options);
     },
   });

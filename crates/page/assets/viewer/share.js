@@ -4,7 +4,7 @@
 import { showError, toast, withProgress } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
-import { mayGiveFiles } from "../core/uncovering.js";
+import { mayShare } from "../core/uncovering.js";
 
 /** Some browsers share only links, and others nothing. @param {import("./image.js").Tile} tile */
 export const canShare = ({ kind }) =>
@@ -36,7 +36,7 @@ export async function share({ api, me }, tile) {
  * @param {import("./image.js").Api} api @param {import("./image.js").Tile} tile @param {boolean} isGuest
  */
 async function loadPicture(api, tile, isGuest) {
-  if (!isGuest && !(await mayGiveFiles([{ api, images: [tile.shows ?? tile] }]))) return null;
+  if (!isGuest && !(await mayShare(api, (tile.shows ?? tile).hash))) return null;
 
   const address = api.picture("large", tile, { taken: tile.taken });
   return withProgress(t("Downloading…"), ({ signal }) => sources.blob(address, { signal }));

@@ -175,20 +175,7 @@ test("adding from Photos warns of originals, asks about what another album hides
   expect((await info(family)).caption).toBeFalsy();
 });
 
-test("a link to a chosen photo asks about what another album hides @desktop", async ({ library: { user, family }, bob, page, open }) => {
-  await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
-  await family.sync();
-
-  await open(user, "#/all");
-  await tile(page, "a").click();
-  await fromViewerMenu(page, "More…", "Share…");
-  await press(page, "New link");
-  await press(page, "Make the link");
-  await expect(page.getByRole("dialog", { name: "Show what was hidden?" })).toContainText("It is hidden in Family.");
-  await shot(page, "audiences-link");
-});
-
-test("a download asks about what another album hides, in Photos and in an album", async ({ library: { user, camera, family }, bob, page, open }) => {
+test("what another album hides is downloaded unasked, is not made small, and is shared only on request", async ({ library: { user, camera, family }, bob, page, open }) => {
   await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
   await family.sync();
   const downloads = [];
@@ -198,24 +185,21 @@ test("a download asks about what another album hides, in Photos and in an album"
   await open(user, "#/all");
   await tile(page, "a").click();
   await fromViewerMenu(page, "Download");
-  await answerQuestion(page, "Cancel", "audiences-download");
+  await expect.poll(() => downloads).toEqual(["a.jpg"]);
   await page.locator("dialog.viewer").getByRole("button", { name: "Share", exact: true }).press("Enter");
   await answerQuestion(page, "Cancel");
   expect(await page.evaluate(() => window.wasShared)).toBeUndefined();
 
   await open(user, `#/album/${camera.id}`);
-  await fromAlbumMenu(page, "Download");
-  await answerQuestion(page, "Show it anyway");
-  await expect.poll(() => downloads).toEqual(["Camera.zip"]);
-
-  await open(user, `#/album/${family.id}`);
-  await fromAlbumMenu(page, "Download");
-  await expect.poll(() => downloads, "the covered picture needs no question").toEqual(["Camera.zip", "a.jpg"]);
+  await fromAlbumMenu(page, "Download as JPEG…");
+  await page.getByRole("radio", { name: /^Small/ }).check();
+  await expect(page.getByRole("checkbox", { name: /^Remove the place/ })).toBeChecked();
+  await page.getByRole("dialog").getByRole("button", { name: "Download" }).click();
+  await expect(page.getByText(/a\.jpg: withheld, as the album Family hides/)).toBeVisible();
+  expect(downloads).toEqual(["a.jpg"]);
 });
 
-test("each way of sharing a whole album asks about what another album hides", async ({ library: { user, camera, family }, bob, page, open, isMobile }) => {
-  await camera.run(user, "tag", "sea", "b.jpg");
-  await camera.run(user, "publish", newFolder(), "--url", "http://127.0.0.1:0", "--tag", "sea");
+test("an invitation asks about what another album hides, and a guest link withholds it", async ({ library: { user, camera, family }, bob, page, open, isMobile }) => {
   await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
   await family.sync();
 
@@ -223,35 +207,21 @@ test("each way of sharing a whole album asks about what another album hides", as
     async guests() {
       await press(page, "New link");
       await press(page, "Make the link");
+      await expect.poll(async () => (await camera.run(user, "guest-links")).links).toHaveLength(1);
     },
-    visitors: () => press(page, "Publish"),
     async members() {
       await press(page, "Invite");
       await press(page, "Make a code");
-    },
-    async tv() {
-      await press(page, "Show on a TV");
-      await page.getByLabel("The six digits").fill("123456");
-      await press(page, "Show on the TV");
-    },
-    async widening() {
-      await page.locator(".guest-link").getByRole("button", { name: /^More/ }).click();
-      await page.getByRole("menuitem", { name: "Change the link" }).click();
-      await page.getByLabel("Which photos").selectOption("All photos");
-      await press(page, "Save");
-      await press(page, "Change the link");
+      await answerQuestion(page, "Cancel", "audiences-whole-members");
     },
   };
-  for (const [name, share] of Object.entries(ways)) {
+  for (const share of Object.values(ways)) {
     await page.goto("about:blank");
     await open(user, `#/album/${camera.id}`);
     await (isMobile ? fromAlbumMenu(page, "Share") : press(page, "Share"));
     await share();
-    await answerQuestion(page, "Cancel", `audiences-whole-${name}`);
   }
-
-  expect((await camera.run(user, "guest-links")).links).toEqual([]);
-  expect((await camera.run(user, "published")).links).toMatchObject([{ is_selection: true }]);
+  expect((await camera.run(user, "guest-link", "--yes")).withheld).toMatchObject([{ name: "a.jpg" }]);
 });
 
 test("in Photos, downloads and the editor have a member's turn and date", async ({ library: { user, camera, family, info }, bob, page, open }) => {

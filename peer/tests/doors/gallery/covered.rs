@@ -80,6 +80,7 @@ works  turn kid.png 180
 works  rename-image kid.png child.png
 works  rename-image child.png kid.png
 works  save edit.png given/saved/
+works  save kid.png given/by-name/
 works  export given/files --shown --name kid.png
 works  export --web given/page --name kid.png
 works  publish space --url http://127.0.0.1:0 --name kid.png

@@ -172,7 +172,7 @@ fn previews_edits_and_apply_have_the_colours_of_the_file_when_read_back() {
             home.json(&["filter", name, "flip:h", "--as", &format!("edit-{}", name.replace('.', "-"))]);
         let edit = edit["image"]["name"].as_str().unwrap();
         // Two of the files give the same edit.
-        home.ok(&["save", edit, ".", "--force"]);
+        home.ok(&["save", edit, ".", "--force", "--original"]);
         assert_has_colour(&world, edit, &read(&world, edit), colour);
 
         // The release does not know this id, so it says that it cannot check the edit.

@@ -152,7 +152,7 @@ fn hdr_has_its_colours_in_previews_versions_and_apply() {
             );
         }
         home.ok(&["filter", &format!("{name}.hif"), "invert+invert", "--as", &format!("{name}-version.jpg")]);
-        home.ok(&["save", &format!("{name}-version.jpg"), "."]);
+        home.ok(&["save", &format!("{name}-version.jpg"), ".", "--original"]);
         assert_file_has_colours(&world, &format!("{name}-version.jpg"));
 
         // Earlier releases read the samples as they are, and their versions are checked by those.

@@ -149,25 +149,39 @@ fn an_export_as_small_jpegs_keeps_crops_and_adds_nothing_to_the_album() {
 }
 
 #[test]
-fn written_files_that_may_show_what_an_edit_leaves_out_are_named() {
+fn save_gives_what_the_album_shows_and_an_archive_what_it_stores() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
     add_two(&world, &home);
     run(&home, "filter a.bmp hide:0,0,3,2 --show --as hidden.webp");
     run(&home, "filter b.bmp crop:1,0,3,2 --as crop.webp");
 
-    for (line, named) in [
-        ("save a.bmp one/", json!(["a.bmp"])),
-        ("save crop.webp one/", json!(["crop.webp"])),
-        ("save b.bmp one/", Value::Null),
-        ("save *.bmp two/", json!(["a.bmp"])),
-        ("export --zip three.zip --filter hide", json!(["hidden.webp"])),
-        ("export four --shown", Value::Null),
-        ("export five --shown --filter crop", json!(["b.bmp"])),
-    ] {
-        assert_eq!(run(&home, line)["may_show_more"], named, "{line}");
+    let read = |path: &str| std::fs::read(world.path(path)).unwrap();
+    let pixels = |path: &str| codec::decode(&read(path), &codec::Limits::default()).unwrap().raster;
+
+    for line in
+        ["save a.bmp one/", "save *.bmp two/ --no-stacks", "save a.bmp a.bmp.bmp", "export shown --shown"]
+    {
+        run(&home, line);
     }
-    assert!(home.run(&["export", "six"], "").err.contains("may still be in these files"));
+    assert_eq!(files(&world, "one"), ["a.png"]);
+    assert_eq!(files(&world, "two"), ["a.png", "b.bmp"]);
+    assert_ne!(pixels("one/a.png"), pixels("a.bmp"));
+    assert!(["two/a.png", "a.bmp.png", "shown/a.png"].iter().all(|path| read(path) == read("one/a.png")));
+    assert_eq!(read("two/b.bmp"), read("b.bmp"));
+
+    run(&home, "save a.bmp typed.jpg");
+    assert!(read("typed.jpg").starts_with(b"\xff\xd8"));
+    refuses(&home, "save a.bmp typed.jpg", "--force");
+    run(&home, "save a.bmp typed.jpg --force");
+
+    for words in [&["save", "a.bmp", "stored/", "--original"][..], &["export", "archive"]] {
+        assert_eq!(home.run(words, "").err, "", "an archive has no warning");
+    }
+    assert!(read("stored/a.bmp") == read("a.bmp") && read("archive/a.bmp") == read("a.bmp"));
+
+    run(&home, "remove-image hidden.webp --yes");
+    refuses(&home, "save a.bmp uncovered.bmp", "--original");
 }
 
 #[test]

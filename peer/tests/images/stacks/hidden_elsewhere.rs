@@ -1,6 +1,6 @@
-//! What one album hides of a photo does not leave another album unannounced.
+//! What one album hides of a photo does not reach outsiders through another album, nor its members unannounced.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::edits::{refuses, run};
 use crate::world::set_ups::album;
@@ -13,15 +13,51 @@ fn hide_in_family(home: &Home<'_>) -> Value {
     run(home, "filter a.bmp hide:0,0,2,2 --show")
 }
 
-#[test]
-fn hiding_names_the_albums_that_still_show_the_part() {
-    let world = World::new();
-    let home = album(&world);
-    let hidden = hide_in_family(&home);
-    assert_eq!(hidden["not_hidden_in"], json!(["trip"]), "{hidden}");
+/// The names of the photos of `trip` that a guest link, an exported page and small JPEGs leave out. They have to agree.
+fn withheld(home: &Home<'_>) -> Vec<String> {
+    let names_in = |list: &Value| -> Vec<String> {
+        let photos = list.as_array().into_iter().flatten();
+        photos.map(|photo| photo["name"].as_str().unwrap().to_owned()).collect()
+    };
+    let names = names_in(&run(home, "guest-link --album trip")["withheld"]);
+    assert_eq!(names_in(&run(home, "export --web page --album trip")["web"]["withheld"]), names);
 
-    let in_both = run(&home, "filter a.bmp hide:0,0,2,2 --show --album trip");
-    assert_eq!(in_both.get("not_hidden_in"), None, "{in_both}");
+    let folder = tempfile::tempdir().unwrap();
+    let small = home.run(&["export", folder.path().to_str().unwrap(), "--size", "50", "--album", "trip"], "");
+    assert_eq!(folder.path().join("a.jpg").exists(), names.is_empty(), "{small:?}");
+    assert_eq!(small.code, if names.is_empty() { 0 } else { 7 });
+    names
+}
+
+#[test]
+fn outsiders_get_a_photo_only_with_the_box_or_with_consent() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (home, bob) = (world.home("alice"), world.home("bob"));
+    world.image("a.bmp", 1);
+    run(&home, "add-image a.bmp");
+    hide_in_family(&home);
+    assert_eq!(withheld(&home), ["a.bmp"]);
+
+    // Bob knows nothing of the box, so his choice is no consent. Neither is a pattern, nor the end of a look.
+    world.sync(&["alice", "bob"]);
+    run(&bob, "filter a.bmp invert --show");
+    run(&bob, "set-top a.bmp");
+    world.sync(&["alice", "bob"]);
+    run(&home, "set-top *.bmp --album trip");
+    run(&home, "filter a.bmp look:classic,50 --show --album trip");
+    refuses(&home, "filter a.bmp look:classic,0 --show --album trip", "the album family hides");
+    assert_eq!(withheld(&home), ["a.bmp"]);
+
+    refuses(&home, "set-top a.bmp --album trip", "--yes");
+    run(&home, "set-top a.bmp --album trip --yes");
+    assert_eq!(withheld(&home), [""; 0]);
+
+    // The consent was for the first box only.
+    run(&home, "filter a.bmp hide:2,0,2,2 --show --album family");
+    assert_eq!(withheld(&home), ["a.bmp"]);
+    run(&home, "filter a.bmp hide:0,0,2,2+hide:2,0,2,2 --show --album trip");
+    assert_eq!(withheld(&home), [""; 0]);
 }
 
 #[test]
@@ -46,7 +82,7 @@ fn a_command_that_loads_one_album_still_warns() {
     let home = album(&world);
     hide_in_family(&home);
     run(&home, "filter a.bmp invert --as inverted.png --album trip");
-    run(&home, "save inverted.png inverted.png --album trip");
+    run(&home, "save inverted.png inverted.png --original --album trip");
     run(&home, "create-album club");
 
     let warnings_of = |line: &str| {
@@ -60,14 +96,10 @@ fn a_command_that_loads_one_album_still_warns() {
     warnings_of("status");
     assert!(!warnings_of("add-image b.bmp").contains("family"));
 
-    for line in [
-        "add-image inverted.png", "export shown --shown", "add-image a.bmp", "save a.bmp saved.bmp",
-        "export out --album trip",
-    ] {
+    for line in ["add-image inverted.png", "add-image a.bmp"] {
         let warnings = warnings_of(line);
         assert!(warnings.contains("album family"), "{line}: {warnings}");
     }
-    assert!(warnings_of("export tree --all-albums").contains("with all that family hides"));
 }
 
 #[test]

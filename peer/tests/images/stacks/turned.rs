@@ -37,7 +37,7 @@ fn a_turned_image_and_its_versions_are_drawn_turned_and_written_as_they_are() {
     home.ok(&["undo"]);
     assert_eq!(home.names(), ["a.bmp", "upright.png"]);
 
-    for words in [&["save", "a.bmp", "saved.bmp"][..], &["export", "out"]] {
+    for words in [&["save", "a.bmp", "saved.bmp", "--original"][..], &["export", "out"]] {
         let run = home.run(words, "");
         assert_eq!(run.err.matches("shows 1 image turned").count(), 1, "{run:?}");
     }
@@ -57,7 +57,7 @@ fn the_viewer_gets_a_turned_copy_which_a_purge_deletes() {
     assert!(run.code == 0 && !run.err.contains("not turned"), "{run:?}");
     let seen = std::fs::read_to_string(world.path("seen")).unwrap();
     let added = &home.json(&["add-image", &seen])["added"][0];
-    assert_eq!((&added["name"], &added["width"]), (&"a.turned-270.jpg".into(), &16.into()));
+    assert_eq!((&added["name"], &added["width"]), (&"a.png".into(), &16.into()));
     home.ok(&["purge", "a.bmp", "--yes"]);
     assert!(!std::path::Path::new(&seen).exists());
 }

@@ -9,7 +9,6 @@ use super::wanted::WantedAlbum;
 use crate::images::export::{ExportLayout, ExportReport};
 use crate::images::export_follow::bring_up_to_date;
 use crate::images::writing::{FollowedFolder, ImageToWrite, images_to_write, lost_originals};
-use commands_core::outsiders::cuts::has_hide;
 use commands_core::prelude::*;
 
 const LAYOUT: ExportLayout = ExportLayout { sidecars: true, lightroom: false, by_date: true };
@@ -45,11 +44,6 @@ pub(super) async fn write(
         bring_up_to_date(node, id, followed, images, lost, ExportReport::default(), progress_sender).await?;
     report.add(round, &paths);
 
-    if report.written > 0 {
-        report.may_show_hidden =
-            node.read_snapshot(move |node| album_here(node, id).is_ok_and(hides_parts)).await?;
-    }
-
     if report.is_settled() && !progress_sender.is_closed() {
         let (state, edited) = (album.state.clone(), report.edited.clone());
         let settle = move || {
@@ -67,11 +61,6 @@ pub(super) async fn write(
         blocking(settle).await?;
     }
     Ok(report)
-}
-
-fn hides_parts(album: &Album) -> bool {
-    let mut versions = album.versions_from(BlobHash([0; 32])).filter_map(|(_, image, _)| image.version);
-    versions.any(|version| has_hide(&version.recipe))
 }
 
 /// The images of an album by their paths, and its album.txt.

@@ -57,9 +57,6 @@ pub(super) struct AlbumReport {
     pub kept: Vec<String>,
     /// Those that stay for now, since they may be the last copies.
     pub waiting: Vec<String>,
-    /// Whether files were written of an album that hides a part of some photo.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub may_show_hidden: bool,
     pub error: Option<Failure>,
 }
 
@@ -145,11 +142,6 @@ impl AlbumReport {
             self.failure().map(|failure| format!("{}\n", clean(&failure.message))).unwrap_or_default();
         for (names, remark) in remarks.iter().filter(|(names, _)| !names.is_empty()) {
             notes += &format!("{}: {remark}: {}\n", clean(&self.album), human::list_names(names, NAMED_MAX));
-        }
-
-        if self.may_show_hidden {
-            notes +=
-                &format!("the files include the originals, with all that {} hides\n", clean(&self.album));
         }
         notes
     }

@@ -18,6 +18,7 @@ use commands_albums::images::replaced_edits;
 use commands_albums::notes::set_top::notes_to_show;
 use commands_core::entrances::announcements::{HideWarning, Publication};
 use commands_core::outsiders::cuts::{Edits, Lineage, has_hide};
+use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 
 /// `jobs` are by their sources.
@@ -42,7 +43,12 @@ pub(super) async fn add(
             }
         }
         for job in jobs.values().filter(|job| job.shows_original) {
-            if let Err(failure) = addition.show_original(job) {
+            // The user's choice of the original would let outsiders see what another album hides, and nobody was asked.
+            let outcome = match HiddenParts::in_other_albums(node, album).withheld_by(job.photo, job.photo) {
+                Some(uncovered) => Err(uncovered.withholding()),
+                None => addition.show_original(job),
+            };
+            if let Err(failure) = outcome {
                 report.failed.push(failed(job.name.clone(), failure));
             }
         }
