@@ -35,13 +35,14 @@ impl Engine {
         }
         self.note_departures(id, last_ops);
         let may_change_members = last_ops.iter().any(|op| op.facts.iter().any(|fact| fact.fact.is_member()));
-        let may_revoke = self.album(&id).is_some_and(|album| {
+        // Such a record can revoke a device, or show which removals an heir has known.
+        let has_succession_record = self.album(&id).is_some_and(|album| {
             let is_record = |it: &Change| matches!(it, Change::Live { id } if album.is_about_succession(id));
-            album.inherited_revocations().next().is_some() && changes.iter().any(is_record)
+            album.knows_succession() && changes.iter().any(is_record)
         });
         let may_end_hand_over =
             self.album(&id).is_some_and(Album::knows_succession) && self.successors_of(id).next().is_some();
-        if may_change_members || may_revoke || may_end_hand_over {
+        if may_change_members || has_succession_record || may_end_hand_over {
             self.mark_late_ops(id, last_ops);
             self.judge_members(now, id);
             self.outbox.push_fenced(Action::access());

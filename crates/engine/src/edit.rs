@@ -100,10 +100,10 @@ impl Engine {
     /// As [`Engine::edit`], and tells the id of the command.
     pub fn write(&mut self, now: u64, album: AlbumId, draft: &Draft) -> Result<Written, EditError> {
         let news = self.member_news.get(&album).cloned().unwrap_or_default();
+        let owner = self.album(&album).and_then(Album::owner);
 
         self.write_ops(now, album, |album, author| {
-            let is_owner = !news.verdict.pending.is_empty() && album.owner() == Some(author.user());
-            let overruled = |user: &_| if is_owner { news.verdict.ops_to_overrule(user) } else { Vec::new() };
+            let overruled = |user: &_| news.verdict.ops_to_overrule(user, owner == Some(author.user()));
             album.author_overruling(author, draft, &overruled)
         })
     }

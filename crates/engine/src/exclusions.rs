@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 
-use crate::{Engine, PauseCause, Shelf};
+use crate::{Engine, Shelf};
 
 /// The devices and members that get nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -91,10 +91,8 @@ impl Engine {
         // Nobody has removed a user from this album who waits for a grant or for a successor, and they have no news to tell.
         let mut members = BTreeSet::new();
         for album in self.member_news.keys() {
-            let is_removal_or_other = |user, cause| {
-                Some(user) != me || matches!(cause, PauseCause::Removal | PauseCause::RevokedDevice)
-            };
-            let paused = self.pauses(album).filter(|(user, pause)| is_removal_or_other(*user, pause.cause));
+            let paused =
+                self.pauses(album).filter(|(user, pause)| Some(*user) != me || pause.cause.is_removal());
             members.extend(paused.map(|(user, _)| (*album, user)));
         }
         members.extend(self.removed_from_archives().into_iter().filter(|(_, user)| Some(*user) != me));

@@ -20,7 +20,7 @@ pub(crate) enum Membership {
     /// can tell.
     Member,
     /// Its user may be a member whose admission has not arrived: the album here does not name them, or they are a carrier
-    /// (`member_news`). It reads nothing.
+    /// (`member_news`). It gets no file.
     Unknown,
     /// Its user was a member and is none now, or has revoked the device. A device also counts as this while it is among the
     /// `exclusions`, and all do while this device is, until they are told so.

@@ -2,8 +2,8 @@
 //! hashes of our hash tree, for *heads* (the last edits of each author) and for *ops* (the signed edits themselves).
 //! One that fetches images asks for their bytes, the *blobs*; those the shell (the node) sends.
 //!
-//! Only devices whose user may read the album now get an answer, and a blob is served only if the album names it. An
-//! answer is a list of *frames*, JSON messages. It is *fenced*: the shell gets it only when all ops of which it may
+//! Only devices whose user may read the album now get an answer, and a blob is served only if the album names it. Some
+//! carriers (`member_news`) may read the ops too. An answer is a list of *frames*, JSON messages. It is *fenced*: the shell gets it only when all ops of which it may
 //! speak are on disk.
 
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ impl Engine {
         };
         let id = request.album();
         let counted_as = |kind| Message::received(peer, kind, request.name(), body.len()).about(id);
-        if !self.may_read(peer, &id) {
+        if !self.may_read(peer, &id) && !self.may_ask_as_carrier(peer, &request) {
             self.count_message(counted_as(Kind::Refused));
             // The answer is the same for an album that is not here, so that nobody can probe for ids.
             self.count_refusal("request_denied", Some(peer));
@@ -142,6 +142,21 @@ impl Engine {
     pub(crate) fn may_read(&self, peer: PublicKey, id: &AlbumId) -> bool {
         let has_genesis = self.albums.get(id).is_some_and(|replica| replica.album.has_genesis());
         has_genesis && self.membership(&peer, id) == Some(Membership::Member)
+    }
+
+    /// Whether a carrier may make this request (`member_news`). It never gets a file.
+    fn may_ask_as_carrier(&self, peer: PublicKey, request: &Call) -> bool {
+        let id = request.album();
+        let is_about_ops = match request {
+            // Whoever has nothing of the album can bring nothing.
+            Call::Hello { heads, .. } => *heads != Album::empty(id).heads_root(),
+            Call::Tree { .. } | Call::Heads { .. } | Call::Ops { .. } | Call::Refs { .. } => true,
+            _ => false,
+        };
+
+        is_about_ops
+            && self.membership(&peer, &id) == Some(Membership::Unknown)
+            && self.links.user(&peer).is_some_and(|user| self.shows_history_to(&id, &user))
     }
 
     pub(crate) fn answer(

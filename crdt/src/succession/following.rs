@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::Offer;
 use super::records::{Choice, Record, Statement, intro_of};
 use crate::album::Album;
 use crate::fact::Role;
@@ -92,7 +93,9 @@ impl<'a> Following<'a> {
     }
 
     /// What the device has to do now about an album that its user uses. Ask again afterwards, and when ops have come.
-    pub fn steps_in(&self, album: &Album, at: u64) -> Vec<Step> {
+    ///
+    /// `proved` are the successors for which the device has the owner's signature from elsewhere than the album (`proofs`).
+    pub fn steps_in(&self, album: &Album, proved: &[Offer], at: u64) -> Vec<Step> {
         let with_hints = related(self.records.iter().map(|(_, choice)| *choice), album.id());
         let last = best(&with_hints);
 
@@ -103,7 +106,11 @@ impl<'a> Following<'a> {
         }
 
         let mut steps = last.map_or_else(Vec::new, |last| self.tell_albums_left(album, last, at));
-        steps.extend(self.follow_hand_over(album, &with_hints, at));
+
+        // What the album itself says comes first.
+        let by_heir = album.offers().into_iter().find(|offer| Some(offer.by) == album.heir());
+        let offers = if by_heir.is_some() { by_heir.as_slice() } else { proved };
+        steps.extend(offers.iter().find_map(|offer| self.follow_hand_over(album, offer, &with_hints, at)));
         steps
     }
 
@@ -119,16 +126,17 @@ impl<'a> Following<'a> {
                 steps.push(Step::Write { album, statement: Statement::of(&Record::Choice(choice.clone())) });
             }
             let is_heir = followed.continues() == Some(album) && followed.owner() == Some(self.user);
-            if is_heir && !left.has_had_offer_of(followed) {
+            if is_heir && left.first_offer_of(followed).is_none() {
                 steps.push(Step::Write { album, statement: left.offer(followed, at) });
             }
         }
         steps
     }
 
-    fn follow_hand_over(&self, old: &Album, earlier: &[&Choice], at: u64) -> Option<Step> {
-        let heir = old.heir().filter(|_| old.may(&self.user, Role::Viewer))?;
-        let offer = old.offers().into_iter().find(|offer| offer.by == heir)?;
+    fn follow_hand_over(&self, old: &Album, offer: &Offer, earlier: &[&Choice], at: u64) -> Option<Step> {
+        if !old.may(&self.user, Role::Viewer) {
+            return None;
+        }
 
         // The user has been there, and has chosen otherwise.
         if earlier.iter().any(|choice| choice.left.contains(&offer.next)) {
@@ -138,7 +146,7 @@ impl<'a> Following<'a> {
             let fetch = Step::Fetch { from: old.id(), album: offer.next };
             return (!offer.without.contains(&self.user)).then_some(fetch);
         };
-        if successor.owner() != Some(heir) || old.check_successor(successor, &self.user).is_err() {
+        if successor.owner() != Some(offer.by) || old.check_successor(successor, &self.user).is_err() {
             return None;
         }
 

@@ -1,35 +1,49 @@
 //! What an heir writes into a successor, in this order: its genesis, its members, the content (which is not planned here), and
 //! the heir's own choice. Each plan has only what is still missing, so a run that was killed can be repeated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::records::{Record, Statement, intro_of};
 use crate::album::Album;
 use crate::fact::{Fact, Role};
+use crate::graph::OpNumber;
 use crate::id::{PublicKey, UserId};
 use crate::keys::user_id;
 use crate::limits::FACT_BYTES_MAX;
 
+/// The users whom a successor inherits, each with a role and a name. The role is none for those who are left out.
+pub type Roster = BTreeMap<UserId, (Role, String)>;
+
 impl Album {
     /// Whether the heir has finished this successor. The heir's choice builds on all the content, so that is here too.
     pub fn is_ready(&self) -> bool {
-        let is_heirs = |op| self.owner() == Some(self.graph.author(op));
-        self.choices().any(|(op, choice)| choice.follows == self.id() && is_heirs(op))
+        self.finishing_op().is_some()
     }
 
-    /// Gives the members of `old` their roles in this successor, and passes its revocations on. Once the successor is ready its
-    /// members are the heir's business, or the old album's curators could let people into it.
-    pub fn inherit_members(&self, old: &Album, without: &BTreeSet<UserId>, at: u64) -> Statement {
+    /// The heir's first choice of this successor.
+    pub(super) fn finishing_op(&self) -> Option<OpNumber> {
+        let is_heirs = |op| self.owner() == Some(self.graph.author(op));
+        let choices = self.choices().filter(|(op, choice)| choice.follows == self.id() && is_heirs(*op));
+        choices.map(|(op, _)| op).min_by_key(|op| self.graph.op_order(*op))
+    }
+
+    /// The present and former members, by this copy alone.
+    pub fn roster(&self) -> Roster {
+        // A user who only has a `role` fact has no name, and a grant needs one.
+        let name_of = |user: UserId| self.granted_name(&user).unwrap_or_else(|| user.hex()[..8].to_owned());
+        self.members().map(|member| (member.user, (member.role, name_of(member.user)))).collect()
+    }
+
+    /// Gives the users of the roster their roles in this successor, and passes the revocations of `old` on. Once the successor is
+    /// ready its members are the heir's business, or the old album's curators could let people into it.
+    pub fn inherit_members(&self, old: &Album, roster: &Roster, at: u64) -> Statement {
         let mut statement = Statement::default();
 
-        for member in old.members().filter(|member| self.owner() != Some(member.user)) {
-            let user = member.user;
-            let role = if without.contains(&user) { Role::None } else { member.role.min(Role::Curator) };
+        for (&user, (role, name)) in roster.iter().filter(|(user, _)| self.owner() != Some(**user)) {
+            let role = Role::Curator.min(*role);
 
             if role > self.role_of(&user) {
-                // A user who only has a `role` fact has no name, and a grant needs one.
-                let name = old.granted_name(&user).unwrap_or_else(|| user.hex()[..8].to_owned());
-                statement.facts.push(Fact::Grant { user, role, name, at, invite: None });
+                statement.facts.push(Fact::Grant { user, role, name: name.clone(), at, invite: None });
             } else if role < self.role_of(&user) {
                 statement.facts.push(Fact::Role { user, role, at });
             }
@@ -77,16 +91,5 @@ impl Album {
             }
         }
         records
-    }
-
-    /// The members of this successor who were removed from `old`. That is not repeated by itself, or a former owner could empty
-    /// the successor. Those who have only quit the old album are left out: their removal also removes their quit line.
-    pub fn members_removed_from(&self, old: &Album) -> Vec<UserId> {
-        let was_removed = |user: &UserId| {
-            let limit = old.graph.user(user).and_then(|number| old.rights.last_limit(&old.graph, number));
-            old.role_of(user) == Role::None
-                && limit.is_some_and(|limit| old.graph.node(limit.op).removed_facts().is_empty())
-        };
-        self.roles().into_keys().filter(|user| self.owner() != Some(*user) && was_removed(user)).collect()
     }
 }

@@ -120,14 +120,6 @@ impl Album {
         }
     }
 
-    /// Whether the owner of a successor has ever announced it here.
-    pub(super) fn has_had_offer_of(&self, successor: &Album) -> bool {
-        self.succession.all.iter().any(|(fact, record)| {
-            matches!(record, Record::Offer { next, .. } if *next == successor.id())
-                && successor.owner() == Some(self.graph.author(fact.op))
-        })
-    }
-
     /// Whether a user may go from this album to another one. It needs no offer, as a curator could remove that.
     pub fn check_successor(&self, successor: &Album, user: &UserId) -> Result<(), Unfit> {
         let heir = successor.owner().ok_or(Unfit::Incomplete)?;

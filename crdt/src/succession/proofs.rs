@@ -3,10 +3,9 @@
 //! Such a device will follow as soon as it meets somebody who has. Until then it needs the proof in order to believe what the
 //! successor's owner says about members. So the heir's first grant carries the proof, and reaches it through the central server.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
+use super::Roster;
 use super::records::{GENESIS, Record, Statement, continued_album, hand_over_bytes, intro_of};
 use crate::album::Album;
 use crate::fact::{Fact, Role};
@@ -77,11 +76,11 @@ impl Album {
     pub fn inherit_curators(
         &self,
         old: &Album,
-        without: &BTreeSet<UserId>,
+        roster: &Roster,
         proofs: &[HandOverProof],
         at: u64,
     ) -> Statement {
-        let grants = self.inherit_members(old, without, at).facts.into_iter();
+        let grants = self.inherit_members(old, roster, at).facts.into_iter();
         let grants = grants.filter(|fact| matches!(fact, Fact::Grant { .. }));
         let (mut facts, mut others): (Vec<Fact>, Vec<Fact>) =
             grants.partition(|fact| matches!(fact, Fact::Grant { role: Role::Curator, .. }));

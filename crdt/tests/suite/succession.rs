@@ -26,7 +26,7 @@ fn hand_over(old: &mut Album, owner: u8, heir: u8) {
 fn continued_by(old: &mut Album, heir: u8) -> Album {
     let author = device(heir, 1);
     let (mut new, _) = Album::create_successor(&author, AlbumSeed([1; 16]), old, "heir", AT).unwrap();
-    new.author_statement(&author, &new.inherit_members(old, &[].into(), AT)).unwrap();
+    new.author_statement(&author, &new.inherit_members(old, &old.roster(), AT)).unwrap();
     assert_eq!(old.check_successor(&new, &user(b'c')), Err(Unfit::Incomplete));
 
     let choice = Following::of([&*old], user(heir)).choose(old.id(), new.id(), AT);
@@ -37,7 +37,7 @@ fn continued_by(old: &mut Album, heir: u8) -> Album {
 
 /// Lets a device of `c` do what it does unasked. Returns whether it has followed.
 fn follows_unasked(old: &Album, new: &mut Album, device_number: u8, at: u64) -> bool {
-    let steps = Following::of([old, &*new], user(b'c')).steps_in(old, at);
+    let steps = Following::of([old, &*new], user(b'c')).steps_in(old, &[], at);
     let Some(Step::Write { album, statement }) = steps.last() else { return false };
 
     assert_eq!(*album, new.id());
@@ -122,7 +122,7 @@ fn the_last_typed_choice_counts_whatever_the_clocks_and_the_heir_say() {
     old.author_statement(&device(b'c', 1), &back).unwrap();
     assert_eq!(followed(&[&old, &heirs, &rivals]), Some(old.id()));
     assert_eq!(
-        Following::of([&old], user(b'c')).steps_in(&old, AT),
+        Following::of([&old], user(b'c')).steps_in(&old, &[], AT),
         [],
         "the hand-over is not followed again"
     );

@@ -16,6 +16,9 @@ pub type StoredNews = BTreeMap<(AlbumId, Digest), NewsRecord>;
 /// The ops that a central server has, by their ids.
 pub type Central = BTreeMap<Digest, Arc<MemberOp>>;
 
+/// The log files of vaults. Each has its album, the peers for which it is encrypted, and all ops that its writer had.
+pub type Vaults = Vec<(AlbumId, Vec<PeerIndex>, Vec<String>)>;
+
 /// What the peers have told each other. A world without it carries no such news, like programs before 0.1.3.
 #[derive(Default)]
 pub struct Telling {
@@ -34,6 +37,21 @@ impl World {
         let engine = self.engine(at);
         let own = engine.member_ops(&album, &engine.member_ops_for_central(&album));
         central.extend(own.into_iter().map(|op| (op.id, op)));
+    }
+
+    /// A peer reads the log files that it can decrypt. Unless it is shut out, it then writes one for those whom it lets read.
+    pub fn visit_vault(&mut self, at: PeerIndex, album: AlbumId, vaults: &mut Vaults) {
+        for (_, _, ops) in vaults.iter().filter(|(of, readers, _)| *of == album && readers.contains(&at)) {
+            self.with_engine(at, |engine, now| engine.receive_without_peer(now, album, ops.clone()));
+        }
+        self.run(100);
+
+        let (writer, engine) = (&self.peers[at], self.engine(at));
+        if writer.lets_read(&album, writer) && !engine.is_excluded_from(album) {
+            let readers = (0..self.peers.len()).filter(|it| writer.lets_read(&album, &self.peers[*it]));
+            let ops = self.album(at, album).ops().map(|op| op.bytes().to_owned());
+            vaults.push((album, readers.collect(), ops.collect()));
+        }
     }
 
     pub(super) fn store_news(&mut self, at: PeerIndex, news: Vec<NewsToStore>) {

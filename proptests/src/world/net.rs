@@ -209,7 +209,7 @@ impl World {
         let Some(engine) = &me.engine else {
             return false;
         };
-        let joins = engine.albums().any(|album| album.role_of(&me.user) == Role::None);
+        let joins = engine.all_albums().any(|album| album.role_of(&me.user) == Role::None);
         let is_carrier = engine.carriers().any(|(_, user)| user == other.user)
             && !me.access.is_revoked(&other.certificate);
         joins

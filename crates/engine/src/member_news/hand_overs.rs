@@ -3,6 +3,7 @@
 //! A device that was off during a hand-over knows only the old album, which still has them. What it adds there is meant for the
 //! successor. So once a hand-over is proved, the successor's ops about members are kept like any detached ops, and its removals
 //! pause in the albums before it. When the device has followed, the rule for archives takes over (`exclusions`).
+//! The proof also lets it follow with any member of the successor, who need not have the old album.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, Digest, UserId};
 use crdt::member_ops::{MemberOp, RoleChange};
-use crdt::succession::{HandOver, HandOverProof};
+use crdt::succession::{HandOver, HandOverProof, Offer};
 
 use super::{MemberNews, NewsRecord, NewsToStore, Pause, PauseCause};
 use crate::{Action, Engine, Shelf};
@@ -41,6 +42,21 @@ impl Engine {
         let mut proofs: Vec<HandOverProof> = newest_first.take(crdt::succession::HAND_OVERS_MAX).collect();
         proofs.reverse();
         proofs
+    }
+
+    /// The albums that continue this one by a proved hand-over, and that this device is about to follow.
+    pub fn proved_successors(&self, album: AlbumId) -> Vec<Offer> {
+        let first_step = |last: AlbumId| {
+            let hand_overs = &self.member_news[&last].hand_overs;
+            let index = hand_overs.iter().position(|hand_over| hand_over.album == album)?;
+            let next = hand_overs.get(index + 1).map_or(last, |later| later.album);
+
+            Some(Offer { next, by: hand_overs[index].heir, without: Vec::new() })
+        };
+        self.successors_of(album)
+            .filter(|last| self.is_about_to_follow(last))
+            .filter_map(first_step)
+            .collect()
     }
 
     /// Takes in the proofs that an op carries. If they lead from an album that is in use here to the op's album, that one's ops

@@ -7,6 +7,7 @@
 //! paused member as a former one (`exclusions`). The shell carries the ops, and stores each [`NewsToStore`] in the actions.
 //! No verdict on an op depends on any of this, so all replicas still reach the same state.
 
+mod forerunners;
 mod hand_overs;
 mod rule;
 mod telling;
@@ -15,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::fact::Role;
+use crdt::fact::{Fact, Role};
 use crdt::id::{AlbumId, Digest, HeaderHash, UserId};
 use crdt::member_ops::{MemberOp, MemberOps, RoleChange, UncheckedOp};
 use crdt::op::Op;
@@ -175,7 +176,43 @@ impl Engine {
         })
     }
 
-    /// Whether a user reads nothing of an album, but may link in order to hand over the history that would let them in.
+    /// A user's role with the pending changes. These can only lower it, since a detached grant admits nobody.
+    pub fn role_with_news(&self, album: &Album, user: &UserId) -> Role {
+        let role = album.role_of(user);
+        self.verdict(&album.id()).map_or(role, |verdict| verdict.role_left(album, user, role))
+    }
+
+    /// The name that a detached grant that counts gives a user. It is not cleaned for display.
+    pub fn name_in_news(&self, user: &UserId) -> Option<String> {
+        let ops = self.member_news.values().flat_map(|news| &news.verdict.wanted);
+        let about_user = ops.filter(|op| op.changes.iter().any(|change| change.user == *user));
+        let mut facts = about_user.filter_map(|op| Op::decode(&op.text.op).ok()).flat_map(|op| op.facts);
+
+        facts.find_map(|text| match text.fact {
+            Fact::Grant { user: named, name, .. } if named == *user => Some(name),
+            _ => None,
+        })
+    }
+
+    /// Whether a user gets nothing of an album, but may have been let in by history that has not arrived.
+    pub fn is_awaited(&self, album: &AlbumId, user: &UserId) -> bool {
+        self.verdict(album).is_some_and(|verdict| verdict.awaited.contains(user))
+    }
+
+    /// Whether a carrier may read an album's ops. The news of a successor could have removed them, so there must be none.
+    pub fn shows_history_to(&self, album: &AlbumId, user: &UserId) -> bool {
+        let is_sure = self.verdict(album).is_some_and(|verdict| verdict.sure_grants.contains_key(user));
+        let is_last = self.shelf(album).is_none() && self.proved_successors(*album).is_empty();
+
+        is_sure && is_last && self.is_awaited(album, user)
+    }
+
+    /// The users who have the history that is missing here, because they have signed the detached ops.
+    pub fn signers_of_news(&self, album: &AlbumId) -> BTreeSet<UserId> {
+        self.verdict(album).into_iter().flat_map(|verdict| &verdict.wanted).map(|op| op.by).collect()
+    }
+
+    /// Whether a user gets no file of an album, but may link in order to hand over the history that would let them in.
     pub fn is_carrier(&self, album: &AlbumId, user: &UserId) -> bool {
         self.verdict(album).is_some_and(|verdict| verdict.carriers.contains(user))
     }
@@ -207,19 +244,24 @@ impl Engine {
         }
     }
 
-    /// Applies the rule to an album again, after its members or its news have changed.
+    /// Applies the rule again after an album's members or its news have changed, also to the albums before and after it.
     pub(crate) fn judge_members(&mut self, now: u64, id: AlbumId) {
-        if self.is_about_to_follow(&id) {
-            for earlier in self.albums_handed_over(|successor| *successor == id) {
-                self.judge_members(now, earlier);
-            }
-        }
+        let mut albums = self.albums_handed_over(|it| *it == id && self.is_about_to_follow(it));
+        albums.push(id);
+        albums.extend(self.later_albums(id));
 
+        for album in albums {
+            self.judge_album(now, album);
+        }
+    }
+
+    fn judge_album(&mut self, now: u64, id: AlbumId) {
         let Some(replica) = self.albums.get(&id) else { return };
         let by_successors = self.pauses_by_successors(&replica.album);
+        let unanswered = self.removals_before(&replica.album);
 
         let news = Arc::make_mut(self.member_news.entry(id).or_default());
-        news.verdict = Verdict::of(&replica.album, &news.detached, &news.late);
+        news.verdict = Verdict::of(&replica.album, &news.detached, &news.late, unanswered);
         news.verdict.add_pauses_by_successors(by_successors);
 
         // If a write that is under way fails, the album goes back to what the disk has, and the news is needed again.
@@ -244,12 +286,12 @@ impl Engine {
         }
     }
 
-    /// The detached ops that count, and that are about a carrier who is known to the copy or is linked.
+    /// The detached ops that count, and that are about an awaited user who is known to the copy or is linked.
     fn ops_about_waiting_carriers(&self, id: &AlbumId) -> impl Iterator<Item = &Arc<MemberOp>> {
         self.album(id).zip(self.verdict(id)).into_iter().flat_map(move |(album, verdict)| {
             let is_waiting = move |change: &RoleChange| {
                 let is_linked = || self.links.devices().any(|(_, user)| user == change.user);
-                verdict.carriers.contains(&change.user) && (album.was_named(&change.user) || is_linked())
+                verdict.awaited.contains(&change.user) && (album.was_named(&change.user) || is_linked())
             };
             verdict.wanted.iter().filter(move |op| op.changes.iter().any(is_waiting))
         })

@@ -13,6 +13,9 @@
 //!    for ever.
 //! 5. A removal by a revoked device pauses, although the album has it on hold. That ends when the owner, knowing of the
 //!    revocation, adds or removes that member.
+//! 6. A removal from the album that this one continues pauses until a change here answers it (`forerunners`).
+//! 7. Whoever may be a member by history that the copy lacks is a *carrier*: that history is fetched from them too. Two members may
+//!    each need the other's. So a carrier reads the ops, and no file, if their grant is sure and no removal of them is known.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,17 +48,34 @@ pub enum PauseCause {
     LateGrant,
     /// A removal from a successor that this device has yet to follow (`hand_overs`).
     Successor,
+    /// A removal from an album that this one continues (`forerunners`).
+    Forerunner,
+}
+
+impl PauseCause {
+    /// Whether the member counts as removed from this album. In the other cases they only wait.
+    pub fn is_removal(self) -> bool {
+        matches!(self, PauseCause::Removal | PauseCause::RevokedDevice | PauseCause::Forerunner)
+    }
 }
 
 /// What the rule makes of one album.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Verdict {
     pub(crate) paused: BTreeMap<UserId, Pause>,
+    /// All removals that pause somebody, or that would if the copy had that member.
+    pub(crate) removals: Vec<RoleChange>,
+    /// The removals from the album before this one that no change here has answered, whoever has signed them.
+    pub(crate) unanswered: Vec<RoleChange>,
     /// The detached changes that count.
     pub(crate) pending: Vec<RoleChange>,
     /// The detached ops whose past is worth fetching.
     pub(crate) wanted: Vec<Arc<MemberOp>>,
-    /// The users who read nothing, but who may be members by that past. It is fetched from them too.
+    /// The roles that detached grants give, where nothing that is known speaks against them.
+    pub(crate) sure_grants: BTreeMap<UserId, Role>,
+    /// The users who get nothing, but whom a grant may have let in since. Nobody tells them that they are out.
+    pub(crate) awaited: BTreeSet<UserId>,
+    /// Those, and the users whose removal may be void. The album's history is fetched from them too.
     pub(crate) carriers: BTreeSet<UserId>,
     /// The devices whose revocation is detached.
     pub(crate) doubted_devices: BTreeSet<(UserId, PublicKey)>,
@@ -63,14 +83,20 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
-    pub(crate) fn of(album: &Album, detached: &MemberOps, late: &BTreeSet<HeaderHash>) -> Verdict {
+    pub(crate) fn of(
+        album: &Album,
+        detached: &MemberOps,
+        late: &BTreeSet<HeaderHash>,
+        unanswered: Vec<RoleChange>,
+    ) -> Verdict {
         let detached: Vec<&Arc<MemberOp>> = detached.iter().filter(|op| !album.knows(&op.hash)).collect();
-        let has_nothing_to_weigh = detached.is_empty() && album.revoked_devices().next().is_none();
+        let has_nothing_to_weigh =
+            detached.is_empty() && unanswered.is_empty() && album.revoked_devices().next().is_none();
         let Some(owner) = album.owner().filter(|_| !has_nothing_to_weigh) else {
             return Verdict::default();
         };
 
-        let mut verdict = Verdict::default();
+        let mut verdict = Verdict { unanswered, ..Verdict::default() };
         for op in &detached {
             if let Some(device) = op.revoked.filter(|device| !album.device_revoked(&op.by, device)) {
                 verdict.doubted_devices.insert((op.by, device));
@@ -114,8 +140,10 @@ impl Verdict {
             .wanted
             .extend(detached.into_iter().filter(|op| counting_ops.contains(&(op.hash, op.by))).cloned());
 
-        verdict.paused = verdict.find_pauses(&copy);
-        verdict.carriers = verdict.find_carriers(album);
+        (verdict.paused, verdict.removals) = verdict.find_pauses(&copy);
+        verdict.sure_grants = verdict.find_sure_grants(&copy);
+        verdict.awaited = verdict.find_awaited(album);
+        verdict.carriers = verdict.find_carriers(&copy);
         verdict
     }
 
@@ -125,6 +153,7 @@ impl Verdict {
         for (user, pause) in pauses {
             if let Entry::Vacant(entry) = self.paused.entry(user) {
                 entry.insert(pause);
+                self.awaited.insert(user);
                 self.carriers.insert(user);
             }
         }
@@ -135,10 +164,30 @@ impl Verdict {
         self.doubted_users.contains(&user) || self.doubted_devices.contains(&(user, device))
     }
 
-    /// The detached ops that the owner overrules when she changes this user's role. Removals come first, as a fact has room for
-    /// only so many.
-    pub(crate) fn ops_to_overrule(&self, user: &UserId) -> Vec<HeaderHash> {
-        let mut changes: Vec<&RoleChange> = self.pending.iter().filter(|it| it.user == *user).collect();
+    /// What the pending changes leave of a role that a user has by the copy.
+    pub(crate) fn role_left(&self, album: &Album, user: &UserId, role: Role) -> Role {
+        let is_removed = self.paused.get(user).is_some_and(|pause| pause.cause.is_removal());
+        if is_removed && !self.awaited.contains(user) {
+            return Role::None;
+        }
+
+        let lowers = |change: &&RoleChange| {
+            let has_rank = Some(change.by) == album.owner() || role < Role::Curator;
+            change.is_limit && !change.is_removal() && has_rank && self.trusts(album, change)
+        };
+        let about_user = self.pending.iter().filter(|change| change.user == *user);
+        about_user.filter(lowers).map(|limit| limit.role).fold(role, Role::min)
+    }
+
+    fn trusts(&self, album: &Album, change: &RoleChange) -> bool {
+        !self.doubts(change.by, change.device) && !album.device_revoked(&change.by, &change.device)
+    }
+
+    /// The ops that a change of this user's role answers. Only the owner overrules detached ones. Removals come first, as a fact
+    /// has room for only so many.
+    pub(crate) fn ops_to_overrule(&self, user: &UserId, is_owner: bool) -> Vec<HeaderHash> {
+        let changes = self.unanswered.iter().chain(self.pending.iter().filter(|_| is_owner));
+        let mut changes: Vec<&RoleChange> = changes.filter(|it| it.user == *user).collect();
         changes.sort_by_key(|change| !change.is_removal());
         changes.into_iter().map(|change| change.op).collect()
     }
@@ -158,9 +207,13 @@ impl Verdict {
         self.pending.retain(|change| !overruled.contains(&(change.op, change.user)));
     }
 
-    fn find_pauses(&self, copy: &Judged<'_>) -> BTreeMap<UserId, Pause> {
-        let mut paused = BTreeMap::new();
+    /// Returns [`Verdict::paused`] and [`Verdict::removals`].
+    fn find_pauses(&self, copy: &Judged<'_>) -> (BTreeMap<UserId, Pause>, Vec<RoleChange>) {
+        let (mut paused, mut removals) = (BTreeMap::new(), Vec::new());
         let mut pause = |user: UserId, cause: PauseCause, change: &RoleChange| {
+            if cause.is_removal() {
+                removals.push(*change);
+            }
             if copy.album.role_of(&user) > Role::None {
                 paused.entry(user).or_insert(Pause { cause, op: change.op, by: change.by });
             }
@@ -187,6 +240,13 @@ impl Verdict {
             }
         }
 
+        // Otherwise a former owner could pause one member after another, and the heir could not stop her.
+        let keeps_say =
+            |user: &UserId| copy.album.may(user, Role::Viewer) && copy.album.lowered(user).is_none();
+        for removal in self.unanswered.iter().filter(|removal| keeps_say(&removal.by)) {
+            pause(removal.user, PauseCause::Forerunner, removal);
+        }
+
         // A member can also depend on a late op that is about somebody else, such as the appointment of whoever let them in.
         let first_late = copy.in_copy.iter().find(|change| copy.late.contains(&change.op));
         for grant in copy.in_copy.iter().rev().filter(|change| !change.is_removal()) {
@@ -195,12 +255,60 @@ impl Verdict {
                 pause(grant.user, PauseCause::LateGrant, cause);
             }
         }
-        paused
+        (paused, removals)
     }
 
-    /// Somebody who was simply removed has nothing to bring, and could only add ops of their own. So a paused member is a carrier
-    /// only beside a grant that may have come after their removals.
-    fn find_carriers(&self, album: &Album) -> BTreeSet<UserId> {
+    fn find_sure_grants(&self, copy: &Judged<'_>) -> BTreeMap<UserId, Role> {
+        // Without a grant's past, nobody can tell whether it has seen a removal, or a limit in the copy.
+        let removals = self.pending.iter().chain(&self.unanswered).filter(|change| change.is_removal());
+        let limits = copy.in_copy.iter().filter(|change| change.is_limit);
+        let limited: BTreeSet<UserId> = removals.chain(limits).map(|change| change.user).collect();
+
+        let is_undisputed = |grant: &&RoleChange| {
+            !grant.is_limit && !limited.contains(&grant.user) && self.trusts(copy.album, grant)
+        };
+        let mut grants: Vec<&RoleChange> = self.pending.iter().filter(is_undisputed).collect();
+
+        // The owner's grants come first, since they may appoint the signers of the others.
+        grants.sort_by_key(|grant| grant.by != copy.owner);
+        let mut roles = BTreeMap::new();
+        for grant in grants {
+            let is_by_curator =
+                copy.lower_role(&grant.by) == Role::Curator || roles.get(&grant.by) == Some(&Role::Curator);
+
+            if grant.by == copy.owner || (is_by_curator && grant.role < Role::Curator) {
+                let role = roles.entry(grant.user).or_insert(grant.role);
+                *role = grant.role.max(*role);
+            }
+        }
+        roles
+    }
+
+    /// A removal is void if its signer had lost that right, and its member may be the only one around who has that history.
+    ///
+    /// What a paused member writes counts until the removal arrives. So a curator, who could purge anybody's photos, carries nothing.
+    /// Nor does somebody whom the owner has removed, or whose removal would not put their ops on hold here.
+    fn find_carriers(&self, copy: &Judged<'_>) -> BTreeSet<UserId> {
+        let mut carriers = self.awaited.clone();
+
+        for (user, _) in self.paused.iter().filter(|(_, pause)| pause.cause == PauseCause::Removal) {
+            let is_by_owner = self.removals.iter().any(|it| it.user == *user && it.by == copy.owner);
+            if !is_by_owner && copy.higher_role(user) < Role::Curator {
+                carriers.insert(*user);
+            }
+        }
+
+        let may_be_void = |change: &&RoleChange| {
+            change.is_removal()
+                && self.doubted_users.contains(&change.by)
+                && copy.album.role_of(&change.user) == Role::None
+        };
+        carriers.extend(copy.in_copy.iter().filter(may_be_void).map(|removal| removal.user));
+        carriers
+    }
+
+    /// A paused member is awaited only beside a grant that may have come after their removals.
+    fn find_awaited(&self, album: &Album) -> BTreeSet<UserId> {
         let is_unrevoked = |change: &&RoleChange| !album.device_revoked(&change.by, &change.device);
         let mut newest_removals: BTreeMap<UserId, (u64, HeaderHash)> = BTreeMap::new();
         for removal in self.pending.iter().filter(is_unrevoked).filter(|change| change.is_removal()) {
@@ -217,13 +325,13 @@ impl Verdict {
         };
 
         let grants = self.pending.iter().filter(|change| !change.is_removal() && change.by != change.user);
-        let mut carriers: BTreeSet<UserId> =
+        let mut awaited: BTreeSet<UserId> =
             grants.filter(is_unrevoked).filter(may_come_last).map(|it| it.user).collect();
-        carriers.retain(|user| album.role_of(user) == Role::None || self.paused.contains_key(user));
+        awaited.retain(|user| album.role_of(user) == Role::None || self.paused.contains_key(user));
 
         let waiting = self.paused.iter().filter(|(_, pause)| pause.cause == PauseCause::LateGrant);
-        carriers.extend(waiting.map(|(user, _)| *user));
-        carriers
+        awaited.extend(waiting.map(|(user, _)| *user));
+        awaited
     }
 }
 

@@ -32,7 +32,9 @@ impl Engine {
 
         // A removal that is on hold does not travel with the album.
         let mut ops: Vec<(HeaderHash, UserId)> = self.detached_ops(album).collect();
-        let by_own_ops = self.pauses(id).filter(|(_, pause)| pause.cause != PauseCause::Successor);
+        let by_own_ops = self
+            .pauses(id)
+            .filter(|(_, pause)| !matches!(pause.cause, PauseCause::Successor | PauseCause::Forerunner));
         ops.extend(by_own_ops.map(|(_, pause)| (pause.op, pause.by)));
 
         // A peer that does not know this user as a member fetches nothing from here, until it has heard of their grant.

@@ -155,7 +155,7 @@ impl Family {
         let home = &mut self.homes[thief];
         let old = home.in_use;
 
-        let members = home.albums[&new].inherit_members(home.album(), &BTreeSet::new(), self.now);
+        let members = home.albums[&new].inherit_members(home.album(), &home.album().roster(), self.now);
         home.state(new, &members)?;
         home.write(new, home.plan(old, new, Scope::Everything, self.now))?;
         home.choose(new, self.now)?;

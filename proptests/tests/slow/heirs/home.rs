@@ -108,7 +108,7 @@ impl Home {
 
     /// Returns whether anything was written.
     pub(crate) fn take_steps(&mut self, now: u64) -> bool {
-        let steps = self.following().steps_in(self.album(), now);
+        let steps = self.following().steps_in(self.album(), &[], now);
         let mut has_written = false;
 
         for step in steps {

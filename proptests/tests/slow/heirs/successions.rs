@@ -1,10 +1,8 @@
 //! The commands `set-role USER owner`, `continue-album` and `enter-album`, in the steps that `commands::succession` takes.
 
-use std::collections::BTreeSet;
-
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{AlbumId, AlbumSeed, UserId};
+use crdt::id::{AlbumId, AlbumSeed};
 use crdt::succession::Unfit;
 use proptests::world::people;
 use rand::Rng;
@@ -133,14 +131,15 @@ impl Family {
     }
 
     fn write_members(&mut self, device: usize, old: AlbumId, new: AlbumId) {
-        let mut without: BTreeSet<UserId> = BTreeSet::new();
+        let mut roster = self.homes[device].albums[&old].roster();
         if self.unfinished.contains_key(&new) && self.random.gen_ratio(1, 5) {
-            without.insert(user(if self.homes[device].person == 'M' { 'D' } else { 'M' }));
+            let left_out = user(if self.homes[device].person == 'M' { 'D' } else { 'M' });
+            roster.entry(left_out).and_modify(|(role, _)| *role = Role::None);
             self.tell(device, "continues without a member", "");
         }
 
         let home = &mut self.homes[device];
-        let members = home.albums[&new].inherit_members(&home.albums[&old], &without, self.now);
+        let members = home.albums[&new].inherit_members(&home.albums[&old], &roster, self.now);
         home.state(new, &members);
         if self.unfinished.contains_key(&new) && self.content.warned.contains(&old) {
             self.content.warned.insert(new);

@@ -1,7 +1,9 @@
-//! The three promises about members.
+//! The four promises about members.
 //!
 //! * OUT: no computer sends a photo to somebody whose removal it knows, or could have learned from the central or a member.
 //! * IN: nobody is paused unless somebody entitled has removed them, or whoever let them in may have lost that right.
+//! * MEET: two members who reach each other, and who together have the history that proves it, exchange photos. They wait for a
+//!   third only if each has a reason to think that the other is out.
 //! * HEALED: once all computers reach each other, the members converge, and each pause has ended or is ended by the line that
 //!   `status` names for the owner.
 
@@ -13,7 +15,7 @@ use engine::PauseCause;
 use engine::limits::ROUND_MS;
 use proptests::world::{PeerIndex, people};
 
-use super::family::Family;
+use super::family::{Books, Family};
 use super::history::{BOB, COMPUTERS, DESKTOP, EVE, LAPTOP, Step};
 use super::model::{Entry, Ops, Says};
 use super::pairs;
@@ -21,7 +23,7 @@ use super::pairs;
 /// What a check has found.
 pub(crate) type Checked = Result<(), String>;
 
-fn require(holds: bool, fault: impl FnOnce() -> String) -> Checked {
+pub(crate) fn require(holds: bool, fault: impl FnOnce() -> String) -> Checked {
     if holds { Ok(()) } else { Err(fault()) }
 }
 
@@ -32,6 +34,7 @@ impl Family {
                 self.check_may_send(from, to)?;
             } else {
                 self.check_may_refuse(from, to)?;
+                self.check_may_show_history(from, to)?;
             }
         }
         Ok(())
@@ -118,6 +121,109 @@ impl Family {
         })
     }
 
+    /// The ops about members that a computer has, in its copy or detached. Unlike its books, this includes replayed ones.
+    fn heard_by(&self, at: PeerIndex) -> Ops {
+        let ids = self.world.engine(at).member_ops_for_central(&self.album);
+        ids.values().filter_map(|hash| self.model.bit_of(hash)).fold(0, |all, bit| all | bit)
+    }
+
+    /// Whether a computer knows nothing against a grant that it has heard of, nor against its signer.
+    fn has_undisputed_grant(&self, at: PeerIndex, user_at: PeerIndex) -> bool {
+        let (model, heard) = (&self.model, self.heard_by(at));
+        let is_limited =
+            |user| model.among(heard).any(|op| matches!(op.says, Says::Limit(it, _) if it == user));
+        let is_undisputed = |op: &Entry| {
+            matches!(op.says, Says::Grant(user, _) if user == self.user(user_at) && !is_limited(user))
+                && !is_limited(op.by)
+                && model.select(heard, |it| matches!(it.says, Says::Revoke(_))) == 0
+        };
+        model.select(heard, is_undisputed) != 0
+    }
+
+    fn check_may_show_history(&self, from: PeerIndex, to: PeerIndex) -> Checked {
+        if !self.world.engine(from).shows_history_to(&self.album, &self.user(to)) {
+            return Ok(());
+        }
+
+        let books = Books { offered: self.heard_by(from), ..self.books[from] };
+        let truth = self.model.judge(self.could_know(books), books.believed);
+        let is_removed = self.removals_of(to) & truth.valid & books.offered != 0;
+
+        let model = &self.model;
+        let is_sound = |op: &Entry| {
+            let ends_right = |it: &Entry| {
+                matches!(it.says, Says::Limit(user, role) if user == op.by && role < Role::Curator)
+                    && !it.is_in(books.copy | truth.on_hold)
+                    && !self.copy(from).device_revoked(&it.by, &it.device)
+                    && self.copy(from).owner() == Some(it.by)
+                    && it.is_in(self.could_know(books))
+            };
+            op.role_for(self.user(to)) > Some(Role::None)
+                && model.revocations_of(op.device, books.offered) == 0
+                && model.select(books.offered, ends_right) == 0
+        };
+        require(!is_removed && model.select(books.offered, is_sound) != 0, || {
+            format!("OUT: {} shows the history to {}", COMPUTERS[from], COMPUTERS[to])
+        })
+    }
+
+    /// Whether two computers have all that they need to settle that both are members.
+    fn can_settle_alone(&self, one: PeerIndex, other: PeerIndex) -> bool {
+        let (model, together) = (&self.model, self.books[one].copy | self.books[other].copy);
+        let (truth, about_members) = (model.judge(together, 0), model.by_entitled_signers(together));
+
+        let is_member = |at: PeerIndex| {
+            let is_revoked = model.revocations_of(self.world.peers[at].key(), together) != 0;
+            self.books[at].copy != 0 && model.role_of(self.user(at), truth) > Role::None && !is_revoked
+        };
+        let has_reason_to_link = |at: PeerIndex, user_at: PeerIndex| {
+            let (copy, heard) = (self.books[at].copy, self.heard_by(at));
+            let by_owner = model.select(self.removals_of(user_at), |op| op.by == self.user(DESKTOP));
+            let has_all_news = about_members & !heard == 0;
+
+            // Nobody takes ops from a paused curator. Nor from somebody who seems to be out, unless some news speaks for them.
+            match model.role_of(self.user(user_at), model.judge(copy, 0)) {
+                Role::Owner | Role::Curator => self.sends(self.album, at, user_at),
+                Role::None => has_all_news,
+                _ => has_all_news || by_owner & heard & !copy == 0,
+            }
+        };
+        let trusts =
+            |at, user_at| self.sends(self.album, at, user_at) || self.has_undisputed_grant(at, user_at);
+
+        // The past of an op does not matter if its signer is known to have lost the right.
+        let lacked = (self.heard_by(one) | self.heard_by(other)) & !together;
+        let may_count = |op: &Entry| {
+            let appoints_signer = |it: &Entry| it.role_for(op.by) == Some(Role::Curator);
+            model.role_of(op.by, truth) >= Role::Curator || model.select(lacked, appoints_signer) != 0
+        };
+
+        let is_history_whole = model.select(lacked, may_count) == 0 && truth.on_hold == 0;
+        is_history_whole
+            && [(one, other), (other, one)]
+                .iter()
+                .all(|(at, it)| is_member(*at) && has_reason_to_link(*at, *it))
+            && (trusts(one, other) || trusts(other, one))
+    }
+
+    pub(crate) fn check_meeting(&mut self) -> Checked {
+        let find_waiting = |family: &Family| {
+            let meet = |(from, to): &(_, _)| family.meeting.contains(from) && family.meeting.contains(to);
+            let mut starved =
+                pairs().filter(meet).filter(|(from, to)| !family.sends(family.album, *from, *to));
+            starved.find(|(from, to)| family.can_settle_alone(*from, *to))
+        };
+
+        // A request that was refused is repeated only after a while.
+        if find_waiting(self).is_some() {
+            self.wait(2 * ROUND_MS);
+        }
+        match find_waiting(self) {
+            Some((from, to)) => Err(format!("MEET: {} sends nothing to {}", COMPUTERS[from], COMPUTERS[to])),
+            None => Ok(()),
+        }
+    }
+
     /// Returns whether the owner had to type anything.
     pub(crate) fn check_healing(&mut self) -> Result<bool, String> {
         (LAPTOP..=EVE).for_each(|at| self.play(&Step::Visit(at)));
@@ -172,8 +278,8 @@ impl Family {
     fn users_named_by_status(&self) -> BTreeSet<PeerIndex> {
         let pauses = self.members().into_iter().flat_map(|at| self.world.engine(at).pauses(&self.album));
         let named = pauses.map(|(user, pause)| match pause.cause {
-            PauseCause::Removal | PauseCause::RevokedDevice | PauseCause::Successor => user,
             PauseCause::LateGrant => pause.by,
+            _ => user,
         });
         named.filter_map(|user| (BOB..=EVE).find(|at| self.user(*at) == user)).collect()
     }

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use crdt::Album;
 use crdt::fact::{Fact, Role};
-use crdt::id::{AlbumId, Incarnation, UserId};
+use crdt::id::{AlbumId, HeaderHash, Incarnation, UserId};
 use crdt::member_ops::{MemberOp, UncheckedOp};
+use crdt::{Album, Draft};
 use engine::{Config, Shelf, Strategy};
 use proptests::op_builder::OpBuilder;
-use proptests::world::member_news::{Central, StoredNews, Telling};
+use proptests::world::member_news::{Central, StoredNews, Telling, Vaults};
 use proptests::world::{Copy, PeerIndex, World, people};
 
-use super::history::{BOB, DESKTOP, EVE, LAPTOP, Step};
+use super::history::{BOB, DESKTOP, EVE, LAPTOP, Step, Way};
 use super::model::{Model, Ops, Says};
 
 /// After this many milliseconds, linked computers have exchanged all that they will without a regular round.
@@ -39,6 +39,10 @@ pub(crate) struct Family {
     pub first_ops: Ops,
     /// Every op about members that was signed.
     pub signed: Vec<Arc<MemberOp>>,
+    /// The computers that reach each other.
+    pub meeting: Vec<PeerIndex>,
+    way: Way,
+    vaults: Vaults,
     central: (Central, Ops),
     central_backup: (Central, Ops),
     backups: Vec<(Copy, StoredNews, Books)>,
@@ -79,6 +83,9 @@ impl Family {
             archive,
             first_ops: 0,
             signed: Vec::new(),
+            meeting: Vec::new(),
+            way: Way::of(seed),
+            vaults: Vaults::new(),
             central: Default::default(),
             central_backup: Default::default(),
             backups: Vec::new(),
@@ -109,10 +116,16 @@ impl Family {
             Step::Change { at, user, role } => self.change(at, user, role),
             Step::Forge { at, user, role, is_withheld } => self.forge(at, user, role, is_withheld),
             Step::Meet(ref group) => {
+                self.meeting.clone_from(group);
                 self.world.heal();
                 (LAPTOP..=EVE).filter(|at| !group.contains(at)).for_each(|at| self.world.isolate(at));
             }
-            Step::Visit(at) => self.visit(at),
+            Step::Visit(at) => match self.way {
+                Way::Central => self.visit(at),
+                Way::Links => {}
+                Way::Vault => self.world.visit_vault(at, self.album, &mut self.vaults),
+            },
+            Step::HandOver { .. } | Step::Continue(_) => unreachable!("`heirs` plays hand-overs"),
             Step::Photo(at) => drop(self.add_photo(at, self.album)),
             Step::Revoke => {
                 let laptop = self.world.peers[LAPTOP].key();
@@ -162,22 +175,7 @@ impl Family {
 
     /// Does what `add-user`, `set-role` and `remove-user` do.
     pub(crate) fn change(&mut self, at: PeerIndex, user_at: PeerIndex, role: Role) {
-        let (user, person) = (self.user(user_at), self.world.peers[user_at].person);
-        let (engine, was) = (self.world.engine(at), self.copy(at).role_of(&user));
-
-        let needed_role = if was.max(role) >= Role::Curator { Role::Owner } else { Role::Curator };
-        if !self.copy(at).may(&self.user(at), needed_role) || engine.is_excluded_from(self.album) {
-            return;
-        }
-
-        let fact = if role <= Role::Viewer && role < was {
-            people::role(person, role)
-        } else if role > Role::Viewer && (role > was || engine.is_in_doubt(&self.album, &user)) {
-            people::grant(person, role.max(was))
-        } else {
-            return;
-        };
-        self.world.write(at, self.album, people::dated(fact, self.world.clock(at)));
+        type_change(&mut self.world, self.album, at, user_at, role);
     }
 
     /// Signs a limit under a new actor, on top of the newest op that the computer has.
@@ -288,4 +286,37 @@ impl Family {
             }
         }
     }
+}
+
+/// Does what `add-user`, `set-role` and `remove-user` do. Returns the op, unless the program would write nothing.
+pub(crate) fn type_change(
+    world: &mut World,
+    album: AlbumId,
+    at: PeerIndex,
+    user_at: PeerIndex,
+    role: Role,
+) -> Option<HeaderHash> {
+    let (user, person) = (world.peers[user_at].user(), world.peers[user_at].person);
+    let (engine, copy) = (world.engine(at), world.album(at, album));
+    let was = copy.role_of(&user);
+
+    // The role that the copy gives is enough here, as it is for a changed program.
+    let needed_role = if was.max(role) >= Role::Curator { Role::Owner } else { Role::Curator };
+    if !copy.may(&world.peers[at].user(), needed_role) || engine.is_excluded_from(album) || was == Role::Owner
+    {
+        return None;
+    }
+
+    let fact = if role <= Role::Viewer && role < was {
+        people::role(person, role)
+    } else if role > Role::Viewer && (role > was || engine.is_in_doubt(&album, &user)) {
+        people::grant(person, role.max(was))
+    } else {
+        return None;
+    };
+    let draft = Draft { facts: vec![people::dated(fact, world.clock(at))], removes: Vec::new() };
+    world.with_engine(at, |engine, now| engine.write(now, album, &draft)).unwrap();
+
+    // A command can begin with ops that only join branches of the history.
+    world.album(at, album).role_changes().last().map(|change| change.op)
 }

@@ -55,11 +55,11 @@ impl Scene {
         let (mut album, _) = Album::create_successor(&author, AlbumSeed([1; 16]), old, "heir", 2).unwrap();
 
         let proofs: Vec<_> = earlier.iter().cloned().chain(old.prove_hand_over(&album)).collect();
-        let curators = album.inherit_curators(old, &BTreeSet::new(), &proofs, 2);
+        let curators = album.inherit_curators(old, &old.roster(), &proofs, 2);
         if !curators.is_empty() {
             album.author_statement(&author, &curators).unwrap();
         }
-        album.author_statement(&author, &album.inherit_members(old, &BTreeSet::new(), 2)).unwrap();
+        album.author_statement(&author, &album.inherit_members(old, &old.roster(), 2)).unwrap();
         album
     }
 

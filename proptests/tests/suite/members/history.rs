@@ -55,6 +55,40 @@ pub(crate) enum Step {
     Restore(PeerIndex),
     BackupCentral,
     RestoreCentral,
+    /// The owner names this computer's user as the heir.
+    HandOver {
+        at: PeerIndex,
+        heir: PeerIndex,
+    },
+    /// `continue-album`, if the user is the heir.
+    Continue(PeerIndex),
+}
+
+/// How news travels in a history, until all computers meet in the end.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Way {
+    /// Computers meet, and visit a central server.
+    Central,
+    /// Computers meet, and a visit does nothing.
+    Links,
+    /// Computers never meet, and visit a vault.
+    Vault,
+}
+
+impl Way {
+    /// Half of the seeds have a central.
+    pub(crate) fn of(seed: u64) -> Way {
+        [Way::Central, Way::Links, Way::Central, Way::Central, Way::Vault, Way::Links][seed as usize % 6]
+    }
+
+    /// Turns the steps of a generated history into those that this way allows.
+    pub(crate) fn adapt(self, steps: Vec<Step>) -> Vec<Step> {
+        let adapt = |step| match (self, step) {
+            (Way::Vault, Step::Meet(group)) => group.into_iter().map(Step::Visit).collect(),
+            (_, step) => vec![step],
+        };
+        steps.into_iter().flat_map(adapt).collect()
+    }
 }
 
 impl fmt::Display for Step {
@@ -78,6 +112,8 @@ impl fmt::Display for Step {
             Step::Restore(at) => write!(f, "{} restore", name(at)),
             Step::BackupCentral => write!(f, "central backup"),
             Step::RestoreCentral => write!(f, "central restore"),
+            Step::HandOver { at, heir } => write!(f, "{} names {}", name(at), name(heir)),
+            Step::Continue(at) => write!(f, "{} continues", name(at)),
         }
     }
 }
@@ -101,6 +137,8 @@ pub(crate) fn parse(text: &str) -> Vec<Step> {
         [at, "crashes"] => Step::Crash(computer(at)),
         [at, "backup"] => Step::Backup(computer(at)),
         [at, "restore"] => Step::Restore(computer(at)),
+        [at, "continues"] => Step::Continue(computer(at)),
+        [at, "names", heir] => Step::HandOver { at: computer(at), heir: computer(heir) },
         [at, "hears", number] => Step::Replay { at: computer(at), number: number.parse().unwrap() },
         [at, verb, user] => Step::Change { at: computer(at), user: computer(user), role: role(verb) },
         [at, verb, user, how] => Step::Forge {
@@ -147,6 +185,46 @@ pub(crate) fn generate(seed: u64) -> Vec<Step> {
             72..74 => steps.push(Step::Restore(at)),
             74 => steps.push(Step::BackupCentral),
             _ => steps.push(Step::RestoreCentral),
+        }
+    }
+    Way::of(seed).adapt(steps)
+}
+
+/// A history in which Alice hands the album over, and in which the heir may hand it on.
+pub(crate) fn generate_with_hand_overs(seed: u64) -> Vec<Step> {
+    let rng = &mut ChaCha12Rng::seed_from_u64(seed);
+    let heirs: Vec<PeerIndex> = [BOB, BOB + 1, BOB + 2].choose_multiple(rng, 2).copied().collect();
+    let user_count = rng.gen_range(1..=4);
+    let users = (BOB..=EVE).choose_multiple(rng, user_count);
+
+    let mut steps = steps_beside_hand_overs(rng, &users);
+    for (owner, heir) in [(LAPTOP, heirs[0]), (heirs[0], heirs[1])].into_iter().take(rng.gen_range(1..=2)) {
+        steps.extend([
+            Step::HandOver { at: owner, heir },
+            Step::Meet(vec![owner, heir]),
+            Step::Meet(Vec::new()),
+        ]);
+        steps.extend(steps_beside_hand_overs(rng, &users));
+        steps.extend([Step::Visit(heir), Step::Continue(heir), Step::Visit(heir)]);
+        steps.extend(steps_beside_hand_overs(rng, &users));
+    }
+    Way::of(seed).adapt(steps)
+}
+
+fn steps_beside_hand_overs(rng: &mut ChaCha12Rng, users: &[PeerIndex]) -> Vec<Step> {
+    let mut steps = Vec::new();
+    for _ in 0..rng.gen_range(0..8) {
+        let (at, user) = (rng.gen_range(LAPTOP..=EVE), *users.choose(rng).unwrap());
+        let roles =
+            [Role::Contributor, Role::Contributor, Role::None, Role::None, Role::Curator, Role::Viewer];
+        let change = Step::Change { at, user, role: *roles.choose(rng).unwrap() };
+
+        match rng.gen_range(0..20) {
+            0..4 => steps.push(change),
+            4..10 => steps.extend([Step::Meet(Vec::new()), Step::Photo(at), change, Step::Visit(at)]),
+            10..16 => steps.push(Step::Meet((LAPTOP..=EVE).choose_multiple(rng, 2))),
+            16..19 => steps.push(Step::Visit(at)),
+            _ => steps.push(Step::Crash(at)),
         }
     }
     steps

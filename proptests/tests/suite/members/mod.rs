@@ -4,6 +4,8 @@
 mod checks;
 mod family;
 mod hand_overs;
+mod heirs;
+mod heirs_checks;
 mod history;
 mod model;
 
@@ -29,16 +31,28 @@ fn play(seed: u64, steps: &[Step]) -> Result<Family, String> {
             }
             _ => family.play(step),
         }
+        family.check_meeting()?;
         family.check_all_computers()?;
     }
     Ok(family)
 }
 
-/// Returns whether the owner had to type anything in the end. A history that fails is shrunk, and printed for [`STORIES`].
-fn check(seed: u64, mut steps: Vec<Step>) -> bool {
-    let run = |steps: &[Step]| play(seed, steps)?.check_healing();
+/// Returns whether the owner had to type anything in the end.
+fn check(seed: u64, steps: Vec<Step>) -> bool {
+    run_or_shrink(seed, steps, |steps| play(seed, steps)?.check_healing())
+}
+
+/// The seeds that `MEMBERS_FIRST` and `MEMBERS_SEEDS` choose.
+fn seeds(usual_count: u64) -> std::ops::Range<u64> {
+    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
+    let first = number("MEMBERS_FIRST", 0);
+    first..first + number("MEMBERS_SEEDS", usual_count)
+}
+
+/// A history that fails is shrunk, and printed as a story.
+fn run_or_shrink<T>(seed: u64, mut steps: Vec<Step>, run: impl Fn(&[Step]) -> Result<T, String>) -> T {
     let mut fault = match run(&steps) {
-        Ok(needs_owner) => return needs_owner,
+        Ok(outcome) => return outcome,
         Err(fault) => fault,
     };
 
@@ -48,11 +62,11 @@ fn check(seed: u64, mut steps: Vec<Step>) -> bool {
             (steps, fault) = (shorter, other_fault);
         }
     }
-    panic!("seed {seed}: {fault}\n{}", history::to_text(&steps));
+    panic!("seed {seed}, {:?}: {fault}\n{}", history::Way::of(seed), history::to_text(&steps));
 }
 
 /// Histories that each need one clause of the rule. The owner has to answer only in those that are marked.
-const STORIES: [(&str, bool); 19] = [
+const STORIES: [(&str, bool); 22] = [
     // A removal reaches a computer that was off through the central, also if it was uploaded by somebody else.
     ("laptop removes dave; laptop visits; bob visits; bob crashes; meet bob dave; bob photo", false),
     (
@@ -115,6 +129,20 @@ const STORIES: [(&str, bool); 19] = [
         "laptop removes dave; laptop visits; dave visits; laptop restore; laptop visits; laptop photo; laptop adds dave; laptop visits; dave visits",
         false,
     ),
+    // Dave has the demotion that makes his removal void. Carol has the removal, detached or in his copy.
+    (
+        "laptop photo; laptop demotes bob; bob removes dave; bob visits; meet laptop dave; meet; carol visits; meet carol dave",
+        false,
+    ),
+    (
+        "laptop demotes bob; meet laptop dave; meet; bob removes dave; meet bob carol; meet; laptop visits; carol visits; dave visits; meet carol dave",
+        false,
+    ),
+    // Eve is new to Dave, and she has heard of his removal, which is void.
+    (
+        "laptop photo; laptop demotes bob; meet laptop dave; meet; carol photo; carol adds eve; meet carol eve; meet; bob removes dave; bob visits; eve visits; dave visits; eve visits; meet dave eve",
+        false,
+    ),
     // A forged op about somebody else does not bring a withheld grant into the copy.
     ("desktop revokes; laptop adds eve; bob adds eve withheld", false),
 ];
@@ -126,12 +154,47 @@ fn the_promises_about_members_hold_in_stories_and_generated_histories() {
         assert!(expects_owner || !needs_owner, "the owner has to answer after: {story}");
     }
 
-    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    let (first, count) = (number("MEMBERS_FIRST", 0), number("MEMBERS_SEEDS", 150));
-    let answered = (first..first + count).filter(|seed| check(*seed, history::generate(*seed))).count();
+    let count = seeds(150).count();
+    let answered = seeds(150).filter(|seed| check(*seed, history::generate(*seed))).count();
 
     println!("{count} histories about members hold; the owner had to answer in {answered}");
     assert!(count < 100 || answered > 0, "no pause lasted, so the owner's answer was not tested");
+}
+
+/// Each needs one clause of the rule about forerunners.
+const HAND_OVER_STORIES: [&str; 9] = [
+    // A removal beside the hand-over holds for whoever has typed it, or has heard of it.
+    "laptop names bob; meet laptop bob; meet; bob continues; carol removes dave; meet bob carol",
+    "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol visits; bob visits",
+    // It holds in the album after the next too.
+    "laptop names bob; meet laptop bob; meet; bob continues; meet laptop bob; bob names laptop; meet; laptop continues; carol removes dave; carol visits; laptop visits",
+    // A curator cannot repeat the removal of a curator, so the heir has to answer.
+    "laptop names bob; meet laptop bob; meet; bob continues; laptop removes carol",
+    // The heir can end a former curator's say.
+    "laptop names bob; meet laptop bob; meet; bob continues; bob demotes carol; carol removes dave; carol visits; bob visits",
+    // The heir has heard of a grant or a demotion without its past.
+    "laptop names bob; meet laptop bob; meet; laptop photo; laptop adds eve; laptop demotes carol; laptop visits; bob visits; bob continues",
+    // The heir cannot tell whether Dave is in, and is told his name.
+    "laptop removes dave; laptop names bob; meet laptop bob; meet; laptop photo; laptop adds dave; laptop visits; bob visits; bob continues",
+    // Carol has missed the hand-over, and meets only a newcomer.
+    "laptop names bob; meet laptop bob; meet; bob continues; bob adds eve; meet bob eve; meet; bob visits; carol visits; meet carol eve",
+    // The old album's history is not shown to somebody whom the heir has removed.
+    "laptop names bob; meet laptop bob; meet; laptop photo; laptop adds eve; laptop visits; bob visits; bob continues; bob removes eve; bob visits; carol visits",
+];
+
+#[test]
+fn the_promises_about_members_hold_across_hand_overs() {
+    let check = |seed, steps| run_or_shrink(seed, steps, |steps| heirs::Line::check(seed, steps));
+    for story in HAND_OVER_STORIES {
+        assert!(check(0, history::parse(story)) > 1, "nobody has continued the album in: {story}");
+    }
+
+    let count = seeds(100).count();
+    let continued =
+        seeds(100).filter(|seed| check(*seed, history::generate_with_hand_overs(*seed)) > 1).count();
+
+    println!("{count} histories with hand-overs hold; the album was continued in {continued}");
+    assert!(count < 100 || continued > count / 2, "too few hand-overs have taken place");
 }
 
 /// The two computers that meet last have to agree by themselves.

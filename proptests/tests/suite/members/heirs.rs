@@ -1,0 +1,315 @@
+//! Plays a history with hand-overs on real engines. It takes the node's part, and leaves each decision to `crdt::succession` and
+//! to the engine. It carries no photos into a successor, which `slow/heirs` tests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crdt::Album;
+use crdt::fact::Role;
+use crdt::id::{AlbumId, HeaderHash, Incarnation, UserId};
+use crdt::succession::{self, Following, Statement};
+use engine::{Config, Engine, Shelf, Strategy};
+use proptests::world::member_news::{Central, Telling, Vaults};
+use proptests::world::{PeerIndex, World, people};
+
+use super::checks::Checked;
+use super::family::type_change;
+use super::history::{BOB, EVE, LAPTOP, Step, Way};
+
+/// A change of a role that somebody has typed, or that their computer has repeated.
+pub(crate) struct Typed {
+    pub op: HeaderHash,
+    /// The album's place in [`Line::albums`].
+    pub place: usize,
+    pub by: UserId,
+    pub user: UserId,
+    pub role: Role,
+    /// The places in [`Line::typed`] of the changes that its computer had heard of, or that the heir had at the founding.
+    pub knew: BTreeSet<usize>,
+}
+
+/// An album of the line.
+pub(crate) struct Founded {
+    pub id: AlbumId,
+    pub owner: UserId,
+    /// The computer on which the owner answers.
+    pub at: PeerIndex,
+    /// As [`Typed::knew`].
+    pub knew: BTreeSet<usize>,
+    /// The members that it began with.
+    pub inherited: BTreeMap<UserId, Role>,
+}
+
+/// An album and its successors, on six computers.
+pub(crate) struct Line {
+    pub world: World,
+    /// The oldest first.
+    pub albums: Vec<Founded>,
+    pub typed: Vec<Typed>,
+    /// The computers that reach each other.
+    pub meeting: Vec<PeerIndex>,
+    /// For each computer: the successors whose proof the central has given it.
+    pub proofs_heard: Vec<BTreeSet<AlbumId>>,
+    /// For each computer: what the node stores about hidden albums.
+    shelves: Vec<BTreeMap<AlbumId, Shelf>>,
+    way: Way,
+    central: Central,
+    vaults: Vaults,
+}
+
+impl Line {
+    /// Plays the steps with all checks. Returns the number of albums.
+    pub(crate) fn check(seed: u64, steps: &[Step]) -> Result<usize, String> {
+        let mut line = Line::new(seed);
+        for step in steps {
+            line.play(step)?;
+            line.check_meeting()?;
+            line.check_all_computers()?;
+        }
+
+        line.check_healing()?;
+        Ok(line.albums.len())
+    }
+
+    fn new(seed: u64) -> Line {
+        let config = Config { strategy: Strategy::Op, anti_entropy: true };
+        let mut world = World::new(seed);
+        world.telling = Some(Telling::default());
+        world.check_every = 16;
+
+        world.add_peer(config);
+        world.add_device_of(LAPTOP);
+        for _ in BOB..=EVE {
+            world.add_peer(config);
+        }
+
+        let id = world.create(LAPTOP, "trip");
+        for (at, role) in (BOB..).zip([Role::Curator, Role::Curator, Role::Contributor]) {
+            world.write(LAPTOP, id, people::grant(world.peers[at].person, role));
+        }
+        (LAPTOP..EVE).for_each(|at| world.open(at, id));
+        world.run(3_000);
+        (LAPTOP..=EVE).for_each(|at| world.isolate(at));
+
+        let (owner, inherited) = (world.peers[LAPTOP].user(), world.album(LAPTOP, id).roles());
+        Line {
+            albums: vec![Founded { id, owner, at: LAPTOP, knew: BTreeSet::new(), inherited }],
+            typed: Vec::new(),
+            meeting: Vec::new(),
+            proofs_heard: vec![BTreeSet::new(); world.peers.len()],
+            shelves: vec![BTreeMap::new(); world.peers.len()],
+            world,
+            way: Way::of(seed),
+            central: Central::new(),
+            vaults: Vaults::new(),
+        }
+    }
+
+    pub(crate) fn user(&self, at: PeerIndex) -> UserId {
+        self.world.peers[at].user()
+    }
+
+    /// A computer's copy of the album at this place, if anything of it has arrived.
+    pub(crate) fn copy(&self, at: PeerIndex, place: usize) -> Option<&Album> {
+        self.world.engine(at).album(&self.albums[place].id).filter(|album| album.has_genesis())
+    }
+
+    /// The place of the newest album that a computer shows.
+    pub(crate) fn in_use(&self, at: PeerIndex) -> Option<usize> {
+        let is_shown = |place: &usize| !self.shelves[at].contains_key(&self.albums[*place].id);
+        (0..self.albums.len()).filter(is_shown).rfind(|place| self.copy(at, *place).is_some())
+    }
+
+    /// The places in [`Line::typed`] of the changes that a computer has, in a copy or detached.
+    pub(crate) fn heard_by(&self, at: PeerIndex) -> BTreeSet<usize> {
+        let ops_of = |album: &Founded| self.world.engine(at).member_ops_for_central(&album.id).into_values();
+        let ops: BTreeSet<HeaderHash> = self.albums.iter().flat_map(ops_of).collect();
+
+        (0..self.typed.len()).filter(|number| ops.contains(&self.typed[*number].op)).collect()
+    }
+
+    pub(crate) fn play(&mut self, step: &Step) -> Checked {
+        match *step {
+            Step::Change { at, user, role } => self.change(at, user, role),
+            Step::Meet(ref group) => {
+                self.meeting.clone_from(group);
+                self.world.heal();
+                (LAPTOP..=EVE).filter(|at| !group.contains(at)).for_each(|at| self.world.isolate(at));
+            }
+            Step::Visit(at) => self.visit(at),
+            Step::Photo(at) => self.add_photo(at),
+            Step::Crash(at) => {
+                self.world.crash(at);
+                self.world.start(at);
+                self.shelves[at].clone().into_iter().for_each(|(id, shelf)| self.shelve(at, id, Some(shelf)));
+            }
+            Step::HandOver { at, heir } => self.hand_over(at, heir),
+            Step::Continue(at) => self.continue_album(at)?,
+            _ => unreachable!("`family` plays {step}"),
+        }
+
+        self.wait(3_000);
+        Ok(())
+    }
+
+    /// Lets time pass, until no computer has done anything about a succession for so long.
+    pub(crate) fn wait(&mut self, ms: u64) {
+        loop {
+            (LAPTOP..=EVE).for_each(|at| self.world.feed(at, engine::Event::Tick));
+            self.world.run(ms);
+
+            if (LAPTOP..=EVE).filter(|at| self.take_steps(*at)).count() == 0 {
+                return;
+            }
+        }
+    }
+
+    /// Does what the node does unasked. Returns whether there was anything to do.
+    fn take_steps(&mut self, at: PeerIndex) -> bool {
+        let Some(place) = self.in_use(at) else { return false };
+        let (engine, id) = (self.world.engine(at), self.albums[place].id);
+        let (album, following) =
+            (self.world.album(at, id), Following::of(engine.all_albums(), self.user(at)));
+
+        let shelf_for = |album: AlbumId, followed| (album != followed).then_some(Shelf::Archive { followed });
+        let chosen = following.followed().into_iter().map(|(album, it)| (album, shelf_for(album, it)));
+        let shelves: Vec<_> = chosen.filter(|(album, shelf)| engine.shelf(album) != *shelf).collect();
+        if !shelves.is_empty() {
+            shelves.into_iter().for_each(|(album, shelf)| self.shelve(at, album, shelf));
+            return true;
+        }
+
+        let steps = following.steps_in(album, &engine.proved_successors(id), self.world.clock(at));
+        let removals = engine.removals_to_repeat(album);
+        let has_work = !steps.is_empty() || !removals.is_empty();
+
+        for step in steps {
+            match step {
+                succession::Step::Fetch { from, album } => self.fetch(at, from, album),
+                succession::Step::Write { album, statement } => self.state(at, album, &statement),
+            }
+        }
+        for user in removals {
+            let knew = self.heard_by(at);
+            let user_at = (LAPTOP..=EVE).find(|it| self.user(*it) == user).unwrap();
+            let op = type_change(&mut self.world, id, at, user_at, Role::None).expect("the role allows it");
+            self.note(Typed { op, place, by: self.user(at), user, role: Role::None, knew });
+        }
+        has_work
+    }
+
+    /// Changes a role in the album that the computer uses. Somebody who has no album yet enters that one.
+    pub(crate) fn change(&mut self, at: PeerIndex, user_at: PeerIndex, role: Role) {
+        let Some(place) = self.in_use(at) else { return };
+        let (id, knew) = (self.albums[place].id, self.heard_by(at));
+        let (by, user) = (self.user(at), self.user(user_at));
+        let was = self.world.album(at, id).role_of(&user);
+
+        if let Some(op) = type_change(&mut self.world, id, at, user_at, role) {
+            let role = if role > Role::Viewer { role.max(was) } else { role };
+            self.note(Typed { op, place, by, user, role, knew });
+
+            if self.world.engine(user_at).all_albums().next().is_none() {
+                self.world.open(user_at, id);
+            }
+        }
+    }
+
+    fn note(&mut self, mut typed: Typed) {
+        typed.knew.extend(self.albums[..=typed.place].iter().flat_map(|album| &album.knew));
+        self.typed.push(typed);
+    }
+
+    pub(crate) fn add_photo(&mut self, at: PeerIndex) {
+        let Some(place) = self.in_use(at) else { return };
+
+        let photo = people::image(&format!("{}.jpg", self.world.now));
+        self.world.add_bytes(at, &photo);
+        // A viewer's computer refuses it.
+        let _ = self.world.edit(at, self.albums[place].id, vec![photo], Vec::new());
+    }
+
+    fn visit(&mut self, at: PeerIndex) {
+        for place in 0..self.albums.len() {
+            let id = self.albums[place].id;
+            let has_proof =
+                self.central.values().any(|op| op.album == id && !op.hand_over_proofs().is_empty());
+
+            match self.way {
+                Way::Central => self.world.visit_central(at, id, &mut self.central),
+                Way::Links => {}
+                Way::Vault => {
+                    self.world.visit_vault(at, id, &mut self.vaults);
+                    self.wait(100);
+                }
+            }
+            if has_proof && self.in_use(at).is_some_and(|used| used + 1 == place) {
+                self.proofs_heard[at].insert(id);
+            }
+        }
+    }
+
+    /// The newest album, if this computer uses it.
+    fn last_album(&self, at: PeerIndex) -> Option<&Album> {
+        self.copy(at, self.in_use(at).filter(|place| place + 1 == self.albums.len())?)
+    }
+
+    fn hand_over(&mut self, at: PeerIndex, heir: PeerIndex) {
+        let Some(album) = self.last_album(at).filter(|it| it.owner() == Some(self.user(at))) else {
+            return;
+        };
+
+        let root = self.world.peers[at].who.root_author(Incarnation([9; 16])).device;
+        let (id, statement) = (album.id(), album.hand_over(&root, self.user(heir), self.world.clock(at)));
+        self.state(at, id, &statement);
+    }
+
+    fn continue_album(&mut self, at: PeerIndex) -> Checked {
+        let (owner, time, knew) = (self.user(at), self.world.clock(at), self.heard_by(at));
+        let Some(old) = self.last_album(at).filter(|it| it.heir() == Some(owner)).map(Album::id) else {
+            return Ok(());
+        };
+        if self.world.engine(at).is_excluded_from(old) {
+            return Ok(());
+        }
+
+        let (id, _) = self.world.with_engine(at, |engine, _| engine.create_successor(old, time)).unwrap();
+        self.fetch(at, old, id);
+
+        let roster = self.world.engine(at).roster_to_inherit(self.world.album(at, old), &BTreeSet::new());
+        let proofs = self.world.engine(at).hand_over_proofs(id);
+        let curators =
+            self.world.album(at, id).inherit_curators(self.world.album(at, old), &roster, &proofs, time);
+        self.state(at, id, &curators);
+        let others = self.world.album(at, id).inherit_members(self.world.album(at, old), &roster, time);
+        self.state(at, id, &others);
+
+        let inherited = self.world.album(at, id).roles();
+        self.albums.push(Founded { id, owner, at, knew, inherited });
+        self.choose(at, old, id);
+        self.check_founding()
+    }
+
+    fn choose(&mut self, at: PeerIndex, from: AlbumId, to: AlbumId) {
+        let following = Following::of(self.world.engine(at).all_albums(), self.user(at));
+        let choice = following.choose(from, to, self.world.clock(at));
+        self.state(at, to, &choice);
+    }
+
+    fn fetch(&mut self, at: PeerIndex, from: AlbumId, album: AlbumId) {
+        self.shelve(at, album, Some(Shelf::Offered { from }));
+        self.world.open(at, album);
+    }
+
+    fn shelve(&mut self, at: PeerIndex, album: AlbumId, shelf: Option<Shelf>) {
+        self.shelves[at].remove(&album);
+        self.shelves[at].extend(shelf.map(|shelf| (album, shelf)));
+        self.world.with_engine(at, |engine, now| engine.shelve(now, album, shelf));
+    }
+
+    fn state(&mut self, at: PeerIndex, album: AlbumId, statement: &Statement) {
+        let write = |engine: &mut Engine, now| engine.write_statement(now, album, statement);
+        if !statement.is_empty() {
+            self.world.with_engine(at, write).unwrap();
+        }
+    }
+}
