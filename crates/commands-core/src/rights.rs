@@ -54,6 +54,7 @@ pub fn require_role_even_if_deleted(node: &Snapshot, album: &Album, needed_role:
         return Err(failure);
     }
 
+    let own_role = known_role(node, album, me);
     match own_role {
         _ if own_role >= needed_role => Ok(()),
         _ if own_role > Role::None && needed_role < Role::Owner => Err(Failure {
@@ -118,10 +119,16 @@ fn refuse_if_archive(node: &Snapshot, album: &Album) -> Result<()> {
     Err(Failure::new(Code::Denied, format!("{old} goes on as {new}, and can only be read"), hint))
 }
 
-/// The user's role as lists show it: none once they are said to be removed, even if the album here lacks that change.
+/// A user's role with the changes that this computer has heard of, although the album here lacks them. Every reply that states a
+/// role, or that depends on one, asks this.
+pub fn known_role(node: &Snapshot, album: &Album, user: UserId) -> Role {
+    let is_said_to_be_out = Some(user) == node.user() && node.uninvited(album).is_some();
+    if is_said_to_be_out { Role::None } else { node.engine.role_with_news(album, &user) }
+}
+
+/// The [`known_role`] of this computer's user.
 pub fn shown_role(node: &Snapshot, album: &Album) -> Role {
-    let is_said_to_be_out = node.was_told_of_removal(album.id()) || node.uninvited(album).is_some();
-    if is_said_to_be_out { Role::None } else { node.my_role(album) }
+    node.user().map_or(Role::None, |me| known_role(node, album, me))
 }
 
 /// The failure that tells the user who removed them from an album; `None` if the album's history does not say

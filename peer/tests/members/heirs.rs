@@ -21,7 +21,7 @@ fn owners(home: &Home<'_>) -> Vec<Value> {
     here.map(|album| album["owner"].clone()).collect()
 }
 
-fn wait_for_owner(home: &Home<'_>, owner: &str) {
+pub(super) fn wait_for_owner(home: &Home<'_>, owner: &str) {
     wait_for(&format!("the album of {owner}"), || (owners(home) == [owner]).then_some(()));
 }
 
@@ -166,7 +166,7 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     wait_for_owner(&laptop, "bob");
     wait_for_names(&bob, &["lake.bmp", "mine.bmp"]);
 
-    // The owner returns. She is told, and nothing that she does reaches the successor by itself.
+    // The owner returns. She is told, and nothing that she does to photos reaches the successor by itself.
     add(&world, "olga", "behind.bmp", 3);
     olga.ok(&["remove-image", "lake.bmp"]);
     olga.ok(&["online"]);
@@ -179,7 +179,7 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
         assert!(users.contains("alice") && users.contains("bob"), "{command}: {users}");
     }
     olga.ok(&["remove-user", "carol", "--yes"]);
-    wait_for_note(&bob, "carol was removed from trip@olga");
+    wait_for("the pause", || (bob.json(&["status"])["access"]["paused"][0]["user"] == "carol").then_some(()));
     wait_for_note(&bob, "has 1 photo that trip lacks");
     wait_for("a second copy of her photo", || has_file(&world, "bob", 3).then_some(()));
     bob.ok(&["sync"]);
@@ -202,6 +202,7 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
         (&again["albums"][0]["carried"], &again["albums"][0]["removed"]),
         (&json!(1), &json!(["carol"]))
     );
+    bob.ok(&["add-user", "carol"]);
     assert_eq!(bob.json(&["status"])["successions"], Value::Null);
     wait_for_names(&alice, &["behind.bmp", "lake.bmp", "mine.bmp"]);
 

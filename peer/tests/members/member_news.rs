@@ -4,16 +4,17 @@ use serde_json::{Value, json};
 
 use super::devices::{recover, words};
 use super::staying_out::{access_of, add_photo, assert_stays_out, end_all, has_photo, laptop_with_trip};
+use super::vaults::{assert_fails, begin};
 use crate::world::{Home, World, wait_for};
 
 const REVOKE_FIRST_COMPUTER: [&str; 5] = ["revoke-device", "alice", "--yes", "--password-file", "pw"];
 
-fn status_of(home: &Home<'_>) -> String {
+pub(super) fn status_of(home: &Home<'_>) -> String {
     let run = home.run(&["status"], "");
     (run.out + &run.err).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-fn wait_for_photo(world: &World, home: &str, seed: u8) {
+pub(super) fn wait_for_photo(world: &World, home: &str, seed: u8) {
     wait_for(&format!("the photo at {home}'s"), || has_photo(world, home, seed).then_some(()));
 }
 
@@ -281,4 +282,112 @@ fn remove_user_names_the_other_albums_and_removes_from_all_of_them() {
         assert!(!alice.ok(&["members", "--album", album]).contains("carol"));
     }
     assert_ne!(alice.run(&["remove-user", "carol", "--all-albums"], "").code, 0, "she owns the last one");
+}
+
+/// Waits until `status` says this.
+pub(super) fn wait_for_status(home: &Home<'_>, text: &str) {
+    wait_for(text, || status_of(home).contains(text).then_some(()));
+}
+
+/// Alice's `trip` with these users, of whom one is a curator. All are off.
+pub(super) fn trip_with_curator(world: &World, users: &[&str], curator: &str) {
+    let peers = world.trip(users);
+    world.home("alice").ok(&["set-role", curator, "curator"]);
+    world.sync(users);
+    end_all(peers);
+}
+
+/// Lets a newcomer in while only the inviter is on. The photo before it keeps others from placing the grant in their copies.
+pub(super) fn let_in_alone(world: &World, inviter: &str, newcomer: &str, seed: u8) {
+    let peers = vec![world.home(inviter).up(&[]), world.up(newcomer, &["--register"])];
+    add_photo(world, &world.home(inviter), &format!("{seed}.bmp"), seed);
+
+    world.home(inviter).ok(&["add-user", newcomer]);
+    world.home(newcomer).ok(&["enter-album", "trip"]);
+    wait_for_photo(world, newcomer, seed);
+    end_all(peers);
+}
+
+#[test]
+fn a_member_whose_removal_is_void_shows_that_to_one_who_has_missed_everything() {
+    let world = World::new();
+    trip_with_curator(&world, &["alice", "bob", "carol", "dave"], "bob");
+    let [alice, bob, carol, dave] = ["alice", "bob", "carol", "dave"].map(|user| world.home(user));
+
+    let alices_peer = alice.up(&[]);
+    alice.ok(&["offline"]);
+    add_photo(&world, &alice, "lake.bmp", 1);
+    alice.ok(&["set-role", "bob", "viewer"]);
+    bob.ok(&["remove-user", "carol"]);
+
+    let _carol = carol.up(&[]);
+    alice.ok(&["online"]);
+    wait_for_photo(&world, "carol", 1);
+    end_all(vec![alices_peer]);
+
+    let _dave = dave.up(&[]);
+    add_photo(&world, &dave, "hill.bmp", 2);
+    wait_for_photo(&world, "carol", 2);
+}
+
+#[test]
+fn two_newcomers_who_have_missed_each_others_invitation_exchange_photos() {
+    let world = World::new();
+    trip_with_curator(&world, &["alice", "bob"], "bob");
+    let_in_alone(&world, "alice", "carol", 1);
+    let_in_alone(&world, "bob", "dave", 2);
+
+    let _peers = ["carol", "dave"].map(|user| world.home(user).up(&[]));
+    wait_for_photo(&world, "carol", 2);
+    wait_for_photo(&world, "dave", 1);
+}
+
+#[test]
+fn status_and_sync_say_what_a_readmitted_member_waits_for() {
+    let world = World::new();
+    end_all(world.trip(&["alice", "bob", "carol"]));
+    let [alice, bob, carol] = ["alice", "bob", "carol"].map(|user| world.home(user));
+    add_photo(&world, &alice, "lake.bmp", 1);
+    alice.ok(&["remove-user", "carol"]);
+    alice.ok(&["add-user", "carol"]);
+
+    let _peers = [bob.up(&[]), carol.up(&[])];
+    wait_for_status(&bob, "carol was removed from trip and let in again");
+    wait_for("sync to name alice", || {
+        let err = bob.run(&["sync", "--timeout", "1s"], "").err;
+        (err.contains("carol is online, but") && err.contains("it waits for alice")).then_some(())
+    });
+
+    let _alice = alice.up(&[]);
+    wait_for_photo(&world, "carol", 1);
+}
+
+#[test]
+fn a_curator_who_has_heard_of_his_demotion_removes_nobody() {
+    let world = World::new();
+    trip_with_curator(&world, &["alice", "bob", "carol"], "bob");
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    add_photo(&world, &alice, "lake.bmp", 1);
+    alice.ok(&["set-role", "bob", "contributor"]);
+
+    let _bob = bob.up(&[]);
+    wait_for("the demotion", || (bob.json(&["status"])["role"] == "contributor").then_some(()));
+    assert!(!bob.ok(&["members"]).contains("curator"));
+    assert_fails(&bob, &["remove-user", "carol"], "yours is contributor");
+}
+
+#[test]
+fn a_removed_guest_who_uses_her_link_again_is_not_told_that_she_has_joined() {
+    let world = World::new();
+    let (alice, carol) = (begin(&world), world.home("carol"));
+    alice.ok(&["add-vault", "stick"]);
+    let link = alice.ok(&["invite", "--link"]);
+    carol.ok(&["join", link.trim(), "--user", "carol", "--password-file", "pw", "--vault", "stick"]);
+    alice.ok(&["sync"]);
+    carol.ok(&["sync"]);
+    carol.ok(&["say", "hello"]);
+
+    alice.ok(&["remove-user", "carol", "--yes"]);
+    carol.run(&["sync", "--timeout", "3s"], "");
+    assert_fails(&carol, &["join", link.trim(), "--vault", "stick"], "you were removed from holidays");
 }

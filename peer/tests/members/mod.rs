@@ -10,6 +10,7 @@ mod delivery;
 mod devices;
 mod for_adders;
 mod further_copies;
+mod hand_overs;
 mod health;
 mod heirs;
 mod heirs_protections;

@@ -63,6 +63,15 @@ fn a_large_album_works_with_few_links() {
     }
     peers.pop().unwrap().kill();
     wait_for("the helper to be offline", || (!online(&strangers[2]).contains(helper)).then_some(()));
+
+    // The receipt of a removal waits only for the linked computers.
+    owner.ok(&["remove-user", helper, "--yes"]);
+    let receipt = wait_for("a complete receipt", || {
+        Some(owner.json(&["status"])["access"]["receipts"][0].take())
+            .filter(|it| it["not_heard"] == json!([]))
+    });
+    let counts = ["computers", "passed_on_to"].map(|key| receipt[key].as_u64().unwrap());
+    assert_eq!(counts[0] + counts[1], MEMBERS as u64 - 1, "{receipt}");
 }
 
 #[test]

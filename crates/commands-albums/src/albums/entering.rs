@@ -93,7 +93,7 @@ impl EnteredAlbum {
         let album = node.album(Some(&id.hex()))?;
         let owner = album.owner().map(|owner| node.name_of(&owner));
         let members = album.members().filter(|member| member.role > Role::None);
-        let role = if was_removed_from(node, album) { Role::None } else { node.my_role(album) };
+        let role = if was_removed_from(node, album) { Role::None } else { rights::shown_role(node, album) };
         Ok(Self {
             album: album.name().to_owned(),
             album_id: id.hex(),

@@ -11,8 +11,8 @@ use commands_core::common::holders::gone_on_from;
 use commands_core::entrances::announcements::{Publication, links_text};
 use commands_core::prelude::*;
 
-/// The database's space that has, for each successor, the removed members whom its owner has chosen to keep.
-pub const KEPT_SPACE: &str = "succession-kept";
+/// The database's space that has, for each successor, the users whom `continue-album` has named as removed or left out.
+pub const NAMED_SPACE: &str = "succession-kept";
 /// For so long after a succession its links are named. That of a lost computer would otherwise be named for ever.
 const LINKS_NAMED_MS: u64 = 90 * vault::DAY_MS;
 
@@ -52,7 +52,7 @@ pub fn quick(node: &Snapshot) -> Vec<SuccessionNote> {
 
     for album in node.engine.albums().filter(|album| !node::albums::has_quit(node, &album.id())) {
         notes.extend(of_hand_over(node, album));
-        notes.extend(of_removals(node, album));
+        notes.extend(of_late_members(node, album));
 
         // It takes the place of the note about the same offer.
         if let Some(warning) = super::heir_warning::warning(node, album) {
@@ -222,23 +222,38 @@ fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
     }
 }
 
-fn of_removals(node: &Snapshot, album: &Album) -> Vec<SuccessionNote> {
+/// Tells the heir of those who were removed from the old album, or let into it, beside the hand-over.
+fn of_late_members(node: &Snapshot, album: &Album) -> Vec<SuccessionNote> {
     let old = album.continues().and_then(|id| node.engine.album(&id));
     let Some(old) = old.filter(|_| album.owner() == node.user()) else { return Vec::new() };
 
-    let stored = node.db().get(KEPT_SPACE, &album.id().0).ok().flatten();
-    let kept: Vec<UserId> = stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default();
+    let stored = node.db().get(NAMED_SPACE, &album.id().0).ok().flatten();
+    let named: Vec<UserId> = stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default();
+    let (old_name, flag) = (node.name_with_owner(old), format!("--album {}", quote_if_needed(album.name())));
 
-    let describe = |user: UserId| {
-        let (user, argument) = (node.name_of(&user), quote_if_needed(album.name()));
-        let text = format!("{user} was removed from {}, but is a member of yours", node.name_with_owner(old));
+    // `status` has a warning of its own about a paused member.
+    let mut removed = node.engine.members_removed_before(album);
+    removed.retain(|user| !named.contains(user) && !node.is_paused(album.id(), *user));
+    let mut left_behind = node.engine.members_left_behind(old, album);
+    left_behind.retain(|user| !named.contains(user) && !old.left_out_of(album).contains(user));
+
+    let mut notes = Vec::new();
+    for user in removed.iter().map(|user| node.name_of(user)) {
+        let text = format!("{user} was removed from {old_name}, but is a member of yours");
+        let user_argument = quote_if_needed(&user);
+        let fix =
+            format!("\0/removeUser {user_argument} {flag} does the same; \0/continueAlbum {flag} keeps them");
+        notes.push(note(Kind::Removed, album, user, text, fix));
+    }
+    for user in left_behind.iter().map(|user| node.name_of(user)) {
+        let text = format!("{user} was let into {old_name}, but is no member of yours");
+        let user_argument = quote_if_needed(&user);
         let fix = format!(
-            "\0/removeUser {} --album {argument} does the same; \0/continueAlbum --album {argument} keeps them",
-            quote_if_needed(&user)
+            "\0/addUser {user_argument} {flag} does the same; \0/continueAlbum {flag} leaves them out"
         );
-        note(Kind::Removed, album, user, text, fix)
-    };
-    album.members_removed_from(old).into_iter().filter(|user| !kept.contains(user)).map(describe).collect()
+        notes.push(note(Kind::MemberBehind, album, user, text, fix));
+    }
+    notes
 }
 
 /// The heir is told of all members' photos, and anybody else of their own.

@@ -33,6 +33,8 @@ pub enum SuccessionKind {
     LeftOut,
     /// A member of this user's successor was removed from the old album.
     Removed,
+    /// Somebody was let into the old album, and is no member of this user's successor.
+    MemberBehind,
     /// Photos are only in an archive, or in its vault.
     StayedBehind,
     /// Links of other computers, or invitations, still lead to the old album.

@@ -1,6 +1,6 @@
 //! What replies say about the work of the user's revoked computers that does not count yet.
 
-use crdt::member_ops::{RoleChange, member_op_id};
+use crdt::member_ops::RoleChange;
 use crdt::revoked_work::{is_revoked_work_of, open_commands};
 
 use crate::arguments::offered_line::{flag_with_value, offered_line};
@@ -69,11 +69,7 @@ impl LostInvitation {
 
         let describe = |grant: &RoleChange| LostInvitation {
             album: album.name().to_owned(),
-            user: match name_in_grant(node, album, grant).filter(|_| node.stated_name(&grant.user).is_none())
-            {
-                Some(name) => node.display_name(&grant.user, name),
-                None => node.name_of(&grant.user),
-            },
+            user: node.name_of(&grant.user),
             role: grant.role,
         };
         pending.iter().filter(is_lost).map(describe).collect()
@@ -93,14 +89,4 @@ impl LostInvitation {
             ),
         )
     }
-}
-
-fn name_in_grant(node: &Snapshot, album: &Album, grant: &RoleChange) -> Option<String> {
-    let ids = [(member_op_id(&grant.op, &grant.by), grant.op)].into();
-    let op = crdt::op::Op::decode(&node.engine.member_ops(&album.id(), &ids).pop()?.text.op).ok()?;
-
-    op.facts.into_iter().find_map(|text| match text.fact {
-        Fact::Grant { user, name, .. } if user == grant.user => Some(crdt::name::clean_for_display(&name)),
-        _ => None,
-    })
 }

@@ -23,6 +23,9 @@ pub struct ShutOutReceipt {
     pub(crate) computers: u64,
     /// Those of them that are not known to have heard, each by its user and, if it is known, its name.
     pub not_heard: Vec<String>,
+    /// In a large album: how many further computers get the news from those that have heard. They are not among `computers`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) passed_on_to: Option<u64>,
     /// For a revocation: the user's albums that have not arrived here, and whose members' computers are therefore not counted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) awaited_albums: Vec<String>,
@@ -52,6 +55,7 @@ impl ShutOutReceipt {
             album,
             computers: (progress.heard_count + not_heard.len()) as u64,
             not_heard,
+            passed_on_to: (progress.indirect_count > 0).then_some(progress.indirect_count as u64),
             awaited_albums,
         })
     }
@@ -83,6 +87,9 @@ impl ShutOutReceipt {
 
         let mut line =
             format!("{who} is shut out{} on {heard_count} of {computers}", of_album.unwrap_or_default());
+        if let Some(count) = self.passed_on_to {
+            line += &format!(", which pass it on to {}", human::count(count, "other", "others"));
+        }
         if !self.not_heard.is_empty() {
             line += &format!("; not heard yet: {}", human::list_names(&self.not_heard, NAMED_MAX));
         }

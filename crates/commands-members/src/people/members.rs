@@ -75,8 +75,8 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
     }
     let mut members: Vec<_> = album
         .members()
+        .map(|member| crdt::MemberView { role: rights::known_role(node, album, member.user), ..member })
         .filter(|member| member.role > Role::None && !node.is_paused(album.id(), member.user))
-        .filter(|member| Some(member.user) != me || rights::shown_role(node, album) > Role::None)
         .map(|member| {
             let is_owner = Some(member.user) == owner;
             // There is no admission for somebody who was only given a role, and never let in.

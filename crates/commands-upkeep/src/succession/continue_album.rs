@@ -11,7 +11,7 @@ use node::succession;
 use tokio::time::{Instant, sleep};
 
 use super::{carrying, exchange, keeper, names_of};
-use commands_albums::albums::succession_notes::KEPT_SPACE;
+use commands_albums::albums::succession_notes::NAMED_SPACE;
 use commands_core::common::named::{albums_in_use, find_member};
 use commands_core::prelude::*;
 use commands_core::selection::twins::LaterTwins;
@@ -277,16 +277,14 @@ fn write_members(
         return Err(Failure::new(Code::Exists, message, hint));
     }
 
-    // Somebody whose removal has not arrived yet must not come back through the successor.
-    let paused = node.paused_members().into_iter().filter(|paused| paused.album == old);
-    let without = paused.map(|paused| paused.user).chain(without.iter().copied()).collect();
+    let roster = node.engine.roster_to_inherit(album_here(node, old)?, without);
 
-    // All grants state one time, by which a newcomer's later grant is told from them.
+    // All grants state one time, by which version 0.1.3 tells a newcomer's later grant from them.
     let (at, proofs) = (clock_ms(), node.engine.hand_over_proofs(new));
-    let curators = successor.inherit_curators(album_here(node, old)?, &without, &proofs, at);
+    let curators = successor.inherit_curators(album_here(node, old)?, &roster, &proofs, at);
     let curators_stored = succession::write(node, new, &curators).map_err(edit_failure)?;
 
-    let others = album_here(node, new)?.inherit_members(album_here(node, old)?, &without, at);
+    let others = album_here(node, new)?.inherit_members(album_here(node, old)?, &roster, at);
     let others_stored = succession::write(node, new, &others).map_err(edit_failure)?;
     Ok(others_stored.or(curators_stored))
 }
@@ -309,10 +307,13 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
     let rivals: Vec<UserId> = old.offers().iter().filter(|it| it.next != new).map(|it| it.by).collect();
 
     // The reply names them, so `status` no longer has to.
-    let removed = successor.members_removed_from(old);
-    node.put_json(KEPT_SPACE, &new.0, &removed);
+    let removed = Vec::from_iter(node.engine.members_removed_before(successor));
+    let mut missing = BTreeSet::from_iter(old.members_missing_in(successor));
+    missing.extend(node.engine.members_left_behind(old, successor));
+    let missing = Vec::from_iter(missing);
+    node.put_json(NAMED_SPACE, &new.0, &[&removed[..], &missing[..]].concat());
 
-    let left_out = names_of(node, &old.members_missing_in(successor));
+    let left_out = names_of(node, &missing);
     let mut vaults = Vec::new();
     if !left_out.is_empty() {
         vaults.extend(node::vaults::shared_vaults(old).into_values().map(|fact| fact.name));

@@ -70,7 +70,7 @@ pub(crate) async fn catch_up(node: &Handle, wait: Duration) -> Result<bool> {
 /// The albums that take part in a succession, each with its number of ops.
 pub(crate) fn op_counts(node: &mut Node) -> BTreeMap<AlbumId, usize> {
     let takes_part = |album: &&Album| {
-        (album.knows_succession() || node.engine.shelf(&album.id()).is_some())
+        (node::succession::takes_part(node, album) || node.engine.shelf(&album.id()).is_some())
             && !node::albums::has_quit(node, &album.id())
     };
     node.engine.all_albums().filter(takes_part).map(|album| (album.id(), album.op_count())).collect()

@@ -242,8 +242,9 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
         album_id: id.hex(),
         owner: owner_of(new),
         former_owner: owner_of(old),
-        role: node.my_role(new).to_string(),
-        handed_over: old.heir() == new.owner(),
+        role: rights::shown_role(node, new).to_string(),
+        handed_over: old.heir() == new.owner()
+            || node.engine.proved_successors(from).iter().any(|it| it.next == id),
         left_out: names_of(node, &old.members_missing_in(new)),
         new: names_of(node, &new.members_missing_in(old)),
         owner_heard: old.owner().and_then(|owner| last_heard(node, owner)).map(rfc3339),

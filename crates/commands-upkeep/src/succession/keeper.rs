@@ -2,6 +2,7 @@
 //! attached, and carries the user's late changes. All of it follows from the albums, so a crash leaves nothing half done for long.
 
 use node::BackgroundTask;
+use node::access::shut_out::Subject;
 use node::succession::{self, Moved};
 
 use super::{carrying, moves};
@@ -30,7 +31,7 @@ async fn run(node: Handle) {
 
 /// Does all that is due now.
 pub(crate) async fn settle(node: &Handle) -> Result<()> {
-    if !node.with(|node| node.engine.all_albums().any(Album::knows_succession)).await? {
+    if !node.with(|node| node.engine.all_albums().any(|album| succession::takes_part(node, album))).await? {
         return Ok(());
     }
     let mut moved = node.successions().turn().await;
@@ -52,6 +53,9 @@ pub(super) async fn settle_in_turn(node: &Handle, moved: &mut Moved) -> Result<(
         }
     }
 
+    // This comes before the photos, so that newcomers hear of a removal first.
+    let mut outcome = Box::pin(repeat_removals(node)).await;
+
     // A user who goes back and forth moves the same things again.
     let pairs = node.with(|node| archives_to_tend(node)).await?;
     moved.retain(|pair| pairs.contains(pair));
@@ -62,7 +66,6 @@ pub(super) async fn settle_in_turn(node: &Handle, moved: &mut Moved) -> Result<(
     }
 
     // One album's failure does not hold up the others.
-    let mut outcome = Ok(());
     for (archive, followed) in pairs {
         // This comes first, or a link could show a photo that the user has removed.
         if let Err(failure) = carrying::carry_late_changes(node, archive, followed).await {
@@ -76,6 +79,27 @@ pub(super) async fn settle_in_turn(node: &Handle, moved: &mut Moved) -> Result<(
         }
     }
     outcome
+}
+
+/// Removes from the successors in use those whom the user has removed from an album before them.
+async fn repeat_removals(node: &Handle) -> Result<()> {
+    let write_next = |node: &mut Node| {
+        let successors = archives_to_tend(node).into_iter().filter_map(|(_, id)| node.engine.album(&id));
+        let mut due = successors
+            .filter_map(|album| Some((album.id(), node.engine.removals_to_repeat(album).pop_first()?)));
+        let (album, user) = due.find(|(album, _)| succession::is_still_chosen(node, *album))?;
+        drop(due);
+
+        let removal = Fact::Role { user, role: Role::None, at: clock_ms() };
+        Some((album, user, edit_by(node, Origin::Background, album, vec![removal], Vec::new())))
+    };
+
+    while let Some((album, user, written)) = node.with(write_next).await? {
+        wait_until_stored(written?).await?;
+        central::announce_members(node, album).await;
+        node.with(move |node| node.begin_receipt(Subject::Member(album, user))).await?;
+    }
+    Ok(())
 }
 
 /// Each archive with the album that is followed instead, if the user may write there.

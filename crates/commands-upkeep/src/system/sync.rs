@@ -317,12 +317,14 @@ impl Sync {
                 let refusal = node
                     .with(move |node| rights::refusal_of_removed(node, album_here(node, id).ok()?))
                     .await?;
+                let wait =
+                    node.with(move |node| wait_for_history(node, id)).await?.filter(|_| is_nobody_online);
 
                 // They do not tell a removed one what they have either, so nothing can be said to have reached them.
                 state.report.to_send.take_if(|unsent| refusal.is_some() && unsent.bytes == 0);
 
                 let failure = timeout_failure(state.report, is_nobody_online, timeout_ms);
-                return Err(match refusal {
+                return Err(match refusal.or(wait) {
                     Some(Failure { message, hint, .. }) => Failure { message, hint, ..failure },
                     None => failure,
                 });
@@ -457,6 +459,21 @@ fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u
         Failure::new(Code::Partial, message, "it goes on while calotype runs; --timeout 10min waits longer")
     };
     failure.with_reply(report)
+}
+
+/// The failure if somebody is linked who may be a member, and only the history of a third can tell.
+fn wait_for_history(node: &Snapshot, id: AlbumId) -> Option<Failure> {
+    let (_, carrier) = node.engine.linked().find(|(_, user)| node.engine.is_carrier(&id, user))?;
+    let signers: Vec<String> =
+        node.engine.signers_of_news(&id).iter().map(|user| node.name_of(user)).collect();
+    let (carrier, album) = (node.name_of(&carrier), node.engine.album(&id)?.name());
+
+    let message = format!(
+        "{carrier} is online, but the history that decides whether they are in {album} has not arrived"
+    );
+    let whom = if signers.is_empty() { "the new owner".to_owned() } else { human::list_names(&signers, 5) };
+    let hint = format!("it waits for {whom}, or for a member who has synced with them");
+    Some(Failure::new(Code::Unreachable, message, hint))
 }
 
 /// The failure of `--one-copy` when all are in sync, and yet nobody has taken the originals.

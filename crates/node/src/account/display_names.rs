@@ -57,6 +57,7 @@ impl Snapshot {
             .map(|account| account.name.clone())
             .or_else(name_in_albums)
             .or_else(name_of_device)
+            .or_else(|| self.engine.name_in_news(user).map(|name| crdt::name::clean_for_display(&name)))
             .or_else(carried_name)
     }
 }

@@ -20,7 +20,8 @@ use crate::run::{Node, Snapshot};
 
 pub use recovered::sort_recovered;
 pub use steps::{
-    begin_successor, choose, fetch, is_still_chosen, quit_archives, switch_albums, take_steps, write,
+    begin_successor, choose, fetch, is_still_chosen, quit_archives, switch_albums, take_steps, takes_part,
+    write,
 };
 
 /// The database's space for the shelves, by album.

@@ -1,8 +1,7 @@
 //! Has a newcomer's device say that it uses a successor. Until then the other newcomers do not count its copies (`custody`).
 
 use crdt::Album;
-use crdt::fact::{Fact, Role};
-use crdt::id::UserId;
+use crdt::fact::Role;
 use crdt::succession::{Statement, Step};
 use engine::Shelf;
 
@@ -23,7 +22,7 @@ pub(super) fn due_step(node: &Snapshot, album: &Album) -> Option<Step> {
 
     let old_album = node.engine.album(&old);
     let is_out_of_old_album = has_quit(node, &old) || old_album.is_some_and(|it| was_removed_from(node, it));
-    if !is_out_of_old_album && was_brought_along(album, &me) {
+    if !is_out_of_old_album && album.was_brought_along(me) {
         return None;
     }
 
@@ -37,21 +36,4 @@ pub(super) fn due_step(node: &Snapshot, album: &Album) -> Option<Step> {
 
     (in_use != is_said_in_use)
         .then(|| Step::Write { album: id, statement: Statement::about_use(in_use, clock_ms()) })
-}
-
-/// Whether the heir has let a user in as a member of the old album.
-fn was_brought_along(successor: &Album, user: &UserId) -> bool {
-    successor.admission(user).is_some_and(|(_, at)| Some(at) == time_of_inherited_grants(successor))
-}
-
-/// The heir lets all the old members in at one time. That is before the content, which begins with an opaque fact.
-fn time_of_inherited_grants(successor: &Album) -> Option<u64> {
-    for op in successor.ops_after(1) {
-        match op.facts.first().map(|text| &text.fact) {
-            Some(Fact::Grant { at, .. }) => return Some(*at),
-            Some(Fact::Opaque { .. }) => return None,
-            _ => {}
-        }
-    }
-    None
 }

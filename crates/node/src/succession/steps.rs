@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crdt::Album;
 use crdt::id::AlbumId;
 use crdt::succession::{Following, Statement, Step};
 use engine::{EditError, Policy, Shelf};
@@ -79,9 +80,10 @@ pub fn take_steps(node: &mut Node) -> Vec<Durable> {
     let Some(following) = following(node).filter(|_| node.signed_in && !node.is_revoked()) else {
         return Vec::new();
     };
-    let albums =
-        node.engine.albums().filter(|album| album.knows_succession() && !has_quit(node, &album.id()));
-    let mut steps: Vec<Step> = albums.flat_map(|album| following.steps_in(album, clock_ms())).collect();
+    let albums = node.engine.albums().filter(|album| takes_part(node, album) && !has_quit(node, &album.id()));
+    let steps_in =
+        |album: &Album| following.steps_in(album, &node.engine.proved_successors(album.id()), clock_ms());
+    let mut steps: Vec<Step> = albums.flat_map(steps_in).collect();
     drop(following);
     steps.extend(node.engine.all_albums().filter_map(|album| newcomers::due_step(node, album)));
 
@@ -101,6 +103,11 @@ pub fn take_steps(node: &mut Node) -> Vec<Durable> {
         }
     }
     writes
+}
+
+/// Whether an album continues another, or may be continued by what this computer has heard.
+pub fn takes_part(node: &Snapshot, album: &Album) -> bool {
+    album.knows_succession() || !node.engine.proved_successors(album.id()).is_empty()
 }
 
 fn may_fetch_unasked(node: &Snapshot, from: AlbumId, album: AlbumId) -> bool {

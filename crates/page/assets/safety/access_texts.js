@@ -7,8 +7,9 @@ import { listed } from "../core/text.js";
 /** @import { Finding } from "./verdict.js" */
 
 /** On how many computers somebody is shut out. @param {ShutOutReceipt} receipt */
-function receiptTitle({ who, album, computers, not_heard: notHeard }) {
+function receiptTitle({ who, album, computers, not_heard: notHeard, passed_on_to: passedOnTo }) {
   const values = { who, album: album ?? "", heard: computers - notHeard.length };
+  if (passedOnTo) return t("{who} is shut out on {heard} computers, which pass it on to the others", values);
   if (album === null) return tn(computers, "{who} is shut out on {heard} of {n} computer", "{who} is shut out on {heard} of {n} computers", values);
   return tn(computers, "{who} is shut out of {album} on {heard} of {n} computer", "{who} is shut out of {album} on {heard} of {n} computers", values);
 }
@@ -55,10 +56,12 @@ export function accessFindings({ receipts, not_revoked: notRevoked, paused, wait
     add("warning", title, t("They still get photos from this computer, because an older calotype does not pass a removal on."));
   }
 
-  for (const { user, album, by, revoked } of paused) {
-    const details = revoked
-      ? t("That was on a computer that is shut out now. They get nothing until the album's owner removes or adds them again.")
-      : t("They get nothing from this computer, although that change has not arrived yet.");
+  for (const { user, album, by, revoked, in_forerunner: inForerunner, readmitted } of paused) {
+    let details = t("They get nothing from this computer, although that change has not arrived yet.");
+    if (readmitted) details = t("They were let in again, and get nothing until that change has arrived.");
+    else if (inForerunner) details = t("That was under the former owner. They get nothing until the album's owner removes or adds them again.");
+    else if (revoked) details = t("That was on a computer that is shut out now. They get nothing until the album's owner removes or adds them again.");
+
     add("warning", t("{by} has removed {who} from {album}", { by, who: user, album }), details);
   }
 

@@ -90,6 +90,8 @@ function describe(group) {
       return { text: t("You went along with somebody else, but {who} was named as the new owner of {albums}.", { who, albums }), label: t("See the offer"), run: goAlong };
     case "removed":
       return { text: t("{who} was removed under the former owner, but is still in {albums}.", { who, albums }), label: t("Members"), run: async () => go(`#/album/${first.album_id}/members`) };
+    case "member-behind":
+      return { text: t("{who} was let in under the former owner, but is not in {albums}.", { who, albums }), label: t("Members"), run: async () => go(`#/album/${first.album_id}/members`) };
     default:
       return { text: first.text };
   }

@@ -227,7 +227,7 @@ pub(crate) fn may_invite(node: &mut Node, label: Option<&str>, role: Role) -> Re
     }
     let album = node.album(label)?;
     rights::refuse_if_deleted(node, album)?;
-    let (own_role, needed_role) = (node.my_role(album), role_needed_to_give(role));
+    let (own_role, needed_role) = (rights::shown_role(node, album), role_needed_to_give(role));
     if own_role < needed_role {
         let hint = match needed_role {
             Role::Owner => {

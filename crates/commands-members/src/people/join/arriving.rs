@@ -73,7 +73,16 @@ pub(crate) async fn join(
         .await?;
     let enter = move |node: &mut Node| {
         let album = album_here(node, id)?;
-        rights::removal_in_album(node, album).map_or(Ok(()), Err)?;
+        if let Some(removal) =
+            rights::removal_in_album(node, album).or_else(|| rights::refusal_of_removed(node, album))
+        {
+            return Err(removal);
+        }
+        if node::custody::was_removed_from(node, album) {
+            let hint = "a link does not let you in again; ask the owner or a curator to add you";
+            return Err(Failure::new(Code::Denied, format!("you were removed from {}", album.name()), hint));
+        }
+
         let inviter = links_of(album)
             .into_iter()
             .find(|it| it.stated.fact.key == key)
@@ -84,7 +93,7 @@ pub(crate) async fn join(
             album_id: id.hex(),
             owner: name(album.owner()),
             by: name(inviter),
-            role: node.my_role(album).to_string(),
+            role: rights::shown_role(node, album).to_string(),
             members: album.roles().len() as u64,
             images: album.image_count() as u64,
             session,

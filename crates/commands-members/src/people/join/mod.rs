@@ -425,7 +425,7 @@ async fn enter_offered_album(
         if node.uninvited(album).is_some() {
             return Err(refusal("denied", "you were removed after you had joined with this code"));
         }
-        Ok(node.my_role(album))
+        Ok(rights::shown_role(node, album))
     };
     let role = node.with(read_role).await??;
     if role == Role::None {

@@ -55,6 +55,12 @@ pub(crate) struct PausedEntry {
     /// Whether they did so in a successor of the album, which this computer has yet to follow.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) in_successor: bool,
+    /// Whether they did so in an album that this one continues.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) in_forerunner: bool,
+    /// Whether a grant has let the member in again since, whose history has not arrived either.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) readmitted: bool,
     /// The album's owner, who can settle it, unless that is this user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) owner: Option<String>,
@@ -132,16 +138,16 @@ impl AccessReport {
                 by: node.name_of(&pause.by),
                 revoked: is_revoked || pause.cause == PauseCause::RevokedDevice,
                 in_successor: pause.cause == PauseCause::Successor,
+                in_forerunner: pause.cause == PauseCause::Forerunner,
+                readmitted: pause.cause.is_removal() && rights::known_role(node, album, user) > Role::None,
                 owner: album
                     .owner()
                     .filter(|owner| Some(*owner) != node.user())
                     .map(|owner| node.name_of(&owner)),
             };
             match pause.cause {
-                PauseCause::Removal | PauseCause::RevokedDevice | PauseCause::Successor => {
-                    report.paused.push(entry)
-                }
                 PauseCause::LateGrant => report.waiting.push(entry),
+                _ => report.paused.push(entry),
             }
         }
 
@@ -206,6 +212,16 @@ impl AccessReport {
                 );
                 let advice = "this computer follows as soon as it meets one that has; leave it on";
                 add("warning", text, advice.to_owned());
+            } else if entry.readmitted {
+                let text = format!(
+                    "{user} was removed from {album} and let in again, and gets nothing until that history has arrived here"
+                );
+                add("warning", text, format!("if it never does, {advice}"));
+            } else if entry.in_forerunner {
+                let text = format!(
+                    "{by} has removed {user} from the album that {album} continues, so they get nothing"
+                );
+                add("warning", text, advice);
             } else if entry.revoked {
                 let text = format!(
                     "a revoked computer of {by} has removed {user} from {album}, so they get nothing"

@@ -9,7 +9,8 @@ use crate::api::*;
 pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
     let of_removal =
         json!({"who": "bob", "album": "trip", "computers": 4, "not_heard": ["carol (desk)", HOSTILE_TEXT]});
-    let of_revocation = json!({"who": "laptop", "album": null, "computers": 2, "not_heard": []});
+    let of_revocation =
+        json!({"who": "laptop", "album": null, "computers": 2, "not_heard": [], "passed_on_to": 12});
     let incomplete = json!({"who": "tablet", "album": null, "computers": 1, "not_heard": [], "awaited_albums": ["trip", HOSTILE_TEXT]});
     let unrevoked = json!({
         "name": "ben",
@@ -44,6 +45,8 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
         "paused": [
             {"user": HOSTILE_TEXT, "album": "trip", "by": "bob"},
             {"user": "carol", "album": "trip", "by": "alice", "revoked": true, "owner": "alice"},
+            {"user": "dave", "album": "trip", "by": "carol", "in_forerunner": true},
+            {"user": "erin", "album": "trip", "by": "alice", "readmitted": true, "owner": "alice"},
         ],
         "waiting": [{"user": "eve", "album": "trip", "by": HOSTILE_TEXT}],
         "unlisted": [{"users": ["dave"], "album": HOSTILE_TEXT, "by": "bob"}],

@@ -59,7 +59,7 @@ impl Snapshot {
         let is_out = move |album: &&crdt::Album| {
             let is_former = matches!(album.lowered(&user), Some((_, Role::None, _)));
             self.removal_to_tell(album.id(), user).is_some()
-                || (is_former && !self.engine.is_carrier(&album.id(), &user))
+                || (is_former && !self.engine.is_awaited(&album.id(), &user))
         };
         self.engine.all_albums().filter(is_out).map(move |album| Subject::Member(album.id(), user))
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
-use engine::{NewsRecord, NewsToStore, Pause, PauseCause};
+use engine::{NewsRecord, NewsToStore, Pause};
 use store::Write;
 
 use crate::run::{Node, Snapshot};
@@ -36,8 +36,7 @@ impl Snapshot {
     /// The pause of a member who is to be told that they were removed. One who may have been let in again since is not told.
     pub(super) fn removal_to_tell(&self, album: AlbumId, user: UserId) -> Option<Pause> {
         let (_, pause) = self.engine.pauses(&album).find(|(paused, _)| *paused == user)?;
-        let is_removal = matches!(pause.cause, PauseCause::Removal | PauseCause::RevokedDevice);
-        (is_removal && !self.engine.is_carrier(&album, &user)).then_some(pause)
+        (pause.cause.is_removal() && !self.engine.is_awaited(&album, &user)).then_some(pause)
     }
 
     /// Whether this computer has a signed proof that its own user was removed from an album, and none of a later grant.

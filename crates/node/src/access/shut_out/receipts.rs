@@ -2,6 +2,8 @@
 //!
 //! A computer counts once it has said so (`exchange`), or has shown that it has the album's op: by a comparison of the album, by an
 //! op of its own that builds on it, or by a visit in a vault.
+//!
+//! In a large album a computer has only a few links, and never hears from the others. So those are counted apart, and not named.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -37,6 +39,8 @@ pub struct Progress {
     pub unheard: Vec<PublicKey>,
     /// The members of whom no computer is known here, so that none can be known to have heard.
     pub unseen_members: Vec<UserId>,
+    /// How many further computers of large albums get the news from those that have heard.
+    pub indirect_count: usize,
 }
 
 pub(super) fn load(db: &Db) -> Result<BTreeMap<Subject, Receipt>, store::ReadError> {
@@ -61,15 +65,23 @@ impl Subject {
 }
 
 impl Snapshot {
-    /// The members who could still send something to the subject.
-    fn members_to_hear(&self, subject: Subject) -> BTreeSet<UserId> {
+    /// The albums in use, and that of a removal also if it has become an archive.
+    fn albums_about(&self, subject: Subject) -> impl Iterator<Item = &Album> {
+        self.engine.all_albums().filter(move |album| {
+            self.engine.shelf(&album.id()).is_none()
+                || matches!(subject, Subject::Member(id, _) if id == album.id())
+        })
+    }
+
+    /// The members who could still send something to the subject, in the albums that `is_counted` chooses.
+    fn members_to_hear(&self, subject: Subject, is_counted: impl Fn(AlbumId) -> bool) -> BTreeSet<UserId> {
         let is_concerned = |album: &&Album| match subject {
             Subject::Device(user, _) => album.role_of(&user) > Role::None,
             Subject::Member(id, _) => album.id() == id,
         };
 
         let mut members = BTreeSet::new();
-        for album in self.engine.albums().filter(is_concerned) {
+        for album in self.albums_about(subject).filter(is_concerned).filter(|album| is_counted(album.id())) {
             members.extend(album.roles().into_keys().filter(|user| !self.is_paused(album.id(), *user)));
         }
         members
@@ -99,7 +111,7 @@ impl Snapshot {
     /// The devices whose copies of an album are known to shut the subject out.
     fn devices_with_op(&self, subject: Subject) -> BTreeSet<PublicKey> {
         let mut devices = BTreeSet::new();
-        for album in self.engine.albums().filter(|album| subject.is_recorded_in(album)) {
+        for album in self.albums_about(subject).filter(|album| subject.is_recorded_in(album)) {
             let standings = self.engine.standing(&album.id()).into_iter();
             devices
                 .extend(standings.filter(|(_, standing)| *standing == Standing::Equal).map(|(peer, _)| peer));
@@ -115,27 +127,52 @@ impl Snapshot {
 
     /// One entry for each removal and revocation that was typed here lately, and still holds.
     pub fn shut_out_progress(&self) -> Vec<Progress> {
-        let current =
-            self.shut_out.receipts.iter().filter(|(subject, receipt)| !self.is_over(**subject, receipt));
+        // History that has not arrived may have undone a removal, or made it void.
+        let is_in_doubt = |subject: Subject| matches!(subject, Subject::Member(id, user) if self.engine.is_carrier(&id, &user));
 
-        let progress_of = |(subject, receipt): (&Subject, &Receipt)| {
-            let with_op = self.devices_with_op(*subject);
-            let has_heard = |device: &PublicKey| receipt.heard.contains(device) || with_op.contains(device);
-            let members = self.members_to_hear(*subject);
-            let (heard, unheard): (Vec<_>, Vec<_>) = self.computers_to_hear(&members).partition(has_heard);
+        let current = self
+            .shut_out
+            .receipts
+            .iter()
+            .filter(|(it, receipt)| !self.is_over(**it, receipt) && !is_in_doubt(**it));
+        current.map(|(subject, receipt)| self.progress_of(*subject, receipt)).collect()
+    }
 
-            let unseen_members = self.unseen_among(members);
-            Progress { subject: *subject, heard_count: heard.len() + 1, unheard, unseen_members }
-        };
-        current.map(progress_of).collect()
+    fn progress_of(&self, subject: Subject, receipt: &Receipt) -> Progress {
+        let with_op = self.devices_with_op(subject);
+        let has_heard = |device: &PublicKey| receipt.heard.contains(device) || with_op.contains(device);
+
+        let members = self.members_to_hear(subject, |_| true);
+        let (heard, mut unheard): (Vec<_>, Vec<_>) = self.computers_to_hear(&members).partition(has_heard);
+        let mut unseen_members = self.unseen_among(members);
+        let open_count = unheard.len() + unseen_members.len();
+
+        // Nobody passes the news on until a second computer has it.
+        if !heard.is_empty() {
+            let near =
+                self.members_to_hear(subject, |id| self.engine.large_albums().all(|large| large != id));
+            let linked = self.engine.linked().map(|(device, _)| device);
+            let direct: BTreeSet<PublicKey> = self.computers_to_hear(&near).chain(linked).collect();
+
+            unheard.retain(|device| direct.contains(device));
+            unseen_members.retain(|user| near.contains(user));
+        }
+
+        let indirect_count = open_count - unheard.len() - unseen_members.len();
+        Progress { subject, heard_count: heard.len() + 1, unheard, unseen_members, indirect_count }
     }
 
     fn is_over(&self, subject: Subject, receipt: &Receipt) -> bool {
         let is_undone = match subject {
             Subject::Device(..) => false,
             Subject::Member(id, _) if self.left_out.contains(&id) => false,
-            Subject::Member(id, _) => {
-                !self.engine.album(&id).is_some_and(|album| subject.is_recorded_in(album))
+            Subject::Member(id, user) => {
+                // A successor has answered it, by a removal with a receipt of its own, or by keeping the member.
+                let successor = self.engine.album(&self.followed(id)).filter(|album| album.id() != id);
+                let is_answered =
+                    successor.is_some_and(|it| it.was_named(&user) && !self.is_paused(it.id(), user));
+
+                is_answered || !self.engine.album(&id).is_some_and(|album| subject.is_recorded_in(album))
             }
         };
         is_undone || clock_ms().saturating_sub(receipt.at_ms) > KEPT_MS

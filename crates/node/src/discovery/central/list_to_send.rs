@@ -124,7 +124,7 @@ impl Snapshot {
         let known: BTreeSet<UserId> = album.members().map(|member| member.user).collect();
         let is_out = |user: &UserId| {
             let has_no_role = known.contains(user) && album.role_of(user) == Role::None;
-            (has_no_role || left_off.contains(user)) && !self.engine.is_carrier(&id, user)
+            (has_no_role || left_off.contains(user)) && !self.engine.is_awaited(&id, user)
         };
 
         let mut kept = list.members.clone();
