@@ -116,17 +116,17 @@ pub fn notices_after(node: &Snapshot, album: &Album, op: &HeaderHash) -> Vec<Not
 }
 
 /// Changes that have arrived together.
-struct Batch<'a> {
+struct Batch<'a, 'album> {
     album: &'a Album,
     changes: &'a [Change],
     /// Who caused each change.
     causes: &'a [Option<UserId>],
-    image_names: &'a HistoryNames<'a>,
+    image_names: &'a HistoryNames<'album>,
 }
 
 /// Tells with each piece of news where a program can go on if it stops there. Only the last one lets it skip the batch, and only if
 /// nothing was left out.
-fn notices_of(batch: &Batch<'_>, all_news: Vec<News>) -> Vec<Notice> {
+fn notices_of(batch: &Batch<'_, '_>, all_news: Vec<News>) -> Vec<Notice> {
     let (before, after) = batch.album.arrivals_around(batch.changes).unzip();
     let is_complete = !all_news.iter().any(|news| matches!(news, News::MoreChanges { .. }));
 
@@ -144,7 +144,7 @@ fn notices_of(batch: &Batch<'_>, all_news: Vec<News>) -> Vec<Notice> {
 /// The first `allowance` changes are told one by one, and the others are counted.
 fn news_of_batch(
     node: &Snapshot,
-    batch: &Batch<'_>,
+    batch: &Batch<'_, '_>,
     allowance: usize,
     own_membership: &mut OwnMembership,
 ) -> Vec<News> {
