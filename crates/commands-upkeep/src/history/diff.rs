@@ -108,7 +108,7 @@ impl Show for AlbumDiff {
                 format!("{} added, {removed} removed", human::count(added, "element", "elements"))
             }
         };
-        let heading = clean(&format!("{} from {} to {}: {counts}", self.album, self.from, self.to));
-        format!("{heading}\n{}", lay_out_rows("", &rows)).into()
+        let heading = format!("{} from {} to {}: {counts}", self.album, self.from, self.to);
+        format!("{}\n{}", clean(&heading), lay_out_rows("", &rows)).into()
     }
 }

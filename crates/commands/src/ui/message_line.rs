@@ -22,7 +22,7 @@ pub fn text(message: &MessageLine) -> String {
     let parts = [
         format!("{arrow} {}", shorten(&peer, USER_NAME_COLUMNS)),
         shorten(message.album.as_deref().unwrap_or("-"), USER_NAME_COLUMNS),
-        clean(&format!("{} {}", message.kind, message.name)),
+        format!("{} {}", clean(&message.kind), clean(&message.name)),
         ops.join(" "),
         human::bytes(message.bytes),
         outcome.join(", "),
@@ -56,5 +56,5 @@ fn fate_text(fate: &str, count: u64, message: &MessageLine) -> String {
         "waiting" => "waiting for its past",
         other => other,
     };
-    if count < message.op_count { format!("{count} {}", clean(words)) } else { clean(words) }
+    if count < message.op_count { format!("{count} {}", clean(words)) } else { clean(words).into_owned() }
 }
