@@ -175,7 +175,12 @@ async fn main() {
         for picture in &pictures {
             let (from, to) = (folder.join("in.png"), folder.join("out.png"));
             std::fs::write(&from, picture).unwrap();
-            let done = Command::new(album).arg("apply").args([&from, &to]).arg("grayscale").output().unwrap();
+            let done = Command::new(album)
+                .arg("apply")
+                .args([&from, &to])
+                .args(["grayscale", "--force"])
+                .output()
+                .unwrap();
             assert!(done.status.success());
         }
         alone.push(f64::from(FRAMES) / started.elapsed().as_secs_f64());

@@ -47,7 +47,7 @@ header = struct.pack("<IHHIIiiHHIIiiII", 54 + samples, 0, 0, 54, 40, WIDTH, HEIG
 with open("noise.bmp", "wb") as file:
     file.write(b"BM" + header + os.urandom(samples))
 for name, recipe in [("big.jpg", "blur:1+resize:6000"), ("big.png", "blur:1+resize:6000"), ("small.png", "resize:64")]:
-    subprocess.run([program, "apply", "noise.bmp", name, recipe], check=True, **QUIET)
+    subprocess.run([program, "apply", "noise.bmp", name, recipe, "--force"], check=True, **QUIET)
 
 ROWS = [
     ("JPEG → grayscale → JPEG", "big.jpg", "out.jpg", "grayscale", ["vips", "colourspace", "big.jpg", "v.jpg[Q=92]", "b-w"],
@@ -64,7 +64,7 @@ has_vips, has_opencv = works("vips", "--version"), works(python, "-c", "import c
 print("| `apply`, 24 megapixels | ours | libvips | OpenCV | beside the better | goal |")
 print("|---|---|---|---|---|---|")
 for title, source, out, recipe, vips, opencv, goal in ROWS:
-    commands = [[program, "apply", source, out, recipe]]
+    commands = [[program, "apply", source, out, recipe, "--force"]]
     commands += [vips] if has_vips else []
     commands += [[python, "-c", OPENCV.format(opencv)]] if has_opencv and opencv else []
     ours, *others = best_ms(commands)

@@ -82,7 +82,7 @@ def main() -> None:
         print("| filter | beside | our processor time | theirs | ratio | by the clock | goal | our memory |")
         print("|---|---|---|---|---|---|---|---|")
         for recipe, template, options, goal in CASES:
-            ours = [program, "apply", "in.jpg", "out.jpg", recipe]
+            ours = [program, "apply", "in.jpg", "out.jpg", recipe, "--force"]
             other = template.format(options).split()
             runs = [run_timed(ours) + run_timed(other) for _ in range(rounds)]
             clock, used, other_clock, other_used = map(min, zip(*runs, strict=True))

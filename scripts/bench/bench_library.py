@@ -83,7 +83,7 @@ def measure_apply(peers: Peers, heics: list[Path], options: argparse.Namespace) 
         theirs = []
         for _ in range(options.rounds):
             result.unlink(missing_ok=True)
-            ours.append(seconds(partial(peers.run, "a", "apply", heic, result, "grayscale")))
+            ours.append(seconds(partial(peers.run, "a", "apply", heic, result, "grayscale", "--force")))
             theirs.append(seconds(partial(run, "heif-convert", heic, result)))
         pairs.append((min(ours), min(theirs)))
 

@@ -67,7 +67,7 @@ def make_film(path: Path, scene: str, noise: int) -> Path:
 
 def paint(program: Path, film: Path, label: str, recipe: str = STYLE) -> Path:
     painted = film.with_name(f"{film.stem}-{label}.mp4")
-    subprocess.run([program, "apply", film, painted, recipe], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([program, "apply", film, painted, recipe, "--force"], check=True, stdout=subprocess.DEVNULL)
     return painted
 
 

@@ -60,7 +60,7 @@ def main(programs, models, rounds):
     with tempfile.TemporaryDirectory() as folder:
         source = Path(folder, "large.png")
         Image.fromarray(landscape(6000, 4000)).save(source, compress_level=1)
-        command = [programs / "calotype", "apply", source, Path(folder, "out.jpg"), "style:starry", "--threads", "2", "--json"]
+        command = [programs / "calotype", "apply", source, Path(folder, "out.jpg"), "style:starry", "--threads", "2", "--force", "--json"]
         told = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)
         print("24 megapixels by apply, two threads:", json.dumps(told))
 

@@ -78,7 +78,7 @@ def make_pictures(calotype, count, kind):
         with open(f"p{n}.bmp", "wb") as file:
             file.write(header + random.Random(n).randbytes(size))
         if kind == "camera":
-            resize = [calotype, "apply", f"p{n}.bmp", f"p{n}.jpg", "resize:4242x2828"]
+            resize = [calotype, "apply", f"p{n}.bmp", f"p{n}.jpg", "resize:4242x2828", "--force"]
             subprocess.run(resize, check=True, capture_output=True)
     return [f"p{n}.{'jpg' if kind == 'camera' else 'bmp'}" for n in range(count)]
 

@@ -50,7 +50,7 @@ def through_files(picture: Picture, command: list[str]) -> Picture:
 
 
 def ours(program: Path, recipe: str) -> Change:
-    return lambda picture: through_files(picture, [str(program), "apply", "in.png", "out.png", recipe])
+    return lambda picture: through_files(picture, [str(program), "apply", "in.png", "out.png", recipe, "--force"])
 
 
 def magick(*options: str) -> Change:

@@ -34,6 +34,10 @@ def command(program: Path, home: str, words: str) -> list[str]:
 
 
 def seconds(words: list[str], script: bytes = b"") -> float:
+    # `apply` replaces no file without --force, and not every build has that flag.
+    for result in Path().glob("out.*"):
+        result.unlink()
+
     begun = time.monotonic()
     subprocess.run(words, input=script, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     return time.monotonic() - begun

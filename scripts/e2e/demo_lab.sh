@@ -99,7 +99,7 @@ number=0
 while read -r result; do
   number=$((number + 1))
   ask "http://$at_second/images/$result" >"$work/got.png"
-  "$CALOTYPE" apply "$work/$number.png" "$work/wanted.png" "$recipe" >/dev/null
+  "$CALOTYPE" apply "$work/$number.png" "$work/wanted.png" "$recipe" --force >/dev/null
   cmp "$work/got.png" "$work/wanted.png" || fail "picture $number differs"
 done <"$work/results"
 echo "all held: $count results, each the same bytes as apply writes"

@@ -163,7 +163,7 @@ def check_loose_files(alice: Machine, originals: dict[str, bytes]) -> None:
 
         applied = ["applied.png"] if name == "deep.png" else ["applied.png", "applied.jpg", "applied.webp"]
         for out in applied:
-            alice("apply", f"photos/{name}", out, CROP)
+            alice("apply", f"photos/{name}", out, CROP, "--force")
 
         for out in separate, *applied:
             content = (alice.folder / out).read_bytes()
@@ -330,7 +330,7 @@ def check_no_place_is_added_for_outsiders(alice: Machine, shown: dict[str, str])
 
 def check_apply_keeps_origin(alice: Machine) -> None:
     def applied(source: str, out: str, *flags: str) -> bytes:
-        alice("apply", source, out, "sepia", *flags)
+        alice("apply", source, out, "sepia", "--force", *flags)
         return (alice.folder / out).read_bytes()
 
     # Its results are larger than the pieces in which `apply` moves a file to make room for the metadata.

@@ -21,6 +21,7 @@ COMMANDS = {
     "free-space IMAGE": 2,
     "storage keep previews": 2,
     "storage keep all": 1,
+    "storage copies 1": 1,
     "storage limit 20MB": 1,
     "storage limit none": 1,
     "pin IMAGE": 1,

@@ -31,7 +31,8 @@ def sync(world: World) -> None:
 
 def free_album(world: World, home: Home, album: Album) -> None:
     home.may_free = True
-    names = world.run(home, "free-space", "--album", album.name).reply.get("freed", [])
+    consent = ["--yes"] if world.happens(0.7) else []
+    names = world.run(home, "free-space", "--album", album.name, *consent).reply.get("freed", [])
 
     world.places()
     freed = [photo for photo in world.photos.values() if photo.name in names]

@@ -93,7 +93,7 @@ def free_all_albums(world: World) -> None:
     if world.happens(0.3):
         world.run(home, "storage", "keep", world.pick(["previews", "all"]), "--all-albums")
 
-    names = world.run(home, "free-space", "--all-albums").reply.get("freed", [])
+    names = world.run(home, "free-space", "--all-albums", "--yes").reply.get("freed", [])
     world.places()
     freed = [photo for photo in world.photos.values() if photo.name in names]
     unproved = [photo for photo in freed if not believable_places(world, home.computer, photo)]
