@@ -36,7 +36,12 @@ test("what is only here is named and is not freed; room is freed and limited", a
   await bob.start();
   await expect(counts(page)).toHaveText([/On two computers\s*4 files/]);
   await free();
+  await expect(page.getByText(/Kept 4 originals.*Photos that you added usually need/).last()).toBeVisible();
+  await expect(page.getByText("4 of 4 on this computer")).toBeVisible();
+  await album.run(alice, "storage", "copies", "1");
+  await free();
   await expect(page.getByText("0 of 4 on this computer")).toBeVisible();
+  await album.run(alice, "storage", "copies", "default");
   await expect(page.getByText("Only on bob’s laptop")).toHaveCount(4);
   await page.getByRole("button", { name: "Download all originals" }).click();
   await expect(page.getByText("4 of 4 on this computer")).toBeVisible();

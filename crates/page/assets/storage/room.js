@@ -49,6 +49,7 @@ async function freeSpace(api, copies) {
     });
     const reasons = [
       answer.kept.length > 0 && tn(answer.kept.length, "Kept {n} original: too few computers that are online have a copy.", "Kept {n} originals: too few computers that are online have a copy."),
+      answer.kept.length > 0 && t("Photos that you added usually need another computer of yours, or two other members."),
       answer.only_on_this_computer > 0 && t("No other computer has a copy: the other copies are on this one too."),
       answer.pinned.length > 0 && t("Kept because they are pinned: {n}.", { n: answer.pinned.length }),
       answer.needed > 0 && t("Kept because they are needed as previews or for a trash: {n}.", { n: answer.needed }),

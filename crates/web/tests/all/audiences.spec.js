@@ -383,10 +383,15 @@ test("a description reaches an open page, and a photo is downloaded as a JPEG", 
 
   await fromAlbumMenu(page, "Download as JPEG…");
   await page.getByRole("radio", { name: /^Small/ }).check();
+  await page.getByRole("checkbox", { name: /^Name whoever added/ }).check();
+  await page.getByLabel("JPEG quality").fill("40");
+  await page.getByLabel("Numbered file names").fill("weekend-##");
   await checkAccessible(page);
   await shot(page, "audiences-jpeg");
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("dialog").getByRole("button", { name: "Download" }).click()]);
   expect(execFileSync("exiftool", ["-s3", "-FileType", await download.path()], { encoding: "utf8" })).toBe("JPEG\n");
+  expect(download.suggestedFilename()).toBe("weekend-01.jpg");
+  expect(execFileSync("exiftool", ["-s3", "-JPEGQualityEstimate", "-Creator", await download.path()], { encoding: "utf8" })).toMatch(/^40\n.+\n$/);
 });
 
 test("a finger that was held chooses the photos over which it is dragged @phone @devtools", async ({ library: { user }, page, open }) => {
