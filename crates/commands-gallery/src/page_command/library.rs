@@ -54,7 +54,7 @@ pub(super) fn photos_to_transfer(page: &mut Input<'_>) -> Result<ImageChoice> {
     Ok(ImageChoice { names: Vec::new(), select }.with_stacks(true))
 }
 
-fn guest_link(page: &mut Input<'_>, chosen: Option<ChosenPhotos>) -> Result<MakeGuestLink> {
+pub(super) fn guest_link(page: &mut Input<'_>, chosen: Option<ChosenPhotos>) -> Result<MakeGuestLink> {
     Ok(MakeGuestLink {
         album: page.album()?,
         chosen,
