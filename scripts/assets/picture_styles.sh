@@ -16,7 +16,7 @@ sheet() {
   local columns=$1 width=$2 out=$3 style tiles=()
   for style in rotate:0 "${@:4}"; do
     tiles+=("$dir/$((${#tiles[@]})).png")
-    "$bin/calotype" apply "$photo" "${tiles[-1]}" "$style+resize:$width" >/dev/null
+    "$bin/calotype" apply "$photo" "${tiles[-1]}" "$style+resize:$width" --force >/dev/null
   done
   "$bin/examples/picture_strip" join "$dir/sheet.png" "$columns" "${tiles[@]}"
   "${PYTHON:-python3}" -c 'import sys; from PIL import Image; Image.open(sys.argv[1]).save(sys.argv[2], quality=68, optimize=True, progressive=True)' \

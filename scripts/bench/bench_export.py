@@ -47,7 +47,7 @@ def measure(folder: Path, albums: int = 10, photos: int = 100, kilobytes: int = 
     program = Path(os.environ.get("CALOTYPE", ROOT / "target/release/calotype")).resolve()
     home = Driver([program, "--home", "home", "--no-input"], folder, environment(folder))
     (folder / "password").write_text("a password of tests")
-    home.run("apply", min((ROOT / "samples").glob("*.webp")), "small.jpg", "resize:64", capture_output=True)
+    home.run("apply", min((ROOT / "samples").glob("*.webp")), "small.jpg", "resize:64", "--force", capture_output=True)
 
     account = ["--register", "--user", "alice", "--password-file", "password"]
     with logged(folder) as streams:
