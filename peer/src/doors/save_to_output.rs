@@ -35,9 +35,7 @@ pub(super) async fn run(
     let path = private_folder.join("image");
 
     let mut request = Save { path: path.clone(), ..save }.into();
-    let Some(reply) = Box::pin(ask_and_confirm(&mut request, control, ui, stop)).await? else {
-        return Ok(());
-    };
+    let reply = Box::pin(ask_and_confirm(&mut request, control, ui, stop)).await?;
     ui.print_message(&reply.as_show().page(ui.err, None).notes);
 
     let copy_file = move || {
