@@ -112,4 +112,5 @@ def main() -> None:
         print(f"| {row} | {' | '.join(f'{table[row]:.2f}' for table in tables)} |")
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -11,6 +11,7 @@ mod cameras;
 pub(crate) mod clips;
 mod decoder;
 mod delivery;
+mod delivery_guide;
 #[cfg(target_os = "linux")]
 pub(crate) mod exfat;
 mod export_web;
