@@ -197,7 +197,7 @@ pub(crate) const CALLS: &[Call] = &[
     call("purges", &["--limit", "1"], &["--call-back", "00000000"]),
     call("add-vault", &["safe"], &["ftp://nowhere"]),
     call("rehearse", &[], &["nowhere"]),
-    call("remove-vault", &["folder", "--delete"], &["folder"]),
+    call("remove-vault", &["folder", "--delete", "--yes"], &["folder"]),
     call("vaults", &[], NOWHERE),
     call("leave-album", &[], &["trip"]),
     call("rename-album", &["--album", "trip", "Trip"], &["a/b"]),

@@ -93,22 +93,21 @@ fn a_shared_name_is_refused_at_the_prompt_and_each_photo_can_be_named() {
 }
 
 #[test]
-fn a_script_keeps_the_meaning_of_a_shared_name_and_is_told_whose_photo_it_was() {
+fn a_script_cannot_change_a_photo_by_a_shared_name() {
     let world = World::new();
     let (_peers, _) = two_cameras(&world);
     world.home("bob").ok(&["online"]);
     world.sync(&["alice", "bob"]);
     let alice = world.home("alice");
 
-    let images = alice.json(&["get-images"])["images"].take();
-    let first = images.as_array().unwrap().iter().find(|image| image["name"] == PHOTO).unwrap();
-    let author = first["author"].as_str().unwrap();
+    let digest = alice.digest();
 
-    assert_eq!(alice.json(&["rate-image", PHOTO, "3"])["shared_names"][0]["images"][0]["author"], author);
-
-    let run = alice.run(&[], &format!("/removeImage {PHOTO}\n"));
-    let (meant, _) = run.err.split_once(", not ").unwrap();
-    assert!(run.code == 0 && meant.contains(&format!("({author},")), "{run:?}");
+    let lines = [&["rate-image", PHOTO, "3", "--json"][..], &["purge", PHOTO, "--yes"], &[]];
+    for words in lines {
+        let run = alice.run(words, &format!("/removeImage {PHOTO}\n"));
+        assert!(run.code != 0 && (run.out + &run.err).contains("2 images are named"), "{words:?}");
+    }
+    assert_eq!(alice.digest(), digest);
 }
 
 #[test]

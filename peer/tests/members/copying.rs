@@ -121,7 +121,7 @@ fn words_and_dates_go_along_and_come_back_without_doubles() {
     assert_eq!(alice.run(&[], script).code, 0);
     let before = words(&alice, "trip");
     assert_eq!((&before.0[0], &before.0[4]), (&json!("dusk.bmp"), &json!(90)));
-    alice.ok(&["move-image", "--tag", "sea", "--album", "trip", "--to", "best"]);
+    alice.ok(&["move-image", "--tag", "sea", "--album", "trip", "--to", "best", "--comments", "all"]);
     let (values, comments) = words(&alice, "best");
     assert_eq!(
         (values, &*comments[0], &*comments[2]),
@@ -151,14 +151,14 @@ fn comments_are_not_doubled_when_several_members_copy_a_photo() {
     world.sync(&users);
 
     bob.ok(&["create-album", "best"]);
-    bob.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", "best"]);
+    bob.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", "best", "--comments", "all"]);
     bob.ok(&["comment", "a.bmp", "nice"]);
     bob.ok(&["add-user", "carol"]);
     carol.ok(&["enter-album", "best"]);
     world.sync(&["bob", "carol"]);
 
-    carol.ok(&["copy-image", "a.bmp", "--album", "best", "--to", "trip"]);
-    carol.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", "best"]);
+    carol.ok(&["copy-image", "a.bmp", "--album", "best", "--to", "trip", "--comments", "all"]);
+    carol.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", "best", "--comments", "all"]);
 
     assert_eq!(words(&carol, "trip").1[2..], ["carol: bob wrote: nice"]);
     assert_eq!(words(&carol, "best").1[2..], ["bob: nice"]);

@@ -40,7 +40,7 @@ fn assert_has_lake(world: &World) {
 }
 
 #[test]
-fn a_script_is_warned_when_it_removes_the_last_holder_and_not_before() {
+fn a_script_removes_the_last_holder_only_with_yes_which_fetches_first() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob", "carol"]);
     let (alice, carol) = (world.home("alice"), world.home("carol"));
@@ -50,16 +50,19 @@ fn a_script_is_warned_when_it_removes_the_last_holder_and_not_before() {
     carol.ok(&["pin", "lake.bmp"]);
     wait_for_copies(&alice, &[2, 2]);
 
-    for (user, name) in [("bob", "old.bmp"), ("carol", "lake.bmp")] {
-        let run = alice.run(&["remove-user", user, "--json"], "");
-        assert!(run.code == 0 && run.err.starts_with("warning: ") && run.err.contains(name), "{run:?}");
-        assert_eq!(serde_json::from_str::<Value>(&run.out).unwrap()["last_copies"], json!([name]));
-    }
-    // The way back that the warning names.
-    alice.ok(&["add-user", "carol"]);
-    alice.ok(&["pin", "lake.bmp"]);
-    wait_for_copies(&alice, &[1, 2]);
-    assert_eq!(alice.json(&["remove-user", "carol"])["last_copies"], json!([]));
+    let digest = alice.digest();
+    let unasked = alice.run(&["remove-user", "bob"], "");
+    assert!(unasked.code == 2 && unasked.err.contains("old.bmp") && unasked.err.contains("--yes"), "{unasked:?}");
+    assert_eq!(alice.digest(), digest);
+
+    // Nobody sends what is in the trash.
+    let run = alice.run(&["remove-user", "bob", "--json", "--yes"], "");
+    assert!(run.code == 0 && run.err.starts_with("warning: "), "{run:?}");
+    assert_eq!(serde_json::from_str::<Value>(&run.out).unwrap()["last_copies"], json!(["old.bmp"]));
+
+    assert_eq!(alice.run(&["remove-user", "carol"], "").code, 2);
+    assert_eq!(alice.json(&["remove-user", "carol", "--yes"])["last_copies"], json!([]));
+    assert_has_lake(&world);
 }
 
 #[test]

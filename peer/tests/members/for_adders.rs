@@ -246,6 +246,6 @@ fn whoever_deletes_the_last_copy_in_a_vault_sets_it_aside() {
     fs::remove_file(world.path(".config/calotype/config.toml")).unwrap();
     let told = alice.ok(&["purge", "later.bmp", "--yes"]);
     assert!(told.contains("may be permanently gone") && !told.contains("is told"), "{told}");
-    alice.ok(&["remove-vault", "folder", "--delete"]);
+    alice.ok(&["remove-vault", "folder", "--delete", "--yes"]);
     assert_eq!(fs::read(world.path("alice/set-aside/holidays-purged/later.bmp")).unwrap(), later);
 }

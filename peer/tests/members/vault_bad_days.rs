@@ -127,7 +127,7 @@ fn a_removal_names_a_vault_whose_log_was_not_written_for_this_computer() {
     std::fs::rename(world.path("drawer"), world.path("stick")).unwrap();
     assert_ne!(laptop.json(&["add-vault", "stick"])["vault"]["closed"], 0);
 
-    let removed = laptop.json(&["remove-user", "bob"]);
+    let removed = laptop.json(&["remove-user", "bob", "--yes"]);
     assert_eq!(removed["unread_vaults"], json!(["stick"]));
 }
 
@@ -156,6 +156,7 @@ fn a_vault_is_deleted_only_after_its_log_was_read_and_a_person_has_agreed() {
 
     laptop.ok(&["storage", "keep", "all"]);
     laptop.ok(&["sync"]);
+    assert_fails(&laptop, &["remove-vault", "stick", "--delete"], "--yes");
     for (answer, is_deleted) in [("no\r", false), ("yes\r", true)] {
         let mut person = Person::start(&laptop.command(&["remove-vault", "stick", "--delete"]), 120, 40);
         person.until("the question", |screen| screen.has("Type yes"));

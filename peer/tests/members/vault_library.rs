@@ -103,7 +103,7 @@ fn a_place_is_left_by_one_album_or_by_all_and_a_copy_of_it_is_a_second_place() {
     alice.ok(&["add-vault", "stick", "--all-albums", "--name", "stick"]);
     let count_vaults = || alice.json(&["vaults", "--all-albums"])["vaults"].as_array().unwrap().len();
 
-    alice.ok(&["remove-vault", "stick", "--album", "private", "--delete"]);
+    alice.ok(&["remove-vault", "stick", "--album", "private", "--delete", "--yes"]);
     alice.ok(&["sync"]);
     assert_eq!(count_vaults(), 1);
     alice.ok(&["add-vault", "stick", "--all-albums"]);
@@ -122,7 +122,7 @@ fn a_place_is_left_by_one_album_or_by_all_and_a_copy_of_it_is_a_second_place() {
     assert_has(&world, &new, "holidays", "photo3.bmp");
     assert_has(&world, &new, "private", "photo2.bmp");
 
-    alice.ok(&["remove-vault", "stick", "--all-albums", "--delete"]);
+    alice.ok(&["remove-vault", "stick", "--all-albums", "--delete", "--yes"]);
     assert_eq!(files_in(&world.path("stick")), Vec::<std::path::PathBuf>::new());
     assert_eq!(count_vaults(), 2);
 }

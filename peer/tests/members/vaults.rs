@@ -126,7 +126,7 @@ fn a_stick_is_noticed_and_repaired_and_frees_only_what_it_gives_back() {
     alice.ok(&["create-album", "other"]);
     assert_fails(&alice, &["add-vault", stick.to_str().unwrap()], "another album");
     std::fs::write(stick.join("log/notes.txt"), "mine").unwrap();
-    alice.ok(&["remove-vault", "stick", "--delete", "--album", "holidays"]);
+    alice.ok(&["remove-vault", "stick", "--delete", "--yes", "--album", "holidays"]);
     assert_eq!(files_in(&stick), [stick.join("log/notes.txt")]);
 }
 

@@ -19,7 +19,7 @@ use crate::world::{Home, World, wait_for};
 
 const EDIT: &str = "hide:16,12,32,28+crop:0,0,64,48";
 
-/// What is expected of a typed line, and the line. `works` and `fails` tell the exit code. `asks` is run at a terminal, and gets a no.
+/// What is expected of a typed line, and the line. `works` and `fails` tell the exit code. `asks` gets a no at a terminal, and no answer in a script.
 /// `edit.png` is the edit that the album shows of `kid.png`, and `whole.png` is a version of it without the cuts.
 const TYPED: &str = "
 asks   undo
@@ -249,6 +249,9 @@ fn asks(home: &Home<'_>, words: &[&str]) {
     let (said, _) = person.last();
     assert!(said.contains("this would show what edit.png hides in kid.png"), "{words:?}: {said}");
     assert!(said.contains("nothing was changed"), "{words:?}: {said}");
+
+    let unasked = home.run(words, "");
+    assert!(unasked.code == 2 && unasked.err.contains("--yes"), "{words:?}: {unasked:?}");
 }
 
 fn files_below(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
@@ -324,11 +327,7 @@ fn no_typed_command_uncovers_the_photo_without_asking() {
         // No viewer of this computer is to be started.
         let output = home.command(&words).env("PATH", "").output().unwrap();
         let said = String::from_utf8_lossy(&output.stderr);
-        let found = match output.status.success() {
-            true if said.contains("this shows what") => "warns",
-            true => "works",
-            false => "fails",
-        };
+        let found = if output.status.success() { "works" } else { "fails" };
         onlooker.expect(expected, found, &row, &said);
     }
     assert!(onlooker.faults.is_empty(), "{}", onlooker.faults.join("\n"));
@@ -389,7 +388,7 @@ fn no_route_uncovers_the_photo_after_a_vote_was_kept() {
     home.ok(&["stage", "vote", "1"]);
     wait_for("the winner", || home.json(&["stage"])["style"].is_string().then_some(()));
     home.ok(&["stage", "keep", "--as", "kept.png"]);
-    assert_eq!(home.json(&["set-top", "kept.png"])["uncovered"], Value::Null);
+    home.ok(&["set-top", "kept.png"]);
 
     let images = these(&home, &["kept.png", "edit.png", "kid.png", "whole.png"]);
     let address =
@@ -416,7 +415,7 @@ fn no_route_uncovers_the_photo_after_a_vote_was_kept() {
 }
 
 #[test]
-fn a_yes_uncovers_and_so_does_a_name_where_nobody_can_be_asked() {
+fn only_a_yes_uncovers() {
     let world = World::new();
     let home = alone(&world);
     let _up = home.up(&[]);
@@ -431,16 +430,42 @@ fn a_yes_uncovers_and_so_does_a_name_where_nobody_can_be_asked() {
     assert_eq!(shown(), Value::Null);
     prompt.does("/undo", "undid");
     assert_eq!(shown(), "edit.png");
-    prompt.does("/setTop whole.png --yes", "this shows what edit.png hides in kid.png");
-    // The warning is printed before the command has run.
+    prompt.types("/setTop whole.png --yes\r");
     wait_for("the other picture", || (shown() == "whole.png").then_some(()));
 
     for line in ["set-top kid.png", "remove-image edit.png"] {
         home.ok(&["set-top", "edit.png"]);
-        let reply = home.json(&Vec::from_iter(line.split(' ')));
-        assert_eq!(reply["uncovered"], json!([{"photo": "kid.png", "edit": "edit.png", "hides": true}]));
+        let words = Vec::from_iter(line.split(' '));
+
+        let unasked = home.run(&[&words[..], &["--json"]].concat(), "");
+        assert_eq!((unasked.code, shown()), (2, json!("edit.png")), "{unasked:?}");
+
+        home.ok(&[&words[..], &["--yes"]].concat());
         assert_eq!(shown(), Value::Null);
     }
+}
+
+#[test]
+fn a_yes_does_not_count_for_a_cut_that_came_while_the_question_was_open() {
+    let world = World::new();
+    let home = alone(&world);
+    let _up = home.up(&[]);
+    edited_album(&world, &home);
+
+    let mut prompt = Person::sit(&world, "alice");
+    prompt.line("");
+    prompt.types("/setTop kid.png\r");
+    prompt.until("the question", |screen| screen.has("Uncover it? Type yes:"));
+    home.ok(&["filter", "kid.png", "hide:0,0,8,8", "--show", "--as", "later.png"]);
+
+    prompt.types("yes\r");
+    prompt.until("the second question", |screen| {
+        screen.has("what later.png hides") && screen.text(screen.row).ends_with("Type yes:")
+    });
+    prompt.types("no\r");
+    prompt.until("the end", |screen| screen.has("nothing was changed") && screen.text(screen.row).ends_with('>'));
+    prompt.until("no word of a stop", |screen| !screen.has("stopped"));
+    assert_eq!(home.json(&["info", "kid.png"])["image"]["stack"]["shows"]["name"], "later.png");
 }
 
 #[test]

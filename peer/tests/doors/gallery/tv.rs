@@ -121,8 +121,9 @@ fn the_phones_that_feed_an_album_are_named_before_a_tv_sees_it() {
     alice.ok(&["connect", "phone", "--album", "trip", "--label", "pixel"]);
 
     let tv = Tv::invite(&world, &alice);
-    let admitted = alice.run(&["tv", &tv.digits()], "");
-    assert!(admitted.err.contains("trip gets all that comes from the phone pixel"), "{}", admitted.err);
+    let unasked = alice.run(&["tv", &tv.digits()], "");
+    assert!(unasked.code == 2 && unasked.err.contains("trip gets all that comes from the phone pixel"), "{unasked:?}");
+    alice.ok(&["tv", &tv.digits(), "--yes"]);
 }
 
 #[test]

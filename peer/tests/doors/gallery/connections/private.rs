@@ -121,7 +121,9 @@ fn a_new_phone_brings_nothing_back_and_sharing_names_the_phone() {
 
     for command in [&["guest-link"][..], &["add-user", "bob"]] {
         let run = alice.run(&[command, &["-a", "mine"]].concat(), "");
-        assert!(run.code == 0 && run.err.contains("from the phone pixel"), "{run:?}");
+        assert!(run.code == 2 && run.err.contains("from the phone pixel"), "{run:?}");
+        assert!(!alice.ok(&["members", "-a", "mine"]).contains("bob"));
+        alice.ok(&[command, &["-a", "mine", "--yes"]].concat());
     }
 
     // No TV shows these digits, but the question comes before that is known.
@@ -133,7 +135,7 @@ fn a_new_phone_brings_nothing_back_and_sharing_names_the_phone() {
     // Nothing can listen on port 0.
     let publish = ["publish", "space", "--url", "http://127.0.0.1:0", "--tag", "phone/pixel", "-a", "mine"];
     alice.ok(&["tag", "phone/pixel", "b.bmp", "-a", "mine"]);
-    let link = alice.json(&publish);
+    let link = alice.json(&[&publish[..], &["--yes"]].concat());
     let change =
         |flags: &[&str]| alice.run(&[&["published", "--change", text(&link, "id")], flags].concat(), "");
     assert!(!change(&["--label", "Anna"]).err.contains("from the phone pixel"));
