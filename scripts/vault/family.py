@@ -217,7 +217,7 @@ class Story:
         self.alice("backup", self.world / "stick")
         self.alice("free-space")
         assert self.alice("backup", self.world / "stick")["kept"] == len(photos)
-        assert "only copy of 4 originals" in refused(5, self.alice, "remove-vault", "old", "--all-albums")
+        assert "only copy of 4 originals" in refused(2, self.alice, "remove-vault", "old", "--all-albums")
         self.alice("remove-vault", "old", "--yes")
         self.alice("add-vault", self.disk / "old", "--all-albums")
 
@@ -239,7 +239,7 @@ class Story:
         self.alice("add-vault", *bucket.place("all"), "--all-albums", "--name", "cloud")
         home_of(self.alice, "mia").script(["/storage trust cloud --album camera", "/freeSpace --album camera"])
         assert not copies_of(private, self.alice.folder)
-        assert "mia still uses" in refused(5, self.alice, "remove-vault", "cloud", "--all-albums")
+        assert "mia still uses" in refused(2, self.alice, "remove-vault", "cloud", "--all-albums")
         assert home_of(self.alice, "ben")("vaults")["vaults"]
 
         [central_key] = self.alice.folder.rglob("identity.key")

@@ -26,7 +26,7 @@ def add_person_to(world: World, first: Home) -> None:
 
     world.share(album, user)
     world.switch_on(first.computer)
-    result = world.run(first, "household", "add", user, "--album", album.name)
+    result = world.run(first, "household", "add", user, "--yes", "--album", album.name)
     if (home.path / "account.json").exists():
         first.computer.homes.append(home)
     if result.code == 0:

@@ -22,7 +22,7 @@ def publish(world: World) -> None:
 
     world.share(album, "visitors")
     world.do(home, "web-space", world.web_space.folder, "--url", world.web_space.url)
-    reply = world.do(home, "publish", "--add", *limit, "--album", album.name)
+    reply = world.do(home, "publish", "--add", "--yes", *limit, "--album", album.name)
     world.links.append(Link(home, album, reply["id"], reply["url"], has_limit=bool(limit)))
 
 

@@ -26,10 +26,10 @@ def bring_together(world: World, host: Home, guest: Home, albums: list[Album]) -
 def let_in(world: World, owner: Home, album: Album, guest: Home) -> None:
     world.share(album, guest.user)
     if owner.computer.node and world.happens(0.6):
-        code = world.do(owner, "invite", album.name)["code"]
+        code = world.do(owner, "invite", album.name, "--yes")["code"]
         world.do(guest, "join", code, "--timeout", "20s")
     else:
-        world.do(owner, "add-user", guest.user, "--album", album.name)
+        world.do(owner, "add-user", guest.user, "--yes", "--album", album.name)
 
     album.removed_users.discard(guest.user)
     bring_together(world, owner, guest, [album])

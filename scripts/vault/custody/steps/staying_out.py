@@ -70,7 +70,7 @@ def revoke_computer_with_another_album(world: World) -> None:
     create_album_in(world, friend)
     album = friend.albums[-1]
     world.share(album, "alice")
-    world.do(friend, "add-user", "alice", "--album", album.name)
+    world.do(friend, "add-user", "alice", "--yes", "--album", album.name)
     bring_together(world, friend, other, [album])
 
     world.switch_off(friend.computer)

@@ -110,7 +110,7 @@ def upload_in_page(world: World, url: str, photo: Photo) -> None:
 def guest_uploads(world: World) -> None:
     home, album = world.any_album()
     world.switch_on(home.computer)
-    link = world.do(home, "guest-link", "--add", "--album", album.name)
+    link = world.do(home, "guest-link", "--add", "--yes", "--album", album.name)
     upload_in_page(world, link["url"], world.new_photo(home, album))
     world.do(home, "guest-links", "--end", link["id"])
 
