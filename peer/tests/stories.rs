@@ -150,7 +150,7 @@ fn a_vote_on_the_stage_is_seen_by_the_other_member() {
     wait_for("both proposals", || bob.json(&["stage"])["round"]["proposed"].get(1).cloned());
 
     bob.ok(&["stage", "vote", "sepia"]);
-    wait_for("the vote", || (alice.json(&["stage"])["round"]["ballots"]["sepia"] == 1).then_some(()));
+    wait_for("the vote", || (alice.json(&["stage"])["round"]["ballots"]["look:sepia"] == 1).then_some(()));
 }
 
 #[test]

@@ -286,7 +286,7 @@ fn first_guesses_work_or_name_a_line_that_does() {
         ("rm IMG_0029.bmp", 0, "removed IMG_0029.bmp"),
         ("rm IMG_0029.bmp", 4, "calotype restore IMG_0029.bmp"),
         ("caption photo (1) at noon", 4, "caption 'photo (1).bmp' 'at noon'"),
-        ("filter a.bmp sepia blur", 0, "sepia+blur:2 of a.bmp"),
+        ("filter a.bmp sepia blur", 0, "look:sepia+blur:2 of a.bmp"),
         ("info photo (1)", 0, "photo (1).bmp"),
         ("ls --album Summer 2026", 0, "a.bmp"),
     ] {

@@ -36,7 +36,7 @@ fn a_cheat_on_the_stage_has_one_ballot_and_decides_nothing() {
 
     let stage = |user: &str| world.home(user).json(&["stage"]);
     world.home(honest[0]).ok(&["stage", "open", "sunset.bmp"]);
-    world.home(honest[0]).ok(&["stage", "propose", "sepia", "invert", "--time", "10s"]);
+    world.home(honest[0]).ok(&["stage", "propose", "grayscale", "invert", "--time", "10s"]);
     for user in &honest[..2] {
         world.home(user).ok(&["stage", "vote", "invert"]);
     }
@@ -49,7 +49,7 @@ fn a_cheat_on_the_stage_has_one_ballot_and_decides_nothing() {
     };
     let (hers, stolen) = (author(USERS[cheat]), author(honest[2]));
     let vote = |author: &Author, number| {
-        let act = MemberAct::Vote { round: 1, recipe: "sepia".into() };
+        let act = MemberAct::Vote { round: 1, recipe: "grayscale".into() };
         say(json!({"do": SignedAct::new(author, album, opened, number, act)}))
     };
     let zeros = crdt::id::Digest([0; 32]);
@@ -70,11 +70,11 @@ fn a_cheat_on_the_stage_has_one_ballot_and_decides_nothing() {
     };
     wait_for("her ballot", || {
         liar.pour(album, 4, &mut lies);
-        (stage(honest[0])["round"]["ballots"]["sepia"] == 1).then_some(())
+        (stage(honest[0])["round"]["ballots"]["grayscale"] == 1).then_some(())
     });
     for user in honest {
         let it = wait_for("the winner", || Some(stage(user)).filter(|it| it["style"] == "invert"));
-        assert_eq!(it["round"]["ballots"], json!({"sepia": 1, "invert": 2}));
+        assert_eq!(it["round"]["ballots"], json!({"grayscale": 1, "invert": 2}));
         assert_ne!(it["coordinator"]["user"], USERS[cheat]);
     }
     let refused = peers.iter().any(|up| up.control().status().refused.contains_key("op_signature"));

@@ -38,7 +38,7 @@ fn the_files_are_those_of_the_whole_picture() {
         let decoded = codec::decode(&source, &Limits::default()).unwrap();
         for (recipe, name, media, threads) in [
             ("blur:2+grayscale", "out.jpg", Media::Jpeg, "2"),
-            ("sepia+resize:700", "out.png", Media::Png, "3"),
+            ("look:sepia+resize:700", "out.png", Media::Png, "3"),
             ("crop:5,30,90,200", "out.jpg", Media::Jpeg, "1"),
             ("enhance+crop:5,30,90,200", "out.jpg", Media::Jpeg, "2"),
             ("hide:5,30,90,900+hide:0,0,9,9", "out.png", Media::Png, "2"),

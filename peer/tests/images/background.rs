@@ -108,7 +108,7 @@ fn people_read_the_name_of_a_background_and_scripts_its_hash() {
         "log",
     ] {
         let text = alice.ok(&line.split(' ').collect::<Vec<_>>());
-        assert!(text.contains("background:sea.png+sepia"), "{line}: {text}");
+        assert!(text.contains("background:sea.png+look:sepia"), "{line}: {text}");
     }
 
     let hash = blake3::hash(&std::fs::read(world.path("sea.png")).unwrap());

@@ -49,7 +49,7 @@ fn a_clip_from_file_to_file() {
     let world = World::new();
     let home = world.home("nobody");
     std::fs::write(world.path("in.gif"), gif((40, 30), 5, 70)).unwrap();
-    let recipe: Recipe = "sepia+flip:h".parse().unwrap();
+    let recipe: Recipe = "look:sepia+flip:h".parse().unwrap();
     let expected: Vec<Vec<u8>> = (0..5)
         .map(|at| {
             rgba(&recipe.apply(&drawn((40, 30), at), &mut |_| std::ops::ControlFlow::Continue(())).unwrap())

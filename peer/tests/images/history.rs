@@ -141,7 +141,7 @@ fn what_was_removed_comes_back() {
     let version = home.json(&["filter", "a.bmp", "sepia"]);
     home.ok(&["remove-image", "a.bmp"]);
     let why = home.ok(&["why", version["added"]["name"].as_str().unwrap_or("a.sepia.webp")]);
-    assert!(why.contains("alice made it: sepia of a.bmp"), "{why}");
+    assert!(why.contains("alice made it: look:sepia of a.bmp"), "{why}");
     home.ok(&["undo"]);
     home.ok(&["undo"]);
     home.ok(&["undo"]);

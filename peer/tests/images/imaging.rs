@@ -24,7 +24,7 @@ fn many_images_in_one_run() {
     home.ok(&["rate-image", "b.bmp", "5"]);
     let best = home.json(&["filter", "--all", "Sepia", "--min-rating", "4"]);
     assert_eq!((counts(&best), &best["total"]), ([2, 0, 0, 0], &2.into()));
-    assert_eq!((&best["recipe"], &best["made"][1]["source"]), (&"sepia".into(), &"b.bmp".into()));
+    assert_eq!((&best["recipe"], &best["made"][1]["source"]), (&"look:sepia".into(), &"b.bmp".into()));
     assert_eq!(counts(&home.json(&["filter", "--all", "sepia", "--min-rating", "4"])), [0, 2, 0, 0]);
 
     home.ok(&["add-image", "later.jpg", &"ab".repeat(32), "1000"]);

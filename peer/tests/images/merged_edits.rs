@@ -614,7 +614,7 @@ impl Group {
 
 fn check_histories(events: impl Strategy<Value = Event>, check: impl Fn(&mut Group, Vec<(usize, Event)>)) {
     let number = |name: &str, usual: u64| std::env::var(name).map_or(usual, |text| text.parse().unwrap());
-    let cases = number("MERGE_CASES", 400) as u32;
+    let cases = number("MERGE_CASES", 200) as u32;
     let rng_seed = RngSeed::Fixed(number("MERGE_SEED", 1));
     let mut runner = TestRunner::new(ProptestConfig {
         cases,

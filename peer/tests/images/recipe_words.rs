@@ -28,8 +28,8 @@ fn the_recipe_begins_at_the_first_word_that_names_no_image() {
     add_photos(&world, &alice);
 
     for (typed, stored) in [
-        ("sepia + vignette", "sepia+vignette:50"),
-        ("brightness +20", "brightness:20"),
+        ("sepia + vignette", "look:sepia+vignette:50"),
+        ("brightness +20", "lightness:20"),
         ("contrast -20% then rotate left", "contrast:-20+rotate:270"),
         ("white balance", "balance"),
         ("black and white", "grayscale"),
@@ -84,24 +84,24 @@ fn each_photo_gets_its_own_numbers() {
 }
 
 #[test]
-fn a_single_command_keeps_its_pixels_and_offers_the_stronger_line() {
+fn a_length_that_was_typed_stays_and_the_reply_offers_the_stronger_line() {
     let world = World::new();
     let home = album(&world);
     add_photos(&world, &home);
 
     for (line, offer) in [
-        ("filter wide.bmp blur", "calotype filter wide.bmp blur:8"),
+        ("filter wide.bmp blur 2", "calotype filter wide.bmp blur:8"),
         ("filter wide.bmp style:ink", "calotype filter wide.bmp resize:1500+style:ink"),
-        ("filter --all oil", "oil:auto"),
-        ("preview wide.bmp blur -o out.png", "calotype preview wide.bmp blur:8"),
-        ("apply wide.bmp new.png blur", "calotype apply wide.bmp new.png blur:8 --force"),
+        ("filter --all oil 4", "oil:auto"),
+        ("preview wide.bmp blur 2 -o out.png", "calotype preview wide.bmp blur:8"),
+        ("apply wide.bmp new.png blur 2", "calotype apply wide.bmp new.png blur:8 --force"),
     ] {
         let run = home.run(&words(line), "");
         assert!(run.code == 0 && run.err.contains(offer), "{line}: {run:?}");
     }
     assert!(home.names().contains(&"wide.blur-2.webp".to_owned()));
 
-    for line in ["filter small.bmp blur", "filter wide.bmp blur:8"] {
+    for line in ["filter small.bmp blur", "filter wide.bmp blur"] {
         assert!(home.json(&words(line)).get("hint").is_none(), "{line}");
     }
 }
@@ -143,7 +143,8 @@ fn among_many_a_photo_that_would_not_change_is_skipped_and_counted() {
 
     // An edited photo is compared with its edit.
     let before = alice.names();
-    assert!(alice.ok(&words("filter --all brightness:0 --show")).contains("2 photos need no change"));
+    let reply = alice.ok(&words("filter --all brightness:0 --show"));
+    assert!(reply.contains("1 there already") && reply.contains("1 photo needs no change"), "{reply}");
     assert_eq!(alice.names(), before);
 
     // A box is recorded even where it changes no pixel.

@@ -67,11 +67,12 @@ fn a_vote_goes_on_when_its_coordinator_is_killed_and_the_result_is_verified() {
     // The second vote of b counts, not the first; the order of the recipes' numbers is that of proposing.
     world.home(b).ok(&["stage", "vote", "2"]);
     world.home(c).ok(&["stage", "vote", "sepia"]);
-    let went_on = together(&world, &users, "another coordinator", |it| it["round"]["ballots"]["sepia"] == 2);
+    let went_on =
+        together(&world, &users, "another coordinator", |it| it["round"]["ballots"]["look:sepia"] == 2);
     assert_ne!(coordinator(&went_on), first);
     assert!(went_on["term"].as_u64() > opened["term"].as_u64());
-    let decided = together(&world, &users, "the winner", |it| it["style"] == "sepia");
-    assert_eq!(decided["round"]["winner"], "sepia");
+    let decided = together(&world, &users, "the winner", |it| it["style"] == "look:sepia");
+    assert_eq!(decided["round"]["winner"], "look:sepia");
     let late = world.home(a).run(&["stage", "vote", "sepia"], "");
     assert_eq!((late.code, late.err.contains("the vote has ended")), (4, true), "{late:?}");
 
@@ -157,11 +158,15 @@ fn a_video_is_painted_by_members_without_ffmpeg() {
     world.sync(&users);
     bob.ok(&["stage", "propose", "sepia", "--time", "5s"]);
     bob.ok(&["stage", "vote", "sepia"]);
-    together(&world, &users, "the winner", |it| it["style"] == "sepia");
+    together(&world, &users, "the winner", |it| it["style"] == "look:sepia");
     bob.ok(&["stage", "keep", "--as", "old.webp"]);
     world.sync(&users);
     let verified = alice.json(&["verify", "old.webp"]);
-    assert_eq!((&verified["verified"], &verified["recipe"]), (&true.into(), &"sepia".into()), "{verified}");
+    assert_eq!(
+        (&verified["verified"], &verified["recipe"]),
+        (&true.into(), &"look:sepia".into()),
+        "{verified}"
+    );
 }
 
 /// Alice proposes one recipe, all vote for it, and she keeps the result under this name.
@@ -214,11 +219,11 @@ fn each_vote_starts_from_what_the_last_one_has_kept() {
     });
 
     vote_and_keep(&world, &users, "sepia", "old.png");
-    assert_eq!(bob.json(&["info", "old.png"])["source"]["name"], "small.png");
+    assert_eq!(bob.json(&["info", "old.png"])["image"]["recipe"], "resize:20+look:sepia");
 
     // A result that was removed is no starting point.
     alice.ok(&["remove-image", "old.png"]);
-    assert_eq!(alice.json(&["stage", "propose", "invert"])["image"], "small.png");
+    assert_eq!(alice.json(&["stage", "propose", "invert"])["image"], "sunset.bmp");
 }
 
 #[test]
@@ -235,16 +240,17 @@ fn a_vote_starts_from_an_edit_that_was_made_since() {
         world.sync(&users);
     };
 
-    // The edit is older than the result, but the result lacks its box.
+    // The edit comes during the vote, and the result gets its box.
     alice.ok(&["stage", "open", "kid.bmp"]);
     alice.ok(&["stage", "propose", "sepia", "--time", "10m"]);
     bob_hides("hide:0,0,2,2", "covered.png");
     assert_eq!(stage(&world, "alice").get("next_picture"), None, "an open vote keeps its picture");
     vote_and_keep_what_is_proposed(&world, &users, "sepia.png");
-    assert_eq!(stage(&world, "alice")["next_picture"]["name"], "covered.png");
+    assert_eq!(stage(&world, "alice")["next_picture"]["name"], "sepia.png");
+    assert_eq!(bob.json(&["info", "sepia.png"])["image"]["recipe"], "hide:0,0,2,2+look:sepia");
 
     vote_and_keep(&world, &users, "invert", "negative.png");
-    assert_eq!(bob.json(&["info", "negative.png"])["source"]["name"], "covered.png");
+    assert_eq!(bob.json(&["info", "negative.png"])["image"]["recipe"], "hide:0,0,2,2+invert");
     assert_eq!(stage(&world, "bob")["next_picture"]["name"], "negative.png");
 
     // The edit is newer than the result.
@@ -351,8 +357,8 @@ fn an_offline_member_cannot_act_and_a_kept_result_has_its_own_name() {
 
     alice.ok(&["online"]);
     alice.ok(&["stage", "vote", "1"]);
-    together(&world, &["alice"], "the winner", |it| it["style"] == "sepia");
+    together(&world, &["alice"], "the winner", |it| it["style"] == "look:sepia");
 
     let kept = alice.json(&["stage", "keep", "--as", "dusk.png"]);
-    assert_eq!(alice.json(&["verify", kept["result"].as_str().unwrap()])["recipe"], "sepia");
+    assert_eq!(alice.json(&["verify", kept["result"].as_str().unwrap()])["recipe"], "look:sepia");
 }

@@ -42,7 +42,7 @@ fn a_filtered_video_keeps_its_sound_joins_the_stack_and_cannot_be_verified() {
     assert!(pixels.chunks(3).all(|pixel| pixel[0].abs_diff(pixel[2]) < 8));
 
     let covered = home.run(&[], "/filter beach.mp4 hide:0,0,20,20\n");
-    assert!(covered.code == 0 && !covered.out.contains("/setTop"), "{covered:?}");
+    assert!(covered.code != 0 && covered.err.contains("nothing is hidden"), "{covered:?}");
 
     let verified = home.run(&["verify", "beach.grayscale.mp4"], "");
     assert_eq!(verified.code, 7, "{verified:?}");

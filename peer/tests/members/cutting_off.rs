@@ -52,7 +52,10 @@ fn a_script_removes_the_last_holder_only_with_yes_which_fetches_first() {
 
     let digest = alice.digest();
     let unasked = alice.run(&["remove-user", "bob"], "");
-    assert!(unasked.code == 2 && unasked.err.contains("old.bmp") && unasked.err.contains("--yes"), "{unasked:?}");
+    assert!(
+        unasked.code == 2 && unasked.err.contains("old.bmp") && unasked.err.contains("--yes"),
+        "{unasked:?}"
+    );
     assert_eq!(alice.digest(), digest);
 
     // Nobody sends what is in the trash.

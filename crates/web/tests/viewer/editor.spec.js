@@ -351,14 +351,13 @@ test("the editor hides the rotations around a background, and asks before a crop
 test("steps that were added one by one are resumed from the original, with the boxes first @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
   await album.run(alice, "filter", "quarters.png", "sepia+rotate:90+crop:100,200,600,500", "--as", "first.png");
-  await album.run(alice, "filter", "first.png", "resize:300+hide:10,20,30,40", "--as", "second.png");
-  await album.run(alice, "set-top", "second.png");
+  await album.run(alice, "filter", "first.png", "hide:20,40,60,80+resize:300", "--as", "second.png");
   const { recipe, button } = await edit({ page, open }, album, "quarters.png");
 
-  await expect(recipe).toHaveValue("hide:240,620,80,60+rotate:90+crop:100,200,600,500+sepia+resize:300");
+  await expect(recipe).toHaveValue("hide:240,620,80,60+rotate:90+crop:100,200,600,500+resize:300+look:sepia");
   await expect(button("Save")).toBeDisabled();
   await button("Remove Turn, Crop").click();
-  await expect(recipe).toHaveValue("hide:240,620,80,60+sepia+resize:300");
+  await expect(recipe).toHaveValue("hide:240,620,80,60+resize:300+look:sepia");
 });
 
 test("a click finds the white balance, a recent look is offered, and the result can be a new photo", async ({ page, open, alice, newAlbum }) => {

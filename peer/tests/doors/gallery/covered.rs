@@ -463,7 +463,9 @@ fn a_yes_does_not_count_for_a_cut_that_came_while_the_question_was_open() {
         screen.has("what later.png hides") && screen.text(screen.row).ends_with("Type yes:")
     });
     prompt.types("no\r");
-    prompt.until("the end", |screen| screen.has("nothing was changed") && screen.text(screen.row).ends_with('>'));
+    prompt.until("the end", |screen| {
+        screen.has("nothing was changed") && screen.text(screen.row).ends_with('>')
+    });
     prompt.until("no word of a stop", |screen| !screen.has("stopped"));
     assert_eq!(home.json(&["info", "kid.png"])["image"]["stack"]["shows"]["name"], "later.png");
 }

@@ -122,7 +122,10 @@ fn the_phones_that_feed_an_album_are_named_before_a_tv_sees_it() {
 
     let tv = Tv::invite(&world, &alice);
     let unasked = alice.run(&["tv", &tv.digits()], "");
-    assert!(unasked.code == 2 && unasked.err.contains("trip gets all that comes from the phone pixel"), "{unasked:?}");
+    assert!(
+        unasked.code == 2 && unasked.err.contains("trip gets all that comes from the phone pixel"),
+        "{unasked:?}"
+    );
     alice.ok(&["tv", &tv.digits(), "--yes"]);
 }
 

@@ -45,11 +45,11 @@ fn an_edit_of_many_keeps_each_crop_in_one_recipe() {
         ("filter --all invert --show", "crop:1,0,3,2+invert", "invert"),
         ("filter *.bmp invert --show", "crop:1,0,3,2+invert", "invert"),
         ("undo", "crop:1,0,3,2", ""),
-        ("filter a.bmp sepia+flip:h --show", "crop:1,0,3,2+sepia+flip:h", ""),
-        ("filter --all like:a.bmp --show", "crop:1,0,3,2+sepia+flip:h", "sepia"),
-        ("filter --all grayscale", "crop:1,0,3,2+sepia+flip:h", "sepia"),
-        ("set-top --filter grayscale --rating none", "crop:1,0,3,2+sepia+flip:h", "grayscale"),
-        ("set-top *.bmp", "crop:1,0,3,2+sepia+flip:h", ""),
+        ("filter a.bmp sepia+flip:h --show", "crop:1,0,3,2+flip:h+look:sepia", ""),
+        ("filter --all like:a.bmp --show", "crop:1,0,3,2+flip:h+look:sepia", "look:sepia"),
+        ("filter --all grayscale", "crop:1,0,3,2+flip:h+look:sepia", "look:sepia"),
+        ("set-top --filter grayscale --rating none", "crop:1,0,3,2+flip:h+look:sepia", "grayscale"),
+        ("set-top *.bmp", "crop:1,0,3,2+flip:h+look:sepia", ""),
     ] {
         run(&home, line);
         assert_eq!([recipe_of(&home, "a.bmp"), recipe_of(&home, "b.bmp")], [of_a, of_b], "{line}");
@@ -76,7 +76,7 @@ fn steps_past_the_limit_of_a_recipe_go_on_from_the_shown_version() {
     add_two(&world, &home);
 
     let full = run(&home, &format!("filter a.bmp crop:1,0,3,2{} --show", "+invert".repeat(15)));
-    let next = run(&home, "filter a.bmp sepia --show");
+    let next = run(&home, "filter a.bmp curve:9 --show");
     assert_eq!(next["image"]["version_of"], full["image"]["hash"]);
     assert_eq!(run(&home, "set-top a*.bmp")["kept_edits"], json!(["a.bmp"]));
 }

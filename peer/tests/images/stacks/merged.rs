@@ -184,7 +184,7 @@ fn the_removal_of_the_shown_edit_is_told_although_a_plain_version_comes_with_it(
     let [alice, bob] = edit_apart(&world, &[], &["filter a.bmp hide:8,8,20,20 --show"]);
 
     run(&bob, "offline");
-    run(&alice, "remove-image a.hide-*");
+    run(&alice, "remove-image a.hide-* --yes");
     run(&alice, "filter a.bmp invert");
 
     let reply = bob.ok(&["online"]);

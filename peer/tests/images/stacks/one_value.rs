@@ -99,6 +99,7 @@ fn a_box_merges_with_a_blur_and_with_an_edit_that_was_shown_before() {
     let [alice, _] = edit_apart(&world, &[blur, "set-top a.bmp", blur], &lines_of_bob);
 
     assert_eq!(recipe_of(&alice, "a.bmp"), "hide:0,38,20,10+rotate:90+blur:3");
+    assert!(!alice.names().iter().any(|name| name.starts_with("a.blur-3")), "{:?}", alice.names());
 }
 
 #[test]

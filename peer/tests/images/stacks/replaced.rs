@@ -40,7 +40,7 @@ fn a_look_replaces_the_earlier_one_and_keeps_what_is_cut() {
 }
 
 #[test]
-fn sepia_is_the_gentle_look_at_the_prompt_and_the_stored_step_in_a_script() {
+fn sepia_is_the_gentle_look_at_every_door() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
     add_two(&world, &home);
@@ -48,25 +48,26 @@ fn sepia_is_the_gentle_look_at_the_prompt_and_the_stored_step_in_a_script() {
     Person::sit(&world, "alice").does("/filter a.bmp sepia", "a.sepia.webp");
     run(&home, "filter b.bmp sepia");
 
-    assert_eq!(recipes(&home), ["look:sepia", "sepia"]);
+    assert_eq!(recipes(&home), ["look:sepia", "look:sepia"]);
     assert_eq!(run(&home, "get-images --filter sepia")["total"], 2);
     assert_eq!(run(&home, "verify a.sepia.webp")["error"], json!(null));
 }
 
 #[test]
-fn at_the_prompt_a_value_replaces_the_earlier_one_and_a_comparison_adds_to_it() {
+fn at_every_door_a_value_replaces_the_earlier_one_and_a_comparison_adds_to_it() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
     add_two(&world, &home);
     let mut person = Person::sit(&world, "alice");
 
-    for (words, name, recipe) in [
-        ("exposure 1", "a.exposure-1.webp", "exposure:1"),
-        ("exposure 0.5", "a.exposure-0.5.webp", "exposure:0.5"),
-        ("a bit brighter", "exposure-0.3", "exposure:0.5+exposure:0.3"),
+    for (words, recipe) in [
+        ("exposure 1", "exposure:1"),
+        ("exposure 0.5", "exposure:0.5"),
+        ("a bit brighter", "exposure:0.5+exposure:0.3"),
     ] {
-        person.does(&format!("/filter a.bmp {words} --show"), name);
-        assert_eq!(recipe_of(&home, "a.bmp"), recipe);
+        person.does(&format!("/filter a.bmp {words} --show"), &format!("edited a.bmp in trip: {recipe}"));
+        run(&home, &format!("filter b.bmp {words} --show"));
+        assert_eq!([recipe_of(&home, "a.bmp"), recipe_of(&home, "b.bmp")], [recipe, recipe]);
     }
 }
 
@@ -218,7 +219,7 @@ fn a_replaced_edit_that_somebody_rated_meanwhile_comes_back_with_its_photo() {
 }
 
 #[test]
-fn a_slider_with_a_plain_number_is_gentle_at_the_prompt_and_the_stored_step_in_a_script() {
+fn a_slider_with_a_plain_number_is_gentle_at_every_door() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
     add_two(&world, &home);
@@ -234,7 +235,7 @@ fn a_slider_with_a_plain_number_is_gentle_at_the_prompt_and_the_stored_step_in_a
     }
 
     run(&home, "filter b.bmp contrast 25");
-    assert!(recipes(&home).contains(&"contrast:25".to_owned()));
+    assert!(recipes(&home).contains(&"curve:25".to_owned()));
 }
 
 #[test]
@@ -275,21 +276,4 @@ fn the_prompt_tells_edits_as_edits_and_counts_the_earlier_ones_in_the_trash() {
 
     person.does("/trash", "4 earlier edits");
     assert_eq!(run(&bob, "trash")["total"], 4);
-}
-
-#[test]
-fn a_step_that_clips_names_the_gentle_one() {
-    let world = World::new();
-    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
-    add_two(&world, &home);
-
-    for (line, offer) in [
-        ("filter a.bmp sepia", "a.bmp look:sepia"),
-        ("filter --all contrast:20 --show", "use the recipe curve:20"),
-        ("apply a.bmp out.png brightness:20", "lightness:20"),
-    ] {
-        let notes = home.run(&Vec::from_iter(line.split(' ')), "").err;
-        assert!(notes.contains("loses light or dark shades") && notes.contains(offer), "{line}: {notes}");
-    }
-    assert_eq!(run(&home, "filter b.bmp look:sepia")["hint"], json!(null));
 }

@@ -71,8 +71,8 @@ fn steps_that_depend_on_which_way_is_up_follow_the_turn() {
 
     for (typed, stored) in [
         ("rotate:90+background:black+rotate:270", "rotate:90+background:black+rotate:270"),
-        ("flip:h+hide:1,1,9,9", "flip:h+hide:1,1,9,9"),
-        ("sepia+resize:30", "sepia+resize:30"),
+        ("flip:h+crop:1,1,9,9", "flip:h+crop:1,1,9,9"),
+        ("invert+resize:30", "invert+resize:30"),
         ("background:pink --show", "rotate:90+background:pink+rotate:270"),
     ] {
         assert_eq!(run(&home, &format!("filter side.png {typed}"))["image"]["recipe"], stored);

@@ -12,7 +12,7 @@ use crate::editing::filter::making::NamedImages;
 use crate::editing::filter::report::FilterRemarks;
 use crate::editing::filter::{FilteredImages, KnownVersion};
 use commands_albums::images::adding::{
-    IfKnown, KnownEntry, entries_of, read_stacks, start_adding_and_removing,
+    IfKnown, KnownEntry, entries_of, note_stored, read_stacks, start_adding_and_removing, stored_files,
 };
 use commands_albums::images::replaced_edits;
 use commands_albums::notes::set_top::notes_to_show;
@@ -43,6 +43,11 @@ pub(super) async fn add(
             }
         }
         for job in jobs.values().filter(|job| job.shows_original) {
+            if attention == Attention::Many && job.known_choices == [job.photo] {
+                addition.remarks.unchanged.push(job.name.clone());
+                continue;
+            }
+
             // The user's choice of the original would let outsiders see what another album hides, and nobody was asked.
             let outcome = match HiddenParts::in_other_albums(node, album).withheld_by(job.photo, job.photo) {
                 Some(uncovered) => Err(uncovered.withholding()),
@@ -53,7 +58,7 @@ pub(super) async fn add(
             }
         }
 
-        let Addition { mut images, mut notes, mut remarks, shown, .. } = addition;
+        let Addition { mut images, notes, mut remarks, shown, .. } = addition;
         if has_own_name {
             replaced_edits::mark_as_made_to_keep(&mut images, &notes);
         } else {
@@ -63,9 +68,11 @@ pub(super) async fn add(
             true => Vec::new(),
             false => replaced_edits::find_replaced(node, album, &stacks, &images, &notes),
         };
-        if !has_own_name {
-            notes = [entries_for_known_pictures(album, &images, &notes), notes].concat();
-        }
+        let again = if has_own_name {
+            Default::default()
+        } else {
+            ShownAgain::take_from(&mut images, node, album, &notes)
+        };
         if attention == Attention::Previewed && kind == EditKind::Show && !notes.is_empty() {
             // The editor's picture may show what the one on a link has cropped away.
             report.replacement_seen_by =
@@ -74,7 +81,7 @@ pub(super) async fn add(
         remarks.replaced = replaced.iter().filter_map(|entry| album.shown_name(entry)).collect();
 
         match kind {
-            _ if images.is_empty() => {}
+            _ if images.is_empty() && again.entries.is_empty() => {}
             EditKind::Show if has_hide(&report.recipe) => remarks.hide = HideWarning::of(node, album, &shown),
             EditKind::Show => {}
             EditKind::Separate => {
@@ -82,6 +89,11 @@ pub(super) async fn add(
                     Publication::following(node, album).iter().map(Publication::short_text).collect()
             }
         }
+
+        let ShownAgain { entries, earlier_entries, known, files } = again;
+        report.already.extend(known);
+        note_stored(node, files)?;
+        let (notes, replaced) = ([entries, notes].concat(), [replaced, earlier_entries].concat());
 
         let (outcome, durable) =
             start_adding_and_removing(node, id, images, IfKnown::LeaveOut, notes, replaced)?;
@@ -113,18 +125,43 @@ pub(super) fn entry_to_show(album: &Album, picture: &Image, at: u64) -> Fact {
     Fact::Image(Image { name, at, ..picture.clone() })
 }
 
-/// Another entry for each picture that these notes show, and that the album has already.
-fn entries_for_known_pictures(album: &Album, pictures: &NamedImages, notes: &[Fact]) -> Vec<Fact> {
-    let known = pictures.iter().filter(|(_, picture)| album.has_file(&picture.hash));
-    let known: BTreeMap<String, &Image> = known.map(|(_, picture)| (picture.hash.hex(), picture)).collect();
+/// The pictures that the album has already, and that a command shows. Each gets a new entry in place of the user's earlier one, or it
+/// would count as picked, and not merge.
+#[derive(Default)]
+struct ShownAgain {
+    entries: Vec<Fact>,
+    earlier_entries: Vec<crdt::FactId>,
+    known: Vec<KnownVersion>,
+    files: BTreeSet<BlobHash>,
+}
 
-    let entry_for = |fact: &Fact| match fact {
-        Fact::Note(note) if note.field == Field::Top => {
-            Some(entry_to_show(album, known.get(note.value.as_ref()?)?, note.at))
+impl ShownAgain {
+    fn take_from(pictures: &mut NamedImages, node: &Snapshot, album: &Album, notes: &[Fact]) -> Self {
+        let choices = notes.iter().filter_map(|fact| match fact {
+            Fact::Note(note) if note.field == Field::Top => {
+                Some((BlobHash::from_hex(note.value.as_deref()?)?, note.at))
+            }
+            _ => None,
+        });
+        let times: BTreeMap<BlobHash, u64> = choices.filter(|(file, _)| album.has_file(file)).collect();
+
+        let mut again = ShownAgain::default();
+        for (source, picture) in pictures.extract_if(.., |(_, picture)| times.contains_key(&picture.hash)) {
+            let views = album.images_of_blob(&picture.hash);
+            let is_own_edit = |view: &&crdt::ImageView| {
+                let photo = view.image.version.as_ref().map(|version| version.source);
+                Some(view.user) == node.user()
+                    && photo.is_some_and(|photo| album.was_made_to_show(&photo, &view.image))
+            };
+            again.earlier_entries.extend(views.iter().filter(is_own_edit).map(|view| view.id));
+            again.entries.push(entry_to_show(album, &picture, times[&picture.hash]));
+
+            let name = views.into_iter().next().map_or_else(|| picture.name.clone(), |view| view.name);
+            again.known.push(KnownVersion { source, name, hash: picture.hash.hex() });
+            again.files.extend(stored_files([&picture].into_iter()));
         }
-        _ => None,
-    };
-    notes.iter().filter_map(entry_for).collect()
+        again
+    }
 }
 
 /// What the command is about to write.

@@ -137,8 +137,8 @@ impl Editing {
         let jobs = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
         let mut edited = adding::add(node, &self, jobs, pictures, report).await?;
 
-        unchanged.sort();
-        edited.remarks.unchanged = unchanged;
+        edited.remarks.unchanged.extend(unchanged);
+        edited.remarks.unchanged.sort();
         Ok(edited)
     }
 

@@ -28,8 +28,12 @@ pub(super) async fn write(
 
         // The new notes replace all choices that are here by now, so none may have come while the pictures were made.
         let current = pictures.into_iter().filter(|(due, _)| is_still_due(album, due));
-        let (accepted, refused): (Vec<_>, Vec<_>) =
+        let (mut accepted, refused): (Vec<_>, Vec<_>) =
             current.partition(|(due, picture)| can_be_shown(album, &stacks, due, picture));
+
+        // An edit that only lacked its file has that again, unless this release writes another one.
+        let files = stored_files(accepted.iter().map(|(_, picture)| picture));
+        accepted.retain(|(due, picture)| due.rival_pictures.iter().any(|rival| rival.hash != picture.hash));
 
         let mut replaced = Vec::new();
         for (due, picture) in &accepted {
@@ -44,7 +48,7 @@ pub(super) async fn write(
             Merging::of(node).note_failed(due.rival_ids);
         }
 
-        note_stored(node, stored_files(accepted.iter().map(|(_, picture)| picture)))?;
+        note_stored(node, files)?;
         let photos: Vec<BlobHash> = accepted.iter().map(|(due, _)| due.photo).collect();
         Ok::<_, Failure>((photos, edit_by(node, Origin::Background, id, facts, removes)?))
     };
