@@ -105,6 +105,32 @@ merged_edit() {
   held "the old program shows and verifies the merge of its edit with one of the new program"
 }
 
+# edits_of_two_releases USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD: the old program keeps a box behind the crop, and merges no style.
+edits_of_two_releases() {
+  local new_user="$1" old_user="$2" count=0 look photo before
+  shown() { "$1" as "$2" info "$photo" | grep -o '"shows":{[^}]*' | text hash; }
+  settle() { for _ in 1 2 3; do meet new "$new_user" old "$old_user"; done; }
+
+  for look in look:classic style:ink; do
+    photo="pair-$((++count)).jpg"
+    new does "$1" filter picture-00001.jpg "resize:$((200 + count))" --separate --as "$photo"
+    new does "$1" filter "$photo" crop:10,10,150,100 --show
+    meet new "$1" old "$2"
+    new does "$1" offline
+    new does "$1" filter "$photo" "$look" --show
+    old does "$2" filter "$photo" hide:20,30,40,40 --show
+    new does "$1" online
+
+    settle
+    before="$(new digest "$1")"
+    settle
+    [ "$(new digest "$1")" = "$before" ] || fail "the two programs go on merging $look"
+    [ "$(shown new "$1")" = "$(shown old "$2")" ] || fail "the two programs show different pictures for $look"
+    new as "$1" info "$photo" | grep -q "\"summary\":\"${look#*:}, cropped, 1 box\"" || fail "a change is lost beside $look"
+  done
+  held "edits of both programs come to rest, and both show one picture with all changes"
+}
+
 # people USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 people() {
   new does "$1" name-person Oma blue.bmp --box 0.1,0.2,0.3,0.4
@@ -260,7 +286,7 @@ share() {
     held "the old program verifies a version with another background"
   fi
   links "$@"
-  for story in apart late_preview shown_edit everyday_edits merged_edit people notes versions; do
+  for story in apart late_preview shown_edit everyday_edits merged_edit edits_of_two_releases people notes versions; do
     if [ "$a" = new ]; then "$story" "$owner" "$guest"; else "$story" "$guest" "$owner"; fi
   done
   shutting_out "$@"

@@ -112,7 +112,7 @@ test("the next vote starts from the kept result, in the editor too", async ({ pa
   await proposal(page, "Sepia").click();
   await expectHeading(page, /lake\.crop-0-0-200-200\.jpg/);
   await button(page, "Keep it").click();
-  await expect.poll(shownName).toBe("lake.crop-0-0-200-200.sepia.jpg");
+  await expect.poll(shownName).toBe("lake.crop-0-0-200-200+sepia.jpg");
   await expectPictures(page);
   await shot(page, "stage-second-vote");
 });
@@ -126,7 +126,7 @@ test("Undo takes the kept result back, and the next vote starts from the edit th
   await open(alice, `#/album/${album.id}/stage`);
 
   await button(page, "Keep it").click();
-  await expectHeading(page, /^Kept as covered\.sepia/);
+  await expectHeading(page, /^Kept as lake\.hide/);
   await button(page, "Undo").click();
   await expect(button(page, "Keep it")).toBeVisible();
   expect(await namesIn(album)).toEqual(["covered.jpg", "lake.jpg"]);
@@ -179,7 +179,7 @@ test("a film comes onto the stage only if its clip may be added @desktop", async
   await expectPictures(page);
 });
 
-test("the stage starts from the shown edit, and asks before a winner uncovers what was hidden meanwhile", async ({ page, open, alice, newAlbum }) => {
+test("the stage starts from the shown edit, and asks only if a winner clashes with a later edit", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: [{ name: "kid.jpg" }] });
   const shownName = async () => (await album.run(alice, "info", "kid.jpg")).image.stack.shows.name;
   await album.run(alice, "filter", "kid.jpg", "hide:20,20,120,120", "--show", "--as", "covered.jpg");
@@ -198,17 +198,19 @@ test("the stage starts from the shown edit, and asks before a winner uncovers wh
     await button(page, "Keep it").click();
   }
   await keepWinner("sepia");
-  await expect.poll(shownName).toBe("covered.sepia.jpg");
+  await expect.poll(shownName).toBe("kid.hide-20-20-120-120+sepia.jpg");
 
-  await keepWinner("invert", () => album.run(alice, "filter", "kid.jpg", "hide:150,20,40,40", "--show", "--as", "twice.jpg"));
-  const question = page.getByRole("dialog", { name: "Show what was hidden?" });
-  await expect(question).toContainText("kid.jpg");
+  await keepWinner("invert", () => album.run(alice, "filter", "kid.jpg", "hide:150,20,40,40+golden", "--as", "twice.jpg"));
+  const question = page.getByRole("dialog", { name: "Somebody else has edited this photo meanwhile." });
+  await expect(question).toBeVisible();
   await checkAccessible(page);
-  await shot(page, "stage-uncover");
+  await shot(page, "stage-clash");
   await question.getByRole("button", { name: "Cancel" }).click();
-  await expect(button(page, "Keep it")).toBeHidden();
-  await expect(page.getByText("The next vote starts from what the album shows now.")).toBeVisible();
   expect(await shownName()).toBe("twice.jpg");
+
+  await button(page, "Keep it").click();
+  await question.getByRole("button", { name: "Save" }).click();
+  await expect.poll(shownName).toBe("kid.hide-2+invert.jpg");
 });
 
 test("a winner that is made by shared work is drawn from its strips, turned as the album shows it @desktop", async ({ page, open, alice, newAlbum }) => {

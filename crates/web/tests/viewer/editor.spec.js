@@ -360,6 +360,19 @@ test("steps that were added one by one are resumed from the original, with the b
   await expect(recipe).toHaveValue("hide:240,620,80,60+resize:300+look:sepia");
 });
 
+test("Save keeps a look that has come while the editor was open @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
+  const { editor, recipe, button, settled } = await edit({ page, open }, album, "quarters.png");
+  await recipe.fill("crop:0,0,600,400");
+  await recipe.press("Tab");
+  await settled();
+
+  await album.run(alice, "filter", "quarters.png", "golden+hide:5,5,20,20");
+  await button("Save").click();
+  await expect(editor).toBeHidden();
+  expect((await versionsOf(album)).map((version) => version.recipe)).toEqual(["hide:5,5,20,20+crop:0,0,600,400+look:golden"]);
+});
+
 test("a click finds the white balance, a recent look is offered, and the result can be a new photo", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1, files: [makeQuarters("0xc8a078")] });
   await album.run(alice, "filter", "photo-1.jpg", "hide:1,1,9,9+crop:0,0,50,50+exposure:0.4+warmth:12");
