@@ -202,6 +202,9 @@ impl Show for FilteredImage {
             return remarks.finish(Page::default());
         }
         if let [photo] = &remarks.edited[..] {
+            let is_long = |whole: &&str| whole.len() > RECIPE_COLUMNS;
+            let summary = self.image.recipe.as_deref().filter(is_long).map(filters::edit::summary);
+            let recipe = summary.map_or(recipe, |summary| shorten(&summary, RECIPE_COLUMNS));
             let out = format!(
                 "edited {} in {}: {recipe}\n",
                 shorten(photo, IMAGE_NAME_COLUMNS),
