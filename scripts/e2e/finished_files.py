@@ -139,7 +139,9 @@ def check_outsiders(alice: Machine, finished: dict[str, bytes]) -> None:
 
             with DIRECT.open(f"{address}?finished") as answer:
                 assert answer.headers.get_filename() == finished_name
-                assert answer.read() == finished[finished_name], name
+                download = answer.read()
+            check(f"a guest's {name}", download, upright(finished[finished_name]))
+            assert not has_preview(download) and b"edited" not in download, f"a guest's {name} has a preview or the album's tags"
 
         # Nothing can listen on port 0. The files are read from the folder.
         url = alice("publish", "space", "--url", "http://127.0.0.1:0", "--tag", "edited", "--originals", *flags)["url"]

@@ -186,6 +186,7 @@ def wait_until(what: str, is_so: Callable[[], object]) -> None:
 class Play:
     def __init__(self, alice: Machine, bob: Machine, page: Page, seed: int, is_released: bool) -> None:
         self.is_released = is_released
+        self.consent = [] if is_released else ["--yes"]
         self.page = page
         self.alice = alice
         self.bob = bob
@@ -287,12 +288,12 @@ class Play:
         }[photo.cut]
 
         version = self.do("filter", self.names[photo.still], recipe, "--as", self.new_name(".jpg"))["image"]
-        self.do("set-top", version["name"])
+        self.do("set-top", version["name"], *self.consent)
         photo.edit = version["hash"]
         photo.is_disputed = False
 
     def uncrop(self, photo: Photo) -> None:
-        self.do("set-top", self.names[photo.still])
+        self.do("set-top", self.names[photo.still], *self.consent)
         photo.edit = photo.cut = None
         photo.has_consent = True
         photo.is_disputed = False
@@ -324,7 +325,7 @@ class Play:
 
         name = self.names[photo.still]
         wants_original = photo.edit and self.random.random() < 0.5
-        choice = ["set-top", name] if wants_original else ["filter", name, f"resize:{self.next_edit() + 300}", "--show"]
+        choice = ["set-top", name, "--yes"] if wants_original else ["filter", name, f"resize:{self.next_edit() + 300}", "--show"]
         has_bob_cut = bool(photo.cut) and not wants_original
         ratings = self.random.choice([0, 5]) if ratings is None else ratings
 
@@ -395,7 +396,7 @@ class Play:
 
     def remove_edit(self, photo: Photo) -> None:
         if photo.edit in self.names:
-            self.do("remove-image", self.names[photo.edit], "--no-stacks")
+            self.do("remove-image", self.names[photo.edit], "--no-stacks", *self.consent)
 
     def rename(self, photo: Photo) -> None:
         self.do("rename-image", self.names[photo.still], self.new_name(".jpg"))

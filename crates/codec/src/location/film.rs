@@ -135,9 +135,6 @@ impl Sifter<'_, '_> {
 
     /// The samples of the dropped tracks lie between the others, and so do the logs of some dashboard cameras.
     fn keep_only_played(&mut self, data: Range<u64>) {
-        if std::env::var("BREAK").as_deref() == Ok("4") {
-            return;
-        } // BREAK
         let Some(played) = self.played else { return };
         let first = played.partition_point(|range| range.end <= data.start);
 

@@ -131,9 +131,6 @@ impl Arguments {
     }
 
     fn purpose(&self) -> Purpose {
-        if std::env::var("BREAK").as_deref() == Ok("5") && self.size.is_none() {
-            return Purpose::OWN_PICTURE;
-        } // BREAK
         // A converted photo is meant to be passed on, so it must not show what an edit leaves out.
         if !(self.shown || self.wants_jpegs() || self.strip_gps || self.pattern.is_some()) {
             return Purpose::Archive;

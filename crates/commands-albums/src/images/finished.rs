@@ -403,9 +403,6 @@ impl Finishing {
             xmp: said.to_xmp(),
             iptc: None,
         };
-        let listed = move |own: &Metadata| {
-            if std::env::var("BREAK").as_deref() == Ok("3") { own.clone() } else { listed(own) }
-        }; // BREAK
         let (bytes, lacks_frames) = self.write_anew(decoder, &bytes, listed).await?;
 
         let touches =

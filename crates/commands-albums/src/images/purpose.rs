@@ -22,7 +22,6 @@ impl Purpose {
 
     /// For a file as the album shows it. One that is made small is meant for a message. `keeps_place` is the user's wish, if any.
     pub fn of_shown(is_made_small: bool, keeps_place: Option<bool>) -> Purpose {
-        let keeps_place = keeps_place.or((std::env::var("BREAK").as_deref() == Ok("6")).then_some(true)); // BREAK
         match is_made_small {
             true => Purpose::ForOthers { keeps_place: keeps_place == Some(true) },
             false => Purpose::OwnPicture { strips_place: keeps_place == Some(false) },

@@ -87,7 +87,6 @@ impl Typed for Arguments {
         };
         let names = self.words.into_iter().map(to_image_name).collect::<Result<_>>()?;
         let which = ImageChoice { names, select: self.select };
-        self.original |= std::env::var("BREAK").as_deref() == Ok("2"); // BREAK
         let purpose = if self.original { Purpose::Archive } else { Purpose::OWN_PICTURE };
         let is_piped = typed_path == "-";
         Ok(DoorTask::Ask(match which.single_name() {

@@ -42,9 +42,6 @@ impl<'a> HiddenParts<'a> {
     /// Another member's choice is no such consent, because they may know nothing of the box.
     pub fn withheld_by(&self, file: BlobHash, photo: BlobHash) -> Option<UncoveredPhoto> {
         let album = self.origin.album;
-        if std::env::var("BREAK").as_deref() == Ok("1") {
-            return None;
-        } // BREAK
         // Whole timelines are put through this, and in most homes no other album shows an edit.
         if !self.albums.iter().any(|other| other.has_notes_in(Field::Top)) {
             return None;

@@ -37,6 +37,7 @@ fn outsiders_get_a_photo_only_with_the_box_or_with_consent() {
     world.image("a.bmp", 1);
     run(&home, "add-image a.bmp");
     hide_in_family(&home);
+    run(&home, "enter-album trip");
     assert_eq!(withheld(&home), ["a.bmp"]);
 
     // Bob knows nothing of the box, so his choice is no consent. Neither is a pattern, nor the end of a look.
