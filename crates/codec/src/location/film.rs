@@ -129,8 +129,12 @@ impl Sifter<'_, '_> {
             }
         }
 
-        // What follows the last box.
-        self.fill(end..range.end, [0; 4]);
+        // What follows the last box becomes one too, if it has room for a head.
+        if range.end.saturating_sub(end) >= 8 {
+            self.drop_box(&Part { kind: [0; 4], start: end, body: end + 8..range.end, is_whole: false });
+        } else {
+            self.fill(end..range.end, [0; 4]);
+        }
     }
 
     /// The samples of the dropped tracks lie between the others, and so do the logs of some dashboard cameras.

@@ -19,9 +19,11 @@ const PNG_PLAIN: [&[u8]; 36] = [
     b"fdAT", b"oFFs", b"pCAL", b"sCAL", b"gIFg", b"gIFt", b"gIFx", b"sTER", b"vpAg", b"caNv", b"orNT",
     b"iDOT", b"CgBI", b"gdAT",
 ];
-/// Keywords of texts that do not tell where a picture was taken (PNG, 3rd edition, §11.3.3): who made it, when, and with what.
-const PLAIN_KEYWORDS: [&[u8]; 7] =
-    [b"Author", b"Copyright", b"Creation Time", b"Disclaimer", b"Software", b"Source", b"Warning"];
+/// Keywords of texts that stay (PNG, 3rd edition, §11.3.3): the caption, and who made the picture, when, and with what.
+const PLAIN_KEYWORDS: [&[u8]; 9] = [
+    b"Title", b"Description", b"Author", b"Copyright", b"Creation Time", b"Disclaimer", b"Software",
+    b"Source", b"Warning",
+];
 
 impl Stripper {
     /// Returns the file without the location. `None` if it ends before its last chunk.

@@ -113,7 +113,7 @@ fn an_export_of_what_is_shown_has_one_file_for_each_photo() {
 
     run(&home, "filter single.bmp crop:1,0,3,2 --show --as crop.webp");
     refuses(&home, "export out --shown", "another content");
-    run(&home, "remove-image crop.webp");
+    run(&home, "remove-image crop.webp --yes");
     refuses(&home, "export other --shown", "not written: single.bmp");
     assert_eq!(files(&world, "other"), ["DSC_1.JPG", "IMG_1.JPG"]);
 }
@@ -143,7 +143,7 @@ fn an_export_as_small_jpegs_keeps_crops_and_adds_nothing_to_the_album() {
     assert_eq!(run(&home, "export small --size 50")["already"], 2);
     assert_eq!(run(&home, "get-images")["images"], images_before);
 
-    run(&home, "remove-image crop.webp");
+    run(&home, "remove-image crop.webp --yes");
     refuses(&home, "export other --size 50", "not written: a.bmp");
     refuses(&home, "export other --size 50 --follow", "cannot be used with");
 }
