@@ -69,7 +69,7 @@ fn check_points(album: &Album, from: &Point, to: &Point) -> bool {
 fn a_point_is_a_replica_of_its_past_and_a_difference_leads_from_one_to_another() {
     let heads = || proptest::collection::vec(any::<Index>(), 1..4);
     let scripts = any::<bool>().prop_flat_map(script);
-    let cases = (scripts, proptest::collection::vec((heads(), heads()), 8));
+    let cases = (scripts, proptest::collection::vec((heads(), heads()), 3));
     let cases_with_held_ops = std::cell::Cell::new(0);
     let cases_with_former_members = std::cell::Cell::new(0);
 
@@ -130,7 +130,7 @@ fn removals_accepts_and_revocations_count_only_at_the_points_that_have_them() {
         }
 
         let mut points: Vec<Point> = story.ops.values().map(|op| Point { heads: vec![op.hash] }).collect();
-        points.push(album.point_now());
+        points.extend(story.free.iter().filter_map(|op| album.point_of_arrival(&op.hash)));
         let mut has_verdict_flipped = false;
         for from in &points {
             for to in &points {

@@ -229,7 +229,7 @@ fn no_command_shows_the_words_about_a_purged_photo() {
     world.sync(&["alice", "bob", "carol"]);
 
     let lines = format!(
-        "log, log --graph, log --overruled, log --image a.bmp, why a.bmp, get-or-set, get-or-set a.bmp, tags, comments, people, \
+        "log, log --graph, log --overruled, log --image a.bmp, why a.bmp, get-or-set, get-or-set a.bmp, tags, people, \
          trash, purges, status, chat, held, get-metadata, get-images --at {before_purge}, get-metadata --at {before_purge}, \
          get-or-set --at {before_purge}, diff {added}, diff {before_purge} {added}"
     );

@@ -7,7 +7,19 @@ use commands_core::prelude::*;
 /// Width of what an op says, in columns.
 const SAYS_COLUMNS: usize = 60;
 
-/// `← alice  trip  edits  alice:6 rating cat.jpg 5  562 B  new`
+/// What can become of an op, as the node calls it and as people read it.
+const OP_FATES: [(&str, &str); 5] = [
+    ("new", "new"),
+    ("known", "known"),
+    ("waiting", "waiting for its past"),
+    ("refused", "refused"),
+    ("forwarded", "forwarded"),
+];
+/// The same for a whole message.
+const MESSAGE_FATES: [(&str, &str); 3] =
+    [("lost", "lost"), ("gap", "after a gap"), ("differs", "heads differ")];
+
+/// `← alice  trip  edits gossip  alice:6 rating cat.jpg 5  562 B  new`
 pub fn text(message: &MessageLine) -> String {
     let arrow = if message.direction == MessageLine::IN { '←' } else { '→' };
     let peer = message.user.clone().unwrap_or_else(|| human::short_id(&message.device));
@@ -16,8 +28,12 @@ pub fn text(message: &MessageLine) -> String {
     if message.op_count > ops.len() as u64 {
         ops.push(format!("({} ops)", message.op_count));
     }
-    let outcome: Vec<String> =
-        message.outcome.iter().map(|(fate, count)| fate_text(fate, *count, message)).collect();
+    let outcome_text = |(fate, words): &(&str, &str)| {
+        let count = *message.outcome.get(*fate)?;
+        let is_of_some_ops = count < message.op_count && OP_FATES.iter().any(|(of_op, _)| of_op == fate);
+        Some(if is_of_some_ops { format!("{count} {words}") } else { (*words).to_owned() })
+    };
+    let outcome: Vec<String> = OP_FATES.iter().chain(&MESSAGE_FATES).filter_map(outcome_text).collect();
 
     let parts = [
         format!("{arrow} {}", shorten(&peer, USER_NAME_COLUMNS)),
@@ -46,15 +62,4 @@ fn op_text(op: &SentOp, is_only_op: bool) -> String {
         text += &format!(" {}", shorten(says, SAYS_COLUMNS));
     }
     text
-}
-
-fn fate_text(fate: &str, count: u64, message: &MessageLine) -> String {
-    let words = match fate {
-        "gap" => return "after a gap".to_owned(),
-        "differs" => return "heads differ".to_owned(),
-        "lost" => return "lost".to_owned(),
-        "waiting" => "waiting for its past",
-        other => other,
-    };
-    if count < message.op_count { format!("{count} {}", clean(words)) } else { clean(words).into_owned() }
 }
