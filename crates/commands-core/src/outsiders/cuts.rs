@@ -196,9 +196,6 @@ impl<'a> Edits<'a> {
         let shown = self.with_chosen_boxes(&photo, new.original, self.value_of_file(new.original, shown)?);
         let (base, new) = (self.value_of_file(new.original, base)?, self.value_of(new)?);
 
-        if std::env::var("BREAK").as_deref() == Ok("e4") {
-            return Some(Edit::merge(&shown, &new, &shown));
-        } // BREAK
         // A box on another photo's background cannot follow a new crop.
         let merged = Edit::merge(&base, &new, &shown);
         (merged.edit.has_boxes_of(&shown) || !new.has_boxes_of(&base)).then_some(merged)

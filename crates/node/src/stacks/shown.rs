@@ -91,9 +91,6 @@ impl Stacks {
         // `None` stands for the original.
         let mut rivals: Vec<Option<ImageView>> =
             album.unreplaced_values(top, Field::Top).into_iter().map(version_of).collect();
-        if std::env::var("BREAK").as_deref() == Ok("e3") {
-            rivals.truncate(1);
-        } // BREAK
         if rivals.len() < 2 {
             return rivals.pop().flatten().map(|version| (version, true));
         }

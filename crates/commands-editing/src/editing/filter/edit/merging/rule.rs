@@ -28,17 +28,6 @@ pub struct DueMerge {
 impl DueMerge {
     /// `None` if the edit has no recipe.
     fn new(photo: BlobHash, rivals: &[Choice], edit: &Edit) -> Option<Self> {
-        if std::env::var("BREAK").as_deref() == Ok("e2") {
-            let text = edit.to_string();
-            let mut steps: Vec<&str> = text.split('+').collect();
-            steps.sort_by_key(|step| !step.starts_with("warmth"));
-            return Some(DueMerge {
-                photo,
-                rival_ids: rivals.iter().map(|rival| rival.id).collect(),
-                rival_pictures: Vec::new(),
-                recipe: steps.join("+").parse().ok()?,
-            });
-        } // BREAK
         Some(DueMerge {
             photo,
             rival_ids: rivals.iter().map(|rival| rival.id).collect(),
@@ -57,9 +46,6 @@ pub fn due_merges(album: &Album, device: &PublicKey) -> Vec<DueMerge> {
 /// The edits that an undo of these facts calls for. Where later edits were built on an undone one, its changes are taken out of them.
 /// The answer is the same before and after the undo.
 pub fn due_after_undo(album: &Album, undone: &[FactId]) -> Vec<DueMerge> {
-    if std::env::var("BREAK").as_deref() == Ok("e5") {
-        return Vec::new();
-    } // BREAK
     let notes: Vec<(BlobHash, &FactId)> =
         undone.iter().filter_map(|id| Some((photo_of_choice(album, id)?, id))).collect();
     let histories = album.choice_histories(&notes.iter().map(|(photo, _)| *photo).collect());
@@ -117,8 +103,7 @@ fn merge_of(album: &Album, photo: BlobHash, history: &ChoiceHistory<'_>) -> Opti
     // Two releases may make different files of the same values, and would then answer each other forever.
     let mut folding = Folding::new(album, photo, history)?;
     let edits = folding.edits_of(&rivals)?;
-    if edits.windows(2).all(|pair| pair[0] == pair[1]) && !(std::env::var("BREAK").as_deref() == Ok("e1")) {
-        // BREAK
+    if edits.windows(2).all(|pair| pair[0] == pair[1]) {
         return None;
     }
     DueMerge::new(photo, &rivals, &folding.merged(&rivals)?)
