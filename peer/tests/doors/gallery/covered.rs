@@ -490,7 +490,8 @@ fn cuts_are_compared_by_where_they_lie_in_the_original() {
         ("crop:10,10,40,30", "rotate:270+crop:24,10,30,40", json!(false)),
         ("crop:10,10,40,30+hide:2,2,8,8", "hide:12,12,8,8+crop:10,10,40,30", Value::Null),
         ("crop:10,10,40,30+hide:2,2,8,8", "hide:2,2,8,8+crop:10,10,40,30", json!(true)),
-        ("resize:48+hide:5,5,5,5", "hide:10,10,10,10", Value::Null),
+        // A box on a resized picture has grown by all that the resizing mixes into it.
+        ("resize:48+hide:5,5,5,5", "hide:5,5,21,21", Value::Null),
         ("hide:80,10,99,10", "hide:80,10,16,10", Value::Null),
         ("hide:80,10,10,10", "crop:0,0,80,64", Value::Null),
         ("hide:80,10,10,10", "crop:0,0,82,64", json!(true)),

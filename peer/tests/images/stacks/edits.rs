@@ -62,7 +62,7 @@ fn an_edit_of_many_keeps_each_crop_in_one_recipe() {
     refuses(&home, "filter a.grayscale.webp invert --show", "leaves out of a.bmp");
     assert_eq!(run(&home, "set-top --filter grayscale")["kept_edits"], json!(["a.bmp"]));
 
-    run(&home, "set-top a.grayscale.webp");
+    run(&home, "set-top a.grayscale.webp --yes");
     assert_eq!(recipe_of(&home, "a.bmp"), "grayscale");
 
     run(&home, "set-top a.bmp");
@@ -217,7 +217,7 @@ fn a_crop_that_has_lost_withholds_its_photo_until_somebody_chooses() {
     refuses(&alice, "copy-image a.bmp --to best", "crop.webp leaves out");
     assert_eq!(names_in(&view()["withheld"]), ["a.bmp"]);
 
-    run(&alice, "set-top a.invert.webp");
+    run(&alice, "set-top a.invert.webp --yes");
     assert_eq!(names_in(&view()["photos"]), ["a.bmp", "b.bmp"]);
 
     world.sync(&both);
