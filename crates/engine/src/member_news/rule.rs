@@ -171,12 +171,19 @@ impl Verdict {
             return Role::None;
         }
 
-        let lowers = |change: &&RoleChange| {
-            let has_rank = Some(change.by) == album.owner() || role < Role::Curator;
-            change.is_limit && !change.is_removal() && has_rank && self.trusts(album, change)
+        let is_credible = |change: &&RoleChange| {
+            let has_rank = Some(change.by) == album.owner() || role.max(change.role) < Role::Curator;
+            change.user == *user && !change.is_removal() && has_rank && self.trusts(album, change)
         };
-        let about_user = self.pending.iter().filter(|change| change.user == *user);
-        about_user.filter(lowers).map(|limit| limit.role).fold(role, Role::min)
+        let changes: Vec<&RoleChange> = self.pending.iter().filter(is_credible).collect();
+
+        // A grant with a higher Lamport time has probably seen a limit. Nobody stays a curator on such a guess.
+        let role_after = |limit: &&RoleChange| {
+            let later = changes.iter().filter(|it| it.lamport > limit.lamport);
+            let undoing = later.filter(|it| it.role < Role::Curator || it.device == limit.device);
+            undoing.map(|it| it.role).fold(limit.role, Role::max)
+        };
+        changes.iter().filter(|change| change.is_limit).map(role_after).fold(role, Role::min)
     }
 
     fn trusts(&self, album: &Album, change: &RoleChange) -> bool {

@@ -1,7 +1,5 @@
 //! What the hostile member does, and a thief with a member's device. They write into any album that they have.
 
-use std::collections::BTreeSet;
-
 use crdt::carry::Scope;
 use crdt::fact::{Fact, Role};
 use crdt::{Album, Draft};
