@@ -249,7 +249,7 @@ fn a_vault_that_was_forgotten_with_the_database_may_have_the_last_copy() {
 
     let status = alice.run(&["status"], "").out;
     assert!(!status.contains("LOST") && status.contains("not used here"), "{status}");
-    assert!(refused(&alice, &["remove-vault", "stick"], "denied").contains(&name_of(1)));
+    assert!(refused(&alice, &["remove-vault", "stick"], "usage").contains(&name_of(1)));
 
     alice.ok(&add_vault);
     alice.ok(&["save", &name_of(1), "back.bmp"]);

@@ -165,10 +165,13 @@ fn new_members_are_told_of_a_part_that_another_album_hides() {
             "enter-album trip",
         ],
     );
-    let run = |line: &str| home.json(&Vec::from_iter(line.split(' ')));
-    let hidden = json!([{"photo": "1.bmp", "edit": "covered.png", "hides": true, "album": "family"}]);
 
-    assert_eq!(run("add-user bob --yes")["uncovered"], hidden);
+    let unasked = home.run(&["add-user", "bob"], "");
+    assert!(
+        unasked.code == 2 && unasked.err.contains("what covered.png hides in 1.bmp, in the album family"),
+        "{unasked:?}"
+    );
+    home.ok(&["add-user", "bob", "--yes"]);
 }
 
 #[test]
@@ -189,10 +192,18 @@ fn a_copy_tells_of_a_part_that_another_album_hides_but_not_of_its_crop() {
         ],
     );
 
-    let copy = || home.json(&["copy-image", "*.bmp", "--album", "trip", "--to", "club"]);
-    let hidden = json!([{"photo": "1.bmp", "edit": "covered.png", "hides": true, "album": "family"}]);
-    assert_eq!(copy()["uncovered"], hidden);
-    assert_eq!(copy().get("uncovered"), None, "the album has the photo by now");
+    let copy = |names: &str, flag: &str| {
+        home.run(&["copy-image", names, "--album", "trip", "--to", "club", flag], "")
+    };
+    assert_eq!(copy("2.bmp", "--no-input").code, 0);
+
+    let unasked = copy("*.bmp", "--no-input");
+    assert!(
+        unasked.code == 2 && unasked.err.contains("what covered.png hides in 1.bmp, in the album family"),
+        "{unasked:?}"
+    );
+    assert_eq!(copy("*.bmp", "--yes").code, 0);
+    assert_eq!(copy("*.bmp", "--no-input").code, 0, "the album has the photo by now");
 }
 
 #[test]

@@ -68,7 +68,7 @@ fn twins_go_together_as_far_as_the_user_may_remove_them() {
     alice.ok(&["create-album", "other"]);
     alice.ok(&["enter-album", "trip"]);
     let cases: [(&[&str], usize); 5] = [
-        (&["remove-image", "x.bmp", "--json"], 2),
+        (&["remove-image", "x.bmp", "--json"], 1),
         (&["remove-image", "--by", "bob"], 2),
         (&["remove-image", "x.bmp"], 1),
         (&["remove-image", "x*", "--no-stacks"], 1),

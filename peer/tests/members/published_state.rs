@@ -224,12 +224,12 @@ fn a_photo_whose_edit_was_removed_is_named_as_withheld_until_it_is_chosen() {
     alice.ok(&["set-top", "cropped.png"]);
     publish(&alice, NOWHERE, &[]);
 
-    alice.ok(&["remove-image", "cropped.png"]);
+    alice.ok(&["remove-image", "cropped.png", "--yes"]);
     let withheld = link(&alice);
     assert!(withheld["images"] == 0 && withheld["left_out"][0]["name"] == "photo1.bmp", "{withheld}");
     assert_eq!(alice.json(&["export", "--web", "page"])["web"]["withheld"], withheld["left_out"]);
 
-    alice.ok(&["set-top", "photo1.bmp"]);
+    alice.ok(&["set-top", "photo1.bmp", "--yes"]);
     assert_eq!(link(&alice)["images"], 1);
 }
 
@@ -240,7 +240,7 @@ fn taking_a_crop_back_says_who_sees_the_whole_photo() {
     alice.ok(&["add-image", "photo1.bmp"]);
     alice.ok(&["filter", "photo1.bmp", "crop:0,0,2,2", "--as", "cropped.png"]);
     let warns = |words: &[&str]| {
-        let run = alice.run(words, "");
+        let run = alice.run(&[words, &["--yes"]].concat(), "");
         assert_eq!(run.code, 0, "{}", run.err);
         run.err.contains("replaces the edit is seen by whoever has alice's link")
     };

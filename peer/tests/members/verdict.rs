@@ -89,7 +89,7 @@ fn a_removed_member_is_told_that_waiting_sends_nothing() {
     bob.ok(&["offline"]);
     world.image("late.bmp", 1);
     bob.ok(&["add-image", "late.bmp"]);
-    alice.ok(&["remove-user", "bob"]);
+    alice.ok(&["remove-user", "bob", "--yes"]);
     bob.ok(&["online"]);
 
     wait_for("the remark", || bob.ok(&["status"]).contains("nothing is sent in an album").then_some(()));
@@ -107,7 +107,7 @@ fn a_removed_member_counts_only_their_own_places_and_can_copy_what_is_here() {
     wait_for_verdict(&bob, "2 photos: all on 2 computers");
     bob.ok(&["free-space", "--yes", "freed.bmp"]);
 
-    alice.ok(&["remove-user", "bob"]);
+    alice.ok(&["remove-user", "bob", "--yes"]);
     wait_for("the removal", || cautions(&bob, "removed").pop());
     let status = bob.ok(&["status"]);
     assert!(

@@ -65,7 +65,7 @@ fn an_edit_of_many_keeps_each_crop_in_one_recipe() {
     run(&home, "set-top a.grayscale.webp --yes");
     assert_eq!(recipe_of(&home, "a.bmp"), "grayscale");
 
-    run(&home, "set-top a.bmp");
+    run(&home, "set-top a.bmp --yes");
     refuses(&home, "filter a.bmp hide:0,0,1,2+crop:1,0,3,2 --show", "nothing is hidden");
 }
 

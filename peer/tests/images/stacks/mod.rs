@@ -133,7 +133,7 @@ fn a_stack_is_removed_and_restored_together() {
         (&["dusk.jpg"], &["dusk.jpg"]),
         (&["*.NEF"], &["DSC_1.NEF"]),
         (&["DSC_1.JPG", "--no-stacks"], &["DSC_1.JPG"]),
-        (&["DSC_1.JPG", "--json"], &["DSC_1.JPG"]),
+        (&["IMG_1.JPG", "--json"], &["IMG_1.JPG", "IMG_1.MOV"]),
     ] {
         home.ok(&[&["remove-image"], words].concat());
         assert_eq!(gone(&home), expected, "{words:?}");
@@ -148,7 +148,7 @@ fn a_stack_is_removed_and_restored_together() {
     for name in ["DSC_1.JPG", "dusk.jpg"] {
         assert_ne!(home.run(&["remove-image", name], "").code, 0, "{name}");
     }
-    home.ok(&["restore", "DSC_1.JPG", "--json"]);
+    home.ok(&["restore", "DSC_1.JPG", "--no-stacks"]);
     assert_eq!(gone(&home), ["DSC_1.NEF", "dusk.jpg"]);
     home.ok(&["undo"]);
     home.ok(&["restore", "DSC_1.NEF"]);
@@ -162,8 +162,11 @@ fn a_stack_is_removed_and_restored_together() {
     home.ok(&["remove-image", "copy.jpg"]);
     assert_eq!(gone(&home), ["dusk.jpg"]);
 
-    assert_eq!(names_in(&home.json(&["purge", "DSC_1.JPG", "--yes"])["purged"]), ["DSC_1.JPG", "dusk.jpg"]);
-    home.ok(&["purge", "IMG_1.JPG", "--yes", "--stacks"]);
+    assert_eq!(
+        names_in(&home.json(&["purge", "DSC_1.JPG", "--yes", "--no-stacks"])["purged"]),
+        ["DSC_1.JPG", "dusk.jpg"]
+    );
+    home.ok(&["purge", "IMG_1.JPG", "--yes"]);
     assert_eq!(
         home.names().into_iter().collect::<BTreeSet<_>>(),
         ["DSC_1.NEF", "single.bmp"].map(String::from).into()
