@@ -295,6 +295,9 @@ fn did_you_mean_knows_other_words_and_offers_no_opposite() {
     }
     let in_shell = World::new().home("alice").run(&["dir"], "").err;
     assert!(in_shell.contains("did you mean calotype get-images or calotype list?"), "{in_shell}");
+
+    let with_album = World::new().home("alice").run(&["get-imges", "--album", "old"], "").err;
+    assert!(with_album.contains("did you mean calotype get-images --album old?"), "{with_album}");
 }
 
 #[test]

@@ -212,13 +212,14 @@ fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) 
     Failure::new(Code::Usage, format!("{command_name} does not know \"{}\"", typed.escape_debug()), hint)
 }
 
-/// The command as it is typed at the prompt or in the shell: `/addImage`, or `calotype add-image`. Arguments may follow the name.
+/// The command with its mark, so that the door spells it, and adds the line's `--album` and `--home`. Arguments may follow the name.
 fn spell_command(words: &str, spelling: Spelling) -> String {
     let (name, arguments) = words.split_at(words.find(' ').unwrap_or(words.len()));
-    match spelling {
-        Spelling::Slash => format!("\0/{}{arguments}", names::to_camel_case(name)),
-        Spelling::Shell => format!("calotype {words}"),
+
+    if spelling == Spelling::Shell && crate::registry::typed_command(name).is_none() {
+        return format!("\0calotype {words}");
     }
+    format!("\0/{}{arguments}", names::to_camel_case(name))
 }
 
 /// The arguments of a command, as in `NAME STARS`.

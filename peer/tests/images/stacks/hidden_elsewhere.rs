@@ -113,5 +113,6 @@ fn a_copy_with_its_edit_says_that_members_get_the_original() {
     for line in ["create-album family", "add-image a.bmp", "filter a.bmp hide:0,0,2,2 --show"] {
         run(&home, line);
     }
-    assert_eq!(run(&home, "copy-image a.bmp --to trip --yes")["uncovered"][0]["album"], "family");
+    refuses(&home, "copy-image a.bmp --to trip", "in the album family");
+    run(&home, "copy-image a.bmp --to trip --yes");
 }
