@@ -24,6 +24,8 @@ def list_ms(peers: Peers, flag: str, word: str, change: str | None) -> float:
     for run in range(RUNS):
         if change == "rate-image":
             peers.run("a", "rate-image", "1.jpg", str(run))
+        elif change == "add-image":
+            peers.run("a", "add-image", f"new{flag}-{run}.jpg", f"hash{flag}-{run}", "1000")
         elif change == "caption":
             peers.run("a", "caption", "1.jpg", f"number {run}")
 
@@ -39,7 +41,8 @@ def measure(peers: Peers, entries: int) -> None:
         peers.run("a", "tag", tag, pattern)
 
     print("| word | after | `--tag`, ms | `--match`, ms | ratio |\n|---|---|---|---|---|")
-    for word, change in [*((tag, None) for tag in TAGS), ("best", "rate-image"), ("best", "caption")]:
+    changes = ["rate-image", "caption", "add-image"]
+    for word, change in [*((tag, None) for tag in TAGS), *(("best", change) for change in changes)]:
         by_tag, by_match = (list_ms(peers, flag, word, change) for flag in ("--tag", "--match"))
         print(f"| {word} | {change or 'no change'} | {by_tag:.0f} | {by_match:.0f} | {by_match / by_tag:.1f} |", flush=True)
 

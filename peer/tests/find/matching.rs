@@ -171,6 +171,15 @@ fn words_and_flags_agree_about_the_ratings_of_a_stack() {
     alice.ok(&["untag", "best", "a.jpg"]);
     alice.ok(&["tag", "best", "c.jpg"]);
     assert_eq!(names(&alice, "get-images --match best"), "c");
+    alice.ok(&["name-person", "Anna", "d.jpg"]);
+    assert_eq!(names(&alice, "get-images --match Anna"), "d");
+    alice.ok(&["rename-person", "Anna", "Mum"]);
+    assert_eq!(
+        [names(&alice, "get-images --match Anna"), names(&alice, "get-images --match Mum")],
+        ["", "d"]
+    );
+    alice.ok(&["rename-image", "d.jpg", "harbour.jpg"]);
+    assert_eq!(names(&alice, "get-images --match harbour"), "harbour");
 }
 
 #[test]

@@ -99,7 +99,7 @@ fn a_club_gets_from_its_cards_to_the_newspaper() {
     assert!(replies["/getImages"].contains("2000-01-01 03:15:00"), "{replies:?}");
 
     let mut exiftool = Command::new("exiftool");
-    exiftool.args(["-j", "-fileOrder", "FileName", "-FileName", "-XMP:Description", "-XMP:Creator"]);
+    exiftool.args(["-q", "-j", "-fileOrder", "FileName", "-FileName", "-XMP:Description", "-XMP:Creator"]);
     exiftool.args(["-DateTimeOriginal", "-GPSLatitude"]).arg(world.path("paper"));
     let files: Vec<Value> = serde_json::from_slice(output_of(&mut exiftool).as_ref()).unwrap();
     let facts = |file: &Value| {

@@ -155,6 +155,26 @@ impl Catalog {
         }
     }
 
+    /// Adds a text of a picture.
+    pub fn add_text(&mut self, picture: u32, field: Field, text: &str) {
+        self.texts.add(picture, field, text);
+    }
+
+    /// Forgets the captions, tags, comments and people, which change far more often than the pictures. The people must be the labels
+    /// that were added last.
+    pub fn forget_notes(&mut self) {
+        let names = std::mem::take(&mut self.texts.columns[Field::Name as usize]);
+        self.texts = Texts::default();
+        self.texts.columns[Field::Name as usize] = names;
+
+        let kept = self.labels.iter().take_while(|label| label.field != Field::Person).count();
+        self.labels.truncate(kept);
+        self.labels_by_name.retain(|_, numbers| {
+            numbers.retain(|number| *number < kept);
+            !numbers.is_empty()
+        });
+    }
+
     /// The members and places with this very name. Cameras are left out, since "apple" seldom means one.
     pub(super) fn labels_named(&self, folded: &str) -> Vec<&Label> {
         let labels =

@@ -3,7 +3,8 @@
 //! The texts are folded in one pass beside the loop, and kept until the album or the camera facts change. Files are known by their
 //! numbers, since their hashes would take as much memory as all the rest.
 //!
-//! The first search after a change of the album's entries or notes, or after two minutes without a search, reads all words anew.
+//! The first search after a change of the album's entries, or after two minutes without a search, reads all words anew. After a change
+//! of captions, tags, comments or people it reads only these.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::OnceLock;
@@ -13,6 +14,7 @@ use crdt::{Album, FileNumbers, Outline, note};
 use find::words::{Answer, Catalog, Quality, QueryError, Rater, Texts};
 pub use find::words::{Explanation, Field, Fields, Query, Reading};
 use messages::{Code, Failure};
+use parking_lot::Mutex;
 
 use super::index::LensFacts;
 use super::photo::Photo;
@@ -63,7 +65,7 @@ impl Found {
     }
 }
 
-/// The words of the scope that was searched last, with the marks of the albums' notes and of the camera and lens facts, and with the
+/// The words of the scope that was searched last, with the marks of the albums' entries and of the camera and lens facts, and with the
 /// members' names.
 pub(crate) type KeptWords = Kept<(Marks, [u64; 2], Members), AlbumWords>;
 
@@ -93,13 +95,20 @@ pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> R
         let members = members_of(&pools);
 
         let index_marks = [finding.index.cameras.mark(), finding.index.lenses.mark()];
-        let state = (marks(albums, Album::notes_mark), index_marks, members.clone());
+        let state = (marks(albums, Album::entries_mark), index_marks, members.clone());
         let words = finding.caches.words.get_or(state, || AlbumWords::new(node, albums, &pools));
 
         let files = |hits: &[find::words::Hit]| words.with_files(albums, hits);
         let number_of = |file: &BlobHash| words.numbers.number_of(file);
         let searched = Searched { pools: &pools, count: words.numbers.count(), number_of: &number_of };
-        searched.search(&words.catalog, members, query, &files)
+
+        let (notes_read, catalog) = &mut *words.catalog.lock();
+        let notes_now = marks(albums, Album::notes_mark);
+        if *notes_read != notes_now {
+            searched.renew_notes(catalog);
+            *notes_read = notes_now;
+        }
+        searched.search(catalog, members, query, &files)
     };
     scope.into().read(handle, search).await
 }
@@ -130,7 +139,8 @@ pub fn search_removed(pool: &Pool<'_>, query: Query) -> Found {
     });
 
     let searched = Searched { pools: std::slice::from_ref(pool), count: files.len(), number_of: &number_of };
-    let catalog = searched.catalog(pool.node, EntryWords { times, texts, added }, by_camera);
+    let mut catalog = searched.catalog(pool.node, EntryWords { times, texts, added }, by_camera);
+    searched.renew_notes(&mut catalog);
     let with_file = |hit: &find::words::Hit| Hit { file: files[hit.picture as usize], matched: hit.matched };
     searched.search(&catalog, members_of(searched.pools), query, &|hits| hits.iter().map(with_file).collect())
 }
@@ -240,45 +250,49 @@ struct Searched<'a> {
 }
 
 impl Searched<'_> {
-    /// Joins all that is known of the files in words.
+    /// What the entries and the files say, without the albums' notes.
     fn catalog(&self, node: &Snapshot, of_entries: EntryWords, by_camera: ByCamera) -> Catalog {
-        let EntryWords { times, mut texts, added } = of_entries;
-        let number_of = self.number_of;
-        let albums: Vec<&Album> = self.pools.iter().map(|pool| pool.album).collect();
-
-        for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
-            let field = match field {
-                note::Field::Caption => Field::Caption,
-                note::Field::Tag => Field::Tag,
-                _ => Field::Comment,
-            };
-            if let Some(number) = number_of(&file) {
-                texts.add(number, field, text);
-            }
-        }
-
+        let EntryWords { times, texts, added } = of_entries;
         let mut catalog = Catalog::new(times, texts);
         for (member, added) in added {
             catalog.add_label(Field::Member, [node.name_of(&member).as_str()], added);
         }
-        for pool in self.pools {
-            let people = pool.people();
-            for person in pool.album.people().all().iter().filter(|person| !person.is_hidden) {
-                let names = [&person.name[..]].into_iter().chain(person.merged_names());
-                let files = people.files_with(person).into_iter().filter_map(|file| number_of(&file));
-                catalog.add_label(Field::Person, names, files.collect());
-            }
-        }
 
+        let albums: Vec<&Album> = self.pools.iter().map(|pool| pool.album).collect();
         let atlas = places::current_atlas(node, &albums);
-        catalog.set_southern(&atlas.southern_files(number_of));
-        for (names, of_place) in atlas.files_by_names(number_of) {
+        catalog.set_southern(&atlas.southern_files(self.number_of));
+        for (names, of_place) in atlas.files_by_names(self.number_of) {
             catalog.add_label(Field::Place, names.all(), of_place);
         }
         for (camera, of_camera) in by_camera {
             catalog.add_label(Field::Camera, [camera.as_str()], of_camera);
         }
         catalog
+    }
+
+    /// Gives a catalog the captions, tags, comments and people that the albums have now.
+    fn renew_notes(&self, catalog: &mut Catalog) {
+        catalog.forget_notes();
+
+        for pool in self.pools {
+            for (file, field, text) in pool.album.words() {
+                let field = match field {
+                    note::Field::Caption => Field::Caption,
+                    note::Field::Tag => Field::Tag,
+                    _ => Field::Comment,
+                };
+                if let Some(number) = (self.number_of)(&file) {
+                    catalog.add_text(number, field, text);
+                }
+            }
+
+            let people = pool.people();
+            for person in pool.album.people().all().iter().filter(|person| !person.is_hidden) {
+                let names = [&person.name[..]].into_iter().chain(person.merged_names());
+                let files = people.files_with(person);
+                catalog.add_label(Field::Person, names, files.iter().filter_map(self.number_of).collect());
+            }
+        }
     }
 
     /// `with_files` turns the numbers of hits into files.
@@ -360,7 +374,8 @@ pub(crate) struct AlbumWords {
     numbers: FileNumbers,
     /// By number; only after a search with many hits.
     files: OnceLock<Vec<BlobHash>>,
-    catalog: Catalog,
+    /// With the marks of the notes that it has.
+    catalog: Mutex<(Marks, Catalog)>,
 }
 
 impl AlbumWords {
@@ -379,7 +394,7 @@ impl AlbumWords {
         let number_of = |file: &BlobHash| numbers.number_of(file);
         let searched = Searched { pools, count: numbers.count(), number_of: &number_of };
         let catalog = searched.catalog(node, words_of_entries(albums, &numbers), by_camera);
-        Self { numbers, files: OnceLock::new(), catalog }
+        Self { numbers, files: OnceLock::new(), catalog: Mutex::new((Marks::new(), catalog)) }
     }
 
     fn with_files(&self, albums: &[&Album], hits: &[find::words::Hit]) -> Vec<Hit> {
