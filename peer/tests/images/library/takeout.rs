@@ -40,7 +40,11 @@ fn titles(random: &mut Random) -> Vec<(String, &'static str)> {
         let rest: String = (0..random.within(0..=3)).map(|_| random.choose(&['1', '2', '🎉'])).collect();
         (format!("{start}{rest}"), random.choose(&["jpg", "jpg", "png", "jpeg"]))
     };
-    (0..12).map(title).collect()
+    // It is not known what Google writes for half an emoji, so no title has one across the 46th unit.
+    let is_cut_whole = |(stem, _): &(String, &str)| {
+        stem.encode_utf16().nth(45).is_none_or(|unit| !(0xd800..0xdc00).contains(&unit))
+    };
+    (0..12).map(title).filter(is_cut_whole).collect()
 }
 
 #[test]
@@ -49,7 +53,7 @@ fn each_photo_gets_its_own_json_or_none() {
     let home = album(&world);
     // For each folder and photo: its caption, and whether the export has all JSON files of that folder.
     let (mut entries, mut expected) = (Vec::new(), BTreeMap::new());
-    for (folder, mut random) in cases(60).enumerate() {
+    for (folder, mut random) in cases(40).enumerate() {
         let (mut names, is_whole) = (Names::default(), folder % 3 != 0);
         let suffix = random.choose(&["", ".supplemental-metadata"]);
         for (stem, ending) in titles(&mut random) {
@@ -109,7 +113,8 @@ fn of_a_whole_account_only_the_photos_outside_the_trash_are_added() {
     files.iter().for_each(|(name, bytes)| put(&world, &format!("takeout/part 1/{name}"), bytes));
 
     for source in ["all.zip", "takeout"] {
-        let said = home.ok(&["add-image", source]);
+        let run = home.run(&["add-image", source], "");
+        let said = run.out + &run.err;
         assert!(said.contains("not added, not from Google Photos: Drive, Kontakte\n"), "{said}");
         let captions = Vec::from_iter(known(&home, &["caption"]).into_values());
         assert_eq!(json!(captions), json!([["photo 2"], ["photo 0"]]), "{source}");

@@ -194,8 +194,10 @@ impl GoogleSidecars {
 
 /// Whether other photos than `original` may have a JSON with this stem too.
 fn may_be_cut_within(original: &str, stem: &str) -> bool {
-    let is_whole_name = stem == original && IMAGE_ENDINGS.contains(&split_ending(original).1);
-    (CUT_STEM_BYTES_MIN..=original.len()).contains(&stem.len()) && !is_whole_name
+    let has_ending = IMAGE_ENDINGS.contains(&split_ending(original).1);
+    // Without an ending, even the point behind the name may be that of another photo's ending.
+    let telling_len = if has_ending { original.len() } else { original.len() + ".s".len() };
+    (CUT_STEM_BYTES_MIN..telling_len).contains(&stem.len())
 }
 
 /// Whether the export calls the photo with this title `name`. Both are known to begin as `json_stem` does.
@@ -215,9 +217,11 @@ fn gives_name(title: &str, name: &str, json_stem: &str, stem_units_max: usize) -
     };
     let cut_stem: String = title_stem.chars().take_while(has_room).collect();
 
+    // A number at the end of the JSON's name may be the export's, and no part of the title.
+    let known_chars = split_number(json_stem).0.chars().count();
     // The export writes `_` for the signs that some systems forbid in names.
     let rest = |text: &str| {
-        let rest: String = caseless(text.as_ref()).chars().skip(json_stem.chars().count()).collect();
+        let rest: String = caseless(text.as_ref()).chars().skip(known_chars).collect();
         rest.trim_end().replace(|sign| "\"%&'*/:;<>?\\|".contains(sign), "_")
     };
     let own_rest = rest(stem);
