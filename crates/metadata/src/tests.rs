@@ -33,7 +33,7 @@ fn a_caption_is_read_in_every_form() {
     );
     let languages = "<d:description><r:Alt><r:li xml:lang='de'>See</r:li><r:li xml:lang='x-default'>Lake</r:li></r:Alt></d:description>";
     assert_eq!(caption("", languages).unwrap(), "Lake");
-    assert_eq!(caption("", "<d:description><r:Alt/></d:description>"), None);
+    assert_eq!(caption("", "<d:description><r:Alt/></d:description>").unwrap(), "");
     assert_eq!(caption("o:description='no'", "<o:Part><r:Description d:description='no'/></o:Part>"), None);
     for filler in ["OLYMPUS DIGITAL CAMERA         ", "SONY DSC", "DCIM\\100GOPRO\\GOPR0001.JPG", "   "] {
         assert_eq!(read(&format!("d:description='{filler}'"), "").caption, None, "{filler}");

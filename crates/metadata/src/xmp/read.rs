@@ -129,7 +129,9 @@ impl Packet {
     }
 
     fn is_stated_as_empty(&self, wanted: Property) -> bool {
-        self.items(wanted).next().is_some() && self.text(wanted).is_none()
+        // Cameras fill a field with spaces, which clears nothing. Line breaks only lay out a list without items.
+        let is_empty = |item: &Value| item.text.is_empty() || item.text.contains('\n');
+        self.items(wanted).any(is_empty) && self.text(wanted).is_none()
     }
 
     /// Of a text in several languages the default one, or else the first.
