@@ -195,7 +195,7 @@ fn a_restart_leaves_the_service_running_or_says_that_it_is_down() {
 #[test]
 fn the_line_for_cron_starts_the_node_with_the_users_settings() {
     let world = World::new();
-    let name = r"100% Al's \\ \%";
+    let name = r"100% Al's \\ \%/alice";
     let home = world.home(name);
     let _removes = Removes(&home);
     let mut install = home.command(&["service", "install", "--json"]);

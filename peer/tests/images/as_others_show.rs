@@ -130,7 +130,7 @@ fn whatever_uses_only_the_first_frame_says_so() {
 
     for line in [
         "apply NAME.png NAME.webp flip:h",
-        "preview NAME.png invert --out preview-NAME.png",
+        "preview NAME.png invert --output preview-NAME.png",
         "save NAME.png saved-NAME.png",
         "export out-NAME --jpeg --name NAME.png",
         "filter NAME.png flip:h --show",

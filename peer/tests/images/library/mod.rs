@@ -374,14 +374,15 @@ fn archives_keep_their_own_sidecars_and_what_is_left_out_is_named() {
     zip(
         &world,
         "in/takeout-1.zip",
-        &[("Takeout/G/Trash/c.bmp", bmp(4)), ("Takeout/G/Trash/c.bmp.json", trashed)],
+        &[("Takeout/Google Photos/Trash/c.bmp", bmp(4)), ("Takeout/Google Photos/Trash/c.bmp.json", trashed)],
     );
     zip(&world, "in/wedding.zip", &[("d.bmp", bmp(5))]);
     put(&world, "in/e.bmp", bmp(6));
     let added = home.json(&["add-image", "in"]);
     let passed_over = added["passed_over"].to_string();
     assert!(
-        passed_over.contains("takeout-1.zip/Takeout/G/Trash/c.bmp") && passed_over.contains("wedding.zip"),
+        passed_over.contains("takeout-1.zip/Takeout/Google Photos/Trash/c.bmp")
+            && passed_over.contains("wedding.zip"),
         "{added}"
     );
     assert_eq!((added["passed_over"].as_object().unwrap().len(), home.names().len()), (2, 4));
