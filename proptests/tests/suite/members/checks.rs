@@ -103,6 +103,13 @@ impl Family {
         let gets_archive = self.archive.is_some_and(|archive| self.sends(archive, from, to));
         require(!(was_named && gets_archive), || format!("OUT: {sender} sends the archive to {receiver}"))?;
 
+        // Whatever a curator brings would count, also a purge.
+        let engine = self.world.engine(from);
+        let is_only_paused = engine.is_carrier(&self.album, &user) && !engine.is_awaited(&self.album, &user);
+        require(!is_only_paused || model.role_of(user, in_copy) < Role::Curator, || {
+            format!("OUT: {sender} takes ops from the paused curator {receiver}")
+        })?;
+
         let removals = self.removals_of(to);
         let is_removal_open = removals & (!books.copy | in_copy.on_hold) != 0;
 
