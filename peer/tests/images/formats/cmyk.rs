@@ -70,8 +70,8 @@ fn previews_edits_and_exports_have_the_colours_of_the_profile_when_read_back() {
             output_of(Command::new("convert").arg(name).args(words.split(' ')).current_dir(world.path(".")));
         let expected: [u8; 3] = expected.try_into().unwrap();
         assert!(
-            expected[0] < 175,
-            "the plain formula gives a red of 190, and this test must tell them apart"
+            expected[2] > 60,
+            "the plain formula gives a blue of 30, and this test must tell them apart"
         );
 
         home.ok(&["add-image", name]);
