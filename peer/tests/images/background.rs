@@ -48,9 +48,9 @@ fn apply_puts_a_picture_a_colour_or_nothing_behind_a_person() {
         assert_eq!(pixel(&world, "out.png", PERSON)[..3], pixel(&world, "her.png", PERSON), "{what}");
         std::fs::remove_file(world.path("out.png")).unwrap();
     }
-    let typo = home.run(&["apply", "her.png", "out.png", "background:gren"], "");
+    let typo = home.run(&["apply", "--force", "her.png", "out.png", "background:gren"], "");
     assert!(typo.code == 4 && typo.err.contains("did you mean green?"), "{typo:?}");
-    let missing = home.run(&["apply", "her.png", "out.png", "background:lake.png"], "");
+    let missing = home.run(&["apply", "--force", "her.png", "out.png", "background:lake.png"], "");
     assert!(missing.code == 4 && missing.err.contains("lake.png"), "{missing:?}");
 }
 

@@ -84,7 +84,8 @@ fn a_clip_that_does_not_come_to_its_end() {
     std::fs::write(world.path("in.gif"), gif((600, 500), 60, 40)).unwrap();
     std::fs::write(world.path("out.gif"), "before").unwrap();
     let slow = ["median:20"; 8].join("+");
-    let mut child = home.command(&["apply", "in.gif", "out.gif", &slow]).capture_output().spawn().unwrap();
+    let mut child =
+        home.command(&["apply", "--force", "in.gif", "out.gif", &slow]).capture_output().spawn().unwrap();
     let begun =
         || std::fs::read_dir(world.path(".")).unwrap().flatten().any(|it| is_stray(&it)).then_some(());
     wait_for("the file that is being written", begun);
@@ -93,10 +94,10 @@ fn a_clip_that_does_not_come_to_its_end() {
     assert_eq!(child.wait().unwrap().code(), Some(130));
     std::fs::write(world.path("long.gif"), gif((4, 1), ClipLimits::default().frames_max as u32 + 1, 10))
         .unwrap();
-    let long = home.run(&["apply", "long.gif", "out.gif", "sepia"], "");
+    let long = home.run(&["apply", "--force", "long.gif", "out.gif", "sepia"], "");
     assert_eq!(long.code, 1, "{long:?}");
     assert!(long.err.contains("10001 frames: above the limit of 10000 frames"), "{}", long.err);
-    let outside = home.run(&["apply", "in.gif", "out.gif", "crop:590,0,20,20"], "");
+    let outside = home.run(&["apply", "--force", "in.gif", "out.gif", "crop:590,0,20,20"], "");
     assert_eq!(outside.code, 2, "{outside:?}");
     assert_eq!(std::fs::read(world.path("out.gif")).unwrap(), b"before");
     assert!(!std::fs::read_dir(world.path(".")).unwrap().flatten().any(|it| is_stray(&it)));

@@ -47,7 +47,9 @@ fn painted_in_the_style_of_another_image() {
     let behind = home.json(&["apply", "--force", "a.bmp", "out.webp", "backdrop:style:starry"]);
     assert_eq!(behind["recipe"], "backdrop:style:starry");
     // A mistyped style is no image either.
-    for command in [&["filter", "a.bmp", "style:stary"][..], &["apply", "a.bmp", "out.webp", "style:stary"]] {
+    for command in
+        [&["filter", "a.bmp", "style:stary"][..], &["apply", "--force", "a.bmp", "out.webp", "style:stary"]]
+    {
         let wrong = home.run(command, "");
         assert!(wrong.code == 4 && wrong.err.contains("no style and no image stary"), "{wrong:?}");
         assert!(wrong.err.contains("did you mean starry?"), "{wrong:?}");

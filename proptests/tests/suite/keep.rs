@@ -133,7 +133,7 @@ fn no_last_copy_goes_whoever_frees_at_whatever_moment() {
 
 #[test]
 fn an_own_original_is_left_to_an_own_computer_or_two_people_and_not_to_one() {
-    let [ann, bob, cleo, anns_second, bobs_second] = [0, 1, 2, 3, 4];
+    let [ann, bob, cleo, anns_second, bobs_second] = [0, 1, 2, CHEAT + 1, CHEAT + 2];
     let trusting = engine::ProofRule { trusts_one_person: true, ..USUAL_RULE };
 
     // Ann has added the photo. Each row has who frees it, who else is there, and whether it goes.
@@ -146,14 +146,14 @@ fn an_own_original_is_left_to_an_own_computer_or_two_people_and_not_to_one() {
         (bob, &[cleo], USUAL_RULE, true),
     ];
     for (freer, others, rule, goes) in table {
-        let (mut world, album, blobs) = world_with_photos(6, 3, 1);
+        let (mut world, album, blobs) = world_with_photos(6, CHEAT + 1, 1);
         for owner in [ann, bob] {
             let second = world.add_device_of(owner);
             world.open(second, album);
         }
         world.settle(album);
         world.run(2_000);
-        (0..5).filter(|at| *at != freer && !others.contains(at)).for_each(|at| world.crash(at));
+        (0..=bobs_second).filter(|at| *at != freer && !others.contains(at)).for_each(|at| world.crash(at));
         world.run(10_000);
         assert_eq!(world.engine(freer).has_provers(&blobs[0], rule), goes, "{freer} with {others:?}");
 

@@ -69,10 +69,7 @@ fn previews_edits_and_exports_have_the_colours_of_the_profile_when_read_back() {
         let expected =
             output_of(Command::new("convert").arg(name).args(words.split(' ')).current_dir(world.path(".")));
         let expected: [u8; 3] = expected.try_into().unwrap();
-        assert!(
-            expected[2] > 60,
-            "the plain formula gives a blue of 30, and this test must tell them apart"
-        );
+        assert!(expected[2] > 60, "the plain formula gives a blue of 30, and this test must tell them apart");
 
         home.ok(&["add-image", name]);
         assert_has_colour(&world, &format!("the preview of {name}"), &preview_file(&home, name), expected);
