@@ -175,15 +175,17 @@ impl Sifter<'_, '_> {
         // The numbers of keys count from 1.
         let number = u32::from_be_bytes(value.kind) as usize;
         let key = number.checked_sub(1).and_then(|index| keys.get(index));
-        let is_kept = match key {
-            Some(key) => {
-                let last_word = key.rsplit(|byte| *byte == b'.').next().unwrap_or(key);
-                self.keeps_note(last_word) && super::find(key, b"location").is_none()
+        let Some(key) = key else {
+            if !self.keeps_note(&value.kind) {
+                self.drop_box(value);
             }
-            None => self.keeps_note(&value.kind),
+            return;
         };
 
-        // QuickTime allows no `free` box in this list. So the first 16 bytes stay, which are the head of the data and its format.
+        let last_word = key.rsplit(|byte| *byte == b'.').next().unwrap_or(key);
+        let is_kept = self.keeps_note(last_word) && super::find(key, b"location").is_none();
+
+        // QuickTime allows no `free` box among values with keys. So the first 16 bytes stay: the head of the data, and its format.
         if !is_kept {
             self.fill(value.body.start + 16..value.body.end, *b"    ");
         }
