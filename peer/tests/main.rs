@@ -28,7 +28,6 @@ mod contract {
 mod doors {
     mod prompt;
     mod random_stories;
-    mod same_request;
     mod story_files;
 
     mod gallery {

@@ -23,6 +23,7 @@ mod one_album;
 mod open_pipe;
 mod prompt_news;
 mod seen;
+mod same_request;
 mod service;
 mod slips;
 mod sockets;

@@ -75,9 +75,8 @@ fn read(door: Door, words: &[String], folder: &Path, build: Build) -> Result<Doo
 
 /// The words of an example, without the flags that this test adds by itself.
 fn words_of(example: &str) -> Option<Vec<String>> {
-    // A time that is counted from now would differ from one reading to the next.
-    let example = example.trim().replace("--since 3d", "--since 2026-01-01");
-    let line = example.strip_prefix("calotype ").map_or(example.clone(), |rest| format!("/{rest}"));
+    let example = example.trim();
+    let line = example.strip_prefix("calotype ").map_or(example.to_owned(), |rest| format!("/{rest}"));
 
     let Ok(TypedLine::Command(mut words)) = command_line::read(&line) else { return None };
     words.retain(|word| !FLAGS_OF_DOORS.contains(&word.as_str()));
@@ -86,7 +85,8 @@ fn words_of(example: &str) -> Option<Vec<String>> {
 
 /// Returns whether the line leads to a task.
 fn compare_doors(words: &[String], name: &str, folder: &Path) -> bool {
-    let meaning = read(Door::Prompt, words, folder, CommonCommand::into_meaning);
+    let at_prompt = || read(Door::Prompt, words, folder, CommonCommand::into_meaning);
+    let mut meaning = at_prompt();
     let is_list = match &meaning {
         Ok(DoorTask::Ask(request)) => request.only_looks(),
         Ok(DoorTask::Repeat { .. }) => true,
@@ -99,7 +99,16 @@ fn compare_doors(words: &[String], name: &str, folder: &Path) -> bool {
     for (door, flags) in OTHER_DOORS {
         let mut words = words.to_vec();
         words.splice(1..1, flags.iter().map(|flag| (*flag).to_owned()));
-        let task = read(door, &words, folder, build);
+        let mut task = read(door, &words, folder, build);
+
+        // A time such as `1h` is counted from now, so both readings have to fall into the same second.
+        for _ in 0..20 {
+            if task == meaning || at_prompt() == meaning {
+                break;
+            }
+            meaning = at_prompt();
+            task = read(door, &words, folder, build);
+        }
 
         let has_person = matches!(door, Door::Prompt | Door::ShellAtTerminal);
         let reads_elsewhere = name == "recover" && !has_person;
