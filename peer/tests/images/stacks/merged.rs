@@ -1,4 +1,4 @@
-//! Edits of one photo that members have made apart become one edit. `../merged_edits.rs` tries the rule on random histories.
+//! Edits of one photo that members have made apart become one edit. `../merged_edits/` tries the rule on random histories.
 
 use serde_json::{Value, json};
 

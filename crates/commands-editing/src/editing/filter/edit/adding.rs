@@ -29,7 +29,7 @@ pub(super) async fn add(
     pictures: NamedImages,
     mut report: FilteredImages,
 ) -> Result<FilteredImages> {
-    let Editing { album: id, kind, attention, keeps_earlier_edit, .. } = *editing;
+    let Editing { album: id, kind, attention, .. } = *editing;
     // Whoever names a picture means to keep it after the next edit.
     let has_own_name = editing.new_name.is_some();
     let stacks = read_stacks(node, id).await?;
@@ -64,10 +64,13 @@ pub(super) async fn add(
         } else {
             replaced_edits::mark_as_made_to_show(album, &mut images, &notes);
         }
-        let replaced = match keeps_earlier_edit {
-            true => Vec::new(),
-            false => replaced_edits::find_replaced(node, album, &stacks, &images, &notes),
-        };
+        let mut replaced = replaced_edits::find_replaced(node, album, &stacks, &images, &notes);
+
+        // The members on the stage go on looking at its picture.
+        let on_stage = node.stages.of(&id).and_then(|stage| stage.show()).map(|show| show.image);
+        let entries_on_stage = on_stage.map(|picture| album.images_of_blob(&picture)).unwrap_or_default();
+        replaced.retain(|entry| entries_on_stage.iter().all(|view| view.id != *entry));
+
         let again = if has_own_name {
             Default::default()
         } else {

@@ -77,8 +77,6 @@ struct Editing {
     attention: Attention,
     overruling: Overruling,
     new_name: Option<String>,
-    /// Whether the replaced edit stays in the album.
-    keeps_earlier_edit: bool,
     /// A version that need not be made again, if a job wants it.
     made_before: Option<Image>,
 }
@@ -218,15 +216,7 @@ impl EditPhotos {
             (job.began_from, job.known_choices) = (picture, vec![picture]);
         }
 
-        let editing = Editing {
-            album: id,
-            kind,
-            attention,
-            overruling,
-            new_name,
-            keeps_earlier_edit: false,
-            made_before: None,
-        };
+        let editing = Editing { album: id, kind, attention, overruling, new_name, made_before: None };
         let mut edited = editing.carry_out(node, jobs, report, progress_sender).await?;
         edited.remarks.hint = hint;
         Ok(edited)

@@ -82,16 +82,7 @@ impl Winner {
         let job = node.read_snapshot(make_job).await??;
         let name = job.name.clone();
 
-        // The stage goes on showing the earlier picture beside the result.
-        let editing = Editing {
-            album: id,
-            kind,
-            attention,
-            overruling,
-            new_name,
-            keeps_earlier_edit: true,
-            made_before,
-        };
+        let editing = Editing { album: id, kind, attention, overruling, new_name, made_before };
         let mut report = editing.carry_out(node, vec![job], report, progress_sender).await?;
 
         let (remarks, command) = (std::mem::take(&mut report.remarks), report.command.clone());

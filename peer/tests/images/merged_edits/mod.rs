@@ -5,6 +5,8 @@
 //!
 //! `MERGE_CASES` sets the number of histories, and `MERGE_SEED` selects other ones.
 
+mod changes;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -17,36 +19,18 @@ use crdt::note::{Field, Note};
 use crdt::op::Op;
 use crdt::overruled::mark_as_merge;
 use crdt::{Album, Author, Draft, FactId, Trust};
-use filters::edit::{Edit, Replacing};
-use filters::{Channels, Recipe, Shape};
+use filters::Recipe;
 use node::stacks::Stacks;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
 
+use self::changes::{Change, STYLE_SIZE, changed, cuts_of, gained, is_box, is_move, shape, steps_of};
+
 const PHOTO: BlobHash = BlobHash([7; 32]);
-const SIDE: u32 = 3000;
-/// It comes and goes with a style, and with the size of a crop.
-const STYLE_SIZE: &str = "resize:1500";
 const OWNER: usize = 0;
 /// After so many rounds in which all members meet and merge, nobody may have anything left to write.
 const ROUNDS_MAX: usize = 4;
-
-#[derive(Debug, Clone, Copy, PartialEq)]
-enum Change {
-    /// A look, or a style.
-    Look,
-    /// A crop, a quarter turn, or a straightening.
-    Crop,
-    Shadows,
-    Warmth,
-    Hide,
-    NoLook,
-    /// Takes all boxes away, as the editor can.
-    Uncover,
-    /// Takes all steps away that move pixels.
-    Uncrop,
-}
 
 /// The values of which each member has one to themselves in a history without clashes.
 const OWN_VALUES: [Change; 4] = [Change::Look, Change::Crop, Change::Shadows, Change::Warmth];
@@ -111,77 +95,6 @@ struct Group {
     in_trash: Vec<FactId>,
     /// The cuts that each undo has taken away. Its author saw them, and was asked.
     undos: BTreeMap<HeaderHash, BTreeSet<String>>,
-}
-
-fn is_box(step: &str) -> bool {
-    step.starts_with("hide")
-}
-
-fn is_move(step: &str) -> bool {
-    ["crop", "rotate", "straighten"].iter().any(|filter| step.starts_with(filter))
-}
-
-/// Each box, and each step that cuts with the moves before it.
-fn cuts_of(steps: &[String]) -> BTreeSet<String> {
-    let mut cuts: BTreeSet<String> = steps.iter().filter(|step| is_box(step)).cloned().collect();
-    let mut moves = String::new();
-
-    for step in steps.iter().filter(|step| is_move(step)) {
-        moves += step;
-        if !step.starts_with("rotate") {
-            cuts.insert(moves.clone());
-        }
-    }
-    cuts
-}
-
-fn steps_of(recipe: &impl ToString) -> Vec<String> {
-    recipe.to_string().split_terminator('+').map(str::to_owned).collect()
-}
-
-fn shape() -> Option<crdt::fact::Shape> {
-    Some(crdt::fact::Shape { media: "image/jpeg".into(), width: SIDE, height: SIDE })
-}
-
-/// The steps after a change. `number` differs from one change to the next.
-fn changed(earlier: &[String], change: Change, number: u32) -> Vec<String> {
-    let mut size = Shape { width: SIDE, height: SIDE, channels: Channels::Rgb };
-    for step in earlier {
-        size = step.parse::<Recipe>().unwrap().steps()[0].shape(size).unwrap();
-    }
-
-    let new_steps = match (change, number % 3) {
-        (Change::Look, 0) => format!(
-            "{STYLE_SIZE}+style:{}+oil:{},{}",
-            ["ink", "wave"][number as usize % 2],
-            number % 20 + 1,
-            number / 2 + 2
-        ),
-        (Change::Look, _) => format!("look:vivid,{number}"),
-        (Change::Crop, 0) => "rotate:90".to_owned(),
-        (Change::Crop, 1) => format!("straighten:1.{number}1"),
-        (Change::Crop, _) => {
-            format!("crop:{},0,{},{}", number / 3, size.width * 9 / 10, size.height * 9 / 10)
-        }
-        (Change::Shadows, _) => format!("shadows:{number}"),
-        (Change::Warmth, _) => format!("warmth:{number}"),
-        (Change::Hide, _) => format!("hide:{},{},9,9", number * 4, size.height / 2),
-        (Change::NoLook, _) => "look:vivid,0".to_owned(),
-        (Change::Uncover, _) => return earlier.iter().filter(|step| !is_box(step)).cloned().collect(),
-        (Change::Uncrop, _) => return earlier.iter().filter(|step| !is_move(step)).cloned().collect(),
-    };
-
-    // As `resize:auto` does, this leaves a small picture as it is.
-    let is_small = size.width.max(size.height) <= 1500;
-    let new_steps =
-        if is_small { new_steps.trim_start_matches(STYLE_SIZE).trim_start_matches('+') } else { &new_steps };
-    let edit = Edit::read((SIDE, SIDE), &earlier.join("+")).unwrap();
-    steps_of(&edit.changed(&new_steps.parse().unwrap(), Replacing::SameKinds))
-}
-
-/// The steps that `later` has gained.
-fn gained(earlier: &[String], later: &[String]) -> Vec<String> {
-    later.iter().filter(|step| !earlier.contains(step) && *step != STYLE_SIZE).cloned().collect()
 }
 
 fn as_set(steps: &[String]) -> BTreeSet<&String> {
