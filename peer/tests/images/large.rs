@@ -73,7 +73,7 @@ fn a_kill_leaves_all_of_a_command_of_which_any_was_seen() {
     assert_eq!(count(&alice, &["--tag", "beach"]), MANY);
 }
 
-/// `--min-rating 0` selects all of these images, by the way that looks at each in full.
+/// `--min-rating 0` selects all of these images, but has each of them judged by one more condition.
 #[test]
 fn quick_lists_equal_those_made_of_all_images_whatever_became_of_the_checkpoint() {
     for seed in 0..number("LISTS_SEEDS", 1) {

@@ -242,7 +242,7 @@ pub use deletes_by_names_in;
 #[macro_export]
 macro_rules! selects_by {
     ($($field:ident).+, harmless) => {
-        $crate::selects_by!($($field).+);
+        selects_by!($($field).+);
 
         fn bears_mistyped_selection(&self) -> bool {
             true
