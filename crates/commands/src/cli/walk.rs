@@ -12,6 +12,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
     match name {
         "register" | "login" | "recover" | "add-user" | "remove-user" | "verify-user" | "block"
         | "unblock" => &["bob"],
+        "diff" => &["bob"],
         "set-role" => &["bob", "viewer"],
         "create-album" | "enter-album" | "rename-album" | "describe-album" => &["trip"],
         "set-cover" | "set-top" => &["a.jpg"],

@@ -1,10 +1,9 @@
 //! A story's `/burst`: each named peer in turn rates all photos of its album without a pause, and one table says what that cost.
 
-use futures_util::future::try_join_all;
 use terminal::table::{lay_out_rows, left, right};
 
 use crate::doors::demo::cast::Cast;
-use commands::api::{ImageChoice, Net, RateImage, Result, Stars};
+use commands::api::{Net, RateInBurst, Result};
 use commands::ui::bytes;
 
 pub(super) async fn play(cast: &mut Cast, names: &[String]) -> Result<String> {
@@ -14,15 +13,9 @@ pub(super) async fn play(cast: &mut Cast, names: &[String]) -> Result<String> {
 
     for name in names {
         let peer = cast.peer(name)?;
-        let images = peer.images().await?;
         peer.get(Net { reset: true, follow: false }).await?;
 
-        // Each rating is a command of its own, and so a change of its own.
-        let ratings = images.into_iter().map(|image| {
-            let which = ImageChoice { names: vec![image.hash], ..ImageChoice::default() };
-            peer.ask(RateImage { album: None, which, stars: Stars(Some(4)) })
-        });
-        try_join_all(ratings).await?;
+        peer.get(RateInBurst {}).await?;
         cast.settle().await?;
 
         let traffic = cast.peer(name)?.get(Net { reset: false, follow: false }).await?;

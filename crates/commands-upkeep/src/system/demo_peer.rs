@@ -1,0 +1,83 @@
+//! What only a peer of `calotype demo` does, for a story's `/lose`, `/heal` and `/burst`. Nobody can type these requests.
+//!
+//! Effects of `LoseGossip`: none.
+//! Effects of `RateInBurst`: none.
+
+use commands_core::prelude::*;
+
+/// The demo sets this variable for the peers that it starts. Any other node refuses these requests.
+pub const DEMO_PEER_VARIABLE: &str = "CALOTYPE_DEMO_PEER";
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LoseGossip {
+    /// How much of the gossip that arrives is dropped from now on.
+    pub percent: u8,
+    /// Whether to fetch at once what was lost so far.
+    pub repairs: bool,
+}
+
+impl Command for LoseGossip {
+    const NAME: &str = "lose-gossip";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        refuse_outside_demo()?;
+
+        let set_loss = move |node: &mut Node| {
+            let now = node.now();
+            node.engine.lose_gossip(self.percent);
+            if self.repairs {
+                node.engine.repair_losses(now);
+            }
+        };
+        node.with(set_loss).await?;
+        reply_done("the loss is set")
+    }
+}
+
+/// Rates each photo of the current album with a change of its own. All are written in one turn of the node's loop, so they are one
+/// burst also on a slow computer.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RateInBurst {}
+
+impl Command for RateInBurst {
+    const NAME: &str = "rate-in-burst";
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = DoneMessage;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        refuse_outside_demo()?;
+
+        let write_ratings = |node: &mut Node| -> Result<Option<Durable>> {
+            let album = node.album(None)?;
+            let id = album.id();
+            let files: Vec<BlobHash> = album.entry_refs().map(|entry| entry.file()).collect();
+
+            let mut last_token = None;
+            for image in files {
+                let rating = Fact::Rating { image, stars: 4, at: clock_ms() };
+                let draft = crdt::Draft { facts: vec![rating], removes: Vec::new() };
+                last_token = Some(node.write_draft(Origin::Person, id, &draft).map_err(edit_failure)?.token);
+            }
+            Ok(last_token.map(|token| node.durable(token)))
+        };
+        wait_until_stored(node.with(write_ratings).await??).await?;
+        reply_done("rated")
+    }
+}
+
+fn refuse_outside_demo() -> Result<()> {
+    if std::env::var_os(DEMO_PEER_VARIABLE).is_some() {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Code::Denied,
+        "only the peers of a demo do this",
+        "\0calotype demo lost-message plays a story",
+    ))
+}
