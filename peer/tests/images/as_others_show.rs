@@ -124,7 +124,7 @@ fn whatever_uses_only_the_first_frame_says_so() {
     let world = World::new();
     let home = album(&world);
     ffmpeg(&world, "-f lavfi -i testsrc=s=32x24:r=4:d=1 -f apng moving.png");
-    ffmpeg(&world, "-f lavfi -i testsrc=s=32x24 -frames:v 1 still.png");
+    ffmpeg(&world, "-f lavfi -i testsrc2=s=32x24 -frames:v 1 still.png");
     home.ok(&["add-image", "moving.png", "still.png"]);
     home.ok(&["turn", "moving.png", "still.png", "90"]);
 
@@ -133,8 +133,8 @@ fn whatever_uses_only_the_first_frame_says_so() {
         "preview NAME.png invert --output preview-NAME.png",
         "save NAME.png saved-NAME.png",
         "export out-NAME --jpeg --name NAME.png",
-        "filter NAME.png flip:h --show",
         "filter NAME.png invert --separate",
+        "filter NAME.png flip:h --show",
     ] {
         for name in ["moving", "still"] {
             let line = line.replace("NAME", name);

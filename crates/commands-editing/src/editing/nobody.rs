@@ -57,14 +57,19 @@ pub(crate) async fn sources_with_more_frames(
     let made = images_of(node, id, versions).await;
     let find_sources = move |node: &Snapshot| {
         let Ok(album) = album_here(node, id) else { return Vec::new() };
-        let may_have_more = |source: &Image| {
-            source.shape.as_ref().is_some_and(|shape| matches!(&shape.media[..], "image/png" | "image/tiff"))
-        };
-        made.iter().filter_map(|made| still_source(album, made)).filter(may_have_more).collect::<Vec<Image>>()
+        made.iter().filter_map(|made| still_source(album, made)).collect::<Vec<Image>>()
     };
+    names_with_more_frames(node, node.read_snapshot(find_sources).await.unwrap_or_default()).await
+}
+
+/// The names of the animated PNGs and the TIFFs of several pages among these images.
+pub(crate) async fn names_with_more_frames(node: &Handle, mut sources: Vec<Image>) -> Vec<String> {
+    sources.retain(|source| {
+        source.shape.as_ref().is_some_and(|shape| matches!(&shape.media[..], "image/png" | "image/tiff"))
+    });
 
     let mut names = Vec::new();
-    for source in node.read_snapshot(find_sources).await.unwrap_or_default() {
+    for source in sources {
         let (blobs, hash) = (node.blobs.clone(), source.hash);
         let Ok(file) = blocking(move || blobs.read(&hash.0)).await else { continue };
         if node.decoder.describe(file).await.is_ok_and(|file| file.description.probe.frames_ignored) {

@@ -115,7 +115,7 @@ fn of_a_whole_account_only_the_photos_outside_the_trash_are_added() {
     for source in ["all.zip", "takeout"] {
         let run = home.run(&["add-image", source], "");
         let said = run.out + &run.err;
-        assert!(said.contains("not added, not from Google Photos: Drive, Kontakte\n"), "{said}");
+        assert!(said.contains("not added, not from Google Photos: Drive and Kontakte\n"), "{said}");
         let captions = Vec::from_iter(known(&home, &["caption"]).into_values());
         assert_eq!(json!(captions), json!([["photo 2"], ["photo 0"]]), "{source}");
     }

@@ -33,7 +33,7 @@ use super::named::images_to_filter;
 use super::{FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages};
 use commands_core::arguments::recipe_words::open_form;
 
-use crate::editing::nobody::{sources_with_more_frames, sources_without_person};
+use crate::editing::nobody::{names_with_more_frames, sources_without_person};
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::upright::Wording;
 use commands_albums::images::adding::{check_image_name, entries_of, require_right_to_add};
@@ -132,9 +132,16 @@ impl Editing {
         if let (Some(name), [(_, image)]) = (&self.new_name, &mut pictures[..]) {
             image.name = name.clone();
         }
+
+        let filtered: BTreeSet<&String> = pictures.iter().map(|(name, _)| name).collect();
+        let sources =
+            jobs.iter().filter(|job| filtered.contains(&job.name)).map(|job| job.source.clone()).collect();
+        let first_frame_only = Box::pin(names_with_more_frames(node, sources)).await;
+
         let jobs = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
         let mut edited = adding::add(node, &self, jobs, pictures, report).await?;
 
+        edited.remarks.first_frame_only = first_frame_only;
         edited.remarks.unchanged.extend(unchanged);
         edited.remarks.unchanged.sort();
         Ok(edited)
@@ -267,7 +274,6 @@ impl Command for EditPhotos {
         let wording = self.wording;
         let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
         let mut report = Box::pin(self.edit(node, attention, progress_sender)).await?;
-        report.remarks.first_frame_only = Box::pin(sources_with_more_frames(node, id, &report.made)).await;
         if looks_for_person && wording == Wording::Typed {
             report.remarks.nobody.nobody_found = tokio::select! {
                 names = sources_without_person(node, id, &report.made) => names,
