@@ -27,7 +27,7 @@ fn a_stack_shows_the_chosen_version_while_it_has_it() {
         home.ok(&Vec::from_iter(line.split(' ')));
         assert_eq!(shown_in(&home, "trip"), expected, "{line}");
     }
-    assert!(home.ok(&["get-images", "--stacks"]).contains("+ RAW, sepia"));
+    assert!(home.ok(&["get-images", "--stacks"]).contains("+ RAW, 1 version, sepia"));
     for (words, why) in [
         (&["set-top", "DSC_1.NEF"][..], "neither a photo nor a version"),
         (&["set-top", "IMG_1.MOV"], "neither a photo nor a version"),
