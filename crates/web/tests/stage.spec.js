@@ -179,7 +179,9 @@ test("a film comes onto the stage only if its clip may be added @desktop", async
   await expectPictures(page);
 });
 
-test("the stage starts from the shown edit, and asks only if a winner clashes with a later edit", async ({ page, open, alice, newAlbum }) => {
+test("the stage starts from the shown edit, and asks only if a winner clashes with a later edit", async ({ page, consoleErrors, open, alice, newAlbum }) => {
+  // The node answers a clash with a refusal.
+  consoleErrors.allow(/status of 400/);
   const album = await newAlbum({ photos: [{ name: "kid.jpg" }] });
   const shownName = async () => (await album.run(alice, "info", "kid.jpg")).image.stack.shows.name;
   await album.run(alice, "filter", "kid.jpg", "hide:20,20,120,120", "--show", "--as", "covered.jpg");
