@@ -94,7 +94,7 @@ pub fn folders_to_search(home: &Path) -> Vec<PathBuf> {
     let Some(owner) = home_owner(home) else {
         return Vec::new();
     };
-    // Nodes of earlier releases did not write the record.
+    // A node runs on if it cannot write the record, as on a full disk.
     let usual_folders = [folder_in_xdg_dir(home), folder_in_run_user(home, owner)].into_iter().flatten();
     let usual_folders = usual_folders.chain([folder_in_tmp(home, owner)]);
     crate::without_duplicates(read_record(home).into_iter().chain(usual_folders))

@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::meeting_points::{MeetingPoint, Whereabouts, allowed_relays, days_at};
-use super::{Internet, addresses_for_others, with_open_address};
+use super::{Internet, addresses_for_others};
 use crate::run::{Handle, clock_ms};
 
 /// Largest number of devices to search for at the same time; the others wait for their turn.
@@ -154,10 +154,7 @@ impl DeviceSearch {
     ) {
         let relays = self.handle.with(|node| node.central.relays.addresses()).await.unwrap_or_default();
         let open = self.internet.open_address(&self.handle).await;
-
-        // An older program knows only the list of addresses, and speaks first there only if it has the lower key.
-        let open_for_older = open.filter(|_| peer < self.device.public());
-        let addresses = with_open_address(open_for_older, addresses_for_others(dht, port));
+        let addresses = addresses_for_others(dht, port);
         let own = OwnAddresses { addresses, relays: allowed_relays(relays), open, day };
         if stored.own.as_ref() == Some(&own) && stored.at.elapsed() < STORE_AGAIN_AFTER {
             return;
