@@ -63,7 +63,7 @@ fn at_every_door_a_value_replaces_the_earlier_one_and_a_comparison_adds_to_it() 
     for (words, recipe) in [
         ("exposure 1", "exposure:1"),
         ("exposure 0.5", "exposure:0.5"),
-        ("a bit brighter", "exposure:0.5+exposure:0.3"),
+        ("slightly brighter", "exposure:0.5+exposure:0.3"),
     ] {
         person.does(&format!("/filter a.bmp {words} --show"), &format!("edited a.bmp in trip: {recipe}"));
         run(&home, &format!("filter b.bmp {words} --show"));
