@@ -4,6 +4,7 @@
 //! | typed | in calotype | at the job service |
 //! |---|---|---|
 //! | a stored step: `contrast:20` | `contrast:20` | `contrast:20` |
+//! | `sepia:old`, since that step has no number | `sepia` | refused |
 //! | its name and its number: `contrast 20`, `sepia` | `curve:20`, `look:sepia` | `contrast:20`, `sepia` |
 //! | other words: `more contrast`, `vintage` | `curve:30`, `look:sepia` | `curve:30`, `look:sepia` |
 

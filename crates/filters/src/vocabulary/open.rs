@@ -7,6 +7,8 @@
 //! | `crop:4by6` | the same for a print, which is wide or upright as the picture is |
 //! | `resize:50%` | a share of its size |
 //! | `resize:auto` | small enough for a style; the step is dropped if the picture is that already |
+//!
+//! `sepia:old` needs no size, but is completed here too. Its stored form `sepia` would mean the look if it were read again (`gentle.rs`).
 
 use std::fmt;
 
@@ -94,6 +96,8 @@ fn complete_step(step: &str, size: PhotoSize) -> Option<String> {
     let side = size.long_side();
 
     match step.split_once(':')? {
+        ("sepia", "old") => Some("sepia".to_owned()),
+        ("backdrop", "sepia:old") => Some("backdrop:sepia".to_owned()),
         ("resize", AUTO) => Some(format!("resize:{}", side.min(STYLE_SIDE))),
         ("resize", value) => Some(format!("resize:{}", share_of(side, percent_in(value)?, 100))),
         ("crop", value) => {

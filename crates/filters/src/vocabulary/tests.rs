@@ -104,6 +104,8 @@ fn people_get_gentle_steps_and_the_job_service_keeps_the_steps_that_are_spelled(
         ("sepia", "look:sepia", "sepia"),
         ("sepia behind", "backdrop:look:sepia", "backdrop:sepia"),
         ("backdrop:sepia", "backdrop:look:sepia", "backdrop:sepia"),
+        ("sepia:old+invert", "sepia+invert", "sepia+invert"),
+        ("backdrop:sepia:old", "backdrop:sepia", "backdrop:sepia"),
         ("contrast", "curve:30", "contrast:15"),
         ("contrast +20", "curve:20", "contrast:20"),
         ("contrast 20 behind", "backdrop:curve:20", "backdrop:contrast:20"),

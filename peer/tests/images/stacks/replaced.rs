@@ -54,6 +54,18 @@ fn sepia_is_the_gentle_look_at_every_door() {
 }
 
 #[test]
+fn the_older_sepia_can_be_asked_for_at_every_door() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+
+    Person::sit(&world, "alice").does("/filter a.bmp sepia:old", "a.sepia.webp");
+    run(&home, "filter b.bmp sepia:old");
+
+    assert_eq!(recipes(&home), ["sepia", "sepia"]);
+}
+
+#[test]
 fn at_every_door_a_value_replaces_the_earlier_one_and_a_comparison_adds_to_it() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
