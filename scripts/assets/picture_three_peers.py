@@ -126,11 +126,11 @@ def play(program: str, folder: Path) -> list[Terminal]:
     for member in [bob, carol]:
         member.wait_for("alice added tea-gardens.webp")
 
-    bob.run("/filter tea-gardens.webp sepia", "made tea-gardens.sepia.webp")
+    bob.run("/filter tea-gardens.webp sepia", "made tea-gardens.sepia.jpg")
     for member in [alice, carol]:
-        member.wait_for("bob added tea-gardens.sepia.webp")
+        member.wait_for("bob added tea-gardens.sepia.jpg")
 
-    carol.run("/rateImage tea-gardens.sepia.webp 5", "rated")
+    carol.run("/rateImage tea-gardens.sepia.jpg 5", "rated")
     for member in [alice, bob]:
         member.wait_for("carol rated.* >$")
 

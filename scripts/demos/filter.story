@@ -9,11 +9,11 @@ carol > /enterAlbum tea
 
 # The original stays as it is. The version is a new entry, which names its source and its recipe.
 bob > /filter canyon-wren.webp sepia
-made canyon-wren.sepia.webp ... look:sepia
-carol sees: bob added canyon-wren.sepia.webp
-alice > /why canyon-wren.sepia.webp
-canyon-wren.sepia.webp is in tea
+made canyon-wren.sepia.jpg ... look:sepia
+carol sees: bob added canyon-wren.sepia.jpg
+alice > /why canyon-wren.sepia.jpg
+canyon-wren.sepia.jpg is in tea
 
 # Carol need not believe Bob. She runs the recipe herself, and compares the pixels.
-carol > /verify canyon-wren.sepia.webp
+carol > /verify canyon-wren.sepia.jpg
 verified

@@ -83,7 +83,7 @@ fn check_album(world: &World) {
         assert_eq!(images.len(), 18, "{list}");
         assert!(images.iter().all(|image| image["local"] == true), "{list}");
         assert_eq!(image("tea-gardens.webp")["rating"]["mean"], 5.0);
-        assert_eq!(image("tea-gardens.sepia.webp")["version_of"], image("tea-gardens.webp")["hash"]);
+        assert_eq!(image("tea-gardens.sepia.jpg")["version_of"], image("tea-gardens.webp")["hash"]);
     }
 }
 

@@ -41,8 +41,8 @@ entered trip of alice: 17 images, 3 members, you are contributor
 you may add and filter images, remove your own, rate and chat
 Next: /getImages
 bob@trip (1 peer) > /filter tea-gardens.webp sepia
-made tea-gardens.sepia.webp in trip: look:sepia of tea-gardens.webp (728 kB)
-Next: /show tea-gardens.sepia.webp
+made tea-gardens.sepia.jpg in trip: look:sepia of tea-gardens.webp (220 kB)
+Next: /show tea-gardens.sepia.jpg
 alice added you to trip: /enterAlbum trip
 carol > /enterAlbum trip
 entered trip of alice: 18 images, 3 members, you are contributor
@@ -75,7 +75,7 @@ carol rated tea-gardens.webp 5 stars; average 5.00
 carol: hello all
 bob@trip (2 peers) > /offline
 offline: your changes stay here until you go online
-bob added tea-gardens.sepia.webp (look:sepia)
+bob added tea-gardens.sepia.jpg (look:sepia)
 carol rated tea-gardens.webp 5 stars; average 5.00
 carol: hello all
 bob is offline
@@ -146,7 +146,7 @@ carol@trip (2 peers) > /log --graph
 ├─╯  dot bob/7752:2  clock alice/f70b:20 bob/7752:2 carol/12f2:2
 ○  57ad19fd  carol rated tea-gardens.webp 5 stars
 │  dot carol/12f2:1  clock alice/f70b:20 bob/7752:1 carol/12f2:1
-○  b10be898  bob made tea-gardens.sepia.webp (look:sepia)
+○  b10be898  bob made tea-gardens.sepia.jpg (look:sepia)
 │  dot bob/7752:1  clock alice/f70b:20 bob/7752:1
 ○  d214649d  alice let carol in as contributor
 │  dot alice/f70b:20  clock alice/f70b:20
