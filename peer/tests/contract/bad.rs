@@ -99,9 +99,15 @@ fn names_that_mean_several() {
     world.image("b.bmp", 2);
     bob.ok(&["add-image", "b.bmp", "--as", "a.bmp"]);
     // Each image has a name that means it alone.
-    for name in bob.names() {
-        let rated = bob.json(&["rate-image", &name, "4"]);
-        assert_eq!((&rated["name"], &rated["rating"]["count"]), (&Value::from(name.as_str()), &1.into()));
+    let names = bob.names();
+    assert_eq!(names.len(), 2);
+    for (name, stars) in names.iter().zip(["3", "4"]) {
+        bob.ok(&["rate-image", name, stars]);
+    }
+    let list = bob.json(&["get-images"]);
+    for (name, stars) in names.iter().zip([3, 4]) {
+        let image = list["images"].as_array().unwrap().iter().find(|image| image["name"] == *name).unwrap();
+        assert_eq!(image["rating"]["mine"], stars, "{list}");
     }
     insta::assert_snapshot!(all);
     assert_eq!((alice_up.end(), bob_up.end()), (0, 0));
