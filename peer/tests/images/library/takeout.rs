@@ -40,32 +40,37 @@ fn titles(random: &mut Random) -> Vec<(String, &'static str)> {
         let rest: String = (0..random.within(0..=3)).map(|_| random.choose(&['1', '2', '🎉'])).collect();
         (format!("{start}{rest}"), random.choose(&["jpg", "jpg", "png", "jpeg"]))
     };
-    // It is not known what Google writes for half an emoji, so no title has one across the 46th unit.
-    let is_cut_whole = |(stem, _): &(String, &str)| {
-        stem.encode_utf16().nth(45).is_none_or(|unit| !(0xd800..0xdc00).contains(&unit))
-    };
-    (0..12).map(title).filter(is_cut_whole).collect()
+    (0..12).map(title).collect()
+}
+
+/// Whether nothing tells this title's photo from another: one loses an emoji at the cut, and so gets the name of one that ends there.
+fn is_ambiguous(title: &(String, &str), titles: &[(String, &str)]) -> bool {
+    let name = |(stem, ending): &(String, &str)| Names::default().give(stem, ending);
+    let json = |(stem, ending): &(String, &str)| Names::default().give(&format!("{stem}.{ending}"), "json");
+    titles.iter().any(|other| name(other) == name(title) && json(other) != json(title))
 }
 
 #[test]
 fn each_photo_gets_its_own_json_or_none() {
     let world = World::new();
     let home = album(&world);
-    // For each folder and photo: its caption, and whether the export has all JSON files of that folder.
+    // For each folder and photo: its caption, and whether the export has all that is needed to find its JSON.
     let (mut entries, mut expected) = (Vec::new(), BTreeMap::new());
     for (folder, mut random) in cases(40).enumerate() {
         let (mut names, is_whole) = (Names::default(), folder % 3 != 0);
         let suffix = random.choose(&["", ".supplemental-metadata"]);
-        for (stem, ending) in titles(&mut random) {
+        let titles = titles(&mut random);
+        for own @ (stem, ending) in &titles {
+            let is_certain = is_whole && !is_ambiguous(own, &titles);
             let (title, caption) = (format!("{stem}.{ending}"), format!("photo {}", expected.len()));
             let bytes = [bmp(1), caption.clone().into_bytes()].concat();
-            let photo = format!("Takeout/Google Photos/{folder}/{}", names.give(&stem, ending));
+            let photo = format!("Takeout/Google Photos/{folder}/{}", names.give(stem, ending));
             let json =
                 format!("Takeout/Google Photos/{folder}/{}", names.give(&format!("{title}{suffix}"), "json"));
 
             expected.insert(
                 blake3::hash(&bytes).to_hex().to_string(),
-                (caption.clone(), is_whole, photo.clone()),
+                (caption.clone(), is_certain, photo.clone()),
             );
             entries.push((photo, bytes));
             if is_whole || random.within(0..=3) > 0 {
@@ -84,9 +89,9 @@ fn each_photo_gets_its_own_json_or_none() {
     let images = all["images"].as_array().unwrap();
     assert_eq!(images.len(), expected.len());
     for image in images {
-        let (caption, is_whole, photo) = &expected[image["hash"].as_str().unwrap()];
+        let (caption, is_certain, photo) = &expected[image["hash"].as_str().unwrap()];
         let found = &image["caption"];
-        assert!(found == caption || found.is_null() && !is_whole, "{photo} has {found}, not {caption}");
+        assert!(found == caption || found.is_null() && !is_certain, "{photo} has {found}, not {caption}");
     }
 }
 

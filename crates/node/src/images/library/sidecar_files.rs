@@ -13,8 +13,9 @@ use crate::images::import::IMAGE_ENDINGS;
 
 /// Google's export cuts the name of a file to this many units of UTF-16. The ending counts and stays whole; a number comes on top.
 const GOOGLE_NAME_UNITS_MAX: usize = 51;
+const JSON_STEM_UNITS_MAX: usize = GOOGLE_NAME_UNITS_MAX - ".json".len();
 /// The name of a JSON file that was cut has at least this many bytes before its ending, however its letters were counted.
-const CUT_STEM_BYTES_MIN: usize = GOOGLE_NAME_UNITS_MAX - ".json".len() - char::MAX.len_utf8();
+const CUT_STEM_BYTES_MIN: usize = JSON_STEM_UNITS_MAX - char::MAX.len_utf8();
 const GOOGLE_SUFFIX: &str = ".supplemental-metadata";
 /// What Google's export puts behind the name of an edited copy, in the language of the account.
 const EDITED: [&str; 30] = [
@@ -52,8 +53,8 @@ pub(super) struct Listing {
     folder: PathBuf,
     /// By their caseless names.
     sidecars: BTreeMap<String, Vec<OsString>>,
-    /// How many other files have each caseless name without its ending.
-    stem_counts: BTreeMap<String, usize>,
+    /// The endings of the other files, by their names without them. Both are caseless.
+    endings: BTreeMap<String, Vec<String>>,
 }
 
 /// An XMP sidecar of a photo.
@@ -81,9 +82,12 @@ impl Listing {
     }
 
     pub(super) fn add(&mut self, name: &OsStr) {
-        match is_sidecar(name) {
-            true => self.sidecars.entry(caseless(name)).or_default().push(name.to_owned()),
-            false => *self.stem_counts.entry(split_ending(&caseless(name)).0.to_owned()).or_default() += 1,
+        let key = caseless(name);
+        if is_sidecar(name) {
+            self.sidecars.entry(key).or_default().push(name.to_owned());
+        } else {
+            let (stem, ending) = split_ending(&key);
+            self.endings.entry(stem.to_owned()).or_default().push(ending.to_owned());
         }
     }
 
@@ -93,7 +97,11 @@ impl Listing {
 
     /// Whether a file other than a sidecar has this caseless name before its ending.
     pub(super) fn has_stem(&self, stem: &str) -> bool {
-        self.stem_counts.contains_key(stem)
+        self.endings.contains_key(stem)
+    }
+
+    fn has_file(&self, stem: &str, ending: &str) -> bool {
+        self.endings.get(stem).is_some_and(|endings| endings.iter().any(|own| own == ending))
     }
 
     pub(super) fn sidecars_ending(&self, ending: &'static str) -> impl Iterator<Item = PathBuf> {
@@ -123,7 +131,7 @@ impl Listing {
     pub(super) fn xmp_sidecars(&self, photo: &OsStr) -> Vec<XmpSidecar<'_>> {
         let name = caseless(photo);
         let stem = split_ending(&name).0;
-        let is_stem_shared = self.stem_counts.get(stem).is_some_and(|count| *count > 1);
+        let is_stem_shared = self.endings.get(stem).is_some_and(|endings| endings.len() > 1);
         let sidecar = |base: &str, is_shared| {
             Some(XmpSidecar {
                 name: self.find(&format!("{base}.xmp"), photo)?,
@@ -167,6 +175,8 @@ impl GoogleSidecars {
             paths.map(|path| (path.clone(), read_title(&path))).collect()
         };
 
+        let series_of = |stem: &str| self.0.get_or(&parts[0].folder.join(stem), || read_series(stem));
+
         let name = caseless(photo);
         let stem_units_max = GOOGLE_NAME_UNITS_MAX.saturating_sub(split_ending(&name).1.len() + 1);
         let find_with_stem = |original: &str, number: &str, stem: &str| {
@@ -177,13 +187,27 @@ impl GoogleSidecars {
             // Photos and JSON files are numbered apart, each among those whose cut names are the same. So the photo with the
             // number 2 has the third JSON whose title gives its name, whatever number that file has.
             find_named(stem, "")?;
-            let series = self.0.get_or(&parts[0].folder.join(stem), || read_series(stem));
+            let series = series_of(stem);
             let is_named_alike = |title: &Option<String>| match title {
                 Some(title) => gives_name(title, original, stem, stem_units_max),
                 None => split_number(split_ending(original).0).1.is_empty() || stem == original,
             };
             let position = number.trim_matches(['(', ')']).parse().unwrap_or(0);
-            let (path, _) = series.iter().filter(|(_, title)| is_named_alike(title)).nth(position)?;
+            let (path, title) = series.iter().filter(|(_, title)| is_named_alike(title)).nth(position)?;
+
+            // An emoji that the cut would halve is left out. So `a.heic` and `a🎉.heic` can be numbered as photos of one name,
+            // although their JSON files are `a..json` and `a.json`. Nothing tells which photo is which, so one of the two series
+            // has to account for all these photos.
+            let (photo_stem, ending) = split_ending(original);
+            if ending.len() == "json".len() && title.as_deref().is_some_and(is_cut_one_unit_short) {
+                let count_in =
+                    |stem: &str| series_of(stem).iter().filter(|(_, title)| is_named_alike(title)).count();
+                let other_stem = if stem == photo_stem { format!("{stem}.") } else { photo_stem.to_owned() };
+                let next_photo = format!("{photo_stem}({})", count_in(stem));
+                if count_in(&other_stem) > 0 || parts.iter().any(|part| part.has_file(&next_photo, ending)) {
+                    return None;
+                }
+            }
             Some(path.clone())
         };
         google_originals(&name).iter().find_map(|(original, number)| {
@@ -200,6 +224,21 @@ fn may_be_cut_within(original: &str, stem: &str) -> bool {
     (CUT_STEM_BYTES_MIN..telling_len).contains(&stem.len())
 }
 
+/// As much of `text` as has room in so many units of UTF-16. An emoji takes two.
+fn cut_to_units(text: &str, units_max: usize) -> String {
+    let mut units = 0;
+    let has_room = |sign: &char| {
+        units += sign.len_utf16();
+        units <= units_max
+    };
+    text.chars().take_while(has_room).collect()
+}
+
+/// Whether a title without its ending leaves one unit of a JSON's name free, because it ends there or goes on with an emoji.
+fn is_cut_one_unit_short(title: &str) -> bool {
+    cut_to_units(split_ending(title).0, JSON_STEM_UNITS_MAX).encode_utf16().count() == JSON_STEM_UNITS_MAX - 1
+}
+
 /// Whether the export calls the photo with this title `name`. Both are known to begin as `json_stem` does.
 fn gives_name(title: &str, name: &str, json_stem: &str, stem_units_max: usize) -> bool {
     let (stem, ending) = split_ending(name);
@@ -210,15 +249,15 @@ fn gives_name(title: &str, name: &str, json_stem: &str, stem_units_max: usize) -
         _ => title,
     };
 
-    let mut units = 0;
-    let has_room = |sign: &char| {
-        units += sign.len_utf16();
-        units <= stem_units_max
-    };
-    let cut_stem: String = title_stem.chars().take_while(has_room).collect();
+    let cut_stem = cut_to_units(title_stem, stem_units_max);
 
     // A number at the end of the JSON's name may be the export's, and no part of the title.
-    let known_chars = split_number(json_stem).0.chars().count();
+    let mut known_chars = split_number(json_stem).0.chars().count();
+    // The JSON's name may have any sign for half an emoji, for which the photo's name has room.
+    if stem_units_max > JSON_STEM_UNITS_MAX && is_cut_one_unit_short(title) {
+        let before_emoji = cut_to_units(title_stem, JSON_STEM_UNITS_MAX);
+        known_chars = known_chars.min(caseless(before_emoji.as_ref()).chars().count());
+    }
     // The export writes `_` for the signs that some systems forbid in names.
     let rest = |text: &str| {
         let rest: String = caseless(text.as_ref()).chars().skip(known_chars).collect();
@@ -308,5 +347,35 @@ mod tests {
         let listing = listing(&["A.jpg", "a.jpg", "A.jpg.xmp", "a.jpg.XMP"]);
         let first = |photo: &str| listing.xmp_sidecars(photo.as_ref())[0].name.to_owned();
         assert_eq!([first("A.jpg"), first("a.jpg")], ["A.jpg.xmp", "a.jpg.XMP"]);
+    }
+
+    /// The title that each photo gets. In all names, `*` stands for 45 letters.
+    fn titles_of(photos: &[&str], titles_by_json: &[(&str, &str)]) -> Vec<Option<String>> {
+        let start = "a".repeat(45);
+        let long = |name: &str| name.replace('*', &start);
+        let titles: BTreeMap<PathBuf, String> =
+            titles_by_json.iter().map(|(json, title)| (long(json).into(), long(title))).collect();
+
+        let mut listing = Listing::default();
+        photos.iter().for_each(|photo| listing.add(long(photo).as_ref()));
+        titles.keys().for_each(|json| listing.add(json.as_os_str()));
+        let (parts, sidecars) = ([Arc::new(listing)], GoogleSidecars::default());
+
+        let title_of = |photo: &&str| {
+            let json = sidecars.find(&parts, long(photo).as_ref(), |json| titles.get(json).cloned())?;
+            Some(titles[&json].replace(&start, "*"))
+        };
+        photos.iter().map(title_of).collect()
+    }
+
+    #[test]
+    fn a_cut_through_an_emoji_gives_no_photo_the_json_of_another() {
+        let (plain, with_emoji) = (("*..json", "*.heic"), ("*.json", "*🎉.heic"));
+        assert_eq!(titles_of(&["*.heic"], &[with_emoji]), [Some("*🎉.heic".to_owned())]);
+        assert_eq!(titles_of(&["*.heic", "*(1).heic"], &[plain, with_emoji]), [None, None]);
+        assert_eq!(titles_of(&["*.heic", "*(1).heic"], &[with_emoji]), [None, None]);
+
+        let replaced = [("*_.json", "*🎉.jpg"), ("*_(1).json", "*_.jpg")];
+        assert_eq!(titles_of(&["*_.jpg"], &replaced), [Some("*_.jpg".to_owned())]);
     }
 }
