@@ -263,6 +263,7 @@ pub(crate) fn value_text(kind: &str, fact: &Value, names: &BTreeMap<&str, &str>)
         "chat" => vec![image(), text("text"), text("comment")],
         "note" => vec![image(), text("field"), text("key"), text("value")],
         "album" => vec![text("name")],
+        "purge" => vec![image()],
         _ => vec![],
     };
     let parts: Vec<String> = parts.into_iter().flatten().collect();
