@@ -86,8 +86,11 @@ fn a_link_to_chosen_photos_takes_later_ones_only_after_saying_so() {
         "{trial:?}"
     );
 
-    let changed = alice.run(&change, "");
-    assert!(changed.code == 0 && changed.err.contains("from the phone pixel"), "{changed:?}");
+    let unasked = alice.run(&change, "");
+    assert!(unasked.code == 2 && unasked.err.contains("from the phone pixel"), "{unasked:?}");
+    assert!(alice.ok(&["published"]).contains("only 1 chosen photo"));
+
+    alice.ok(&[&change[..], &["--yes"]].concat());
     assert!(alice.run(&["add-image", "3.bmp"], "").err.contains("may be seen by whoever has alice's link"));
 }
 
