@@ -243,14 +243,16 @@ fn the_comments_of_others_stay_behind_at_the_prompt_and_with_the_flag() {
     world.sync(&["alice", "bob"]);
     bob.ok(&["comment", "a.bmp", "between us"]);
     world.sync(&["alice", "bob"]);
-    for album in ["flag", "prompt", "ticked", "script"] {
+    for album in ["flag", "prompt", "ticked", "script", "quoted"] {
         alice.ok(&["create-album", album]);
     }
     alice.ok(&["enter-album", "trip"]);
 
     let copied = alice.json(&["copy-image", "a.bmp", "--comments", "own", "--to", "flag"]);
     assert_eq!(copied["comments_left"], 1);
-    assert_eq!(alice.json(&["copy-image", "a.bmp", "--to", "script"])["comments_quoted"], 1);
+    assert_eq!(alice.json(&["copy-image", "a.bmp", "--to", "script"])["comments_left"], 1);
+    let copied = alice.json(&["copy-image", "a.bmp", "--comments", "all", "--to", "quoted"]);
+    assert_eq!(copied["comments_quoted"], 1);
 
     let mut person = Person::sit(&world, "alice");
     person.does("/copyImage a.bmp --to prompt", "--comments all");
@@ -258,5 +260,5 @@ fn the_comments_of_others_stay_behind_at_the_prompt_and_with_the_flag() {
 
     assert_eq!(words(&alice, "prompt").1, ["alice: mine"]);
     let count = |album: &str| words(&alice, album).1.len();
-    assert_eq!(["flag", "ticked", "script"].map(count), [1, 2, 2]);
+    assert_eq!(["flag", "ticked", "script"].map(count), [1, 2, 1]);
 }
