@@ -286,7 +286,7 @@ fn noisy_clip() -> Vec<u8> {
 /// The sum of all differences between successive frames of a clip in the album.
 fn flicker(world: &World, name: &str) -> u64 {
     let saved = format!("saved-{name}");
-    world.home("alice").ok(&["save", name, &saved]);
+    world.home("alice").ok(&["save", name, &saved, "--original"]);
     let (_, frames) = read(&std::fs::read(world.path(&saved)).unwrap());
 
     let samples = frames.windows(2).flat_map(|pair| pair[0].iter().zip(&pair[1]));

@@ -129,7 +129,7 @@ fn a_cropped_raw_is_withheld_from_outsiders_once_its_whole_photo_comes() {
     run(&home, "add-image in/a.jpg");
     assert_eq!(run(&home, "export --web first")["web"]["withheld"][0]["name"], "a.jpg");
 
-    run(&home, "set-top a.jpg");
+    run(&home, "set-top a.jpg --yes");
     assert_eq!(run(&home, "export --web second")["web"]["withheld"][0], Value::Null);
 }
 
