@@ -66,7 +66,7 @@ export const algorithmPicture = ({ versions = [] }, recipe) => (isAlgorithm(reci
 
 /**
  * The version that was kept, once this computer has heard of it. Its name alone may also be that of an earlier round's result.
- * @param {Stage} stage
+ * @param {Pick<Stage, "style" | "result" | "versions">} stage
  */
 export function keptVersion({ style, result, versions = [] }) {
   if (!result) return undefined;

@@ -64,7 +64,7 @@ export async function show(root, { api, me, signal }) {
       stage.isShownEdit = image.stack?.shows?.hash === photo.hash;
       stage.versions = versions;
       // The rows that members make together have the winner on top of an edit, whereas it will replace the look of that edit.
-      if (image.recipe) stage.made = undefined;
+      if (image.recipe) stage.made = null;
     }
 
     if (number !== loads || signal.aborted) return;

@@ -64,9 +64,12 @@ impl<'a> Candidate<'a> {
     }
 }
 
+/// What one flag asks of an image.
+type Condition<'a> = Box<dyn Fn(Candidate<'_>) -> bool + 'a>;
+
 /// What the flags ask of an image.
 #[derive(Default)]
-struct Conditions<'a>(Vec<Box<dyn Fn(Candidate<'_>) -> bool + 'a>>);
+struct Conditions<'a>(Vec<Condition<'a>>);
 
 impl<'a> Conditions<'a> {
     fn require(&mut self, condition: impl Fn(Candidate<'_>) -> bool + 'a) {
