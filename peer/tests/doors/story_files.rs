@@ -252,7 +252,6 @@ fn a_version_whose_original_was_removed_meanwhile_is_not_lost() {
         "{TWO_MEMBERS}
         alice > /removeImage cat.jpg
         bob > /filter cat.jpg sepia
-        bob > /filter cat.jpg invert --show
         demo > /heal
         alice > /getImages
         cat.sepia.jpg
@@ -265,6 +264,25 @@ fn a_version_whose_original_was_removed_meanwhile_is_not_lost() {
         ! of your changes
         alice > /trash
         cat.jpg ... meanwhile bob made the version"
+    );
+    played_steps(&World::new(), &story);
+}
+
+#[test]
+fn an_edit_of_a_photo_that_was_removed_meanwhile_follows_it_into_the_trash() {
+    let story = format!(
+        "{TWO_MEMBERS}
+        alice > /removeImage cat.jpg
+        bob > /filter cat.jpg sepia
+        bob > /filter cat.jpg invert --show
+        demo > /heal
+        bob > /log --overruled
+        bob chose to show a version (lost a conflict: meanwhile alice removed or moved the photo)
+        ! cat.sepia.jpg
+        bob > /status
+        1 of your changes
+        alice > /trash
+        cat.invert.jpg"
     );
     played_steps(&World::new(), &story);
 }

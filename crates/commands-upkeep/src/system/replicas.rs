@@ -45,7 +45,7 @@ pub struct Replica {
     pub files: BTreeSet<String>,
     /// The hashes of the images whose files this node still wants.
     pub wanted: BTreeSet<String>,
-    /// Whether this node is about to merge edits.
+    /// Whether this node is about to merge edits, or to repair what was changed apart.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_merging: bool,
 }
@@ -71,7 +71,8 @@ impl Command for ReadReplicas {
 }
 
 fn read_replicas(node: &mut Node, is_offline: bool) -> Replicas {
-    let merging_albums = albums_with_due_merges(node);
+    let mut merging_albums = albums_with_due_merges(node);
+    merging_albums.extend(node::overruled::albums_with_due_repairs(node));
     let node = &*node;
     let Some(user) = node.user().filter(|_| node.signed_in) else { return Replicas::default() };
 

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crdt::fact::Fact;
-use crdt::id::AlbumId;
+use crdt::id::{AlbumId, PublicKey};
 use crdt::note::Field;
 use crdt::{Album, Change, Draft, FactId};
 use engine::Standing;
@@ -46,6 +46,21 @@ struct Repairs {
     edits_to_trash: Option<Draft>,
     /// Whether this copy has held ops of a revoked computer that other members would not fetch.
     has_unshared_work: bool,
+}
+
+impl Repairs {
+    fn of(album: &Album, device: &PublicKey) -> Repairs {
+        Repairs {
+            turns: album.missed_turns(device, clock_ms()),
+            edits_to_restore: [album.missed_edits(device), album.edits_to_bring_back(device)].concat(),
+            edits_to_trash: album.edits_to_trash(device, clock_ms()),
+            has_unshared_work: has_unshared_revoked_work(album),
+        }
+    }
+
+    fn change_photos(&self) -> bool {
+        !self.turns.is_empty() || !self.edits_to_restore.is_empty() || self.edits_to_trash.is_some()
+    }
 }
 
 /// What the node knows of its user's overruled work.
@@ -127,6 +142,17 @@ fn may_have_collided(node: &mut Node, id: AlbumId) -> bool {
     false
 }
 
+/// The albums in which this computer is about to turn versions, or to move edits into or out of the trash. Only those count that are
+/// waiting to be read, so that a repair which the user has no right to write is not due for ever.
+pub fn albums_with_due_repairs(node: &mut Node) -> Vec<AlbumId> {
+    let Some(device) = node.device() else { return Vec::new() };
+
+    let mut ids = album_ids(node);
+    ids.retain(|id| node.overruled.to_read.contains(id) || may_have_collided(node, *id));
+    ids.retain(|id| node.engine.album(id).is_some_and(|album| Repairs::of(album, &device).change_photos()));
+    ids
+}
+
 /// Waits until edits may have collided.
 pub async fn wait_for_change(handle: &Handle) -> Result<(), Failure> {
     handle.with(|node| node.overruled.wake.clone()).await?.notified().await;
@@ -180,13 +206,7 @@ pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
     for id in handle.with(outdated_albums).await? {
         let read = move |node: &Snapshot| {
             let album = node.engine.album(&id)?;
-            let device = node.device()?;
-            let repairs = Repairs {
-                turns: album.missed_turns(&device, clock_ms()),
-                edits_to_restore: [album.missed_edits(&device), album.edits_to_bring_back(&device)].concat(),
-                edits_to_trash: album.edits_to_trash(&device, clock_ms()),
-                has_unshared_work: has_unshared_revoked_work(album),
-            };
+            let repairs = Repairs::of(album, &node.device()?);
             Some((Findings::of(album, &node.user()?), repairs))
         };
         if let Some((findings, repairs)) = handle.read_snapshot(read).await? {
