@@ -209,7 +209,13 @@ fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) 
         Some(similar_name) => format!("did you mean {command_name} {similar_name}?"),
         None => format!("it takes {}", names.join(", ")),
     };
-    Failure::new(Code::Usage, format!("{command_name} does not know \"{}\"", typed.escape_debug()), hint)
+
+    // The shell respells the commands of a hint, but not those of a message.
+    let typed_name = match spelling {
+        Spelling::Slash => command_name,
+        Spelling::Shell => format!("calotype {}", command.get_name()),
+    };
+    Failure::new(Code::Usage, format!("{typed_name} does not know \"{}\"", typed.escape_debug()), hint)
 }
 
 /// The command with its mark, so that the door spells it, and adds the line's `--album` and `--home`. Arguments may follow the name.
