@@ -21,7 +21,7 @@ use clap::Args;
 ///
 /// A story has commands of its own. `/split alice bob | carol` lets peers reach only their own group, `/lose 30%` drops that
 /// share of the gossip, and `/heal` ends both. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`.
-/// `/strategy op`, `delta` or `state` sets how the peer at the prompt sends its changes, and `/burst NAME…` shows what that
+/// `/strategy op`, `delta` or `state` sets how the peer at the prompt sends its changes, and `/burst NAMES` shows what that
 /// costs.
 #[derive(Debug, Args)]
 #[command(group(clap::ArgGroup::new("played").args(["story", "interactive"]).multiple(true)))]
