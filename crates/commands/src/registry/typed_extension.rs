@@ -101,7 +101,8 @@ fn check_path(path: &Path, image: Option<&str>) -> Option<WrongExtension> {
 
     let content = Content::read(path).filter(|content| !content.extensions.contains(&extension.as_str()))?;
     let fix = match image.and_then(|image| content.conversion(image, &name)) {
-        Some(conversion) => format!("{conversion} converts it"),
+        // It replaces the file that has just been saved.
+        Some(conversion) => format!("{conversion} --force converts it"),
         None => format!("rename it to {}", quote_if_needed(&content.true_name(&name)?)),
     };
     Some(WrongExtension { name, format: content.format, fix })
