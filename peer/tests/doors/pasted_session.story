@@ -129,7 +129,7 @@ alice rated canyon-wren.webp 3 stars; average 3.00
 alice captioned canyon-wren.webp "A small bird on a rock in the morning sun,
   seen from rather…"
 bob added casa-mila.webp
-bob captioned canyon-wren.webp "Wren"
+bob captioned canyon-wren.webp "Wren" (lost a conflict)
 carol@trip (2 peers) > /log --graph
 ○  28ed577e  alice captioned canyon-wren.webp "A small bird on a rock in the
 │    morning sun, seen from rather…"
@@ -158,7 +158,7 @@ carol@trip (2 peers) > /log --graph
 ○  cc46a821  alice made the album trip
    dot alice/f70b:1  clock alice/f70b:1
 bob added casa-mila.webp
-bob captioned canyon-wren.webp "Wren"
+bob captioned canyon-wren.webp "Wren" (lost a conflict)
 alice@trip (2 peers) > /log --limit 1
 28ed577e   2027-01-04 11:57  alice captioned canyon-wren.webp "A small bird on a
   rock in the morning sun, seen from rather…"

@@ -160,7 +160,7 @@ fn short_forms_of_a_recipe_are_stored_in_full() {
     assert_eq!(alice.json(&["preview", "her.png", "background", "red"])["recipe"], "background:red");
     assert_eq!(
         alice.json(&["apply", "--force", "her.png", "out.png", "brightness", "-20"])["recipe"],
-        "brightness:-20"
+        "lightness:-20"
     );
 
     let script = alice.run(&[], "/filter her.png blur 3\n");

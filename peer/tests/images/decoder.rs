@@ -460,7 +460,7 @@ fn framed(json: &str) -> Vec<u8> {
 
 fn head(width: u64, height: u64, decoded: u64) -> Vec<u8> {
     framed(&format!(
-        r#"{{"Ok":{{"media":"image/png","width":{width},"height":{height},"decoded_bytes":{decoded},"orientation":1,"frames_ignored":false,"taken":null,"decoder":"png-0.18.1","only_small":false}}}}"#
+        r#"{{"Ok":{{"media":"image/png","width":{width},"height":{height},"decoded_bytes":{decoded},"orientation":1,"frames_ignored":false,"taken":null,"decoder":"png-0.18.1","only_small":false,"is_lossy_webp":false}}}}"#
     ))
 }
 
