@@ -112,7 +112,7 @@ fn an_export_of_what_is_shown_has_one_file_for_each_photo() {
     assert_eq!(run(&home, "export out --shown")["already"], 3);
 
     run(&home, "filter single.bmp crop:1,0,3,2 --show --as crop.webp");
-    refuses(&home, "export out --shown", "another content");
+    assert_eq!(run(&home, "export out --shown")["written"], 1, "a second export updates its own file");
     run(&home, "remove-image crop.webp --yes");
     refuses(&home, "export other --shown", "not written: single.bmp");
     assert_eq!(files(&world, "other"), ["DSC_1.JPG", "IMG_1.JPG"]);
