@@ -19,15 +19,21 @@ impl Album {
             self.grants_to(removal.user).any(|grant| is_valid(&grant) && self.sees(&grant.op, &removal.op))
         };
 
-        // Somebody who has only quit was not shut out. Their removal also removes their quit line.
-        let follows_quit = |removal: &RoleChange| {
-            let node = self.graph.find(&removal.op).map(|op| self.graph.node(op));
-            node.is_some_and(|node| !node.removed_facts().is_empty())
-        };
-
         let removals =
             self.role_changes().filter(|it| it.is_removal() && self.role_of(&it.user) == Role::None);
-        removals.filter(|it| is_valid(it) && !is_undone(it) && !follows_quit(it)).collect()
+        removals.filter(|it| is_valid(it) && !is_undone(it) && !self.follows_quit(it)).collect()
+    }
+
+    /// Whether a user is out because they have quit, and nobody has lowered their role for another reason.
+    pub fn has_only_quit(&self, user: &UserId) -> bool {
+        let mut limits = self.role_changes().filter(|it| it.user == *user && it.is_limit).peekable();
+        limits.peek().is_some() && limits.all(|limit| self.follows_quit(&limit))
+    }
+
+    /// Somebody who has only quit was not shut out. Their removal also removes their quit line.
+    fn follows_quit(&self, removal: &RoleChange) -> bool {
+        let node = self.graph.find(&removal.op).map(|op| self.graph.node(op));
+        node.is_some_and(|node| !node.removed_facts().is_empty())
     }
 
     /// Those of the removals from `old` that this successor has not taken into account. It reads the whole history.

@@ -305,3 +305,64 @@ fn a_removal_beside_a_hand_over_holds_among_members_who_meet_only_in_a_vault() {
     assert_stays_out(&world, "dave", "lake.bmp", 9);
     wait_for_removal(&bob, "dave");
 }
+
+/// Carol has missed the hand-over, and meets only Dave, who is not to get her photo.
+fn assert_that_carol_hears_of_dave(world: &World) {
+    let _peers = start(world, &["carol", "dave"]);
+    add_photo(world, &world.home("carol"), "hill.bmp", 2);
+    assert_stays_out(world, "dave", "hill.bmp", 2);
+    assert!(status_of(&world.home("carol")).contains("has removed dave"));
+}
+
+#[test]
+fn a_computer_that_was_off_hears_whom_the_heir_has_left_out() {
+    let world = World::new();
+    let [_, bob, ..] = named(&world);
+    bob.ok(&["continue-album", "--without", "dave"]);
+
+    assert!(status_of(&bob).contains("dave is shut out of trip on 1 of 3 computers"));
+    assert_that_carol_hears_of_dave(&world);
+}
+
+#[test]
+fn a_computer_that_was_off_hears_of_a_removal_by_an_heir_whom_it_never_knew() {
+    let world = World::new();
+    trip_with_curator(&world, &USERS, "carol");
+    let_in_alone(&world, "alice", "erin", 1);
+    name_heir(&world, "alice", "erin");
+
+    let erin = world.home("erin");
+    erin.ok(&["continue-album"]);
+    erin.ok(&["remove-user", "dave"]);
+    assert_that_carol_hears_of_dave(&world);
+}
+
+#[test]
+fn the_former_owners_removal_of_a_curator_holds_after_she_has_quit() {
+    let world = World::new();
+    let [alice, bob, ..] = continued(&world);
+    alice.ok(&["remove-user", "carol"]);
+
+    let _peers = start(&world, &["bob", "alice"]);
+    wait_for_owner(&alice, "bob");
+    alice.ok(&["quit-album", "--yes"]);
+    wait_for("alice to be out", || role_of(&bob, "alice").is_null().then_some(()));
+
+    let _carol = start(&world, &["carol"]);
+    add_photo(&world, &bob, "lake.bmp", 1);
+    assert_stays_out(&world, "carol", "lake.bmp", 1);
+}
+
+#[test]
+fn an_invitation_to_the_old_album_admits_nobody_once_its_maker_has_followed() {
+    let world = World::new();
+    let [alice, bob, ..] = named(&world);
+    let _peers = start(&world, &["alice", "bob"]);
+    let link = alice.json(&["invite-link"])["link"].take();
+
+    bob.ok(&["continue-album"]);
+    wait_for_owner(&alice, "bob");
+    let _erin = world.up("erin", &["--register"]);
+    let joined = world.home("erin").run(&["join", link.as_str().unwrap()], "");
+    assert!(joined.code != 0 && joined.err.contains("new owner"), "{joined:?}");
+}

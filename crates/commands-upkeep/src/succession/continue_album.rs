@@ -16,6 +16,7 @@ use commands_core::common::named::{albums_in_use, find_member};
 use commands_core::prelude::*;
 use commands_core::selection::twins::LaterTwins;
 use commands_members::vaults::reading_first::read_vaults;
+use node::access::shut_out::Subject;
 
 /// How long the members who are online get to follow a hand-over, before a node that runs for this command alone may end.
 const FOLLOW_WAIT: Duration = Duration::from_secs(3);
@@ -204,7 +205,8 @@ async fn continue_one(node: &Handle, old: AlbumId, without: BTreeSet<UserId>) ->
     wait_until_stored(durable).await?;
     let created = node.with(move |node| node.followed(old) != new).await?;
 
-    wait_until_stored(node.with(move |node| write_members(node, old, new, &without)).await??).await?;
+    let left_out = without.clone();
+    wait_until_stored(node.with(move |node| write_members(node, old, new, &left_out)).await??).await?;
     let carried = carrying::carry(node, old, new, Scope::Everything).await?;
 
     if created {
@@ -217,6 +219,14 @@ async fn continue_one(node: &Handle, old: AlbumId, without: BTreeSet<UserId>) ->
     drop(moved);
 
     central::announce_members(node, new).await;
+    let begin_receipts = move |node: &mut Node| {
+        let is_removed =
+            |user: &UserId| node.engine.album(&new).is_some_and(|album| album.lowered(user).is_some());
+        let removed: Vec<UserId> = without.into_iter().filter(is_removed).collect();
+        removed.into_iter().for_each(|user| node.begin_receipt(Subject::Member(new, user)));
+    };
+    node.with(begin_receipts).await?;
+
     let report = node.with(move |node| report(node, old, new)).await??;
     Ok(ContinuedAlbum { created, carried, ..report })
 }
@@ -286,7 +296,11 @@ fn write_members(
 
     let others = album_here(node, new)?.inherit_members(album_here(node, old)?, &roster, at);
     let others_stored = succession::write(node, new, &others).map_err(edit_failure)?;
-    Ok(others_stored.or(curators_stored))
+
+    let removals = album_here(node, new)?.leave_out(album_here(node, old)?, without, at);
+    let removals_stored = succession::write(node, new, &removals).map_err(edit_failure)?;
+
+    Ok(removals_stored.or(others_stored).or(curators_stored))
 }
 
 /// Offers the successor again if a curator has removed the offer, or its computer was revoked.

@@ -194,6 +194,15 @@ impl Engine {
         })
     }
 
+    /// In how many albums a user is a member, or is named by a detached op. Only such a user can be the heir of an album here.
+    pub fn albums_that_know(&self, user: &UserId) -> usize {
+        let names_user = |news: &&Arc<MemberNews>| {
+            news.detached.iter().flat_map(|op| &op.changes).any(|change| change.user == *user)
+        };
+        let as_member = self.albums().filter(|album| album.may(user, Role::Viewer));
+        as_member.count() + self.member_news.values().filter(names_user).count()
+    }
+
     /// Whether a user gets nothing of an album, but may have been let in by history that has not arrived.
     pub fn is_awaited(&self, album: &AlbumId, user: &UserId) -> bool {
         self.verdict(album).is_some_and(|verdict| verdict.awaited.contains(user))

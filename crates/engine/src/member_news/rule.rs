@@ -248,8 +248,11 @@ impl Verdict {
         }
 
         // Otherwise a former owner could pause one member after another, and the heir could not stop her.
-        let keeps_say =
-            |user: &UserId| copy.album.may(user, Role::Viewer) && copy.album.lowered(user).is_none();
+        let keeps_say = |user: &UserId| {
+            let has_role_as_inherited =
+                copy.album.may(user, Role::Viewer) && copy.album.lowered(user).is_none();
+            has_role_as_inherited || copy.album.has_only_quit(user)
+        };
         for removal in self.unanswered.iter().filter(|removal| keeps_say(&removal.by)) {
             pause(removal.user, PauseCause::Forerunner, removal);
         }

@@ -95,6 +95,9 @@ pub fn grant_membership(
     if album.is_deleted() {
         return denied("its owner has deleted the album");
     }
+    if node.followed(invite.album) != invite.album {
+        return denied("the album has a new owner since this invitation was made; ask for a new one");
+    }
     if let Err(why) = node.check_may_answer(invite, inviter, album) {
         return denied(&why.to_string());
     }

@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use central::proto::MemberOpsSummary;
 use central::{Client, ClientError};
-use crdt::fact::Role;
 use crdt::id::{AlbumId, Digest, UserId};
 use crdt::member_ops::{UncheckedOp, digest_of_ids};
 
@@ -45,7 +44,7 @@ struct Progress {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Version {
     Here((usize, usize)),
-    /// The album may be the successor of one of these many albums, in which its owner is a member. Its ops then prove that.
+    /// The album may be the successor of one of these many albums, which know of its owner. Its ops then prove that.
     Absent {
         shared_count: usize,
     },
@@ -59,7 +58,7 @@ impl Version {
         }
 
         let owner = owner.filter(|_| !node.left_out.contains(&id))?;
-        let shared_count = node.engine.albums().filter(|album| album.may(&owner, Role::Viewer)).count();
+        let shared_count = node.engine.albums_that_know(&owner);
         (shared_count > 0).then_some(Version::Absent { shared_count })
     }
 }
@@ -96,18 +95,37 @@ impl MemberOpExchange {
         client: &Client,
         only: Option<AlbumId>,
     ) -> Result<(), ClientError> {
-        let Some(albums) = self.albums.as_mut().filter(|_| !handle.is_offline()) else { return Ok(()) };
+        self.exchange_once(handle, client, |id, _| only.is_none_or(|it| it == id)).await?;
 
-        let chosen = albums.iter().filter(|(id, _)| only.is_none_or(|it| it == **id));
-        let owners: Vec<(AlbumId, Option<UserId>)> = chosen.map(|(id, it)| (*id, it.owner)).collect();
+        // The ops of one album may name an heir who was unknown here, and those of the heir's album the next heir.
+        for _ in 0..crdt::succession::HAND_OVERS_MAX {
+            let is_absent = |_, version| only.is_none() && matches!(version, Version::Absent { .. });
+            if !self.exchange_once(handle, client, is_absent).await? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether anything was new about one of the chosen albums.
+    async fn exchange_once(
+        &mut self,
+        handle: &Handle,
+        client: &Client,
+        is_chosen: impl Fn(AlbumId, Version) -> bool,
+    ) -> Result<bool, ClientError> {
+        let Some(albums) = self.albums.as_mut().filter(|_| !handle.is_offline()) else { return Ok(false) };
+
+        let owners: Vec<(AlbumId, Option<UserId>)> = albums.iter().map(|(id, it)| (*id, it.owner)).collect();
         let read_versions = move |node: &mut Node| {
             let version_of = |(id, owner)| Some((id, Version::of(node, id, owner)?));
             owners.into_iter().filter_map(version_of).collect::<Vec<_>>()
         };
 
+        let mut was_any_new = false;
         for (id, version) in handle.with(read_versions).await.unwrap_or_default() {
             let progress = albums.entry(id).or_default();
-            if progress.exchanged == Some((progress.summary, version)) {
+            if !is_chosen(id, version) || progress.exchanged == Some((progress.summary, version)) {
                 continue;
             }
             if matches!(version, Version::Absent { .. }) {
@@ -124,10 +142,11 @@ impl MemberOpExchange {
                 outcome => {
                     outcome?;
                     progress.exchanged = Some((progress.summary, version));
+                    was_any_new = true;
                 }
             }
         }
-        Ok(())
+        Ok(was_any_new)
     }
 }
 
