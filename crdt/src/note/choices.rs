@@ -54,9 +54,34 @@ impl Album {
         let has_own_rival = |photo: &BlobHash| {
             let rivals = self.unreplaced(self.live_choices(*photo));
             let differ = rivals.windows(2).any(|pair| self.chosen_file(pair[0]) != self.chosen_file(pair[1]));
-            differ && rivals.iter().any(|rival| self.device_of(*rival) == *device)
+            differ && rivals.iter().any(|rival| self.device_of(rival.op) == *device)
         };
         self.photos_chosen_again().into_iter().filter(has_own_rival).collect()
+    }
+
+    /// The notes of the choices that this device has undone, while all rivals of their photos were built on them elsewhere.
+    pub fn choices_undone_apart(&self, device: &PublicKey) -> Vec<FactId> {
+        let graph = &self.graph;
+        if !self.has_notes_in(Field::Top) {
+            return Vec::new();
+        }
+
+        let mut undone = Vec::new();
+        let is_own = |op: &OpNumber| graph.node(*op).valid && self.device_of(*op) == *device;
+        for undo in graph.numbers().filter(is_own) {
+            for note in self.taken_out_by(undo) {
+                let keys = graph.packed(note).note_keys();
+                let Some(keys) = keys.filter(|keys| keys.field == Field::Top) else { continue };
+
+                let rivals = self.unreplaced(self.live_choices(keys.file));
+                let has_crossed =
+                    |rival: &FactPosition| graph.sees(rival.op, note.op) && graph.are_apart(rival.op, undo);
+                if !rivals.is_empty() && rivals.iter().all(has_crossed) {
+                    undone.push(self.fact_id(note));
+                }
+            }
+        }
+        undone
     }
 
     /// The notes of a photo's rivals. The first one counts.
@@ -151,8 +176,8 @@ impl Album {
         author_clock(&self.graph.read_fact(fact))
     }
 
-    fn device_of(&self, fact: FactPosition) -> PublicKey {
-        self.graph.actors[self.graph.node(fact.op).actor as usize].intro.device
+    pub(crate) fn device_of(&self, op: OpNumber) -> PublicKey {
+        self.graph.actors[self.graph.node(op).actor as usize].intro.device
     }
 }
 

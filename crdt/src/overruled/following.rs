@@ -2,12 +2,15 @@
 //!
 //! Whoever removes a photo removes its edit too. An edit that was made apart from the removal would stay, and stand in the album like a
 //! photo of its own. So the device that made it removes it afterwards, and it is restored when the photo returns.
+//! Until that has reached a member, their photo waits for its edit.
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::imported::{FOLLOWING_KEY, Imports, source_note};
 use crate::album::{Album, FactId};
 use crate::author::Draft;
+use crate::fact::{Fact, Image};
 use crate::graph::{FactPosition, OpNumber};
 use crate::id::{BlobHash, PublicKey};
 use crate::note::Field;
@@ -22,12 +25,14 @@ impl Album {
             if !self.shows_file(&photo) && self.was_made_to_show(&photo, &image) {
                 strays.extend(
                     self.find_fact(&id)
-                        .filter(|entry| self.is_by(entry.op, device))
+                        .filter(|entry| self.device_of(entry.op) == *device)
                         .map(|entry| (entry, photo)),
                 );
             }
         }
-        let (_, first_photo) = *strays.first()?;
+        if strays.is_empty() {
+            return None;
+        }
 
         // Somebody who has seen the edit, and removed only the photo, has meant that.
         let removals = self.last_removals();
@@ -36,8 +41,31 @@ impl Album {
         });
 
         let removes: Vec<FactId> = strays.iter().map(|(entry, _)| self.fact_id(*entry)).collect();
-        (!removes.is_empty())
-            .then(|| Draft { facts: vec![source_note(first_photo, FOLLOWING_KEY, at)], removes })
+        let photos: BTreeSet<BlobHash> = strays.iter().map(|(_, photo)| *photo).collect();
+        let facts = photos.into_iter().map(|photo| source_note(photo, FOLLOWING_KEY, at)).collect();
+        (!removes.is_empty()).then_some(Draft { facts, removes })
+    }
+
+    /// The chosen edits of a photo that have followed it into the trash, and are still there.
+    pub fn awaited_edits(&self, photo: &BlobHash) -> Vec<Image> {
+        // Only a few photos have this note, and only those take a pass over the history.
+        if self.live.notes.value(&self.graph, *photo, Field::Source, FOLLOWING_KEY).is_none() {
+            return Vec::new();
+        }
+
+        let chosen = self.unreplaced_values(photo, Field::Top).into_iter().flatten();
+        let missing = chosen.filter_map(BlobHash::from_hex).filter(|file| !self.shows_file(file));
+        let removals = LazyCell::new(|| self.last_removals());
+        let mut imports = Imports::new(self);
+
+        let mut edits = Vec::new();
+        for (removal, entry) in missing.filter_map(|file| removals.get(&file)) {
+            let has_followed = imports.source_key(*removal) == Some(FOLLOWING_KEY);
+            if has_followed && let Fact::Image(edit) = self.graph.read_fact(*entry) {
+                edits.push(edit);
+            }
+        }
+        edits
     }
 
     /// The entries of such edits whose photos are back. The device that restored a photo sees to that too, since the other may be away.
@@ -65,8 +93,8 @@ impl Album {
                 .images
                 .of_file(&self.graph, &photo)
                 .iter()
-                .any(|entry| self.is_by(entry.op, device));
-            if is_chosen && (self.is_by(removal, device) || has_restored_photo) {
+                .any(|entry| self.device_of(entry.op) == *device);
+            if is_chosen && (self.device_of(removal) == *device || has_restored_photo) {
                 entries.push(self.fact_id(entry));
             }
         }
@@ -88,9 +116,5 @@ impl Album {
             }
         }
         removals
-    }
-
-    fn is_by(&self, op: OpNumber, device: &PublicKey) -> bool {
-        self.graph.actors[self.graph.node(op).actor as usize].intro.device == *device
     }
 }

@@ -209,10 +209,13 @@ impl<'a> Edits<'a> {
         let photo = stacks.top_above(&original).unwrap_or(original);
 
         // Whoever removes an edit without its photo is asked about its boxes.
+        let awaited = self.album.awaited_edits(&photo);
+        let was_removed_knowingly = |choice: &BlobHash| {
+            let is_missing = self.album.has_file(&photo) && !self.album.has_file(choice);
+            is_missing && awaited.iter().all(|edit| edit.hash != *choice)
+        };
         let mut covered = self.choices(&photo);
-        covered.retain(|choice| {
-            self.hides(*choice) && (self.album.has_file(choice) || !self.album.has_file(&photo))
-        });
+        covered.retain(|choice| self.hides(*choice) && !was_removed_knowingly(choice));
 
         let has_boxes_of = |file: BlobHash, choice: BlobHash| {
             let Some(edit) = self.lineage(choice) else { return false };

@@ -2,13 +2,14 @@
 //! means the stack. So nothing seems lost after an edit.
 //!
 //! Choices that were made apart are rivals until they merge or somebody chooses. No quarrel may uncover a face, so the stack shows the
-//! first rival that has the boxes of all. If there is none, it shows no picture.
+//! first rival that has the boxes of all. If there is none, it shows no picture. Nor does a restored photo whose edit with a box is still in
+//! the trash.
 
 use crdt::fact::Image;
 use crdt::id::BlobHash;
 use crdt::note::Field;
 use crdt::{Album, ImageView};
-use filters::edit::Edit;
+use filters::edit::{Edit, has_hide};
 use serde::{Deserialize, Serialize};
 
 use super::{Part, StackPlace, Stacks};
@@ -32,7 +33,7 @@ pub struct ShownVersion {
     pub summary: String,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_box: bool,
-    /// Whether each rival edit would uncover a box of another. `hash` then names no file.
+    /// Whether no picture in the album has all boxes. `hash` then names no file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub undecided: bool,
 }
@@ -55,12 +56,21 @@ impl Stacks {
 
     /// [`Stacks::shown`], for a reply.
     pub fn shown_version(&self, album: &Album, top: &BlobHash) -> Option<ShownVersion> {
-        let (ImageView { name, image, .. }, has_all_boxes) = self.choose_among_rivals(album, top)?;
+        let awaited = album.awaited_edits(top).into_iter().find(|edit| has_hide(&trace_back(album, edit).1));
+        let without_picture = if awaited.is_some() { "edit in the trash" } else { "edits in conflict" };
+        let (name, image, has_all_boxes) = match awaited {
+            Some(edit) => (edit.name.clone(), edit, false),
+            None => {
+                let (view, has_all_boxes) = self.choose_among_rivals(album, top)?;
+                (view.name, view.image, has_all_boxes)
+            }
+        };
+
         let (_, recipe) = trace_back(album, &image);
-        let has_box = !has_all_boxes || filters::edit::has_hide(&recipe);
+        let has_box = !has_all_boxes || has_hide(&recipe);
         let summary = match has_all_boxes {
             true => filters::edit::summary(&recipe),
-            false => "edits in conflict".to_owned(),
+            false => without_picture.to_owned(),
         };
 
         let (shape, turn) = (image.shape?, album.turn(&image.hash));

@@ -3,6 +3,9 @@
 //! The *rivals* of a photo are the choices of its picture that nobody has replaced knowingly. `crdt` finds them and their base, and
 //! `filters` merges the values of two edits. An undo is a merge too: of what the photo shows, with the way back from the undone edit.
 
+use std::collections::BTreeMap;
+
+use commands_core::outsiders::cuts::{Edits, Lineage};
 use crdt::Album;
 use crdt::FactId;
 use crdt::fact::Image;
@@ -38,33 +41,52 @@ impl DueMerge {
 }
 
 /// The merges that this device has to write. Each device that has written a rival does so, since the others may be switched off.
+/// And a device whose undo has crossed an edit on top of the undone one takes its change out of that.
 pub fn due_merges(album: &Album, device: &PublicKey) -> Vec<DueMerge> {
-    let histories = album.choice_histories(&album.photos_with_rival_of(device));
-    histories.into_iter().filter_map(|(photo, history)| merge_of(album, photo, &history)).collect()
+    // Nobody is asked here, and the later edit may count on the undone crop or box.
+    let edits = Edits::of(album);
+    let keeps_all_cuts = |due: &DueMerge| {
+        let picture = Lineage::new(due.photo, &due.recipe.to_string());
+        due.rival_pictures.iter().all(|rival| !edits.shows_more(Some(&picture), rival.hash))
+    };
+    let mut due = due_after_undo(album, &album.choices_undone_apart(device));
+    due.retain(keeps_all_cuts);
+
+    // The edit for an undo merges the rivals too.
+    let mut photos = album.photos_with_rival_of(device);
+    photos.retain(|photo| due.iter().all(|due| due.photo != *photo));
+
+    let histories = album.choice_histories(&photos);
+    due.extend(histories.into_iter().filter_map(|(photo, history)| merge_of(album, photo, &history)));
+    due
 }
 
 /// The edits that an undo of these facts calls for. Where later edits were built on an undone one, its changes are taken out of them.
 /// The answer is the same before and after the undo.
 pub fn due_after_undo(album: &Album, undone: &[FactId]) -> Vec<DueMerge> {
-    let notes: Vec<(BlobHash, &FactId)> =
-        undone.iter().filter_map(|id| Some((photo_of_choice(album, id)?, id))).collect();
-    let histories = album.choice_histories(&notes.iter().map(|(photo, _)| *photo).collect());
-
-    let without_note = |(photo, id): (BlobHash, &FactId)| {
-        let history = histories.get(&photo)?;
-        let (own, replaced) = history.built_upon(id)?;
-        let rivals = history.rivals();
-        if !own.is_edit || !are_all_edits(&rivals) {
-            return None;
+    let mut notes: BTreeMap<BlobHash, Vec<FactId>> = BTreeMap::new();
+    for id in undone {
+        if let Some(photo) = photo_of_choice(album, id) {
+            notes.entry(photo).or_default().push(*id);
         }
+    }
 
-        // A value that somebody has changed again since is theirs, so the shown edit wins a clash.
-        let mut folding = Folding::new(album, photo, history)?;
+    let without_notes = |(photo, history): (BlobHash, ChoiceHistory<'_>)| {
+        let rivals = Some(history.rivals()).filter(|rivals| are_all_edits(rivals))?;
+        let mut folding = Folding::new(album, photo, &history)?;
         let shown = folding.merged(&rivals)?;
-        let merged = Edit::merge(&folding.edit_of(&own)?, &shown, &folding.seen_among(&replaced)?);
-        DueMerge::new(photo, &rivals, &merged.edit).filter(|_| merged.edit != shown)
+
+        let mut edit = shown.clone();
+        for (own, replaced) in notes[&photo].iter().filter_map(|id| history.built_upon(id)) {
+            if own.is_edit {
+                // A value that somebody has changed again since is theirs, so the shown edit wins a clash.
+                edit = Edit::merge(&folding.edit_of(&own)?, &edit, &folding.seen_among(&replaced)?).edit;
+            }
+        }
+        DueMerge::new(photo, &rivals, &edit).filter(|_| edit != shown)
     };
-    notes.into_iter().filter_map(without_note).collect()
+    let histories = album.choice_histories(&notes.keys().copied().collect());
+    histories.into_iter().filter_map(without_notes).collect()
 }
 
 /// After an undo of these facts: the edits that photos show again although their files are gone. Each is written once more, which
