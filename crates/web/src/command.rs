@@ -12,7 +12,7 @@ use super::json_body::read_json;
 use super::progress::{Reporter, answer_with_progress};
 use super::responses::{Answer, failure_response};
 use super::{Gallery, GalleryState};
-use commands::api::{PageAnswer, PageCommand, PageFields, PageImage, PageUploads, Result};
+use commands::api::{Agreed, PageAnswer, PageCommand, PageFields, PageImage, PageUploads, Result};
 use commands::sharing::Browser;
 
 #[derive(Deserialize)]
@@ -23,6 +23,8 @@ struct SentCommand {
     images: Option<Vec<PageImage>>,
     /// Files that were sent to `api/upload` before, by their numbers.
     uploads: Option<Vec<u64>>,
+    #[serde(default)]
+    agreed: Agreed,
 }
 
 pub(crate) async fn handle_command(
@@ -53,7 +55,7 @@ impl SentCommand {
         album: Option<String>,
         reporter: &Reporter,
     ) -> Result<PageAnswer> {
-        let SentCommand { command, fields, images, uploads } = self;
+        let SentCommand { command, fields, images, uploads, agreed } = self;
         if browser.is_away && !PageCommand::works_away(&command) {
             return Err(only_at_home());
         }
@@ -70,6 +72,7 @@ impl SentCommand {
             images,
             uploads,
             sender: sender.into(),
+            agreed,
         };
         reporter.ask(&gallery.node.for_sender(sender), command).await
     }

@@ -11,6 +11,7 @@ use terminal::Paint;
 
 use super::{Reply, ReplyType, Request, Result};
 use crate::printing::page::render_reply;
+use crate::reveals::UncoveredPhoto;
 
 /// `R` is a [`Request`] within the node, and a [`super::SentRequest`] on the socket and in a door.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -25,6 +26,9 @@ pub struct Question<R = Request> {
     /// The facts behind the text. The gallery's page gets these as its reply, and asks in its own words.
     #[serde(skip)]
     pub facts: Option<Reply>,
+    /// The photos of which a yes would show more, for the gallery's page.
+    #[serde(skip)]
+    pub uncovered: Vec<UncoveredPhoto>,
 }
 
 /// What happens after a no.
@@ -72,7 +76,8 @@ impl Consent {
 
 impl Question {
     pub fn new(text: String, prompt: &str, confirmed: impl Into<Request>, otherwise: Otherwise) -> Self {
-        Question { text, prompt: prompt.to_owned(), confirmed: confirmed.into(), otherwise, facts: None }
+        let (prompt, confirmed) = (prompt.to_owned(), confirmed.into());
+        Question { text, prompt, confirmed, otherwise, facts: None, uncovered: Vec::new() }
     }
 
     /// A question whose text is the page of a reply.
@@ -108,6 +113,7 @@ impl Question {
             confirmed,
             otherwise,
             facts: None,
+            uncovered: Vec::new(),
         })
     }
 }

@@ -9,6 +9,7 @@ use node::stacks::Stacks;
 use super::cuts::{Edits, Lineage};
 use super::hidden_parts::uncovered_by_sharing;
 use super::places::Places;
+use crate::command::uncovered_lines;
 use crate::prelude::*;
 use crate::reveals::Revealed;
 
@@ -24,6 +25,21 @@ pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<Uncovered
         }
     };
     found.unwrap_or_default()
+}
+
+/// Fails with a question, unless the request carries the consent to uncover just these photos.
+pub fn require_consent(request: &Request, uncovered: Vec<UncoveredPhoto>) -> Result<()> {
+    let needed = Consent::to(&uncovered);
+    if uncovered.is_empty() || request.agreed.uncovering.covers(&needed) {
+        return Ok(());
+    }
+
+    let mut confirmed = request.clone();
+    confirmed.agreed.uncovering = needed;
+    let text = uncovered_lines(&uncovered, "would show");
+    let question =
+        Question::new(text, "Uncover it?", confirmed, Otherwise::Stop("nothing was changed".to_owned()));
+    Err(Question { uncovered, ..question }.into())
 }
 
 impl Edits<'_> {

@@ -4,6 +4,7 @@ use serde_json::{Map, Value, json};
 
 use super::keys::{Detail, keys_for_browser};
 use commands_core::changes::effects::{Effect, LogEntry, effects_text, inherited_text};
+use commands_core::command::Agreed;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 use commands_upkeep::history::log::History;
@@ -37,6 +38,18 @@ impl PageAnswer {
             }
         }
         Ok(PageAnswer(answer))
+    }
+
+    /// The node's question whether the command may reveal something. After a yes, the page sends the command again with `agreed`.
+    /// Without `uncovered` photos, the question is about the phones that add to the album.
+    pub(super) fn question_in(failure: &Failure) -> Option<Self> {
+        let Question { confirmed, uncovered, .. } = Question::<Request>::of(failure)?;
+        (confirmed.agreed != Agreed::default()).then(|| Self::question(&confirmed.agreed, uncovered))
+    }
+
+    pub fn question(agreed: &Agreed, uncovered: &[UncoveredPhoto]) -> Self {
+        let keys = [("agreed".to_owned(), json!(agreed)), ("uncovered".to_owned(), json!(uncovered))];
+        PageAnswer(Map::from_iter(keys))
     }
 
     /// The failure, with only what the page gets of the part that was done. A question for a terminal is dropped.

@@ -5,6 +5,7 @@ use crdt::ImageView;
 
 use super::input::Input;
 use super::rule::Work;
+use super::uncovering::by_editor;
 use super::{PageUploads, Runner};
 use crate::web::change_report::{ChangeReport, FailedImage};
 use crate::web::page_entries::{entries_with_hashes, removed_entries};
@@ -13,6 +14,7 @@ use commands_albums::images::rate_image::{RateImage, Stars};
 use commands_albums::images::remove_image::RemoveImage;
 use commands_core::arguments::recipe_words::open_form;
 use commands_core::outsiders::cuts::has_hide;
+use commands_core::outsiders::uncovering::require_consent;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::page_image::PageImage;
@@ -28,17 +30,23 @@ pub(super) struct Change {
     album: AlbumId,
     /// What is known before the request runs.
     report: ChangeReport,
+    /// For `filter`. Only its recipe tells what it uncovers, and reading that may take long.
+    filter_wish: Option<FilterWish>,
 }
 
 impl Change {
     pub(crate) async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
+        if let Some(wish) = self.filter_wish {
+            let uncovered = by_editor(runner.node, Some(self.album.hex()), wish).await?;
+            require_consent(&runner.with_consent(self.request.clone()), uncovered)?;
+        }
+
         let result = runner.carry_out(self.request).await;
         let done = result.as_ref().map_or_else(|failure| failure.any_reply(), Some);
         let warnings = done.map(|reply| reply.warnings.clone()).unwrap_or_default();
 
         let mut reply = Reply::new(self.report.complete(runner.node, self.album, result).await?);
-        // The page has asked its user about what is uncovered, before it sent the command.
-        *reply.warnings = Warnings { uncovered: Vec::new(), ..*warnings };
+        reply.warnings = warnings;
         Ok(reply)
     }
 }
@@ -86,7 +94,7 @@ impl Chosen {
         let which = ImageChoice { names: Vec::new(), select: SelectFlags::of_entries(views) };
         let request = make_request(Some(album.hex()), which).into();
 
-        Work::Change(Box::new(Change { request, album, report }))
+        Work::Change(Box::new(Change { request, album, report, filter_wish: None }))
     }
 }
 
@@ -98,7 +106,12 @@ pub(super) fn add(page: &mut Input<'_>) -> Result<Work> {
     let album = page.album_itself()?.id();
     let request =
         AddImage { album: Some(album.hex()), paths, found_by: Some(found_by), ..AddImage::default() };
-    Ok(Work::Change(Box::new(Change { request: request.into(), album, report: ChangeReport::default() })))
+    Ok(Work::Change(Box::new(Change {
+        request: request.into(),
+        album,
+        report: ChangeReport::default(),
+        filter_wish: None,
+    })))
 }
 
 /// `stars: None` takes the user's rating back.
@@ -120,6 +133,7 @@ pub(super) fn restore(page: &mut Input<'_>) -> Result<Work> {
 }
 
 /// What the page sends with `filter`.
+#[derive(Clone)]
 pub(super) struct FilterWish {
     pub images: Vec<PageImage>,
     pub recipe: String,
@@ -163,7 +177,8 @@ impl FilterWish {
 }
 
 pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
-    let FilterWish { images, recipe, purpose, began_from, overrules } = FilterWish::read(page)?;
+    let wish = FilterWish::read(page)?;
+    let FilterWish { images, recipe, purpose, began_from, overrules } = wish.clone();
     let is_previewed = images.len() == 1 && purpose != FilterPurpose::AddSteps;
     let overruling = match purpose {
         FilterPurpose::ReplaceEdit if overrules => Overruling::Clashes,
@@ -173,7 +188,7 @@ pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
     let chosen = Chosen::in_album(page.album_itself()?, images)?;
     let wording = Wording::Editor;
 
-    Ok(match purpose {
+    let mut work = match purpose {
         FilterPurpose::AddVersion => chosen.change_by(|album, which| FilterMany {
             album,
             names: Vec::new(),
@@ -195,5 +210,9 @@ pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
             began_from,
             overruling,
         }),
-    })
+    };
+    if let Work::Change(change) = &mut work {
+        change.filter_wish = Some(wish);
+    }
+    Ok(work)
 }

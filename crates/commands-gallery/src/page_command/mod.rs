@@ -25,6 +25,7 @@ pub use self::input::PageFields;
 pub use self::keys::{Detail, keys_for_browser};
 use self::list::rule_for;
 use self::rule::Work;
+use commands_core::command::Agreed;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 use commands_members::account::approve_device::Approval;
@@ -42,6 +43,8 @@ pub struct PageCommand {
     pub images: Option<Vec<PageImage>>,
     pub uploads: Option<PageUploads>,
     pub sender: PageSender,
+    /// What the page's user has agreed to reveal. The page has it from the node's question.
+    pub agreed: Agreed,
 }
 
 /// Files that the gallery's server has received. The server fills this in, never the page.
@@ -78,11 +81,19 @@ struct Runner<'a> {
     carry_out: CarryOut,
     node: &'a Handle,
     progress_sender: &'a ProgressSender,
+    agreed: Agreed,
 }
 
 impl Runner<'_> {
     async fn carry_out(&self, request: Request) -> Result<Reply> {
-        (self.carry_out)(request, self.node.clone(), self.progress_sender.clone()).await
+        (self.carry_out)(self.with_consent(request), self.node.clone(), self.progress_sender.clone()).await
+    }
+
+    fn with_consent(&self, mut request: Request) -> Request {
+        if request.agreed == Agreed::default() {
+            request.agreed = self.agreed.clone();
+        }
+        request
     }
 }
 
@@ -124,7 +135,11 @@ impl PageCommand {
         let sender = self.access();
         let detail = Detail::of_command(&self.command, sender);
 
-        let mut result = self.work(&Runner { carry_out, node, progress_sender }).await;
+        let runner = Runner { carry_out, node, progress_sender, agreed: self.agreed.clone() };
+        let mut result = self.work(&runner).await;
+        if let Some(question) = result.as_ref().err().and_then(PageAnswer::question_in) {
+            return Ok(question);
+        }
         if let Err(failure) = &result
             && let Some(facts) = keys::facts_for_page(failure)
         {
@@ -149,7 +164,7 @@ impl PageCommand {
             Work::Request(request) => Box::pin(run_request(request, sender, runner)).await,
             Work::Change(change) => Box::pin(change.run(runner)).await,
             Work::Undo(undoing) => Box::pin(undoing.run(runner)).await,
-            Work::Uncovering(uncovering) => Box::pin(uncovering.run(runner.node)).await,
+            Work::Reply(reply) => Ok(reply),
         }
     }
 

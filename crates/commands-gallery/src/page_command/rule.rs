@@ -2,7 +2,6 @@
 
 use super::change::Change;
 use super::input::Input;
-use super::uncovering::Uncovering;
 use super::undoing::Undoing;
 use commands_core::prelude::*;
 
@@ -12,8 +11,8 @@ pub(super) enum Work {
     Request(Request),
     Change(Box<Change>),
     Undo(Undoing),
-    /// Tells what another command would uncover.
-    Uncovering(Uncovering),
+    /// The reply is known already.
+    Reply(Reply),
 }
 
 impl<C: Command> From<C> for Work {
@@ -29,7 +28,7 @@ impl Work {
             Work::Request(request) => request.access(),
             // Some of their requests are for the terminal, since they take any path or any command. Here they take only images and
             // uploads, and `Undoing` checks each command.
-            Work::Change(_) | Work::Undo(_) | Work::Uncovering(_) => Access::Visitor,
+            Work::Change(_) | Work::Undo(_) | Work::Reply(_) => Access::Visitor,
         }
     }
 }

@@ -1,71 +1,29 @@
-//! The page's command `uncovers`: finds out whether another command would show what a crop or a `hide` leaves out, without carrying
-//! it out. The page then asks its user (`core/uncovering.js`).
+//! What the gallery's editor and its uploads would show although a crop or a `hide` leaves it out. All other commands of the page
+//! declare that themselves (`Command::REVEALS`).
 
 use node::stacks;
 
 use super::change::{FilterPurpose, FilterWish};
-use super::input::{Input, refusal};
-use super::list::rule_for;
+use super::input::Input;
 use super::rule::Work;
 use crate::web::downloads::Originals;
 use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::outsiders::hidden_parts::HiddenParts;
-use commands_core::outsiders::uncovering::uncovered_by_request;
 use commands_core::prelude::*;
 use commands_editing::editing::versions::read_open_recipe;
 use commands_editing::editing::versions::sizing::recipe_for;
 
-pub(super) enum Uncovering {
-    Found(Vec<UncoveredPhoto>),
-    /// The recipe has to be read first, which may take long.
-    ByFilter {
-        album: Option<String>,
-        wish: FilterWish,
-    },
-}
-
-/// The field `of` names the other command. That gets the other fields and the images.
+/// The page's command `uncovers`: those of its images that show what another album hides.
 pub(super) fn uncovers(page: &mut Input<'_>) -> Result<Work> {
-    let command: String = page.required("of")?;
+    let files = Originals { album: page.album()?, images: page.images()?, stacks: false };
 
-    // The picture that is shared has a route of its own, and no command.
-    let photos = match command.as_str() {
-        "download" => {
-            let files = Originals { album: page.album()?, images: page.images()?, stacks: false };
-            files.uncovered(page.node).unwrap_or_default()
-        }
-        "filter" => {
-            let uncovering = Uncovering::ByFilter { album: page.album()?, wish: FilterWish::read(page)? };
-            return Ok(Work::Uncovering(uncovering));
-        }
-        _ => {
-            let rule = rule_for(&command).ok_or_else(|| refusal("there is no such command".into()))?;
-            match rule.read_work(page)? {
-                Work::Request(request) => uncovered_by_request(&request, page.node),
-                Work::Change(change) => uncovered_by_request(&change.request, page.node),
-                Work::Undo(undoing) => undoing.uncovered(page.node),
-                Work::Uncovering(_) => Vec::new(),
-            }
-        }
-    };
-    Ok(Work::Uncovering(Uncovering::Found(photos)))
-}
-
-impl Uncovering {
-    pub(crate) async fn run(self, node: &Handle) -> Result<Reply> {
-        let uncovered = match self {
-            Uncovering::Found(photos) => photos,
-            Uncovering::ByFilter { album, wish } => by_editor(node, album, wish).await?,
-        };
-
-        let mut reply = Reply::new(reply_done("nothing was changed")?);
-        reply.warnings.uncovered = uncovered;
-        Ok(reply)
-    }
+    let mut reply = Reply::new(reply_done("nothing was changed")?);
+    reply.warnings.uncovered = files.uncovered(page.node).unwrap_or_default();
+    Ok(Work::Reply(reply))
 }
 
 /// Only the editor's whole recipe for one image can uncover something. Added steps never do.
-async fn by_editor(
+pub(super) async fn by_editor(
     node: &Handle,
     album_label: Option<String>,
     wish: FilterWish,

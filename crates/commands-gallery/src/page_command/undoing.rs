@@ -7,6 +7,7 @@ use super::input::Input;
 use super::rule::Work;
 use crate::web::change_report::{ChangeReport, FailedImage};
 use commands_core::changes::effects::Effect;
+use commands_core::outsiders::uncovering::require_consent;
 use commands_core::prelude::*;
 use commands_upkeep::history::undo::{Undo, UndoReport, outcome_text, uncovered_by_undos};
 
@@ -30,11 +31,21 @@ pub(super) fn undo(page: &mut Input<'_>) -> Result<Work> {
 impl Undoing {
     /// Stops at the first command that cannot be undone.
     pub(crate) async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
+        // What one undo of several uncovers, the next may cover again. So the question is about the end of all.
+        let is_one_of_several = self.undos.len() > 1;
+        if is_one_of_several {
+            let request = runner.with_consent(self.undos[0].clone().into());
+            let undos = self.undos.clone();
+            runner
+                .node
+                .read_snapshot(move |node| require_consent(&request, uncovered_by(undos, node)))
+                .await??;
+        }
+
         let mut report = ChangeReport::default();
         let mut warnings = Warnings::default();
-
         for undo in self.undos {
-            let reply = match undo_one(runner, undo, self.sender).await {
+            let reply = match undo_one(runner, undo, self.sender, is_one_of_several).await {
                 Ok(reply) => reply,
                 Err(failure) if report.commands.is_empty() => return Err(failure),
                 Err(Failure { message, hint, .. }) => {
@@ -63,25 +74,27 @@ impl Undoing {
         *reply.warnings = warnings;
         Ok(reply)
     }
-
-    /// What would be uncovered after the last of the undos.
-    pub(crate) fn uncovered(self, node: &Snapshot) -> Vec<UncoveredPhoto> {
-        let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
-        for undo in self.undos {
-            by_album.entry(undo.album.clone()).or_default().push(undo);
-        }
-        by_album.values().flat_map(|undos| uncovered_by_undos(undos, node).unwrap_or_default()).collect()
-    }
 }
 
-async fn undo_one(runner: &Runner<'_>, undo: Undo, sender: Access) -> Result<Reply> {
+/// What would be uncovered after the last of the undos.
+fn uncovered_by(undos: Vec<Undo>, node: &Snapshot) -> Vec<UncoveredPhoto> {
+    let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
+    for undo in undos {
+        by_album.entry(undo.album.clone()).or_default().push(undo);
+    }
+    by_album.values().flat_map(|undos| uncovered_by_undos(undos, node).unwrap_or_default()).collect()
+}
+
+async fn undo_one(runner: &Runner<'_>, undo: Undo, sender: Access, is_agreed: bool) -> Result<Reply> {
     // What an undo does depends on those before it, so this is checked just before each.
     if sender < Access::Paired {
         let planned = undo.clone();
         let needed = runner.node.read_snapshot(move |node| access_to_undo(node, &planned)).await??;
         sender.require(needed)?;
     }
-    runner.carry_out(undo.into()).await
+
+    let request = Request::from(undo);
+    runner.carry_out(if is_agreed { request.agreed_to() } else { request }).await
 }
 
 /// An undo can call a purge back, and the undo of an undo can delete the album again.

@@ -1,5 +1,5 @@
 //! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
-//! connections. Such a request says so itself (`Command::REVEALS`). The page has its own list in `core/feeders.js`.
+//! connections. Such a request says so itself (`Command::REVEALS`).
 //!
 //! Effects of `Feeders`: none.
 

@@ -4,9 +4,9 @@
 use node::ProgressSender;
 use node::run::{Handle, Snapshot};
 
-use commands_core::command::{Command as _, Consent, Otherwise, Question, Request, Result, uncovered_lines};
+use commands_core::command::{Command as _, Consent, Otherwise, Question, Request, Result};
 use commands_core::edits::EditGuard;
-use commands_core::outsiders::uncovering::uncovered_by_request;
+use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
 use commands_core::reveals::Revealed;
 use commands_sharing::phones::feeders::Feeders;
 
@@ -22,13 +22,13 @@ pub(super) async fn require(
         return Ok(None);
     }
     let request = request.clone();
-    let check = move |node: &Snapshot| require_for_uncovering(request, node);
+    let check = move |node: &Snapshot| require_consent(&request, uncovered_by_request(&request, node));
 
     node.read_snapshot(check.clone()).await??;
     Ok(Some(Box::new(check)))
 }
 
-/// A typo in an excluding word of `--match` selects just the images that were to be left out.
+/// A typo in `--exclude`, or in an excluding word of `--match`, selects just the images that were to be left out.
 pub(super) fn require_for_doubts(request: &Request, doubts: &[String]) -> Result<()> {
     let needed = Consent::to(&doubts);
     if doubts.is_empty() || request.bears_mistyped_selection() || request.agreed.selecting.covers(&needed) {
@@ -62,16 +62,4 @@ async fn require_for_sharing(
     let mut confirmed = request.clone();
     confirmed.agreed.sharing = needed;
     Err(Question::new(text, "Share it?", confirmed, Otherwise::Stop("nothing was shared".to_owned())).into())
-}
-
-fn require_for_uncovering(mut request: Request, node: &Snapshot) -> Result<()> {
-    let uncovered = uncovered_by_request(&request, node);
-    let needed = Consent::to(&uncovered);
-    if uncovered.is_empty() || request.agreed.uncovering.covers(&needed) {
-        return Ok(());
-    }
-
-    request.agreed.uncovering = needed;
-    let text = uncovered_lines(&uncovered, "would show");
-    Err(Question::new(text, "Uncover it?", request, Otherwise::Stop("nothing was changed".to_owned())).into())
 }

@@ -1,10 +1,10 @@
 // Requests to the program that serves the page.
 
-import { confirmFeeders, sharesAlbum } from "./feeders.js";
+import { confirmFeeders } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
 import { learnCommands } from "./terminal_talk.js";
-import { mayUncover } from "./uncovering.js";
+import { confirmUncovering } from "./uncovering.js";
 
 /** @import { Commands, Reply, Routes } from "./types.js" */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query Null values are left out. */
@@ -174,16 +174,29 @@ export class Api {
   }
 
   /**
+   * The node answers a request that would reveal something with a question. After a yes, the request is sent again.
    * @param {string} path
    * @param {unknown} json
    * @param {PostOptions} [options]
    * @returns {Promise<any>}
    */
   async #post(path, json, options = {}) {
-    if (sharesAlbum(path, json) && !(await confirmFeeders((await this.run("feeders")).connections))) {
-      throw new ApiError({ code: "stopped", message: t("Nothing was shared.") });
-    }
+    const reply = await this.#postOnce(path, json, options);
+    const { agreed, uncovered } = reply ?? {};
+    if (!agreed) return reply;
 
+    const isYes = uncovered.length ? await confirmUncovering(uncovered) : await confirmFeeders((await this.run("feeders")).connections);
+    if (!isYes) throw new ApiError({ code: "stopped", message: uncovered.length ? t("Nothing was changed.") : t("Nothing was shared.") });
+    return this.#post(path, Object.assign({}, json, { agreed }), options);
+  }
+
+  /**
+   * @param {string} path
+   * @param {unknown} json
+   * @param {PostOptions} options
+   * @returns {Promise<any>}
+   */
+  async #postOnce(path, json, options) {
     const { signal } = options;
     const attempt = (/** @type {string} */ sentWord) => {
       const headers = { "content-type": "application/json", "calotype-word": sentWord };
@@ -210,8 +223,7 @@ export class Api {
    * @param {PostOptions} [options]
    * @returns {Promise<Reply<Name, Fields> & {commands: string[]}>} `commands` has the ids for an undo.
    */
-  async run(command, fields, images, options) {
-    if (!(await mayUncover(this, command, fields, images))) throw new ApiError({ code: "stopped", message: t("Nothing was changed.") });
+  run(command, fields, images, options) {
     return this.#post("api/command", { command, fields, images: images?.map(({ hash, name }) => ({ hash, name })) }, options);
   }
 }

@@ -1,20 +1,7 @@
-// Before an album is shared: names the phones that feed it, and asks. `phones/feeders.rs` has the same list for the shell.
+// The node's question before an album is shared that phones add to, in the page's words.
 
 import { confirm } from "./dialogs.js";
 import { t } from "./language.js";
-
-const SHARING_COMMANDS = ["invite", "invite-link", "publish", "admit-tv"];
-const SHARING_ROUTES = ["api/guest-links/make"];
-
-/**
- * Whether a request lets others see its album. Chosen photos take no later ones with them.
- * @type {(path: string, json: any) => boolean}
- */
-export function sharesAlbum(path, json) {
-  if (path !== "api/command") return SHARING_ROUTES.includes(path);
-  if (json.command === "change-link") return Boolean(json.fields.all_photos) && !json.fields.dry_run;
-  return SHARING_COMMANDS.includes(json.command) && !json.images;
-}
 
 /**
  * Resolves to whether the album may be shared.

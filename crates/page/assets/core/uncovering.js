@@ -1,67 +1,30 @@
-// Before a command shows what a crop or a box has left out: says so, and asks. `page_command/uncovering.rs` finds it out.
+// The node's question before a command shows what a crop or a box has left out, in the page's words.
 
 import { confirm } from "./dialogs.js";
 import { t, tn } from "./language.js";
 import { listed } from "./text.js";
 
 /** @import { Api } from "./api.js" */
-/** @import { ImageId } from "./types.js" */
 /** @typedef {NonNullable<import("./types.js").Commands["uncovers"]["uncovered"]>} UncoveredPhotos */
 
 /** Most photos that the question names. */
 const NAMED_MAX = 5;
-const UNCOVERING_COMMANDS = ["set-top", "undo", "remove", "copy-image", "move-image"];
-/** These show new members what only another album hides. */
-const SHARING_COMMANDS = ["invite", "invite-link"];
-
-/** @type {(command: string, fields: any, images: unknown[] | null | undefined) => boolean} */
-function canUncover(command, fields, images) {
-  // Only the editor sends a whole recipe, which replaces the edit.
-  if (command === "filter") return images?.length === 1 && Boolean(fields.show || fields.separate);
-  if (command === "purge") return Boolean(images) && !fields.consent;
-  return UNCOVERING_COMMANDS.includes(command) || SHARING_COMMANDS.includes(command);
-}
-
-/** @type {(api: Api, question: object, images: ImageId[] | null) => Promise<UncoveredPhotos>} */
-async function findUncovered(api, question, images) {
-  // The command itself reports what is wrong with it.
-  const answer = await api.run("uncovers", question, images).catch((error) => (error.code === "usage" ? null : Promise.reject(error)));
-  return answer?.uncovered ?? [];
-}
-
-/**
- * Resolves to whether the command may be sent.
- * @param {Api} api
- * @param {string} command
- * @param {object} [fields]
- * @param {ImageId[] | null} [images]
- * @returns {Promise<boolean>}
- */
-export async function mayUncover(api, command, fields = {}, images = null) {
-  if (!canUncover(command, fields, images)) return true;
-  return confirmUncovering(await findUncovered(api, { ...fields, of: command }, images));
-}
-
-/**
- * Resolves to whether this picture may be handed to another app.
- * @type {(api: Api, hash: string) => Promise<boolean>}
- */
-export const mayShare = async (api, hash) => confirmUncovering(await findHiddenElsewhere(api, [hash]));
 
 /**
  * Those of an album's files that show what another album hides.
  * @type {(api: Api, hashes: string[]) => Promise<UncoveredPhotos>}
  */
-export const findHiddenElsewhere = (api, hashes) => findUncovered(api, { of: "download" }, hashes.map((hash) => ({ hash, name: "" })));
+export async function findHiddenElsewhere(api, hashes) {
+  const answer = await api.run("uncovers", {}, hashes.map((hash) => ({ hash, name: "" })));
+  return answer.uncovered ?? [];
+}
 
 /**
- * Resolves to whether the user agrees that these are uncovered. Nobody is asked about an empty list.
+ * Resolves to whether the user agrees that these are uncovered.
  * @param {UncoveredPhotos} photos
  * @returns {Promise<boolean>}
  */
-async function confirmUncovering(photos) {
-  if (!photos.length) return true;
-
+export async function confirmUncovering(photos) {
   const title = photos.some(({ hides }) => hides) ? t("Show what was hidden?") : t("Show what was cut off?");
   const text =
     photos.length === 1

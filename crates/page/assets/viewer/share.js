@@ -1,14 +1,16 @@
-// Hands a photo to the system's sheet for sharing. It is the large picture: a JPEG that any app takes, as the album shows it,
+// Hands a photo to the system's sheet for sharing. It is a picture for others: a JPEG that any app takes, as the album shows it,
 // with its date and without the place.
 
 import { showError, toast, withProgress } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
-import { mayShare } from "../core/uncovering.js";
 
 /** Some browsers share only links, and others nothing. @param {import("./image.js").Tile} tile */
 export const canShare = ({ kind }) =>
   kind === "photo" && Boolean(navigator.canShare?.({ files: [new File([], "photo.jpg", { type: "image/jpeg" })] }));
+
+/** Pixels along the longer side. */
+const LONG_SIDE = 2048;
 
 let isLoading = false;
 
@@ -32,12 +34,17 @@ export async function share({ api, me }, tile) {
 }
 
 /**
- * Resolves to null if the user does not want to show what another album hides. A guest has no other albums.
+ * A member gets what a small download gives, so the node withholds a photo that another album covers. A guest's pictures are for
+ * others already.
  * @param {import("./image.js").Api} api @param {import("./image.js").Tile} tile @param {boolean} isGuest
  */
-async function loadPicture(api, tile, isGuest) {
-  if (!isGuest && !(await mayShare(api, (tile.shows ?? tile).hash))) return null;
+function loadPicture(api, tile, isGuest) {
+  return withProgress(t("Downloading…"), async ({ signal }) => {
+    if (isGuest) return sources.blob(api.picture("large", tile, { taken: tile.taken }), { signal });
 
-  const address = api.picture("large", tile, { taken: tile.taken });
-  return withProgress(t("Downloading…"), ({ signal }) => sources.blob(address, { signal }));
+    const { hash, name } = tile.shows ?? tile;
+    const wish = { images: [{ hash, name }], finished: true, jpegs: { long_side: LONG_SIDE }, among_all: Boolean(tile.album_ids) };
+    const { path } = await api.of(tile).post("api/download", wish, { signal });
+    return sources.blob(api.of(tile).url(path), { signal });
+  });
 }

@@ -27,8 +27,8 @@ use crate::json_body::read_json;
 use crate::responses::{Answer, json_response, or_failure, refuse_query, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{
-    Access, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinkEntry, GuestLinks, MakeGuestLink,
-    Request, Result,
+    Access, Agreed, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinkEntry, GuestLinks,
+    MakeGuestLink, PageAnswer, Question, Request, Result, SentRequest,
 };
 use commands::host::run_blocking;
 use commands::sharing::{Browser, Holder};
@@ -126,10 +126,12 @@ async fn make_guest_link(
         #[serde(default)]
         names: bool,
         label: Option<String>,
+        #[serde(default)]
+        agreed: Agreed,
     }
     let answer = async {
         let node = gallery.node.for_sender(browser.access());
-        let Wish { seconds, add, originals, names, comment, label } = read_json(body).await?;
+        let Wish { seconds, add, originals, names, comment, label, agreed } = read_json(body).await?;
         let bytes = add.then_some(GUEST_BYTES_DEFAULT);
         let no_lan = !gallery.node.settings().lan.value;
         let link = MakeGuestLink {
@@ -144,11 +146,16 @@ async fn make_guest_link(
             no_lan,
         };
 
-        // The page has asked its user about the phones that add to the album.
-        let request = Request::from(link).agreed_to();
+        let mut request = Request::from(link);
+        request.agreed = agreed;
         node.ask_any(request).await?.take::<GuestLinkEntry>()
     };
-    json_response(answer.await)
+
+    let answer = answer.await;
+    match answer.as_ref().err().and_then(Question::<SentRequest>::of) {
+        Some(question) => json_response(Ok(PageAnswer::question(&question.confirmed.agreed, &[]))),
+        None => json_response(answer),
+    }
 }
 
 async fn end_guest_link(

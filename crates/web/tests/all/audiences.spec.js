@@ -175,7 +175,7 @@ test("adding from Photos warns of originals, asks about what another album hides
   expect((await info(family)).caption).toBeFalsy();
 });
 
-test("what another album hides is downloaded unasked, is not made small, and is shared only on request", async ({ library: { user, camera, family }, bob, page, open }) => {
+test("what another album hides is downloaded unasked, and is neither made small nor shared", async ({ library: { user, camera, family }, bob, page, open }) => {
   await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
   await family.sync();
   const downloads = [];
@@ -187,7 +187,7 @@ test("what another album hides is downloaded unasked, is not made small, and is 
   await fromViewerMenu(page, "Download");
   await expect.poll(() => downloads).toEqual(["a.jpg"]);
   await page.locator("dialog.viewer").getByRole("button", { name: "Share", exact: true }).press("Enter");
-  await answerQuestion(page, "Cancel");
+  await expect(page.getByText(/a\.jpg: withheld, as the album Family hides/)).toBeVisible();
   expect(await page.evaluate(() => window.wasShared)).toBeUndefined();
 
   await open(user, `#/album/${camera.id}`);

@@ -350,25 +350,42 @@ fn no_command_of_the_page_uncovers_the_photo_without_asking() {
     let names = ["kid.png", "edit.png", "whole.png"];
     let images = these(&home, &names);
     let last_command = home.json(&["log"])["entries"][0]["id"].take();
-    let undo = browser.run("uncovers", json!({"of": "undo", "commands": [last_command]}), &[]);
+    let undo = browser.command_in("", "undo", json!({"commands": [last_command]}), None);
     assert_eq!(undo["uncovered"], json!([{"photo": "kid.png", "edit": "edit.png", "hides": true}]));
 
     for (expected, words) in rows(OF_PAGE) {
         let image = [images[names.iter().position(|name| *name == words[1]).unwrap()].clone()];
         let fields: Value = serde_json::from_str(words[2]).unwrap();
-        let mut question = fields.clone();
-        question["of"] = json!(words[0]);
 
-        let mut answer = browser.command_in("", "uncovers", question, Some(&image));
-        let found = if answer["uncovered"][0]["photo"] == "kid.png" {
-            "asks"
-        } else {
-            answer = browser.command_in("", words[0], fields, Some(&image));
-            if answer["error"].is_null() { "works" } else { "fails" }
+        let answer = browser.command_in("", words[0], fields, Some(&image));
+        let found = match (answer["agreed"].is_null(), answer["error"].is_null()) {
+            (false, _) => "asks",
+            (true, true) => "works",
+            (true, false) => "fails",
         };
         onlooker.expect(expected, found, &words.join(" "), &answer.to_string());
     }
     assert!(onlooker.faults.is_empty(), "{}", onlooker.faults.join("\n"));
+}
+
+#[test]
+fn a_yes_on_the_page_does_not_count_for_a_box_that_came_while_the_question_was_open() {
+    let world = World::new();
+    let home = alone(&world);
+    let _up = home.up(&[]);
+    edited_album(&world, &home);
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    let mut command = json!({"command": "set-top", "fields": {}, "images": these(&home, &["kid.png"])});
+    command["agreed"] = browser.act(&command)["agreed"].take();
+    home.ok(&["filter", "kid.png", "hide:1,1,4,4", "--as", "later.png"]);
+
+    let mut asked_again = browser.act(&command);
+    assert_eq!(asked_again["uncovered"][0]["edit"], "later.png");
+    command["agreed"] = asked_again["agreed"].take();
+    assert!(browser.act(&command)["agreed"].is_null());
+    assert!(home.json(&["info", "kid.png"])["image"]["stack"]["shows"].is_null());
 }
 
 #[test]
@@ -507,7 +524,7 @@ fn cuts_are_compared_by_where_they_lie_in_the_original() {
         let saved = browser.run("filter", json!({"recipe": edit, "show": true}), &photo);
         assert_eq!(saved["failed"], json!([]), "{edit}");
 
-        let answer = browser.run("uncovers", json!({"of": "filter", "recipe": next, "show": true}), &photo);
+        let answer = browser.command_in("", "filter", json!({"recipe": next, "show": true}), Some(&photo));
         assert_eq!(answer["uncovered"][0]["hides"], lost, "{edit}, then {next}");
     }
 }

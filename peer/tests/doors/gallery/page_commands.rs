@@ -21,9 +21,14 @@ impl Browser<'_> {
         serde_json::from_str(answer.text().lines().last().unwrap()).unwrap()
     }
 
-    /// A command that works.
+    /// A command that works. If the node asks whether it may reveal something, the answer is yes.
     pub(super) fn run(&self, command: &str, fields: Value, images: &[Value]) -> Value {
-        let answer = self.command_in("", command, fields, Some(images).filter(|images| !images.is_empty()));
+        let images = Some(images).filter(|images| !images.is_empty());
+        let mut answer = self.command_in("", command, fields.clone(), images);
+        while let Some(agreed) = answer.get("agreed") {
+            answer =
+                self.act(&json!({"command": command, "fields": fields, "images": images, "agreed": agreed}));
+        }
         assert_eq!(answer["error"], Value::Null, "{command}");
         answer
     }

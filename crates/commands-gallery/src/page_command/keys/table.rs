@@ -81,7 +81,7 @@ use commands_upkeep::system::notices::NoticeSwitches;
 pub(super) const REPLIES: &[GivenKeys] = &[
     // Images.
     reply::<DoneMessage>("done"),
-    reply::<Images>("album images total offset in_album stacked held"),
+    reply::<Images>("album images total offset in_album stacked sort held"),
     reply::<ImageInfo>(
         "album image source versions ratings others names is_date_mended guest added_as taken_by_file \
          taken_from place position place_from camera lens exposure",
