@@ -42,9 +42,20 @@ impl Album {
         }
     }
 
-    /// A grant gives rights only to the ops that build on it. All other member facts concern older ops too.
+    /// A grant gives rights only to the ops that build on it, and a change of role also concerns those that were made apart from it.
+    /// All other member facts concern older ops too.
     fn may_flip_verdicts(&self, op: OpNumber) -> bool {
-        self.graph.node(op).member_facts().iter().any(|(_, fact)| !matches!(fact, Fact::Grant { .. }))
+        self.graph.node(op).member_facts().iter().any(|(_, fact)| match fact {
+            Fact::Grant { .. } => false,
+            Fact::Role { .. } => self.has_ops_apart_from(op),
+            _ => true,
+        })
+    }
+
+    fn has_ops_apart_from(&self, op: OpNumber) -> bool {
+        let past = self.graph.past(None, &[op]);
+        let unseen_ops = self.graph.ops_outside(|node| past.has(node));
+        unseen_ops.into_iter().any(|other| !self.graph.sees(other, op))
     }
 
     fn all_live_at(&self, point: &Point) -> BTreeSet<FactPosition> {

@@ -204,20 +204,31 @@ fn a_long_history_opens_at_its_last_but_one_op_and_differs_from_it_by_one_rating
         ops.push(op);
     }
 
-    let start = std::time::Instant::now();
-    let mut album = Album::empty(owner.album.id());
-    for op in &ops {
-        album.receive(crdt::op::Op::decode(op.bytes()).unwrap().into(), Trust::Stored);
-        album.drain_changes();
+    let mut rounds = Vec::new();
+    for _ in 0..5 {
+        let start = std::time::Instant::now();
+        let mut album = Album::empty(owner.album.id());
+        for op in &ops {
+            album.receive(crdt::op::Op::decode(op.bytes()).unwrap().into(), Trust::Stored);
+            album.drain_changes();
+        }
+        let loaded = start.elapsed();
+
+        let point = album.point_of_arrival(&ops[op_count - 2].hash).unwrap();
+        let earlier = album.at(&point);
+        let opened = start.elapsed();
+
+        // One comparison is too short for the clock.
+        let differences = Vec::from_iter((0..100).map(|_| album.diff(&point, &album.point_now())));
+        rounds.push([loaded, opened - loaded, (start.elapsed() - opened) / 100]);
+
+        assert_eq!(earlier.op_count(), op_count - 1);
+        assert_eq!(differences[0].added, [fact_id(&ops[op_count - 1], 0)]);
     }
-    let loaded = start.elapsed();
 
-    let point = album.point_of_arrival(&ops[op_count - 2].hash).unwrap();
-    let earlier = album.at(&point);
-    let opened = start.elapsed();
-
-    let difference = album.diff(&point, &album.point_now());
-    println!("loading {loaded:?}, at {:?}, diff {:?}", opened - loaded, start.elapsed() - opened);
-    assert_eq!(earlier.op_count(), op_count - 1);
-    assert_eq!(difference.added, [fact_id(&ops[op_count - 1], 0)]);
+    let [loading, at, diff] = [0, 1, 2].map(|column| {
+        rounds.sort_by_key(|round| round[column]);
+        rounds[rounds.len() / 2][column]
+    });
+    println!("medians: loading {loading:?}, at {at:?}, diff {diff:?}");
 }

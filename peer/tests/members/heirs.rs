@@ -57,6 +57,7 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     let [alice, bob, carol] = users.map(|user| world.home(user));
     add(&world, "alice", "lake.bmp", 1);
     add(&world, "bob", "mistake.bmp", 2);
+    bob.ok(&["caption", "mistake.bmp", "a secret"]);
     world.sync(&users);
     free_the_lake(&world, "carol");
 
@@ -97,6 +98,9 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     // The archive neither keeps a purged file nor fetches it again, although the others still have it.
     bob.ok(&["purge", "mistake.bmp", "--yes"]);
     wait_for("the purge", || (!has_file(&world, "bob", 2)).then_some(()));
+    for line in [&["log"][..], &["why", "mistake.bmp"], &["get-or-set"], &["log", "--album", "trip@alice"]] {
+        assert!(!bob.ok(line).contains("a secret"), "{line:?}");
+    }
     assert_eq!(peers.remove(1).end(), 0);
     peers.push(world.up("bob", &[]));
     bob.ok(&["sync", "--album", "trip@alice"]);
