@@ -210,7 +210,7 @@ fn an_excluding_word_that_matches_nothing_is_asked_about() {
 }
 
 #[test]
-fn a_link_follows_its_search_but_not_past_a_renamed_person() {
+fn a_link_follows_its_search_but_not_past_a_renamed_hidden_or_forgotten_person() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);
     let alice = four_photos(&world);
@@ -226,8 +226,13 @@ fn a_link_follows_its_search_but_not_past_a_renamed_person() {
     assert_eq!(not_shown(), 3);
     assert!(alice.ok(&["published"]).contains("--match"));
 
-    alice.ok(&["rename-person", "Anna", "Mum"]);
-    assert_eq!(not_shown(), 4);
+    for line in [&["rename-person", "Anna", "Mum"][..], &["hide-person", "Anna"], &["forget-person", "Anna"]]
+    {
+        alice.ok(line);
+        assert_eq!(not_shown(), 4, "{line:?}");
+        alice.ok(&["undo"]);
+        assert_eq!(not_shown(), 3, "{line:?}");
+    }
 }
 
 #[test]

@@ -85,10 +85,12 @@ fn refuse_lost_names(album: &Album, matching: &MatchChoice) -> Result<()> {
     let people = album.people();
     let is_lost = |name: &&String| match people.named(name) {
         Some(person) => person.is_hidden,
-        None => people.once_named(name).is_some(),
+        None => people.once_named(name).is_some() || people.has_forgotten(name),
     };
     match matching.excluded().iter().find(is_lost) {
-        Some(name) => Err(Failure::new(Code::NotFound, format!("{name:?} was renamed or hidden"), "")),
+        Some(name) => {
+            Err(Failure::new(Code::NotFound, format!("{name:?} was renamed, hidden or forgotten"), ""))
+        }
         None => Ok(()),
     }
 }
