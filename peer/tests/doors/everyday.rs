@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
-use crate::world::{ENDLESS_GRANT_WAIT, Home, PATIENCE, Up, World, bmp, copy, wait_for};
+use crate::world::{Home, PATIENCE, Up, World, bmp, copy, wait_for};
 
 /// What a home hears, from the moment at which it listens.
 struct News {
@@ -192,8 +192,7 @@ fn at_a_small_terminal() {
         home.ok(&["restore", shown]);
         home.ok(&["remove-image", name]);
     }
-    // A person is told at once that there is no such album, without the wait of a script.
-    let mut alice = Person::start(home.command(&[]).envs(ENDLESS_GRANT_WAIT), 80, 24);
+    let mut alice = Person::start(&home.command(&[]), 80, 24);
     alice.line("");
     alice.does("/help", "/help images");
     assert!(alice.screen.has("/register") && alice.screen.has("/quit"));

@@ -119,8 +119,9 @@ fn the_member_whose_photo_loses_its_name_is_told() {
     world.home("bob").ok(&["online"]);
     world.sync(&["alice", "bob"]);
 
+    // The list has the earlier photo first, and that one keeps its name.
     let names = world.home("alice").names();
-    let loser = long_names.iter().position(|name| names.contains(name)).unwrap();
+    let loser = long_names.iter().position(|name| *name == names[1]).unwrap();
     people[loser].above(&format!("your {PHOTO} is now shown as {}", long_names[loser]));
 }
 

@@ -377,6 +377,7 @@ fn fsck_tells_a_lost_photo_from_a_freed_one_under_a_limit() {
     alice.ok(&["add-image", &name_of(1)]);
     world.sync(&["alice", "bob"]);
 
+    alice.ok(&["storage", "copies", "1"]);
     alice.ok(&["storage", "keep", "previews"]);
     crate::world::wait_for("the original to be freed", || {
         (!stored(&world, "alice", 1).exists()).then_some(())

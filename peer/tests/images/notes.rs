@@ -152,7 +152,7 @@ fn renaming_and_turning_leave_the_file_as_it_is() {
     assert_eq!(alice.names(), ["St.Peter.bmp", "b.bmp", "c.bmp", "Room #5.bmp"]);
     alice.ok(&["rename-image", "Room*", "d"]);
     assert!(fails(&alice, &["rename-image", "--taken", "1966", "x"], 4).contains("none of 4 images"));
-    assert!(fails(&alice, &["rename-image", "--taken", "1966", "d*", "x"], 4).contains("and the flags"));
+    assert!(fails(&alice, &["rename-image", "--taken", "1966", "d*", "x"], 4).contains("some of the flags"));
 
     // Adding the file again does not bring the old name back. It makes the image the newest.
     alice.ok(&["add-image", "a.bmp"]);

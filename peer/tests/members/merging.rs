@@ -169,7 +169,7 @@ fn work_on_a_moved_photo_keeps_it_in_the_trash_and_a_second_move_carries_it_over
     asked.types("no\r");
     asked.ends();
 
-    types(&alice, "/restore a.bmp\n/moveImage a.bmp --to best");
+    types(&alice, "/restore a.bmp\n/moveImage a.bmp --to best --comments all");
     let moved = alice.ok(&["info", "a.bmp", "--album", "best"]);
     assert!(moved.contains("Dusk") && moved.contains("Lovely"), "{moved}");
     wait_for("the end of the line in status", || not_shown(&bob).is_null().then_some(()));

@@ -101,7 +101,7 @@ fn a_recipe_with_an_unknown_filter_is_kept_and_shown_and_not_run() {
 
     // What it gave is a picture like any other.
     alice.ok(&["rate-image", "new.bmp", "5"]);
-    alice.ok(&["save", "new.bmp", "saved.bmp"]);
+    alice.ok(&["save", "new.bmp", "saved.bmp", "--original"]);
     assert_eq!(std::fs::read(world.path("saved.bmp")).unwrap(), bmp(9));
     let made = alice.json(&["filter", "new.bmp", "invert", "--as", "more.webp"]);
     assert_eq!(made["image"]["recipe"], "invert");

@@ -29,7 +29,10 @@ fn changes_made_apart_cross_only_after_online_which_lists_them() {
     assert_eq!(bob.names(), ["b.bmp"]);
 
     let status = bob.json(&["status"]);
-    assert_eq!((&status["offline"], &status["refused"]), (&json!(true), &json!({})));
+    assert_eq!(status["offline"], true);
+    // Members who start one after the other may have been unknown to each other for a moment.
+    let mut refusals = status["refused"].as_object().unwrap().keys();
+    assert!(refusals.all(|kind| kind == "unknown_key"), "{status}");
     assert!(bob.ok(&["status"]).starts_with("OFFLINE"));
     assert_eq!(node.control().status().peers, 0, "a released door gets the reply that it knows");
     let sync = bob.run(&["sync"], "");

@@ -102,8 +102,7 @@ impl ImageChoice {
                 // No image has this name, so it is taken as a pattern.
                 (Err(failure), Some(pattern)) if failure.code == Code::NotFound => {
                     if !all_images.get_or_init(&list_all).iter().any(|view| name_matches(view, &pattern)) {
-                        let and_flags = if self.select.narrows() { " and the flags" } else { "" };
-                        let message = format!("no image in {} matches {name:?}{and_flags}", album.name());
+                        let message = format!("no image in {} matches {name:?}", album.name());
                         return Err(Failure { message, ..failure });
                     }
                     patterns.push(pattern);

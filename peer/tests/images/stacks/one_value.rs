@@ -95,8 +95,9 @@ fn a_box_merges_with_a_blur_and_with_an_edit_that_was_shown_before() {
     let world = World::new();
     let _peers = world.trip(&BOTH);
     let blur = "filter a.bmp blur:3 --show";
-    let lines_of_bob = ["filter a.bmp rotate:90 --show", "filter a.bmp hide:0,0,10,20"];
-    let [alice, _] = edit_apart(&world, &[blur, "set-top a.bmp", blur], &lines_of_bob);
+    let lines_of_alice = ["filter a.bmp rotate:90 --show", "filter a.bmp hide:0,0,10,20"];
+    // Either member may write the merge, and both have the right to move an edit of Bob's to the trash.
+    let [alice, _] = edit_apart(&world, &lines_of_alice, &[blur, "set-top a.bmp", blur]);
 
     assert_eq!(recipe_of(&alice, "a.bmp"), "hide:0,38,20,10+rotate:90+blur:3");
     assert!(!alice.names().iter().any(|name| name.starts_with("a.blur-3")), "{:?}", alice.names());
