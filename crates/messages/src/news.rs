@@ -200,6 +200,8 @@ pub enum News {
     StageDropped { count: u64 },
     /// So many changes came at once that `count` further ones are not told one by one.
     MoreChanges { count: u64, by: String },
+    /// A photo of the user's is shown under another name, because one with the same name has come or gone.
+    NameChanged { text: String },
     /// Something that the user should know, in words.
     Warning { text: String },
 }

@@ -20,8 +20,8 @@ pub struct Credentials {
     pub secret: String,
     /// The session token of a temporary S3 key.
     ///
-    /// For a vault, the fingerprint of its server's confirmed certificate may follow. This struct cannot get another field, and
-    /// here the fingerprint stays with the secret that it protects, wherever that is stored or passed on.
+    /// For a vault, the fingerprint of its server's confirmed certificate may follow. Homes have stored it so, and here it stays
+    /// with the secret that it protects, wherever that is passed on.
     pub token: Option<String>,
 }
 

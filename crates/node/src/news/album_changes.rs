@@ -87,8 +87,9 @@ pub(crate) fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], b
             Change::Live { id } | Change::Dead { id } => Some(*id),
             _ => None,
         });
-        all_news
-            .extend(changed_names_text(node, album, &changed.collect()).map(|text| News::Warning { text }));
+        all_news.extend(
+            changed_names_text(node, album, &changed.collect()).map(|text| News::NameChanged { text }),
+        );
     }
     notices_of(&batch, all_news).into_iter().for_each(|notice| node.handle.notify(notice));
 

@@ -25,7 +25,7 @@ pub(crate) use album_changes::report_changes;
 pub use edits::{EditNews, is_note_of_edit};
 pub use held::why_held;
 pub use roles::ToldMembership;
-pub use shared_names::{changed_names_text, is_about_changed_names};
+pub use shared_names::changed_names_text;
 
 /// Shows news about an album, or about no certain one, to everybody who watches.
 pub fn report(node: &Node, album: Option<String>, news: News) {

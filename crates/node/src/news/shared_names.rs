@@ -10,9 +10,6 @@ use terminal::{human, quote_if_needed};
 
 use crate::run::Snapshot;
 
-const WITH_DIGITS: &str = "because another image has the same name";
-const WITHOUT_DIGITS: &str = "because an earlier image of that name was removed";
-
 /// The sentence for the user, if these facts have changed the name of a photo of theirs by coming or going.
 pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<FactId>) -> Option<String> {
     let mut renamed: Vec<ImageView> =
@@ -24,9 +21,9 @@ pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<Fac
     let first = renamed.first()?;
     let (name, shown_name) = (quote_if_needed(&first.image.name), quote_if_needed(&first.name));
     let mut text = if name == shown_name {
-        format!("your {name} is shown without digits, {WITHOUT_DIGITS}")
+        format!("your {name} is shown without digits, because an earlier image of that name was removed")
     } else {
-        format!("your {name} is now shown as {shown_name}, {WITH_DIGITS}")
+        format!("your {name} is now shown as {shown_name}, because another image has the same name")
     };
 
     if renamed.len() > 1 {
@@ -34,11 +31,6 @@ pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<Fac
         text += &format!("; the shown name has also changed for {others} of yours");
     }
     Some(text)
-}
-
-/// Whether a warning is one of [`changed_names_text`].
-pub fn is_about_changed_names(text: &str) -> bool {
-    text.starts_with("your ") && [WITH_DIGITS, WITHOUT_DIGITS].iter().any(|reason| text.contains(reason))
 }
 
 /// The image that has the name of this entry whenever the entry is not in the album.

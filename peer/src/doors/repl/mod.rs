@@ -265,7 +265,7 @@ impl<'a> Prompt<'a> {
             // What has come since that look is in the second one.
             let is_told = |notice: &Notice| match &notice.news {
                 _ if notice.album != facts.album => false,
-                News::Warning { text } => node::news::is_about_changed_names(text),
+                News::NameChanged { .. } => true,
                 _ => notice::is_in_history(notice),
             };
             if !self.ui.json && self.news.feed.drop_held(is_told).await {

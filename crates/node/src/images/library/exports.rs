@@ -52,28 +52,21 @@ pub enum Withheld {
     AtApple,
     /// It is in Google's export, but of another service than Photos.
     NotOfPhotos,
+    AtImmich,
     /// The list that would tell cannot be read: its name, and why.
     Unknown(String),
 }
 
 pub(crate) const NOT_OF_PHOTOS: &str = "not from Google Photos";
-const IN_IMMICHS_TRASH: &str = "in Immich's trash";
 
 impl Withheld {
-    /// Other programs match on all variants, so this reason cannot have one of its own.
-    pub(super) fn at_immich() -> Self {
-        Withheld::Unknown(IN_IMMICHS_TRASH.to_owned())
-    }
-
     pub fn failure(&self) -> Failure {
         let hint = "to share it all the same, copy the file alone to another folder";
         match self {
             Withheld::AtGoogle => Failure::new(Code::Denied, WITHHELD, hint),
             Withheld::AtApple => Failure::new(Code::Denied, "hidden or deleted in iCloud", hint),
             Withheld::NotOfPhotos => Failure::new(Code::Denied, NOT_OF_PHOTOS, hint),
-            Withheld::Unknown(why) if why == IN_IMMICHS_TRASH => {
-                Failure::new(Code::Denied, IN_IMMICHS_TRASH, hint)
-            }
+            Withheld::AtImmich => Failure::new(Code::Denied, "in Immich's trash", hint),
             Withheld::Unknown(why) => Failure::new(
                 Code::Denied,
                 format!("it may be hidden in iCloud ({why})"),
@@ -84,7 +77,7 @@ impl Withheld {
 
     /// Whether a failure with this message follows the owner's wish, so that nothing went wrong.
     pub fn is_wish(message: &str) -> bool {
-        [Withheld::AtGoogle, Withheld::AtApple, Withheld::NotOfPhotos, Withheld::at_immich()]
+        [Withheld::AtGoogle, Withheld::AtApple, Withheld::NotOfPhotos, Withheld::AtImmich]
             .iter()
             .any(|it| it.failure().message == message)
     }

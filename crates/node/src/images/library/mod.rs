@@ -146,7 +146,7 @@ impl WordsReader {
                 metadata::read_google(bytes)
             });
             if told.google.is_withheld {
-                return Err(if told.is_of_immich { Withheld::at_immich() } else { Withheld::AtGoogle });
+                return Err(if told.is_of_immich { Withheld::AtImmich } else { Withheld::AtGoogle });
             }
             if told.google.about.take().is_some_and(|title| is_of_another(&sidecar, &title)) {
                 self.note_unreadable(&sidecar, "its title is that of another photo");
