@@ -8,6 +8,7 @@ use commands::api::{Code, Failure, Reply, Result};
 use commands::completions::{self, CompletionScript, Completions};
 use commands::man::{self, Man, ManPages, WrittenPages};
 use commands::paths;
+use platform::disk::{Destination, IfExists};
 
 pub(crate) fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {
     let pages = man::pages();
@@ -39,7 +40,9 @@ fn write_pages(dir: &Path, pages: &[man::ManPage]) -> Result<Vec<String>> {
     let mut paths = Vec::new();
     for page in pages {
         let path = dir.join(&page.name);
-        std::fs::write(&path, &page.text).map_err(|e| failure(&path, e))?;
+        // It takes the place of an earlier version's page.
+        let destination = Destination { path: path.clone(), if_exists: IfExists::Replace };
+        destination.write(page.text.as_bytes()).map_err(|e| failure(&path, e))?;
         paths.push(path.display().to_string());
     }
     Ok(paths)

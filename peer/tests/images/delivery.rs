@@ -75,6 +75,12 @@ fn numbered_files_have_their_captions_and_credits_when_read_back() {
     }
     assert_eq!(alice.digest(), digest, "nothing is renamed in the album");
 
+    // Another program has dropped the photographer's name.
+    world.image("retouched.bmp", 4);
+    alice.ok(&["add-image", "retouched.bmp", "--version-of", "b.jpg", "--show"]);
+    alice.ok(&[&export[..], &["--credit"]].concat());
+    assert_eq!(read_back("XMP")[0], json!([captions[1], author]));
+
     for pattern in ["../out-#", "/tmp/out-#", "..\\out-#"] {
         refused(&alice, &["export", "never", "--as", pattern], "usage");
     }
@@ -148,6 +154,75 @@ fn a_second_export_updates_only_its_own_unchanged_files() {
     home.ok(&["add-image", "c.bmp", "--album", "other"]);
     assert_eq!(home.run(&[&numbered[..], &["--album", "other"]].concat(), "").code, 7);
     assert!(read("n-1.jpg") == first);
+}
+
+#[test]
+fn an_export_of_the_same_photos_under_other_names_replaces_the_earlier_one() {
+    let world = World::new();
+    let home = album(&world);
+    home.ok(&["export", "out", "--jpeg", "--as", "old-#"]);
+    home.ok(&["export", "out", "--jpeg", "--as", "new-#"]);
+    assert_eq!(names_in(&world, "out"), ["new-1.jpg", "new-2.jpg", "new-3.jpg"]);
+
+    let best = home.json(&["export", "out", "--jpeg", "--as", "best-#", "--limit", "1"]);
+    assert_eq!(best["not_updated"], json!(["new-1.jpg", "new-2.jpg", "new-3.jpg"]));
+    assert_eq!(names_in(&world, "out").len(), 4);
+}
+
+#[test]
+fn an_export_that_was_killed_still_knows_its_files() {
+    let world = World::new();
+    let home = album(&world);
+    for number in 0..12 {
+        fs::write(world.path(&format!("{number}.bmp")), crate::world::bitmap(900 + number, 900)).unwrap();
+        home.ok(&["add-image", &format!("{number}.bmp")]);
+    }
+
+    let export = ["export", "out", "--size", "800", "--as", "n-##"];
+    let mut killed = home.command(&export).spawn().unwrap();
+    crate::world::wait_for("a file", || world.path("out/n-01.jpg").exists().then_some(()));
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+
+    home.ok(&["caption", "*", "New"]);
+    assert_eq!(home.json(&export)["written"], 15);
+}
+
+#[test]
+fn a_members_photos_do_not_include_those_that_they_have_edited() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    for (user, seed) in [("alice", 1), ("bob", 2)] {
+        world.image(&format!("{user}.bmp"), seed);
+        world.home(user).ok(&["add-image", &format!("{user}.bmp")]);
+    }
+    world.sync(&["alice", "bob"]);
+    let alice = world.home("alice");
+    alice.ok(&["filter", "bob.bmp", "invert", "--show"]);
+
+    for (folder, flag, value) in [("flag", "--by", "alice"), ("search", "--match", "by alice")] {
+        alice.ok(&["export", folder, "--jpeg", flag, value]);
+        assert_eq!(names_in(&world, folder), ["alice.jpg"]);
+    }
+}
+
+#[test]
+fn an_excluded_name_that_matches_nothing_is_asked_about() {
+    let world = World::new();
+    let home = album(&world);
+    fs::create_dir_all(world.path("card/Private")).unwrap();
+    world.image("card/Private/bank.bmp", 7);
+
+    for command in ["add-image", "watch-folder"] {
+        let run = home.run(&[command, "card", "--exclude", "privat"], "");
+        assert!(run.code == 2 && run.err.contains("\"privat\"") && run.err.contains("--yes"), "{run:?}");
+    }
+    let look = home.json(&["add-image", "card", "--exclude", "privat", "--dry-run"]);
+    assert!(look["match_doubts"][0].as_str().unwrap().contains("privat"), "{look}");
+    assert_eq!(home.names().len(), 3);
+
+    home.ok(&["add-image", "card", "--exclude", "privat", "--yes"]);
+    assert_eq!(home.names().len(), 4);
 }
 
 #[test]

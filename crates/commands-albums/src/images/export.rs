@@ -235,6 +235,9 @@ pub struct ExportReport {
     /// Files of an earlier export of finished files that this one has made needless.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deleted: Vec<String>,
+    /// Other files of such exports, which stay as they were.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_updated: Vec<String>,
     /// How many of the images the album shows turned. Their files are not.
     pub turned: u64,
     /// Images whose files have only the first of their frames or pages.
@@ -333,10 +336,6 @@ pub(crate) fn chosen_images(
     Ok(images)
 }
 
-pub(super) fn deleted_text(names: &[String]) -> String {
-    format!("deleted, as left over from an earlier export: {}", human::list_names(names, 10))
-}
-
 impl Show for ExportReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         if let Some(web) = &self.web {
@@ -362,11 +361,12 @@ impl Show for ExportReport {
                 &cleared.kept,
                 "no longer exported, but somebody changed it or put it there, so it stays",
             )
+            + &note(&self.deleted, "deleted, as left over from an earlier export")
+            + &note(&self.not_updated, "still there from an earlier export, and not updated")
             + &note(&cleared.waiting, WAITING_REMARK)
             + &note(&cleared.removed, REMOVED_REMARK)
             + &note(&cleared.recovered, RECOVERED_REMARK)
             + &crate::images::save::turned_note(self.turned);
-        notes.extend((!self.deleted.is_empty()).then(|| deleted_text(&self.deleted) + "\n"));
         notes.extend(
             commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
         );

@@ -6,14 +6,16 @@ use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
 use node::storage::blobs::discard_if_damaged;
 
-use super::export::{Export, ExportLayout, ExportReport, ExportZip, deleted_text, nothing_to_pack};
+use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
 use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, no_jpeg};
 use super::name_pattern::NamePattern;
 use super::own_picture::picture_for;
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, ListedFile, finished_images};
-use super::writing::{ArchiveWriter, Delivery, DeliveryWriter, ImageToWrite, WriteOutcome, write_images};
+use super::writing::{
+    ArchiveWriter, Delivery, DeliveryWriter, ImageToWrite, Leftovers, WriteOutcome, write_images,
+};
 use commands_core::common::transfers;
 use commands_core::outsiders::left_out::undecoded_kind;
 use commands_core::prelude::*;
@@ -82,16 +84,15 @@ impl Command for ExportShown {
         let writer = DeliveryWriter::new(delivery.clone(), folder)?;
         let result = Box::pin(write(node, writer, listing, progress_sender)).await;
 
-        // What was written is noted also if other files have failed.
-        let deleted = delivery.finish(node, progress_sender.is_closed()).await;
+        let Leftovers { deleted, not_updated } = delivery.finish(progress_sender.is_closed()).await?;
         match result {
-            Ok(report) => Ok(ExportReport { deleted: deleted?, ..report }),
-            Err(failure) => Err(match deleted.unwrap_or_default().as_slice() {
-                [] => failure,
-                names => {
-                    Failure { message: format!("{}; {}", failure.message, deleted_text(names)), ..failure }
+            Ok(report) => Ok(ExportReport { deleted, not_updated, ..report }),
+            Err(failure) => {
+                match failure.any_reply().and_then(|reply| reply.get::<ExportReport>()).cloned() {
+                    Some(report) => Err(failure.with_reply(ExportReport { deleted, not_updated, ..report })),
+                    None => Err(failure),
                 }
-            }),
+            }
         }
     }
 }
@@ -123,7 +124,13 @@ impl ExportShown {
     fn list(&self, node: &Snapshot, album: &Album) -> Result<Listing> {
         let stacks = node::stacks::current(node, album);
 
-        let views = self.select.find(node, album)?.views;
+        let mut views = self.select.find(node, album)?.views;
+        if self.select.asks_for_author() {
+            // To edit somebody's photo does not make it one's own.
+            views.retain(|view| {
+                !view.image.version.as_ref().is_some_and(|it| album.was_made_to_show(&it.source, &view.image))
+            });
+        }
         let top_of = |file: BlobHash| stacks.top_above(&file).unwrap_or(file);
         // Each photo with its number, in the order of the selection.
         let mut numbers = BTreeMap::new();

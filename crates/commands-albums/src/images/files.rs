@@ -31,24 +31,6 @@ impl LocalImage {
     }
 }
 
-/// Finds an image of an album by its name.
-/// One that a connected member has is downloaded first. Errors: `not_found` also if the image is not downloaded yet.
-pub async fn find_local_image(
-    node: &Handle,
-    album_label: Option<String>,
-    name: String,
-    progress_sender: &ProgressSender,
-) -> Result<LocalImage> {
-    let find_image = move |node: &Snapshot| {
-        let album = node.album(album_label.as_deref())?;
-        image_named(album, &name).map(|view| LocalImage::of(album, view))
-    };
-    let image = node.read_snapshot(find_image).await??;
-
-    fetch(node, &image, progress_sender).await?;
-    Ok(image)
-}
-
 /// Downloads the file of an image, unless it is here.
 pub(super) async fn fetch(node: &Handle, image: &LocalImage, progress_sender: &ProgressSender) -> Result<()> {
     // A file that has vanished from the disk must stop counting as here, or it would not be fetched.

@@ -53,6 +53,11 @@ pub struct Finishing {
     words: Option<AlbumWords>,
     /// The creator of a picture for others whose file names none.
     credit: Option<String>,
+    /// The same for its copyright.
+    copyright: Option<String>,
+    /// Whether another program has made the picture, and may have dropped the credits of its original.
+    #[serde(skip)]
+    loses_credits: bool,
     /// Whether the picture and its format stay as they are stored, and only metadata is removed.
     only_strips: bool,
 }
@@ -191,6 +196,8 @@ impl Finishing {
             purpose,
             words: None,
             credit: None,
+            copyright: None,
+            loses_credits: false,
             only_strips: false,
         }
     }
@@ -273,6 +280,10 @@ impl Finishing {
             taken,
             place,
             loses_place: loses_exif && purpose.keeps_place(),
+            loses_credits: picture
+                .version
+                .as_ref()
+                .is_some_and(|it| it.pixel_engine == lab_client::ALGORITHM_ENGINE),
             conversion,
             words: Some(AlbumWords::of(album, photo, named)),
             ..Self::unchanged(purpose)
@@ -353,6 +364,17 @@ impl Finishing {
 
         self.dots_per_inch = dots_per_inch(facts.resolution);
         self.place = self.place.or(facts.place);
+
+        if self.loses_credits && self.purpose.is_for_others() {
+            transfers::require(node, original, name, progress_sender).await?;
+            let blobs = node.blobs.clone();
+            let credits =
+                blocking(move || ForOthers::credits_in(&blobs.read(&original.0).unwrap_or_default())).await;
+            transfers::end_use(node, vec![original]);
+
+            self.credit = credits.creator.or(self.credit.take());
+            self.copyright = credits.copyright;
+        }
         Ok(())
     }
 
@@ -396,6 +418,7 @@ impl Finishing {
         let caption = self.words.as_ref().and_then(|words| words.caption.clone());
         let mut said = ForOthers { origin, caption, ..ForOthers::credits_in(&bytes) };
         said.creator = said.creator.or_else(|| self.credit.clone());
+        said.copyright = said.copyright.or_else(|| self.copyright.clone());
 
         let listed = move |own: &Metadata| Metadata {
             icc: own.icc.clone(),

@@ -54,8 +54,13 @@ impl Typed for Arguments {
                 .because(Reason::MissingFolder { folder: dir.display().to_string() }));
         }
         let strip_gps = self.strip_gps || context.settings.strip_gps.value;
-        let exclusions = read_exclusions(&self.exclude, std::slice::from_ref(&dir))?;
-        Ok(DoorTask::WatchFolder(WatchedFolder { album: context.album(), dir, strip_gps, exclusions }))
+        read_exclusions(&self.exclude, std::slice::from_ref(&dir))?;
+        Ok(DoorTask::WatchFolder(WatchedFolder {
+            album: context.album(),
+            dir,
+            strip_gps,
+            exclude: self.exclude,
+        }))
     }
 }
 

@@ -22,6 +22,8 @@ pub struct FindWatchedAlbum {
     pub dir: PathBuf,
     /// The album of `--album`, or the one that the prompt shows.
     pub album: Option<String>,
+    /// The patterns of `--exclude`. The user is asked about one that matches nothing.
+    pub exclude: Vec<String>,
 }
 
 /// The album that a watched folder feeds.
@@ -43,6 +45,10 @@ impl Command for FindWatchedAlbum {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     type Reply = WatchedAlbum;
+
+    fn bears_mistyped_selection(&self) -> bool {
+        false
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         match self.album {

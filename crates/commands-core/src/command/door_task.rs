@@ -94,7 +94,8 @@ pub struct WatchedFolder {
     pub album: Option<String>,
     pub dir: PathBuf,
     pub strip_gps: bool,
-    pub exclusions: node::images::import::Exclusions,
+    /// The patterns of `--exclude`.
+    pub exclude: Vec<String>,
 }
 
 /// What kind of link to the gallery is to be made.

@@ -60,6 +60,8 @@ pub(crate) struct Matches {
     /// Those of `files` whose camera and place are not known on this computer, if an excluding word may name one. Sorted.
     unread: Vec<BlobHash>,
     has_lone_dash: bool,
+    /// Whether a word has matched the member who added a file.
+    names_member: bool,
 }
 
 impl MatchChoice {
@@ -109,6 +111,10 @@ impl MatchChoice {
                 }
             }
             Ok(Matches {
+                names_member: found
+                    .hits
+                    .iter()
+                    .any(|hit| hit.matched.iter().any(|field| field == Field::Member)),
                 files,
                 excluded: found.unwanted,
                 in_vain,
@@ -141,6 +147,12 @@ impl MatchChoice {
 }
 
 impl SelectFlags {
+    /// Whether the flags select images by who has added them. They must have been looked up.
+    pub fn asks_for_author(&self) -> bool {
+        let found = self.matching.as_ref().and_then(|it| it.found.as_ref());
+        self.by.is_some() || found.is_some_and(|found| found.names_member)
+    }
+
     /// Why `--match` may select more than was meant, as sentences. The flags must have been looked up.
     pub fn doubts(&self) -> Vec<String> {
         let Some(found) = self.matching.as_ref().and_then(|it| it.found.as_ref()) else {

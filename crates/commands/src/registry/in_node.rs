@@ -3,19 +3,23 @@
 //! The crate `node` knows no command. It reads requests of any type that implements its trait `Requests` from a local socket, and
 //! calls `carry_out` for each. This file implements that trait, with the steps that come before and after every command.
 
+use std::path::PathBuf;
 use std::pin::Pin;
 
 use messages::{Code, Failure};
+use node::images::import::exclusion_doubts;
 use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 use serde::Deserialize;
 
 use super::{consent, typed_extension};
+use crate::api::{AddImage, FindWatchedAlbum};
 use commands_albums::albums::heir_warning::WarningsBefore;
 use commands_core::command::{PartlyDone as _, Reply, Request, Result, SentRequest};
 use commands_core::control::{FollowMessages, Watch, lines};
 use commands_core::edits::with_edit_guard;
+use commands_core::prelude::blocking;
 use commands_core::selection::select::TieReport;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
@@ -119,7 +123,7 @@ fn carry_out_for_page(
 #[derive(PartialEq)]
 enum Sender {
     Door,
-    /// The gallery's page points at photos by their hashes, and asks its user before it gives a command that reveals something.
+    /// The gallery's page points at photos by their hashes.
     Page,
 }
 
@@ -144,6 +148,9 @@ async fn check_and_run(
     if let Some(change) = request.get::<ChangeLink>() {
         match_doubts = Box::pin(change.match_doubts(node, progress_sender)).await?;
     }
+    if let Some((patterns, paths)) = exclusions_of(&request).filter(|(patterns, _)| !patterns.is_empty()) {
+        match_doubts = blocking(move || exclusion_doubts(&patterns, &paths)).await;
+    }
     let changes = request.changes();
     if changes {
         commands_core::rights::refuse_if_revoked(node).await?;
@@ -151,14 +158,13 @@ async fn check_and_run(
     short_names::complete_names(&mut request, node).await?;
 
     // 2. Refuse a name that several images have, and ask before something is revealed.
-    let mut guard = None;
-    if sender == Sender::Door {
-        if let Some(names) = SharedNames::before(&mut request) {
-            Box::pin(names.refuse(node)).await?;
-        }
-        consent::require_for_doubts(&request, &match_doubts)?;
-        guard = Box::pin(consent::require(&request, node, progress_sender)).await?;
+    if sender == Sender::Door
+        && let Some(names) = SharedNames::before(&mut request)
+    {
+        Box::pin(names.refuse(node)).await?;
     }
+    consent::require_for_doubts(&request, &match_doubts)?;
+    let guard = Box::pin(consent::require(&request, node, progress_sender)).await?;
 
     // 3. Note what the warnings will be compared with.
     let typed_file = request.typed_file();
@@ -194,6 +200,14 @@ async fn check_and_run(
         Some(failure) => Err(reply.attached_to(failure)),
         None => Ok(reply),
     }
+}
+
+/// The patterns of `--exclude`, and the paths that are searched.
+fn exclusions_of(request: &Request) -> Option<(Vec<String>, Vec<PathBuf>)> {
+    let of_adding = request.get::<AddImage>().map(|add| (add.exclude.clone(), add.paths.clone()));
+    of_adding.or_else(|| {
+        request.get::<FindWatchedAlbum>().map(|watch| (watch.exclude.clone(), vec![watch.dir.clone()]))
+    })
 }
 
 /// Whatever could not be reached, other advice does not help while the node is offline.

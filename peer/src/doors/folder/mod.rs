@@ -31,7 +31,7 @@ use commands::host::run_blocking;
 use commands::ui::Ui;
 use crdt::id::AlbumId;
 use node::health::jobs::JobKind;
-use node::images::import::count_left_out_pictures;
+use node::images::import::{Exclusions, count_left_out_pictures};
 
 /// The time between two looks while pictures are arriving.
 const BUSY_INTERVAL: Duration = Duration::from_secs(2);
@@ -43,14 +43,21 @@ pub(crate) async fn run(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let album = find_album(folder, control).await?;
+    let album = find_album(folder, control, ui, stop).await?;
     let (folder, job) = bind(folder.clone(), &album, control, ui);
     job.run(run_as_job(&folder, &job, IfRefused::End, control, ui, stop)).await
 }
 
 /// The album that a typed `watch-folder` is to feed.
-async fn find_album(folder: &WatchedFolder, control: &Control) -> Result<WatchedAlbum> {
-    control.get(FindWatchedAlbum { dir: folder.dir.clone(), album: folder.album.clone() }).await
+async fn find_album(
+    folder: &WatchedFolder,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<WatchedAlbum, CommandError> {
+    let WatchedFolder { album, dir, exclude, .. } = folder.clone();
+    let mut request = FindWatchedAlbum { dir, album, exclude }.into();
+    Ok(super::question::ask_and_confirm(&mut request, control, ui, stop).await?.take()?)
 }
 
 /// Fixes the folder's album by its id, so that entering or renaming albums changes nothing. Tells the user, and makes the job.
@@ -77,6 +84,8 @@ pub(crate) async fn run_as_job(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
+    // The patterns were checked when the command was typed.
+    let exclusions = Exclusions::new(&folder.exclude, std::slice::from_ref(&folder.dir)).unwrap_or_default();
     let sender = Sender { folder, job, if_refused, control, ui, stop };
     let (mut tree, mut findings) = look(Tree::new(folder.dir.clone())).await?;
     let mut waiting = WaitingFiles::default();
@@ -91,8 +100,8 @@ pub(crate) async fn run_as_job(
             findings.remarks.push(readability_line(folder, folder_error.as_ref()));
         }
 
-        findings.changed.retain(|path| !folder.exclusions.excludes(path));
-        findings.left_out.retain(|(path, _)| !folder.exclusions.excludes(path));
+        findings.changed.retain(|path| !exclusions.excludes(path));
+        findings.left_out.retain(|(path, _)| !exclusions.excludes(path));
 
         for path in &findings.gone {
             retries.remove(path);

@@ -24,7 +24,7 @@ pub(super) async fn watch_folder(invocation: &Invocation, node: &Handle, control
     let Some(dir) = invocation.settings.watch_folder.value.clone() else { return };
     let Some(album) = wait_for_album(invocation, &dir, node, control, ui).await else { return };
 
-    let folder = WatchedFolder { album: None, dir, strip_gps: false, exclusions: Default::default() };
+    let folder = WatchedFolder { album: None, dir, strip_gps: false, exclude: Vec::new() };
     let (folder, job) = folder::bind(folder, &album, control, ui);
     let job = job.beside(node);
 

@@ -196,6 +196,10 @@ impl Command for AddImage {
         if self.found_by.is_some() && !self.as_albums { Access::Visitor } else { Self::ACCESS }
     }
 
+    fn bears_mistyped_selection(&self) -> bool {
+        self.dry_run
+    }
+
     fn one_album(&self) -> Option<OneAlbum> {
         (!self.as_albums).then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::Edits })
     }

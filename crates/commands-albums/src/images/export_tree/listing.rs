@@ -5,7 +5,7 @@ use std::io::{self, Read as _};
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
-use platform::disk::{self, Readers, Synced};
+use platform::disk::{Destination, IfExists};
 
 use super::folders::MARK_NAME;
 use crate::images::writing::io_failure;
@@ -83,7 +83,9 @@ pub(super) fn read_small_file(path: &Path) -> io::Result<Vec<u8>> {
 /// Writes a file durably and in one step.
 pub(super) fn replace_file(folder: &Path, name: &str, bytes: &[u8]) -> Result<()> {
     let path = folder.join(name);
-    disk::write_whole(&path, bytes, Readers::Usual, Synced::Content)
+    let destination = Destination { path: path.clone(), if_exists: IfExists::Replace };
+    destination
+        .write(bytes)
         .and_then(|()| store::sync_user_dir(folder))
         .map_err(|error| io_failure(&path, error))
 }

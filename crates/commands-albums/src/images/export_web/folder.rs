@@ -8,7 +8,7 @@ use std::path::Path;
 
 use parking_lot::Mutex;
 use platform::deleting::{Permit, Reason};
-use platform::disk::{self, Readers, Synced};
+use platform::disk::{self, Destination, IfExists};
 use store::{BlobError, sync_user_dir};
 use tempfile::NamedTempFile;
 
@@ -168,7 +168,8 @@ fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
     if std::fs::read(path).is_ok_and(|there| there == bytes) {
         return Ok(());
     }
-    disk::write_whole(path, bytes, Readers::Usual, Synced::Content).map_err(|error| io_failure(path, error))
+    let destination = Destination { path: path.to_owned(), if_exists: IfExists::Replace };
+    destination.write(bytes).map_err(|error| io_failure(path, error))
 }
 
 fn give_name(temp: NamedTempFile, path: &Path) -> Result<()> {

@@ -1,6 +1,6 @@
 //! The folder of `export --shown`, which a later export of the same album brings up to date.
 //!
-//! The home's database notes each file that such an export has written, with the hash of its bytes. Only a file that still has these
+//! The home's database notes each file that such an export is about to write, with the hash of its bytes. Only a file that still has these
 //! bytes is ever replaced or deleted, and only while the photo that it was made of is kept somewhere. The notes are not in the folder,
 //! which is handed to other people. So a folder that was moved counts as somebody else's.
 
@@ -12,7 +12,7 @@ use decoder::explain::ExplainedError as _;
 use node::custody::Custody;
 use parking_lot::Mutex;
 use platform::deleting::{Permit, Reason as DeletingReason};
-use store::{Blobs, Write};
+use store::{Blobs, Db, Write};
 
 use super::shown::FinishedWriter;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
@@ -20,8 +20,6 @@ use commands_core::prelude::*;
 
 /// The database's space. A key is the hash of the album and the folder, and then the hash of the file's name.
 const SPACE: &str = "delivered";
-/// Notes that are stored in one transaction. Edits wait for it.
-const NOTES_AT_ONCE: usize = 4096;
 
 /// The note about a file that an export has written.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -29,6 +27,8 @@ struct Delivered {
     /// Its path in the folder.
     name: String,
     bytes_hash: BlobHash,
+    /// That of the file which it replaces. That one is still there if the export was killed in between.
+    earlier_hash: Option<BlobHash>,
     /// The original of its photo.
     photo: BlobHash,
     /// The text of `--as`.
@@ -38,14 +38,22 @@ struct Delivered {
 /// What is known of one folder, during one export.
 pub(crate) struct Delivery {
     dir: PathBuf,
+    db: Arc<Db>,
     key_start: [u8; 32],
     pattern: Option<String>,
     /// The files of earlier exports whose photos are still kept, by their names.
     earlier: BTreeMap<String, Delivered>,
     /// The names of this export, each with its photo. Those that cannot be written now are among them.
     wanted: BTreeMap<String, BlobHash>,
-    /// The names that are up to date, each with a note if this export has written the file.
-    done: Mutex<BTreeMap<String, Option<Delivered>>>,
+    /// The names that are up to date.
+    done: Mutex<BTreeSet<String>>,
+}
+
+/// The files of earlier exports that are not part of this one.
+#[derive(Default)]
+pub(crate) struct Leftovers {
+    pub deleted: Vec<String>,
+    pub not_updated: Vec<String>,
 }
 
 impl Delivery {
@@ -70,64 +78,120 @@ impl Delivery {
             let notes = rows.iter().filter_map(|(_, value)| serde_json::from_slice::<Delivered>(value).ok());
             let notes = notes.filter(|note| custody.verdict(&note.photo).exists());
             let earlier = notes.map(|note| (note.name.clone(), note)).collect();
-            Ok(Arc::new(Delivery { dir, key_start, pattern, earlier, wanted, done: Mutex::default() }))
+            Ok(Arc::new(Delivery {
+                dir,
+                db: node.db().clone(),
+                key_start,
+                pattern,
+                earlier,
+                wanted,
+                done: Mutex::default(),
+            }))
         };
         node.read_snapshot(read).await?
     }
 
-    /// Whether an earlier export has written this file, and nobody has changed it since. Blocks.
-    fn is_own(&self, name: &str) -> bool {
-        self.earlier.get(name).is_some_and(|note| hash_of_file(&self.dir.join(name)) == Some(note.bytes_hash))
+    /// The hash of this file, if an earlier export has written it and nobody has changed it since. Blocks.
+    fn own_hash(&self, name: &str) -> Option<BlobHash> {
+        let note = self.earlier.get(name)?;
+        hash_of_file(&self.dir.join(name))
+            .filter(|hash| *hash == note.bytes_hash || Some(*hash) == note.earlier_hash)
     }
 
-    fn note(&self, name: &str, outcome: &WriteOutcome, bytes_hash: BlobHash) {
-        let Some(photo) = self.wanted.get(name).copied() else { return };
-        let note = match outcome {
-            WriteOutcome::Written => {
-                Some(Delivered { name: name.to_owned(), bytes_hash, photo, pattern: self.pattern.clone() })
+    fn key(&self, name: &str) -> Vec<u8> {
+        [self.key_start, *blake3::hash(name.as_bytes()).as_bytes()].concat()
+    }
+
+    /// Notes files before they are written, so that they are known after a crash too. Returns the names of the own files that they
+    /// replace. A name that somebody else's file has gets no note, even if that has the same bytes. Blocks.
+    fn announce<'a>(
+        &self,
+        files: impl Iterator<Item = (&'a String, BlobHash)>,
+    ) -> Result<BTreeSet<&'a String>> {
+        let (mut writes, mut replaced) = (Vec::new(), BTreeSet::new());
+        for (name, bytes_hash) in files {
+            let earlier_hash = self.own_hash(name);
+            let is_free = self.dir.join(name).symlink_metadata().is_err();
+            let Some(photo) = self.wanted.get(name).copied().filter(|_| is_free || earlier_hash.is_some())
+            else {
+                continue;
+            };
+            if earlier_hash == Some(bytes_hash) && self.earlier[name].photo == photo {
+                continue;
             }
-            WriteOutcome::AlreadyThere => None,
-            _ => return,
-        };
-        self.done.lock().insert(name.to_owned(), note);
+
+            let note = Delivered {
+                name: name.clone(),
+                bytes_hash,
+                earlier_hash,
+                photo,
+                pattern: self.pattern.clone(),
+            };
+            let value = serde_json::to_vec(&note).expect("plain data has a JSON text");
+            writes.push(Write::Put { space: SPACE, key: self.key(name), value });
+            replaced.extend(earlier_hash.map(|_| name));
+        }
+        self.store(writes)?;
+        Ok(replaced)
     }
 
-    /// The files of earlier exports that this one has taken the place of: those of the same pattern beyond its last number, and those
-    /// of a photo that has another name now. Files of other photos, patterns and formats are other deliveries, and stay.
-    fn outdated_names(&self) -> Vec<String> {
+    fn store(&self, writes: Vec<Write>) -> Result<()> {
+        if !writes.is_empty() {
+            self.db.commit_wait(writes).map_err(|error| error.failure())?;
+        }
+        Ok(())
+    }
+
+    fn note_outcome(&self, name: &str, outcome: &WriteOutcome) {
+        if matches!(outcome, WriteOutcome::Written | WriteOutcome::AlreadyThere) {
+            self.done.lock().insert(name.to_owned());
+        }
+    }
+
+    /// The files of earlier exports that this one has taken the place of: those of the same pattern beyond its last number, those of a
+    /// photo that has another name now, and all of a pattern that had just the same photos. The others are other deliveries, and stay.
+    fn outdated_names(&self) -> BTreeSet<&String> {
         let ending = |name: &str| Path::new(name).extension().map(std::ffi::OsStr::to_ascii_lowercase);
         let done = self.done.lock();
-        let written: BTreeSet<_> = done.keys().map(|name| (self.wanted.get(name), ending(name))).collect();
+        let written: BTreeSet<_> = done.iter().map(|name| (self.wanted.get(name), ending(name))).collect();
+
+        let mut by_pattern: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for note in self.earlier.values() {
+            by_pattern.entry(&note.pattern).or_default().insert((Some(&note.photo), ending(&note.name)));
+        }
+        by_pattern.retain(|_, photos| *photos == written);
 
         // An export that has written nothing, as after a mistyped tag, takes the place of nothing.
         let is_outdated = |note: &&Delivered| match &self.pattern {
-            _ if note.pattern != self.pattern || self.wanted.contains_key(&note.name) => false,
+            _ if self.wanted.contains_key(&note.name) => false,
+            _ if note.pattern != self.pattern => by_pattern.contains_key(&note.pattern),
             Some(_) => !done.is_empty(),
             None => written.contains(&(Some(&note.photo), ending(&note.name))),
         };
-        self.earlier.values().filter(is_outdated).map(|note| note.name.clone()).collect()
+        self.earlier.values().filter(is_outdated).map(|note| &note.name).collect()
     }
 
-    /// Deletes the outdated files unless the export was stopped, and stores the notes. Returns the names of the deleted files.
-    pub(crate) async fn finish(self: Arc<Self>, node: &Handle, was_stopped: bool) -> Result<Vec<String>> {
-        let db = node.with(|node| node.db().clone()).await?;
+    /// Deletes the outdated files, unless the export was stopped.
+    pub(crate) async fn finish(self: Arc<Self>, was_stopped: bool) -> Result<Leftovers> {
         blocking(move || {
-            let mut deleted = if was_stopped { Vec::new() } else { self.outdated_names() };
+            let outdated = if was_stopped { BTreeSet::new() } else { self.outdated_names() };
             // The file was made of a photo that is kept, and has just been read to see that nobody has put any work into it.
             let permit = Permit::because(DeletingReason::NoOriginal);
-            deleted.retain(|name| self.is_own(name) && permit.remove_file(self.dir.join(name)).is_ok());
+            let delete =
+                |name: &str| self.own_hash(name).is_some() && permit.remove_file(self.dir.join(name)).is_ok();
 
-            let key = |name: &str| [self.key_start, *blake3::hash(name.as_bytes()).as_bytes()].concat();
-            let mut writes: Vec<Write> =
-                deleted.iter().map(|name| Write::Delete { space: SPACE, key: key(name) }).collect();
-            for note in self.done.lock().values().flatten() {
-                let value = serde_json::to_vec(note).expect("plain data has a JSON text");
-                writes.push(Write::Put { space: SPACE, key: key(&note.name), value });
+            let mut leftovers = Leftovers::default();
+            for name in self.earlier.keys().filter(|name| !self.wanted.contains_key(*name)) {
+                if outdated.contains(name) && delete(name) {
+                    leftovers.deleted.push(name.clone());
+                } else if self.dir.join(name).exists() {
+                    leftovers.not_updated.push(name.clone());
+                }
             }
-            for batch in writes.chunks(NOTES_AT_ONCE) {
-                db.commit_wait(batch.to_vec()).map_err(|error| error.failure())?;
-            }
-            Ok(deleted)
+
+            let forget = |name: &String| Write::Delete { space: SPACE, key: self.key(name) };
+            self.store(leftovers.deleted.iter().map(forget).collect())?;
+            Ok(leftovers)
         })
         .await
     }
@@ -141,7 +205,7 @@ fn hash_of_file(path: &Path) -> Option<BlobHash> {
     Some(BlobHash(*hasher.finalize().as_bytes()))
 }
 
-/// Writes as a [`FolderWriter`] does, and tries again by force where the name is taken by calotype's own file.
+/// Writes as a [`FolderWriter`] does, but by force where the name is taken by calotype's own file.
 pub(crate) struct DeliveryWriter {
     delivery: Arc<Delivery>,
     careful: FolderWriter,
@@ -154,31 +218,31 @@ impl DeliveryWriter {
         let forcing = FolderWriter::open(delivery.dir.clone(), force)?;
         Ok(DeliveryWriter { delivery, careful, forcing })
     }
-
-    fn has_to_replace(&self, image: &ImageToWrite, outcome: &WriteOutcome) -> bool {
-        matches!(outcome, WriteOutcome::NameTaken) && self.delivery.is_own(&image.file.name)
-    }
 }
 
 impl FinishedWriter for DeliveryWriter {
     fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome> {
-        let mut outcome = self.careful.write_finished(image, bytes)?;
-        if self.has_to_replace(image, &outcome) {
-            outcome = self.forcing.write_finished(image, bytes)?;
-        }
-        self.delivery.note(&image.file.name, &outcome, BlobHash(*blake3::hash(bytes).as_bytes()));
+        let name = &image.file.name;
+        let replaced =
+            self.delivery.announce([(name, BlobHash(*blake3::hash(bytes).as_bytes()))].into_iter())?;
+
+        let writer = if replaced.is_empty() { &mut self.careful } else { &mut self.forcing };
+        let outcome = writer.write_finished(image, bytes)?;
+        self.delivery.note_outcome(name, &outcome);
         Ok(outcome)
     }
 }
 
 impl ImageWriter for DeliveryWriter {
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
+        let replaced = self.delivery.announce(images.iter().map(|image| (&image.file.name, image.hash)))?;
+
         let mut outcomes = self.careful.write_group(blobs, images)?;
         for (image, outcome) in images.iter().zip(&mut outcomes) {
-            if self.has_to_replace(image, outcome) {
+            if matches!(outcome, WriteOutcome::NameTaken) && replaced.contains(&image.file.name) {
                 *outcome = self.forcing.write_group(blobs, std::slice::from_ref(image))?.remove(0);
             }
-            self.delivery.note(&image.file.name, outcome, image.hash);
+            self.delivery.note_outcome(&image.file.name, outcome);
         }
         Ok(outcomes)
     }

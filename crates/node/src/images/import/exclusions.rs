@@ -3,10 +3,15 @@
 //! A pattern is held against the name of a file and of each folder above it, up to where the named paths begin. One with a slash is
 //! held against the end of their paths. Capitals never matter, since a file that is left in is shared with all members.
 
+use std::fs::File;
+use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use unicode_normalization::UnicodeNormalization as _;
+use zip::ZipArchive;
 
+use super::{FoundPath, find_files};
+use crate::images::library::archives_at;
 use crate::images::pattern::Pattern;
 
 /// The reason that a report gives for these files.
@@ -49,6 +54,40 @@ impl Exclusions {
         names.any(|name| any_matches(&self.of_names, Path::new(name)))
             || path.ancestors().any(|above| any_matches(&self.of_paths, above))
     }
+}
+
+/// A sentence for each pattern that leaves nothing out of these files, folders and archives, since it may be mistyped. Blocks.
+pub fn exclusion_doubts(patterns: &[String], named: &[PathBuf]) -> Vec<String> {
+    // A wrong pattern is for the import to refuse.
+    let read = |pattern: &String| {
+        Some((pattern.clone(), Exclusions::new(std::slice::from_ref(pattern), named).ok()?))
+    };
+    let mut in_vain: Vec<(String, Exclusions)> = patterns.iter().filter_map(read).collect();
+    if in_vain.is_empty() {
+        return Vec::new();
+    }
+    let mut look_at = |path: &Path| in_vain.retain(|(_, exclusions)| !exclusions.excludes(path));
+
+    find_files(named, &mut |found| match found {
+        FoundPath::File(path) | FoundPath::Unsupported(path, _) | FoundPath::PassedOver(path, _) => {
+            look_at(&path)
+        }
+        FoundPath::SideFile(path) => look_at(&path),
+        FoundPath::Failed(failure) => look_at(failure.path.as_ref()),
+        FoundPath::OtherFile => {}
+    });
+    for path in named.iter().flat_map(|path| archives_at(path)) {
+        let archive = File::open(&path).ok().and_then(|file| ZipArchive::new(BufReader::new(file)).ok());
+        archive
+            .iter()
+            .flat_map(ZipArchive::file_names)
+            .flatten()
+            .for_each(|name| look_at(&path.join(&*name)));
+    }
+
+    let sentence =
+        |(pattern, _)| format!("no photo or folder matches {pattern:?}, so excluding it leaves nothing out");
+    in_vain.into_iter().map(sentence).collect()
 }
 
 /// In small letters, with the accents as a keyboard types them, and with the slashes of Unix.

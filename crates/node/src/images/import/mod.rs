@@ -37,7 +37,7 @@ use crate::images::library::WordsReader;
 use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;
-pub use exclusions::{EXCLUDED, Exclusions};
+pub use exclusions::{EXCLUDED, Exclusions, exclusion_doubts};
 pub(crate) use finding::judge_by_name;
 pub use finding::{
     FolderEntry, JudgedFile, count_left_out_pictures, judge_entry, judge_file, list_unopened_files,
