@@ -241,6 +241,11 @@ export class Slide {
 
   /** @param {AbortSignal} signal */
   async #showPicture(signal) {
+    if (this.tile.shows?.undecided) {
+      const why = t("No edit of this photo hides all that members have hidden. Edit it, or choose one of its versions.");
+      return this.#say([icon("file"), h("h3", null, this.tile.name), h("p", null, why)]);
+    }
+
     const hasLarge = this.tile.kind === "clip" ? this.#loadClip(signal) : (this.#hasLarge ??= this.#loadLarge(LARGE_SIDE));
     if (!this.tile.local) await this.#sayNotHere(await this.#hasSmall, signal);
     let isLoaded = (await hasLarge) || this.#sideShown === Infinity;
