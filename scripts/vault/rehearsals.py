@@ -81,7 +81,8 @@ class World:
             self.alice("add-image", photo)
         replace_folder(folder / "old-vault", self.vault)
 
-        self.alice("config", "set", "strip_gps", "true")
+        # A setting that the old vault lacks. `strip_gps` would not do, because it erases the comments that fill the photos.
+        self.alice("config", "set", "port_mapping", "false")
         self.alice("create-album", ALBUMS[2])
         for album, photo in zip(ALBUMS, self.photos[2:]):
             self.alice("add-image", photo, "--album", album)
