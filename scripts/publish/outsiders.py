@@ -15,6 +15,7 @@ Links are changed along the way, and `published --view` must agree with what the
 """
 
 import argparse
+import atexit
 import functools
 import importlib.util
 import io
@@ -152,6 +153,35 @@ def look_at(content: bytes) -> Sight | None:
 
 
 @functools.cache
+def start_exiftool() -> subprocess.Popen[bytes]:
+    """One process reads all files, because ExifTool takes far longer to start than to read one."""
+    process = subprocess.Popen(["exiftool", "-stay_open", "True", "-@", "-"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    # It does not end when its input closes.
+    atexit.register(process.communicate, b"-stay_open\nFalse\n")
+    return process
+
+
+def ask_exiftool(*words: str) -> bytes:
+    """What `exiftool WORDS…` prints. It has to succeed."""
+    process = start_exiftool()
+    assert process.stdin and process.stdout
+
+    # The answer ends with the exit code that a process of its own would have, and then the line `{ready}`.
+    lines = [*words, "-echo3", "${status}", "-execute"]
+    process.stdin.write("".join(f"{line}\n" for line in lines).encode())
+    process.stdin.flush()
+
+    answer = []
+    while (line := process.stdout.readline()) != b"{ready}\n":
+        assert line, "ExifTool has ended"
+        answer.append(line)
+
+    exit_code = answer.pop()
+    assert exit_code == b"0\n", f"ExifTool fails for {words}: {answer}"
+    return b"".join(answer)
+
+
+@functools.cache
 def read_metadata(content: bytes) -> bytes:
     """What ExifTool finds in a picture or a film, also in its tracks and in the files within it."""
     if not look_at(content):
@@ -159,7 +189,7 @@ def read_metadata(content: bytes) -> bytes:
     with tempfile.NamedTemporaryFile() as file:
         file.write(content)
         file.flush()
-        return subprocess.run(["exiftool", "-n", "-a", "-ee", file.name], capture_output=True, check=True).stdout
+        return ask_exiftool("-n", "-a", "-ee", file.name)
 
 
 def fetch(address: str) -> bytes:
