@@ -1,4 +1,4 @@
-"""Changes an album at random, and after each step fetches all that leaves it: for guests and visitors, by `export` and by `save`.
+"""Changes an album at random, and after each step fetches all that leaves it: for guests, visitors and a TV, and by `export`, `save` and `open`.
 
     python3 scripts/publish/outsiders.py [--seeds N] [--first SEED] [--steps N] [--released]
 
@@ -20,6 +20,7 @@ import functools
 import importlib.util
 import io
 import json
+import os
 import random
 import shutil
 import subprocess
@@ -253,8 +254,17 @@ class Play:
         self.tag(self.photos[3])
         self.guest_link: str = alice("guest-link")["url"]
         self.guest_link_with_originals: str = alice("guest-link", "--originals")["url"]
+        self.tv_address = self.admit_tv()
         for selection in SELECTIONS:
             self.publish(selection)
+
+    def admit_tv(self) -> str:
+        """Returns the address under which it gets the album."""
+        url = self.alice("tv")["url"].rstrip("/")
+        with DIRECT.open(urllib.request.Request(f"{url}/api/code", b"", {"Calotype-TV": "none"})) as answer:
+            address = f"{url}/album/{json.load(answer)['secret']}/"
+        self.alice("tv", json.loads(fetch(f"{address}state"))["digits"])
+        return address
 
     def do(self, *words: str) -> dict[str, Any]:
         self.story.append(" ".join(words))
@@ -688,6 +698,12 @@ class Play:
             for route in "api/image", "small", "large", "film", "original":
                 yield fetch(f"{link}{route}/{file}")
 
+    def as_tv(self) -> Iterator[bytes]:
+        yield fetch(f"{self.tv_address}photos")
+        for file in sorted(self.known):
+            for route in "small", "large", "film":
+                yield fetch(f"{self.tv_address}{route}/{file}")
+
     def pieces_of(self, address: str) -> list[str]:
         folder = self.alice.folder / "space" / address.split("/")[-2]
         return [str(path.relative_to(folder)) for path in files_in(folder) if len(path.name) == 31]
@@ -769,10 +785,12 @@ class Play:
                 continue
 
             (saved,) = (path.read_bytes() for path in self.exported("save", self.names[photo.still], "--no-stacks"))
-            if look_at(saved) != Sight(photo.scene, has_marker=not photo.cut, is_film=False):
-                self.note_error(f"save gives {look_at(saved)}")
-            if LATITUDE.encode() not in read_metadata(saved):
-                self.note_error(f"save loses the place of {photo.scene}")
+            opened = Path(self.alice("open", self.names[photo.still])["path"]).read_bytes()
+            for way, content in ("save", saved), ("open", opened):
+                if look_at(content) != Sight(photo.scene, has_marker=not photo.cut, is_film=False):
+                    self.note_error(f"{way} gives {look_at(content)}")
+                if LATITUDE.encode() not in read_metadata(content):
+                    self.note_error(f"{way} loses the place of {photo.scene}")
 
     def check_words(self, who: str, content: bytes, secrets: list[str]) -> None:
         self.fetched += 1
@@ -854,6 +872,7 @@ class Play:
         self.alice(*SYNC)
         ways: list[Callable[[], None]] = [
             lambda: self.check("a guest", self.as_guest(self.guest_link), {"all"}),
+            lambda: self.check("a TV", self.as_tv(), {"all"}),
             lambda: self.check("an exported page", self.as_exported(), {"all"}),
             *(functools.partial(self.check_visitor, link) for link in self.links),
             self.check_family,
@@ -871,6 +890,9 @@ class Play:
 def play(seed: int, steps: int, is_released: bool) -> bool:
     with tempfile.TemporaryDirectory() as world:
         alice, bob = (Machine(Path(world), name) for name in ("alice", "bob"))
+        # `open` starts this in place of the system's viewer.
+        Path(world, "xdg-open").symlink_to(shutil.which("true") or "/bin/true")
+        alice.variables["PATH"] = world + os.pathsep + os.environ["PATH"]
         for member in alice, bob:
             member.variables["CALOTYPE_CENTRAL_DIR"] = f"{world}/central"
             member.register()

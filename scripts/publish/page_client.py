@@ -25,12 +25,16 @@ class Page:
         self.headers = {"Calotype-Word": word, "Origin": origin, "Sec-Fetch-Site": "same-origin", "Content-Type": "application/json"}
 
     def run(self, album: str, command: str, fields: dict[str, Any], images: list[dict[str, str]] | None = None) -> dict[str, Any]:
-        """`album` is an id, or `all` for Photos. The command has to work."""
-        body = json.dumps({"command": command, "fields": fields, "images": images}).encode()
-        request = urllib.request.Request(f"{self.address}albums/{album}/api/command", body, self.headers)
+        """`album` is an id, or `all` for Photos. The command has to work, and the node's questions are answered with yes."""
+        wish: dict[str, Any] = {"command": command, "fields": fields, "images": images}
+        while True:
+            request = urllib.request.Request(f"{self.address}albums/{album}/api/command", json.dumps(wish).encode(), self.headers)
+            with self.browser.open(request) as answer:
+                reply = json.loads(answer.read().splitlines()[-1])
+            if "agreed" not in reply:
+                break
+            wish["agreed"] = reply["agreed"]
 
-        with self.browser.open(request) as answer:
-            reply = json.loads(answer.read().splitlines()[-1])
         assert "error" not in reply, f"{command}: {reply}"
         return reply
 
