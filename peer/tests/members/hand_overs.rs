@@ -358,7 +358,7 @@ fn an_invitation_to_the_old_album_admits_nobody_once_its_maker_has_followed() {
     let world = World::new();
     let [alice, bob, ..] = named(&world);
     let _peers = start(&world, &["alice", "bob"]);
-    let link = alice.json(&["invite-link"])["link"].take();
+    let link = alice.json(&["invite", "--link"])["link"].take();
 
     bob.ok(&["continue-album"]);
     wait_for_owner(&alice, "bob");

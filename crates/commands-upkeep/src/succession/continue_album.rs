@@ -297,6 +297,8 @@ fn write_members(
     let others = album_here(node, new)?.inherit_members(album_here(node, old)?, &roster, at);
     let others_stored = succession::write(node, new, &others).map_err(edit_failure)?;
 
+    // Without a proof nobody hears of them, and whoever is left out may be a rival heir to whom members want to change.
+    let without = if proofs.is_empty() { &BTreeSet::new() } else { without };
     let removals = album_here(node, new)?.leave_out(album_here(node, old)?, without, at);
     let removals_stored = succession::write(node, new, &removals).map_err(edit_failure)?;
 
