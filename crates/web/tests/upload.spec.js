@@ -1,4 +1,5 @@
 // Adding photos and films from the page: many at once, over a line that breaks, and by dropping them.
+import { execFileSync } from "node:child_process";
 import { appendFileSync, copyFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
@@ -56,6 +57,46 @@ async function drop(page, folder) {
   }).toPass();
   await shot(page, "upload-drop");
   await drag("drop");
+}
+
+/** @type {(folder: string, files: Record<string, string | Buffer>) => void} */
+function writeFiles(folder, files) {
+  for (const [path, bytes] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), bytes);
+  }
+}
+
+/**
+ * Google's export of a whole account. Its photos have long names that begin alike, and their titles as captions.
+ * @returns {Promise<{folder: string, captions: Record<string, string>}>} the folder `Takeout`, and the caption of each photo by its name
+ */
+async function exportOfAccount() {
+  const photos = (await makePhotos(Array(5).fill({ taken: null }))).map((path) => readFileSync(path));
+  // Google leaves 46 letters of the name of a JSON file, and 47 of that of a JPEG. It numbers the two apart.
+  const start = "A long walk from the harbour to the lighthouse";
+  const series = [
+    { name: `${start}1.jpg`, json: `${start}.json`, title: `${start}1 in the morning.jpg` },
+    { name: `${start}2.jpg`, json: `${start}(1).json`, title: `${start}2 at noon.jpg` },
+    { name: `${start}1(1).jpg`, json: `${start}(2).json`, title: `${start}1 at night.jpg` },
+  ];
+  const files = { "Drive/papers/passport.jpg": photos[3], "Contacts/All Contacts/portrait.jpg": photos[4] };
+  const captions = {};
+  for (const [index, { name, json, title }] of series.entries()) {
+    files[`Google Photos/Photos from 2018/${name}`] = photos[index];
+    files[`Google Photos/Photos from 2018/${json}`] = JSON.stringify({ title, description: title });
+    captions[name] = title;
+  }
+
+  const folder = join(newFolder(), "Takeout");
+  writeFiles(folder, files);
+  return { folder, captions };
+}
+
+/** @type {(album: import("./harness/albums.js").Album) => Promise<Record<string, string>>} */
+async function captionsIn(album) {
+  const { images } = await album.run(album.owner, "get-images");
+  return Object.fromEntries(images.map(({ name, caption }) => [name, caption]));
 }
 
 test("of 500 files only the new ones are sent, and a Live Photo stays a pair @phone", async ({ page, open, alice, newAlbum }) => {
@@ -221,10 +262,7 @@ test("of a dropped export, what was hidden or deleted is named and never sent @d
     "Takeout 2/Google Photos/2018/apples.jpg.json": '{"description": "Apples", "geoData": {"latitude": 41.89, "longitude": 12.49}}',
     "Takeout 2/Google Photos/2018/gone.jpg(1).json": '{"trashed": true}',
   };
-  for (const [path, bytes] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), bytes);
-  }
+  writeFiles(folder, files);
   const { pieces, panel, says } = uploadsOf(page);
   await open(alice, `#/album/${album.id}`);
   await drop(page, folder);
@@ -241,6 +279,38 @@ test("of a dropped export, what was hidden or deleted is named and never sent @d
   await page.getByRole("button", { name: "Details" }).click();
   await expect(page.locator("[data-fact=place]")).toContainText("Italy · from Google Photos");
   await shot(page, "upload-place");
+});
+
+test("of a dropped Google account, only Photos is sent, and each photo gets its own JSON @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 0 });
+  const { folder, captions } = await exportOfAccount();
+  const { pieces, panel, says } = uploadsOf(page);
+  await open(alice, `#/album/${album.id}`);
+
+  await drop(page, folder);
+  await says("Added 3 files");
+  expect(await captionsIn(album)).toEqual(captions);
+  expect(pieces.map(({ name }) => name).sort()).toEqual(Object.keys(captions).sort());
+
+  const notAdded = panel.getByRole("list", { name: "Not added" }).getByRole("listitem");
+  await expect(notAdded).toHaveText([/not from Google Photos/i, /not from Google Photos/i]);
+  for (const name of ["passport.jpg", "portrait.jpg"]) await expect(notAdded.filter({ hasText: name })).toBeVisible();
+});
+
+test("of the ZIP file of a Google account, only Photos is added, and each photo gets its own JSON @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 0 });
+  const { folder, captions } = await exportOfAccount();
+  const archive = join(newFolder(), "takeout-20240102T030405Z-001.zip");
+  execFileSync("python3", ["-m", "zipfile", "--create", archive, folder]);
+  const { panel, says } = uploadsOf(page);
+  await open(alice, `#/album/${album.id}`);
+
+  await drop(page, archive);
+  await says("Added 3 files");
+  expect(await captionsIn(album)).toEqual(captions);
+
+  const notAdded = panel.getByRole("list", { name: "Not added" }).getByRole("listitem");
+  await expect(notAdded).toHaveText([/^Contacts.*not from Google Photos/i, /^Drive.*not from Google Photos/i]);
 });
 
 test("the panel of a plain success goes, and Activity has the upload as one line with one Undo @desktop", async ({ page, open, alice, newAlbum }) => {
