@@ -32,6 +32,7 @@ test("a rare failure keeps its cause and users' texts, and loses its commands @d
     ["--force is being read", 'ask for "calotype list"', '--force is being read. Ask for "calotype list".'],
     ["cannot read /backup", "look into /backup/photos while calotype runs", "Cannot read /backup. Look into /backup/photos while calotype runs."],
     ["3 files were set aside; see /storage", "for example: /createAlbum trip", "3 files were set aside."],
+    ["lake.jpg: it is withheld", "", "lake.jpg: it is withheld."],
     ["it ended", "make a new code: calotype approve-device", "It ended. Make a new code."],
     ["no key", "make a second key, and name it with --add-secret-file (docs/reference/visitor-uploads.md)", "No key. Make a second key."],
     ["IMG_0012.shadows-20+contrast-8.jpg differs from trip.day-2.jpg", "", "IMG_0012 (edited) differs from trip.day-2.jpg."],

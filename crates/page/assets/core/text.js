@@ -136,7 +136,15 @@ export const listed = (words) => (words.length < 2 ? words.join("") : new Intl.L
  * A message of the node, which begins in lower case and has no full stop, as a sentence.
  * @param {string} text
  */
-export const sentence = (text) => text && text[0].toUpperCase() + text.slice(1) + (/[.!?…。！？]$/.test(text) ? "" : ".");
+export function sentence(text) {
+  if (!text) return text;
+
+  // With a capital, `a.jpg` would be the name of another file.
+  const beginsWithFileName = /^\S+\.[a-z]/i.test(text);
+  const start = beginsWithFileName ? text[0] : text[0].toUpperCase();
+  const end = /[.!?…。！？]$/.test(text) ? "" : ".";
+  return start + text.slice(1) + end;
+}
 
 /** A text without accents and capitals, for a search. @param {string} text */
 export const folded = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
