@@ -8,7 +8,7 @@ import { choosePhoto } from "./choose_photo.js";
 import { STEPS_MAX } from "./draft.js";
 import { mirrored, turned } from "./geometry.js";
 import { BEHIND, filterOf, stepName } from "./names.js";
-import { kindOf, withStep } from "./order.js";
+import { kindOf, withFurtherStep, withStep } from "./order.js";
 import { TILE_SIDE } from "./pictures.js";
 import { recentLooks } from "./presets.js";
 import { isStyle } from "./style_size.js";
@@ -92,7 +92,7 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }) {
     const index = sameSlot.includes(selected) ? selected : sameSlot.at(-1);
     if (selected >= 0 && index !== undefined) return draft.replace(index, chosen);
 
-    const longer = selected >= 0 ? withStep(steps, chosen) : [...steps, chosen];
+    const longer = selected >= 0 ? withStep(steps, chosen) : withFurtherStep(steps, chosen);
     if (longer.length - draft.boxes.length > STEPS_MAX) toast(t("No further step can be added"));
     else draft.set(longer, longer.lastIndexOf(chosen));
   };

@@ -11,17 +11,37 @@ export const kindOf = (step) => words.roles[filterOf(step)]?.kind ?? filterOf(st
 const rankOf = (step) => words.roles[filterOf(step)]?.rank ?? null;
 
 /**
+ * Whether a saved edit runs `step` before `other`. Within a rank the kinds run from A to Z.
+ * @param {string} step
+ * @param {string} other
+ */
+function runsBefore(step, other) {
+  const rank = rankOf(step);
+  const otherRank = rankOf(other);
+  if (rank === null || otherRank === null) return false;
+
+  return rank === otherRank ? kindOf(step) < kindOf(other) : rank < otherRank;
+}
+
+/**
+ * The steps with one more, which replaces none. It stands where the saved edit will have it, so that the preview shows that picture.
+ * @param {string[]} steps
+ * @param {string} step
+ */
+export function withFurtherStep(steps, step) {
+  const later = steps.findIndex((other) => runsBefore(step, other));
+  const place = later < 0 ? steps.length : later;
+  return [...steps.slice(0, place), step, ...steps.slice(place)];
+}
+
+/**
  * The steps with one more, which takes the place of one of its kind.
  * @param {string[]} steps
  * @param {string} step
  */
 export function withStep(steps, step) {
-  const result = [...steps];
-  const rank = rankOf(step) ?? Infinity;
   const same = steps.findIndex((other) => kindOf(other) === kindOf(step));
-  const later = steps.findIndex((other) => (rankOf(other) ?? -1) > rank);
+  if (same < 0) return withFurtherStep(steps, step);
 
-  if (same >= 0) result[same] = step;
-  else result.splice(later < 0 ? steps.length : later, 0, step);
-  return result;
+  return steps.map((other, index) => (index === same ? step : other));
 }

@@ -6,6 +6,7 @@ import { stopsOf, withValues } from "./catalog.js";
 import { TYPING } from "./draft.js";
 import { fileSize } from "./geometry.js";
 import { BEHIND, filterOf, stepName, stepsOf, withoutBehind } from "./names.js";
+import { withFurtherStep } from "./order.js";
 import { slider } from "./slider.js";
 
 /** @import { Session } from "./workbench.js" */
@@ -83,7 +84,18 @@ export function stepSliders({ catalog, draft }) {
       return slider({ label: parameter.label, stops: stopsOf(parameter), onInput });
     });
     const behind = h("input", { type: "checkbox" });
-    behind.addEventListener("change", () => draft.replace(draft.selected, (behind.checked ? BEHIND : "") + withoutBehind(step())));
+    behind.addEventListener("change", () => {
+      // Behind people a step is of another kind, and so has another place in the edit.
+      const changed = (behind.checked ? BEHIND : "") + withoutBehind(step());
+      const others = draft.steps.filter((_, index) => index !== draft.selected);
+      const steps = withFurtherStep(others, changed);
+      draft.set(steps, steps.lastIndexOf(changed));
+
+      // A step that has moved gets a new box, and the keyboard would lose its place.
+      /** @type {HTMLElement | null} */
+      const box = element.querySelector("[type=checkbox]");
+      box?.focus();
+    });
     const filter = catalog.filterFor(step());
     element.replaceChildren(...sliders.map((each) => each.element));
     if (filter?.name === "balance") element.append(h("p", null, t("Not right yet? Choose a spot in the photo that should be grey or white.")));

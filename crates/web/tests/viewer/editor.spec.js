@@ -141,20 +141,28 @@ test("several steps are tried by keys, compared, saved as a version and undone",
   await expect(recipe, "a look replaces the one before").toHaveValue("look:sepia");
   await editor.getByRole("tab", { name: "Filters" }).press("End");
   await editor.locator("[data-filter=lightness]").press("Enter");
-  await expect(recipe, "an adjustment is added").toHaveValue("look:sepia+lightness:20");
+  await expect(recipe, "an adjustment is added where the saved edit has it").toHaveValue("lightness:20+look:sepia");
   await editor.getByRole("slider", { name: "Amount" }).press("ArrowRight");
   await press("ArrowRight");
-  await expect(recipe).toHaveValue("look:sepia+lightness:22");
+  await expect(recipe).toHaveValue("lightness:22+look:sepia");
   await press("Control+z");
-  await expect(recipe).toHaveValue("look:sepia+lightness:20");
+  await expect(recipe).toHaveValue("lightness:20+look:sepia");
   await button("Add a step").press("Enter");
   await button("Oil paint").press("Enter");
-  await expect(recipe).toHaveValue(/^look:sepia\+lightness:20\+oil:\d/);
+  await expect(recipe).toHaveValue(/^lightness:20\+look:sepia\+oil:\d/);
   await settled();
-  await expect(editor.getByRole("img", { name: "photo-1.jpg with Sepia + Brightness + Oil paint" })).toBeVisible();
+  await expect(editor.getByRole("img", { name: "photo-1.jpg with Brightness + Sepia + Oil paint" })).toBeVisible();
   await checkAccessible(page);
   await shot(page, "editor");
   await button("Remove Oil paint").press("Enter");
+  await button("Add a step").press("Enter");
+  await button("Blur").press("Enter");
+  await expect(recipe, "a further step takes its place too").toHaveValue(/^blur:[\d.]+\+lightness:20\+look:sepia$/);
+  await button("Remove Blur").press("Enter");
+  await editor.getByLabel("Only behind people").press("Space");
+  await expect(recipe, "so does one that changes its kind").toHaveValue("backdrop:look:sepia+lightness:20");
+  await press("Space");
+  await expect(recipe).toHaveValue("lightness:20+look:sepia");
 
   await press("b");
   await expect(editor.getByRole("slider", { name: "Before and after" })).toBeAttached();
@@ -167,7 +175,7 @@ test("several steps are tried by keys, compared, saved as a version and undone",
   await press("Control+s");
   await expect(editor).toHaveCount(0);
   const [version] = await versionsOf(album);
-  expect([version.source, version.recipe]).toEqual(["photo-1.jpg", "look:sepia+lightness:20"]);
+  expect([version.source, version.recipe]).toEqual(["photo-1.jpg", "lightness:20+look:sepia"]);
   const picture = viewerOf(page).frame.locator("img");
   await expect(picture).toHaveAttribute("src", new RegExp(`large/${version.hash}`));
   await page.getByRole("button", { name: "Undo", exact: true }).click();
@@ -443,11 +451,11 @@ test("a recipe can be typed, and a filter can take another photo of the album @d
     await page.getByRole("button", { name: other }).click();
     await expect(button(look).locator("img")).toHaveAttribute("data-state", "ready");
   }
-  await expect(recipe).toHaveValue(/^transfer:[0-9a-f]+\+background:beach\.jpg\+vignette:30$/);
+  await expect(recipe).toHaveValue(/^background:beach\.jpg\+transfer:[0-9a-f]+\+vignette:30$/);
   await settled();
   await button("Save").click();
   await expect(editor).toHaveCount(0);
-  expect((await versionsOf(album))[0].recipe).toMatch(/^transfer:[\d.,-]+\+background:[0-9a-f]{64}.*\+vignette:30$/);
+  expect((await versionsOf(album))[0].recipe).toMatch(/^background:[0-9a-f]{64}[^+]*\+transfer:[\d.,-]+\+vignette:30$/);
 });
 
 test("the preview of a large photo skips what it cannot follow, and saving can be stopped @desktop", async ({ page, open, newAlbum }) => {
