@@ -11,7 +11,7 @@ test("a public album is marked, is seen as by a visitor, and its link is changed
   await album.run(alice, "tag", "best", "kept.jpg", "cropped.jpg");
   await album.run(alice, "filter", "cropped.jpg", "crop:0,0,40,40", "--as", "edit.jpg");
   await album.run(alice, "set-top", "edit.jpg");
-  await album.run(alice, "remove-image", "edit.jpg", "--no-stacks");
+  await album.run(alice, "remove-image", "edit.jpg", "--no-stacks", "--yes");
   await open(alice, `#/album/${album.id}`);
   await expect(page.getByRole("link", { name: /^kept/ })).toBeVisible();
 
