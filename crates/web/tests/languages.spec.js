@@ -135,7 +135,7 @@ test("a failure is told by its code, a translation stays text, and a lost catalo
   consoleErrors.allow(/api\/command/, /languages\/de\.js/);
   const [page, texts] = [await newPage({ locale: "de" }), catalogOf("de")];
   // While a page has a route, the browser caches nothing. A cached catalog would not reach the routes below.
-  await page.route(/de\.js/, (route) => route.continue());
+  await page.route(/languages\/de\.js/, (route) => route.continue());
   await open(alice, `#/album/${sample.id}/storage`, page);
   await page.getByRole("button", { name: texts["Add a vault"] }).click();
   await page.locator("[name=place]").fill("somewhere");
@@ -148,11 +148,11 @@ test("a failure is told by its code, a translation stays text, and a lost catalo
   await expect(page.getByRole("alert")).toHaveText(/^Das geht so nicht.*\(A rare cause/);
 
   const body = `calotypeCatalog.texts = ${JSON.stringify({ Storage: `\u202e${MARKUP}\u0007` })}`;
-  await page.route(/de\.js/, (route) => route.fulfill({ contentType: "text/javascript; charset=utf-8", body }));
+  await page.route(/languages\/de\.js/, (route) => route.fulfill({ contentType: "text/javascript; charset=utf-8", body }));
   await page.reload();
   await expect(page.locator("h1")).toHaveText(MARKUP);
 
-  await page.route(/de\.js/, (route) => route.abort());
+  await page.route(/languages\/de\.js/, (route) => route.abort());
   await page.reload();
   await expect(page.locator("h1")).toHaveText("Storage");
   await expect(page.locator("html")).toHaveAttribute("lang", "en");
