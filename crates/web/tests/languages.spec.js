@@ -78,7 +78,7 @@ test("the longest message can be read, and its buttons reached, in every languag
     }
 
     await page.close();
-    await camera.run(alice, "undo");
+    await camera.run(alice, "undo", "--yes");
   }
 });
 
