@@ -66,7 +66,8 @@ shown_edit() {
 everyday_edits() {
   local recipe name count=0 boxes
   boxes="$(seq -f 'hide:%g,10,4,9' -s + 0 5 195)"
-  new does "$1" filter picture-00000.jpg resize:240 --separate --as print.jpg
+  # The print is dark and has a colour cast, because a correction that changes no pixel makes no version.
+  new does "$1" filter picture-00000.jpg resize:240+warmth:40+exposure:-2 --separate --as print.jpg
 
   for recipe in sepia enhance balance balance:200,180,150 exposure:1 unfade straighten:2 \
     unskew:2,2,210,4,208,150,4,148 look:golden,50 curve:20 lightness:-10 hide:20,30,40,40 "$boxes"; do
