@@ -183,6 +183,12 @@ impl<'a> Edits<'a> {
         chosen.fold(edit, |edit, choice| edit.with_boxes_of(&choice))
     }
 
+    /// The steps that cover all that the choices for a photo cover. `None` if there are none.
+    pub fn boxes_of(&self, photo: BlobHash) -> Option<String> {
+        let unedited = self.value_of(&Lineage::new(photo, ""))?;
+        Some(self.with_chosen_boxes(&photo, photo, unedited).to_string()).filter(|steps| !steps.is_empty())
+    }
+
     /// Merges a new picture, which began from the picture `base`, with what the photo shows by now. Every box that `base` lacks
     /// stays, since its author has not seen it. `None` if they cannot be merged.
     pub fn merge_with_shown(
@@ -247,7 +253,10 @@ impl<'a> Edits<'a> {
         let rival = rivals.find(|rival| self.shows_more(Some(&lineage), *rival))?;
 
         let name = self.album.images_of_blob(&rival).pop().map(|view| as_argument(&view.name));
-        let cut = if self.hides(rival) { "hides" } else { "leaves out" };
+        let cut = match self.hides(rival) {
+            true => "hides (\0/filter with its name and --show keeps all boxes)",
+            false => "leaves out",
+        };
         Some(format!(" but may show what {} {cut}", name.as_deref().unwrap_or("a removed edit")))
     }
 }

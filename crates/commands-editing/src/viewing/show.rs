@@ -17,6 +17,7 @@ use crate::viewing::browse_album;
 use crate::viewing::picture_of::PictureOf;
 use commands_albums::images::files::lend_copy;
 use commands_core::common::transfers;
+use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
 /// Show an image in the terminal
@@ -24,7 +25,7 @@ use commands_core::prelude::*;
 /// The image is drawn as sharply as the terminal allows. calotype uses real pixels if the terminal supports Kitty's
 /// protocol, iTerm2's protocol or sixel. Otherwise it uses coloured blocks or, failing that, plain characters.
 ///
-/// With --json, the command prints the path of a copy of the picture. Without a name, it opens /browse.
+/// A photo is drawn with its edit. With --json, the command prints the path of a copy of the picture. Without a name, it opens /browse.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype show sunset.jpg
@@ -50,7 +51,13 @@ impl Typed for Arguments {
             return browse_album::Arguments::default().into_task(context);
         };
 
-        let picture = Picture { album: context.album(), name, source: self.source, ..Picture::default() };
+        let picture = Picture {
+            album: context.album(),
+            name,
+            source: self.source,
+            as_shown: true,
+            ..Picture::default()
+        };
         Ok(DoorTask::Show { request: picture.into(), width: self.width })
     }
 }
@@ -60,6 +67,8 @@ impl Typed for Arguments {
 pub struct Picture {
     pub album: Option<String>,
     pub name: String,
+    /// Whether the name of a photo means the edit that the album shows for it.
+    pub as_shown: bool,
     /// Whether the second image is the one that this one was made of.
     pub source: bool,
     /// Another image to show beside it.
@@ -113,25 +122,26 @@ impl Command for Picture {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let file_choice = FileChoice { whole: self.whole, copy: self.copy };
+        let mut file_choice = FileChoice { whole: self.whole, copy: self.copy };
         let detailed = self.detailed;
-        let choice_for = move |view: &ImageView| {
-            let is_photo = view.image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("image/"));
-            let has_detail = detailed && is_photo && node.blobs.has(&view.image.hash.0);
-            FileChoice { whole: file_choice.whole || has_detail, ..file_choice }
-        };
         let recipe = match &self.recipe {
             Some(text) => Some(read_open_recipe(node, self.album.as_deref(), text).await?),
             None => None,
         };
         let find_images = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
-            let view = image_named(album, &self.name)?;
+            let mut view = image_named(album, &self.name)?;
+            if self.as_shown {
+                let stacks = node::stacks::current(node, album);
+                view = Edits::of(album).covered_picture(&stacks, view)?;
+                view = stacks.shown(album, &view.image.hash).unwrap_or(view);
+            }
+
             let second_image = match &self.beside {
                 Some(other) => Some(image_named(album, other)?),
                 None if self.source => {
                     // `show --source` is content with previews.
-                    let is_for_compare = file_choice.whole;
+                    let is_for_compare = self.whole;
                     Some(find_source(album, &view, is_for_compare)?)
                 }
                 None => None,
@@ -141,10 +151,22 @@ impl Command for Picture {
             let recipe = recipe.map(|recipe| recipe_for(album, &view.image, &recipe)).transpose()?;
             let recipe = recipe.map(|recipe| upright(album, &view.image.hash, &recipe, Wording::Typed));
             let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
-            Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe))
+            let boxes = recipe.as_ref().and_then(|_| Edits::of(album).boxes_of(view.image.hash));
+            Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe, boxes))
         };
-        let (album, view, second_image, (turn, second_turn), recipe) =
+        let (album, view, second_image, (turn, second_turn), mut recipe, boxes) =
             node.read_snapshot(find_images).await??;
+
+        // A filter's preview does not show what the photo's boxes cover. They count the pixels of the whole picture.
+        if let Some(boxes) = boxes {
+            recipe = recipe.map(|recipe| format!("{boxes}+{recipe}"));
+            file_choice.whole = true;
+        }
+        let choice_for = move |view: &ImageView| {
+            let is_photo = view.image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("image/"));
+            let has_detail = detailed && is_photo && node.blobs.has(&view.image.hash.0);
+            FileChoice { whole: file_choice.whole || has_detail, ..file_choice }
+        };
         for view in std::iter::once(&view).chain(&second_image) {
             let preview =
                 view.image.preview.filter(|_| !file_choice.whole && !node.blobs.has(&view.image.hash.0));

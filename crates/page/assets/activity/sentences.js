@@ -39,10 +39,18 @@ function ofNotes(who, { field, count, notes }) {
   }
 }
 
+/** How many of the removed or restored files are versions that went along with their photo. @param {Effect} effect */
+function versionsBeside(effect) {
+  if (effect.kind !== "removed" && effect.kind !== "restored") return 0;
+
+  const files = new Set(effect.images.map((image) => image.hash));
+  return effect.images.filter((image) => image.version_of && files.has(image.version_of)).length;
+}
+
 /** @type {(who: Element, effects: Effect[]) => Sentence | undefined} They are of one kind. */
 function ofEffects(who, effects) {
   const [effect] = effects;
-  const count = effects.reduce((sum, it) => sum + ("count" in it ? it.count ?? 1 : 1), 0);
+  const count = effects.reduce((sum, it) => sum + ("count" in it ? it.count ?? 1 : 1) - versionsBeside(it), 0);
   const about = (/** @type {{name: string}} */ first) => ({ who, what: photos(count, first) });
   switch (effect?.kind) {
     case "created": return [tParts("{who} made the album", { who }), effect.name];

@@ -111,6 +111,16 @@ async function readLines(body, { onProgress, signal }) {
  */
 export const turnInAddress = (image) => (image.shows ?? image).turn || (image.album_ids ? 0 : null);
 
+export const undecidedText = () => t("No edit of this photo hides all that members have hidden. Choose one of its versions in the details.");
+
+/**
+ * Throws if the photo has no picture, because its edits are in conflict.
+ * @param {{shows?: {undecided?: boolean} | null}} image
+ */
+export function requirePicture({ shows }) {
+  if (shows?.undecided) throw new ApiError({ code: "usage", message: undecidedText() });
+}
+
 /** The routes of one album, or those without an album. */
 export class Api {
   /** @param {string | null} id */

@@ -2,6 +2,7 @@
 
 import { adoptFact, filterAsSeen, turnEverywhere } from "../all/corrections.js";
 import { offerEdit } from "../all/edits.js";
+import { requirePicture } from "../core/api.js";
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { withClashSettled } from "./clash.js";
@@ -24,6 +25,7 @@ const QUARTER_TURN = /^rotate:(90|180|270)$/;
  */
 export async function openEditor({ image, ...place }) {
   const { api } = place;
+  requirePicture(image);
   const { photo, start } = image.shows ? await resume(api, image.shows, image.album_ids) : { photo: image, start: "" };
   const saved = await openWorkbench(api, photo, {
     title: image.name,

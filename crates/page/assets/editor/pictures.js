@@ -5,6 +5,7 @@ import { h } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
 import { countGeometrySteps, resultSize } from "./geometry.js";
 import { filterOf } from "./names.js";
+import { isBox } from "./placing.js";
 
 /** @import { Api } from "../core/api.js" */
 /** @import { Photo } from "./photo.js" */
@@ -54,8 +55,9 @@ export function quickRecipe(catalog, photo, steps) {
  * @param {() => string[]} steps
  */
 export function toolPicture({ api, draft, signal }, steps) {
-  const plain = api.picture("large", draft.photo);
-  const picture = h("img", { class: "tool-picture", src: plain, alt: draft.photo.name, draggable: "false" });
+  // It stands in until the right picture is there, and must not show what the boxes cover.
+  const plain = () => api.picture("large", draft.photo, { covered: steps().some(isBox) || null });
+  const picture = h("img", { class: "tool-picture", src: plain(), alt: draft.photo.name, draggable: "false" });
   let wanted = "";
   let request = new AbortController();
 
@@ -72,7 +74,7 @@ export function toolPicture({ api, draft, signal }, steps) {
     if (own.signal.aborted) return URL.revokeObjectURL(url);
 
     URL.revokeObjectURL(picture.src);
-    picture.src = url || plain;
+    picture.src = url || plain();
     picture.removeAttribute("aria-busy");
   };
 
@@ -103,13 +105,16 @@ export class Thumbnails {
   #api;
   #photo;
   #signal;
+  #boxes;
 
   /**
    * @param {Api} api
    * @param {Photo} photo
    * @param {AbortSignal} signal Ends the loading, and frees the pictures.
+   * @param {() => string[]} [boxes] The steps that cover parts of the photo. Each picture has them.
    */
-  constructor(api, photo, signal) {
+  constructor(api, photo, signal, boxes = () => []) {
+    this.#boxes = boxes;
     this.#api = api;
     this.#photo = photo;
     this.#signal = signal;
@@ -149,7 +154,8 @@ export class Thumbnails {
     this.#waiting.delete(picture);
     this.#requests += 1;
     try {
-      picture.src = await fetchFiltered(this.#api, this.#photo, { ...wanted, signal: this.#signal });
+      const recipe = [...this.#boxes(), wanted.recipe].join("+");
+      picture.src = await fetchFiltered(this.#api, this.#photo, { recipe, side: wanted.side, signal: this.#signal });
       this.#urls.push(picture.src);
       picture.dataset.state = "ready";
     } catch (error) {

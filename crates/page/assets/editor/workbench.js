@@ -68,7 +68,7 @@ export async function openWorkbench(api, image, purpose) {
     }
     const { signal } = end;
     const draft = new Draft(photo, stepsOf(purpose.start ?? ""));
-    return await run({ api, catalog, draft, thumbnails: new Thumbnails(api, photo, signal), signal }, purpose);
+    return await run({ api, catalog, draft, thumbnails: new Thumbnails(api, photo, signal, () => draft.boxes), signal }, purpose);
   } catch (error) {
     showError(error);
     return null;

@@ -1,6 +1,7 @@
 // Hands a photo to the system's sheet for sharing. It is a picture for others: a JPEG that any app takes, as the album shows it,
 // with its date and without the place.
 
+import { requirePicture } from "../core/api.js";
 import { showError, toast, withProgress } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
@@ -42,6 +43,7 @@ function loadPicture(api, tile, isGuest) {
   return withProgress(t("Downloading…"), async ({ signal }) => {
     if (isGuest) return sources.blob(api.picture("large", tile, { taken: tile.taken }), { signal });
 
+    requirePicture(tile);
     const { hash, name } = tile.shows ?? tile;
     const wish = { images: [{ hash, name }], finished: true, jpegs: { long_side: LONG_SIDE }, among_all: Boolean(tile.album_ids) };
     const { path } = await api.of(tile).post("api/download", wish, { signal });

@@ -1,5 +1,6 @@
 // One image in the viewer: its small picture at once, then the large one or the film, or words that say why there is none.
 
+import { undecidedText } from "../core/api.js";
 import { button, fill, h, icon } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
 import { t } from "../core/language.js";
@@ -241,10 +242,7 @@ export class Slide {
 
   /** @param {AbortSignal} signal */
   async #showPicture(signal) {
-    if (this.tile.shows?.undecided) {
-      const why = t("No edit of this photo hides all that members have hidden. Edit it, or choose one of its versions.");
-      return this.#say([icon("file"), h("h3", null, this.tile.name), h("p", null, why)]);
-    }
+    if (this.tile.shows?.undecided) return this.#say([icon("file"), h("h3", null, this.tile.name), h("p", null, undecidedText())]);
 
     const hasLarge = this.tile.kind === "clip" ? this.#loadClip(signal) : (this.#hasLarge ??= this.#loadLarge(LARGE_SIDE));
     if (!this.tile.local) await this.#sayNotHere(await this.#hasSmall, signal);

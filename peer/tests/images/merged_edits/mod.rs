@@ -528,7 +528,10 @@ impl Group {
             if everybody.clone().filter(|who| self.let_edits_follow(*who) || self.merge(*who)).count() == 0 {
                 self.check_boxes(0);
                 let album = &self.members[0].album;
-                assert!(!album.has_file(&PHOTO) || album.awaited_edits(&PHOTO).is_empty(), "an edit stays in the trash");
+                assert!(
+                    !album.has_file(&PHOTO) || album.awaited_edits(&PHOTO).is_empty(),
+                    "an edit stays in the trash"
+                );
                 let file_of = |who: usize| self.shown(who);
                 assert!(
                     everybody.clone().all(|who| file_of(who) == file_of(0)),

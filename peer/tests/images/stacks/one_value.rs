@@ -180,3 +180,31 @@ fn a_lossy_photo_gets_a_lossy_edit_and_a_freed_edit_is_made_again() {
     assert_eq!(run(&home, "export out --shown")["written"], 1);
     assert_eq!(names_in(&run(&home, "get-images")["images"]), ["bird.warmth-20.jpg", "bird.webp"]);
 }
+
+#[test]
+fn an_edit_of_one_rival_chooses_its_crop_and_keeps_the_boxes_of_both() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let (of_alice, of_bob) =
+        ("filter a.bmp hide:9,9,5,5+crop:0,0,40,40", "filter a.bmp hide:20,20,5,5+crop:8,8,40,40");
+    let [alice, _] = edit_apart(&world, &[of_alice], &[of_bob]);
+    assert_eq!(shown(&alice, "a.bmp")["undecided"], true);
+    refuses(&alice, "show a.bmp", "keeps all boxes");
+
+    let rival = alice.names().into_iter().find(|name| name.contains("crop-0-0")).unwrap();
+    refuses(&alice, &format!("filter {rival} vivid --show"), "--yes");
+    run(&alice, &format!("filter {rival} vivid --show --yes"));
+    assert_eq!(recipe_of(&alice, "a.bmp"), "hide:20,20,5,5+hide:9,9,5,5+crop:0,0,40,40+look:vivid");
+}
+
+#[test]
+fn show_preview_and_status_take_an_edited_photo_as_the_album_does() {
+    let world = World::new();
+    let home = crate::world::set_ups::album(&world);
+    let edit = run(&home, "filter a.bmp hide:0,0,2,2")["image"]["name"].take();
+
+    assert_eq!(run(&home, "show a.bmp")["image"]["name"], edit);
+    assert_eq!(run(&home, "preview a.bmp invert")["recipe"], "hide:0,0,2,2+invert");
+    let status = home.ok(&["status"]);
+    assert!(status.contains("3 photos of"), "{status}");
+}

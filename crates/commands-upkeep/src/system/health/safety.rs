@@ -19,6 +19,8 @@ const ADD_VAULT: &str = "\0/addVault PLACE --all-albums";
 /// What one album knows of one of its files.
 struct Whereabouts {
     file: BlobHash,
+    /// The file itself, or for an edit its original.
+    photo: BlobHash,
     /// The album's position in the list of those that are counted.
     album: usize,
     verdict: Verdict,
@@ -76,6 +78,7 @@ impl<'a> SafetyCount<'a> {
         let is_lost = !has_place && entry.view().is_some_and(|view| losses.is_lost(&view));
         self.files.push(Whereabouts {
             file: outline.file,
+            photo: photo_of_edit(self.albums[self.albums.len() - 1], entry, outline).unwrap_or(outline.file),
             album: self.albums.len() - 1,
             verdict: *verdict,
             is_lost,
@@ -93,9 +96,28 @@ impl<'a> SafetyCount<'a> {
             one.file.cmp(&other.file).then_with(|| rank(one).cmp(&rank(other)))
         });
         files.dedup_by_key(|found| found.file);
+
+        // A photo and its edits count once, and are as safe as the least safe of them.
+        if files.iter().any(|found| found.photo != found.file) {
+            let has_second_place =
+                |found: &Whereabouts| copies.second_place(&found.file, &found.verdict).is_some();
+            files.sort_by_cached_key(|found| {
+                let is_safe = found.risk().is_none() || has_second_place(found);
+                (found.photo, is_safe, found.verdict.places())
+            });
+            files.dedup_by_key(|found| found.photo);
+        }
+
         let safety = add_up(node, &albums, &files, &copies, &mut report);
         (safety, report)
     }
+}
+
+/// `None` unless the entry was made to be shown in the place of a photo.
+fn photo_of_edit(album: &Album, entry: EntryRef<'_>, outline: &Outline<'_>) -> Option<BlobHash> {
+    let image = outline.is_version.then(|| entry.view())??.image;
+    let photo = image.version.as_ref()?.source;
+    album.was_made_to_show(&photo, &image).then_some(photo)
 }
 
 /// Lists the further copies, and the lost originals that they have.

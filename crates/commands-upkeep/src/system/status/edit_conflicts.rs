@@ -29,7 +29,7 @@ impl EditConflicts {
     pub(super) fn text(&self) -> String {
         let (names, album) = (human::list_names(&self.images, 3), shorten(&self.album, IMAGE_NAME_COLUMNS));
         format!(
-            "exports and links of {album} leave out {names} until somebody chooses an edit; see \0/info NAME"
+            "links and exported pages of {album} leave out {names} until somebody chooses an edit; see \0/info NAME"
         )
     }
 }

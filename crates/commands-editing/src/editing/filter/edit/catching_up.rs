@@ -15,6 +15,8 @@ pub enum Overruling {
     Nothing,
     /// The cuts that it began from. The editor has asked about these.
     OwnCuts,
+    /// The crops of the rivals, for an edit that begins from one of them. The node has asked about these.
+    Rivals,
     /// Also what others have changed meanwhile, but never their boxes. The user was asked about the clash.
     Clashes,
 }
@@ -41,7 +43,7 @@ pub(super) fn catch_up(album: &Album, stacks: &Stacks, mut job: Job, overruling:
         Overruling::OwnCuts => {
             choices.iter().copied().filter(|choice| *choice != job.began_from).find(lacks_cut_of)
         }
-        Overruling::Clashes => None,
+        Overruling::Rivals | Overruling::Clashes => None,
     };
     match undone {
         Some(edit) => Err(edits.refusal(&job.name, edit).because(Reason::EditClash)),

@@ -37,6 +37,7 @@ use crate::editing::nobody::{names_with_more_frames, sources_without_person};
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::upright::Wording;
 use commands_albums::images::adding::{check_image_name, entries_of, require_right_to_add};
+use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::{ImageChoice, means_one_image};
 
@@ -184,6 +185,20 @@ pub(crate) enum Attention {
 }
 
 impl EditPhotos {
+    /// Whoever edits one of several rival edits by its name chooses its crop. The result has the boxes of all, and this says if it
+    /// shows what another has cropped away.
+    fn uncovered_by_rival(&self, node: &Snapshot) -> Option<UncoveredPhoto> {
+        let [name] = &self.which.names[..] else { return None };
+        let album = node.album(self.album.as_deref()).ok().filter(|_| self.kind == EditKind::Show)?;
+        let rival = image_named(album, name).ok()?.image.hash;
+
+        let (stacks, edits) = (node::stacks::current(node, album), Edits::of(album));
+        let photo = stacks.top_above(&rival).filter(|photo| edits.choices(photo).contains(&rival))?;
+        let edit = edits.with_chosen_boxes(&photo, photo, edits.value_of_file(photo, rival)?);
+        let picture = Lineage::new(photo, &edit.to_string());
+        edits.uncovered_by(&stacks, photo, Some(&picture)).filter(|uncovered| !uncovered.hides)
+    }
+
     async fn edit(
         self,
         node: &Handle,
@@ -244,7 +259,8 @@ fn replacing_for(recipe: &str, replaces: bool) -> Replacing {
 impl Command for EditPhotos {
     const NAME: &str = "edit-photos";
     const ACCESS: Access = Access::Visitor;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const REVEALS: Reveals<Self> =
+        Reveals::CutParts(|request, node| Ok(Vec::from_iter(request.uncovered_by_rival(node))));
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select, harmless);
     completes_names_in!(which.names);
@@ -270,6 +286,13 @@ impl Command for EditPhotos {
             Some(_) => Attention::One,
             None => Attention::Many,
         };
+
+        if attention == Attention::One {
+            let request = self.clone();
+            if node.read_snapshot(move |node| request.uncovered_by_rival(node)).await?.is_some() {
+                self.overruling = Overruling::Rivals;
+            }
+        }
 
         let wording = self.wording;
         let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
