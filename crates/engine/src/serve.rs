@@ -144,7 +144,7 @@ impl Engine {
         has_genesis && self.membership(&peer, id) == Some(Membership::Member)
     }
 
-    /// Whether a carrier may make this request (`member_news`). It never gets a file.
+    /// Whether a carrier, or somebody who has returned, may make this request (`member_news`). Neither gets a file.
     fn may_ask_as_carrier(&self, peer: PublicKey, request: &Call) -> bool {
         let id = request.album();
         let is_about_ops = match request {
@@ -154,9 +154,9 @@ impl Engine {
             _ => false,
         };
 
-        is_about_ops
-            && self.membership(&peer, &id) == Some(Membership::Unknown)
-            && self.links.user(&peer).is_some_and(|user| self.shows_history_to(&id, &user))
+        let Some(user) = self.links.user(&peer).filter(|_| is_about_ops) else { return false };
+        let is_carrier = self.membership(&peer, &id) == Some(Membership::Unknown);
+        (is_carrier && self.shows_history_to(&id, &user)) || self.has_returned(id, user, peer)
     }
 
     pub(crate) fn answer(

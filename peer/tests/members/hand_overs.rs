@@ -358,11 +358,31 @@ fn an_invitation_to_the_old_album_admits_nobody_once_its_maker_has_followed() {
     let world = World::new();
     let [alice, bob, ..] = named(&world);
     let _peers = start(&world, &["alice", "bob"]);
-    let link = alice.json(&["invite", "--link"])["link"].take();
+    let code = alice.json(&["invite", "trip"])["code"].take();
 
     bob.ok(&["continue-album"]);
     wait_for_owner(&alice, "bob");
     let _erin = world.up("erin", &["--register"]);
-    let joined = world.home("erin").run(&["join", link.as_str().unwrap()], "");
+    let joined = world.home("erin").run(&["join", code.as_str().unwrap()], "");
     assert!(joined.code != 0 && joined.err.contains("new owner"), "{joined:?}");
+}
+
+#[test]
+fn somebody_who_was_removed_before_the_hand_over_can_return_to_the_successor() {
+    let world = World::new();
+    let [_, bob, _, dave] = named(&world);
+    let alices_peer = start(&world, &["alice"]);
+    world.home("alice").ok(&["remove-user", "dave"]);
+    let _bob = bob.up(&[]);
+    wait_for_removal(&bob, "dave");
+    end_all(alices_peer);
+    bob.ok(&["continue-album"]);
+    bob.ok(&["add-user", "dave"]);
+
+    let _dave = dave.up(&[]);
+    wait_for("dave to enter", || {
+        (dave.run(&["enter-album", "trip@bob", "--yes"], "").code == 0).then_some(())
+    });
+    add_photo(&world, &dave, "hill.bmp", 2);
+    wait_for_photo(&world, "bob", 2);
 }

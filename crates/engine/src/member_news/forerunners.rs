@@ -12,11 +12,11 @@ use std::collections::BTreeSet;
 
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{AlbumId, UserId};
+use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::member_ops::RoleChange;
 use crdt::succession::Roster;
 
-use crate::Engine;
+use crate::{Engine, Shelf};
 
 impl Engine {
     /// The members whom a successor of `old` gets now. Those who are paused, or in `without`, are left out.
@@ -82,6 +82,18 @@ impl Engine {
 
         let own = verdict.unanswered.iter().filter(|removal| removal.by == me && is_valid(removal));
         own.map(|removal| removal.user).filter(may_remove).collect()
+    }
+
+    /// Whether a former member of an archive is a member of the album that continues it. They read the archive's ops, since their own
+    /// copy ends at their removal. It could otherwise pause somebody for ever, by a removal that is void, undone or answered.
+    pub(crate) fn has_returned(&self, archive: AlbumId, user: UserId, device: PublicKey) -> bool {
+        let Some(Shelf::Archive { followed }) = self.shelf(&archive) else { return false };
+        let Some((old, in_use)) = self.album(&archive).zip(self.album(&followed)) else { return false };
+
+        old.was_named(&user)
+            && !old.device_revoked(&user, &device)
+            && in_use.may(&user, Role::Viewer)
+            && self.may_read(device, &followed)
     }
 
     /// The removals from an album's forerunner that it has not answered. The forerunner is judged first, so its verdict has the

@@ -249,9 +249,9 @@ impl Verdict {
 
         // Otherwise a former owner could pause one member after another, and the heir could not stop her.
         let keeps_say = |user: &UserId| {
-            let has_role_as_inherited =
-                copy.album.may(user, Role::Viewer) && copy.album.lowered(user).is_none();
-            has_role_as_inherited || copy.album.has_only_quit(user)
+            let is_untouched = copy.album.may(user, Role::Viewer) && copy.album.lowered(user).is_none();
+            let was_inherited = *user == copy.owner || copy.album.was_brought_along(*user);
+            was_inherited && (is_untouched || copy.album.has_only_quit(user))
         };
         for removal in self.unanswered.iter().filter(|removal| keeps_say(&removal.by)) {
             pause(removal.user, PauseCause::Forerunner, removal);

@@ -162,7 +162,7 @@ fn the_promises_about_members_hold_in_stories_and_generated_histories() {
 }
 
 /// Each needs one clause of the rule about forerunners.
-const HAND_OVER_STORIES: [&str; 9] = [
+const HAND_OVER_STORIES: [&str; 11] = [
     // A removal beside the hand-over holds for whoever has typed it, or has heard of it.
     "laptop names bob; meet laptop bob; meet; bob continues; carol removes dave; meet bob carol",
     "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol visits; bob visits",
@@ -172,6 +172,9 @@ const HAND_OVER_STORIES: [&str; 9] = [
     "laptop names bob; meet laptop bob; meet; bob continues; laptop removes carol",
     // The heir can end a former curator's say.
     "laptop names bob; meet laptop bob; meet; bob continues; bob demotes carol; carol removes dave; carol visits; bob visits",
+    // Whoever is out of the old album and returns in the successor has to learn which removals are void, or were known to the heir.
+    "carol removes dave; laptop names carol; meet laptop carol; laptop removes bob; carol continues; carol appoints bob; carol appoints dave",
+    "laptop adds eve; laptop names dave; meet laptop carol dave eve; meet; laptop removes carol; carol removes eve; meet laptop dave; dave continues; dave adds carol",
     // The heir has heard of a grant or a demotion without its past.
     "laptop names bob; meet laptop bob; meet; laptop photo; laptop adds eve; laptop demotes carol; laptop visits; bob visits; bob continues",
     // The heir cannot tell whether Dave is in, and is told his name.
