@@ -176,6 +176,7 @@ test("adding from Photos warns of originals, asks about what another album hides
 });
 
 test("what another album hides is downloaded unasked, and is neither made small nor shared", async ({ library, bob, page, open, consoleErrors }) => {
+  consoleErrors.allow(/status of 403.*api\/download$/);
   const { user, camera, family } = library;
   await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
   await family.sync();
@@ -195,7 +196,6 @@ test("what another album hides is downloaded unasked, and is neither made small 
   await fromAlbumMenu(page, "Download as JPEG…");
   await page.getByRole("radio", { name: /^Small/ }).check();
   await expect(page.getByRole("checkbox", { name: /^Remove the place/ })).toBeChecked();
-  consoleErrors.allow(/status of 403.*api\/download$/);
   await page.getByRole("dialog").getByRole("button", { name: "Download" }).click();
   await expect(page.getByText(/a\.jpg: withheld, as the album Family hides/)).toBeVisible();
   expect(downloads).toEqual(["a.jpg"]);
