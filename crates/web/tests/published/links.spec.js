@@ -5,6 +5,9 @@ import { photoAt, viewerOf } from "../harness/viewer.js";
 /** Nothing can listen on port 0. */
 const NOWHERE = ["--url", "http://127.0.0.1:0"];
 
+// Publishing remembers the web space, and other specs expect that alice has none.
+test.afterEach(({ alice }) => alice.run("web-space", "--forget"));
+
 test("a public album is marked, is seen as by a visitor, and its link is changed", async ({ page, open, newAlbum, alice }, info) => {
   const files = await makePhotos(["kept", "cropped", "private"].map((name, index) => ({ name: `${name}.jpg`, picture: index + 1 })));
   const album = await newAlbum({ name: "Garden", photos: 0, files });
