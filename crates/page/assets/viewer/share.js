@@ -47,6 +47,9 @@ function loadPicture(api, tile, isGuest) {
     const { hash, name } = tile.shows ?? tile;
     const wish = { images: [{ hash, name }], finished: true, jpegs: { long_side: LONG_SIDE }, among_all: Boolean(tile.album_ids) };
     const { path } = await api.of(tile).post("api/download", wish, { signal });
-    return sources.blob(api.of(tile).url(path), { signal });
+    const bytes = await sources.blob(api.of(tile).url(path), { signal });
+
+    // A download does not state its type, and a sheet takes no file without one.
+    return new Blob([bytes], { type: "image/jpeg" });
   });
 }
