@@ -39,9 +39,13 @@ fn a_save_keeps_what_has_come_since_the_editor_was_opened_and_asks_on_a_clash() 
     // Taking all steps away takes only those that the editor has shown.
     let seen = shown();
     run(&home, "filter a.bmp hide:20,20,5,5");
-    save("warmth:0", &seen, false);
+    assert_eq!(save("warmth:0", &seen, false)["uncovered"][0]["hides"], true);
+    let save_and_agree = |began_from: Value| {
+        browser.run("filter", json!({"recipe": "warmth:0", "show": true, "began_from": began_from}), &photo)
+    };
+    save_and_agree(seen);
     assert_eq!(recipe_of(&home, "a.bmp"), "hide:20,20,5,5");
-    save("warmth:0", &shown(), false);
+    save_and_agree(shown());
     assert_eq!(recipe_of(&home, "a.bmp"), "");
 }
 
