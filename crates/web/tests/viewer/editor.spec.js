@@ -356,6 +356,18 @@ test("the editor hides the rotations around a background, and asks before a crop
   expect((await versionsOf(album)).map((version) => version.recipe)).toContain("rotate:90+background:white+rotate:270");
 });
 
+test("every picture of the editor has the photo's boxes @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
+  await album.run(alice, "filter", "quarters.png", "hide:300,200,600,400");
+  const recipes = [];
+  page.on("request", (request) => request.url().includes("/filtered/") && recipes.push(new URL(request.url()).searchParams.get("recipe")));
+
+  const { editor } = await edit({ page, open }, album, "quarters.png");
+  await expect.poll(() => editor.locator(".editor-sample img[data-state=ready]").count()).toBeGreaterThan(3);
+  await shot(page, "editor-covered");
+  expect(recipes.filter((recipe) => !recipe.includes("hide:300,200,600,400"))).toEqual([]);
+});
+
 test("steps that were added one by one are resumed from the original, with the boxes first @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
   await album.run(alice, "filter", "quarters.png", "sepia+rotate:90+crop:100,200,600,500", "--as", "first.png");
