@@ -2,6 +2,7 @@
 // photos, and not to the list.
 
 import { byAlbum, findInLibrary, holdersOf, inEach, mayEditIn } from "../all/albums.js";
+import { undecidedText } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { change, showError, toast, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
@@ -129,6 +130,14 @@ async function takeHeartBack({ images }) {
  *   One finished file for each photo, or all its files as stored.
  */
 async function download(targets, form) {
+  const undecided = targets.images.filter((image) => !form.stacks && image.shows?.undecided);
+  if (undecided.length > 0) {
+    toast(`${listed(undecided.map(({ name }) => name))}: ${undecidedText()}`);
+    const images = targets.images.filter((image) => !undecided.includes(image));
+    if (images.length === 0) return;
+    targets = { ...targets, images };
+  }
+
   const groups = byOwnAlbum(targets).map(({ api, images }) => ({ api, images: idsOf(form.stacks ? images : images.map(asShown)) }));
   const [first, ...rest] = groups;
   const others = rest.length > 0 ? Object.fromEntries(rest.map(({ api, images }) => [api.id, images])) : undefined;

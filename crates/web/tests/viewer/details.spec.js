@@ -192,3 +192,19 @@ test("the heart is five stars, Share gets the picture, and the menu is short", a
   expect(await page.getByRole("menuitem").count()).toBeLessThanOrEqual(6);
   await shot(page, "viewer-share");
 });
+
+test("a photo whose edits each lack a box says so, and is not downloaded @desktop", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "contributor" } });
+  await album.sync();
+  await album.run(bob, "offline");
+  await album.run(bob, "filter", "photo-1.jpg", "hide:10,10,9,9+crop:0,0,60,60");
+  await album.run(alice, "filter", "photo-1.jpg", "hide:30,30,9,9+crop:5,5,60,60");
+  await album.run(bob, "online");
+  await album.sync();
+
+  await open(alice, photoAt(album, (await album.hashes())["photo-1.jpg"]));
+  await expect(page.locator("dialog.viewer").getByText(/^No edit of this photo hides all/)).toBeVisible();
+  await page.locator("dialog.viewer").getByRole("button", { name: "More", exact: true }).press("Enter");
+  await page.getByRole("menuitem", { name: "Download", exact: true }).click();
+  await expect(page.getByText(/^photo-1.jpg: No edit of this photo/)).toBeVisible();
+});
