@@ -94,7 +94,7 @@ fn one_frame_and_one_pixel() {
     let dot = frame((1, 1), vec![9, 8, 7, 255]);
     for is_gif in [true, false] {
         let file = written(is_gif, Some(1), &[(dot.clone(), 0)]);
-        assert_eq!(read(&file).1, [(dot.clone(), 0)]);
+        assert_eq!(read(&file).1, [(dot.clone(), 100)]);
         assert_eq!(crate::probe(&file, &Limits::default()).unwrap().width, 1);
     }
     // A picture of another kind is a clip of one frame.
@@ -176,7 +176,7 @@ fn changed_anywhere() {
 
 #[test]
 fn each_limit_at_it_and_one_past_it() {
-    let limits = ClipLimits { frames_max: 6, frame_pixels_max: 187, pixels_max: 1122, length_ms_max: 260 };
+    let limits = ClipLimits { frames_max: 6, frame_pixels_max: 187, pixels_max: 1122, length_ms_max: 320 };
     let file = written(true, None, &shots());
     let open = |limits| Clip::open(&file, &Limits::default(), &limits).map(|clip| clip.info.frames);
     assert_eq!(open(limits), Ok(6));
@@ -193,5 +193,5 @@ fn each_limit_at_it_and_one_past_it() {
         said(ClipLimits { frame_pixels_max: 186, ..limits }),
         "the image is 17x11, 748 bytes once decoded: above the limit of 186 pixels a frame"
     );
-    assert!(said(ClipLimits { length_ms_max: 259, ..limits }).starts_with("the clip has 1 seconds"));
+    assert!(said(ClipLimits { length_ms_max: 319, ..limits }).starts_with("the clip has 1 seconds"));
 }

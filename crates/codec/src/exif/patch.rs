@@ -99,10 +99,12 @@ mod tests {
         let patched = patched_for_version(exif, 30, 20);
         let without = crate::location::exif_without_location(&patched);
         assert!(patched.ends_with(&[0; 8]) && without[80..98] == [0; 18]);
+        // The notes of an unknown maker may hold a place, so they are overwritten where they stand.
+        assert_eq!(patched[128..128 + notes.len()], notes);
+        assert_eq!(without[128..128 + notes.len()], vec![0; notes.len()]);
         for out in [&patched, &without] {
             let found = Exif::new(out).unwrap();
             assert_eq!((out.len(), found.orientation()), (block.len(), 1));
-            assert_eq!(out[128..128 + notes.len()], notes);
             let entry = found.find(50, 0x927c).unwrap();
             assert_eq!((found.u32(entry.value_field), entry.count), (Some(128), notes.len() as u64));
             assert_eq!(found.number(&found.find(50, WIDTH_TAGS[1]).unwrap()), Some(30));
