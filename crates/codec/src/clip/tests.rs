@@ -94,7 +94,9 @@ fn one_frame_and_one_pixel() {
     let dot = frame((1, 1), vec![9, 8, 7, 255]);
     for is_gif in [true, false] {
         let file = written(is_gif, Some(1), &[(dot.clone(), 0)]);
-        assert_eq!(read(&file).1, [(dot.clone(), 100)]);
+        // The GIF writer states the 100 ms that players give a frame without a time. A WebP keeps the 0.
+        let ms = if is_gif { 100 } else { 0 };
+        assert_eq!(read(&file).1, [(dot.clone(), ms)]);
         assert_eq!(crate::probe(&file, &Limits::default()).unwrap().width, 1);
     }
     // A picture of another kind is a clip of one frame.
