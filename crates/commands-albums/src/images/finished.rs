@@ -368,10 +368,12 @@ impl Finishing {
         if self.loses_credits && self.purpose.is_for_others() {
             transfers::require(node, original, name, progress_sender).await?;
             let blobs = node.blobs.clone();
-            let credits =
-                blocking(move || ForOthers::credits_in(&blobs.read(&original.0).unwrap_or_default())).await;
+            let read_credits = move || blobs.read(&original.0).map(|bytes| ForOthers::credits_in(&bytes));
+            let credits = blocking(read_credits).await;
             transfers::end_use(node, vec![original]);
 
+            // Without the original's credits, the picture could name the wrong creator.
+            let credits = credits.map_err(|error| error.failure())?;
             self.credit = credits.creator.or(self.credit.take());
             self.copyright = credits.copyright;
         }
