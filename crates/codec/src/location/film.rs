@@ -27,12 +27,15 @@ const SPHERE_UUID: [u8; 16] = 0xffcc_8263_f855_4a93_8814_587a_0252_1fdd_u128.to_
 /// Notes that every film keeps, by their four letters or by the last word of their key: its date, and how fast it plays.
 const NEEDED_NOTES: [&[u8]; 6] =
     [b"\xa9day", b"date", b"creationdate", b"utc_offset", b"fps", b"full-frame-rate-playback-intent"];
-/// Notes about the camera, the words that people have given the film, and what ties it to the still of its Live Photo.
-const OWN_NOTES: [&[u8]; 25] = [
-    b"\xa9mak", b"\xa9mod", b"\xa9swr", b"\xa9too", b"\xa9nam", b"\xa9des", b"desc", b"keyw", b"\xa9ART",
-    b"cprt", b"\xa9cpy", b"make", b"manufacturer", b"model", b"software", b"encoder", b"version", b"title",
-    b"description", b"keywords", b"author", b"artist", b"copyright", b"identifier", b"auto",
+/// Notes about the camera and the author, and what ties the film to the still of its Live Photo.
+const CAMERA_NOTES: [&[u8]; 18] = [
+    b"\xa9mak", b"\xa9mod", b"\xa9swr", b"\xa9too", b"\xa9ART", b"cprt", b"\xa9cpy", b"make",
+    b"manufacturer", b"model", b"software", b"encoder", b"version", b"author", b"artist", b"copyright",
+    b"identifier", b"auto",
 ];
+/// The words that people have given the film.
+const WORD_NOTES: [&[u8]; 7] =
+    [b"\xa9nam", b"\xa9des", b"desc", b"keyw", b"title", b"description", b"keywords"];
 
 /// How deep boxes within boxes are followed. Deeper ones are dropped.
 const DEPTH_MAX: u32 = 8;
@@ -54,7 +57,9 @@ const BUDGET: Budget = Budget {
 pub enum FilmNotes {
     /// For people outside the album.
     None,
-    /// Its camera, title, description, keywords, author and copyright.
+    /// Its camera, author and copyright.
+    Camera,
+    /// Those, and its title, description and keywords.
     Own,
 }
 
@@ -192,7 +197,9 @@ impl Sifter<'_, '_> {
     }
 
     fn keeps_note(&self, name: &[u8]) -> bool {
-        NEEDED_NOTES.contains(&name) || (self.notes == FilmNotes::Own && OWN_NOTES.contains(&name))
+        NEEDED_NOTES.contains(&name)
+            || (self.notes != FilmNotes::None && CAMERA_NOTES.contains(&name))
+            || (self.notes == FilmNotes::Own && WORD_NOTES.contains(&name))
     }
 
     fn drop_box(&mut self, part: &Part) {

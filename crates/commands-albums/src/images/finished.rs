@@ -13,7 +13,7 @@ use codec::{FilmChanges, FilmNotes, Media, Metadata, UndecodedMedia};
 use crdt::fact::{Image, Shape};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use metadata::rewrite::{turned_jpeg, with_album_words};
+use metadata::rewrite::{has_outdated_words, turned_jpeg, with_album_words};
 use node::find::photo::Photo;
 use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts};
 
@@ -399,9 +399,20 @@ impl Finishing {
             return Ok(file);
         }
 
-        let purpose = self.purpose;
-        let bytes = blocking(move || without_place(file.bytes, purpose)).await?;
+        let notes = self.film_notes(std::io::Cursor::new(&file.bytes));
+        let bytes = blocking(move || without_place(file.bytes, notes)).await?;
         Ok(FinishedFile { bytes, ..file })
+    }
+
+    /// What a film keeps of its notes. Nothing in it may move, so its words stay or go as a whole.
+    fn film_notes(&self, film: impl std::io::Read + std::io::Seek) -> FilmNotes {
+        match &self.words {
+            _ if self.purpose.is_for_others() => FilmNotes::None,
+            Some(words) if has_outdated_words(film, words.caption.as_deref(), &words.tags) => {
+                FilmNotes::Camera
+            }
+            _ => FilmNotes::Own,
+        }
     }
 
     /// Replaces the words that the file came with. An outsider is not told the album's tags, and gets no words.
@@ -510,11 +521,11 @@ pub(super) fn no_jpeg() -> Failure {
 }
 
 /// Fails if a part of the file cannot be read, and so may still tell the place.
-fn without_place(mut file: Vec<u8>, purpose: Purpose) -> Result<Vec<u8>> {
+fn without_place(mut file: Vec<u8>, notes: FilmNotes) -> Result<Vec<u8>> {
     let has_boxes = UndecodedMedia::sniff(&file).is_some_and(|kind| kind.is_film() && !kind.is_stream());
 
-    let unread = if has_boxes && purpose.is_for_others() {
-        let changes = FilmChanges::find(std::io::Cursor::new(&file), FilmNotes::None);
+    let unread = if has_boxes {
+        let changes = FilmChanges::find(std::io::Cursor::new(&file), notes);
         let changes = changes.map_err(|error| decoder::explain::read_failure(&error))?;
         changes.apply_to(&mut file);
         changes.unread.map(str::to_owned)

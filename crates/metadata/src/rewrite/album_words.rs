@@ -2,10 +2,11 @@
 //! not stay in any of the formats, since each program reads another one first.
 
 use std::collections::BTreeSet;
+use std::io::{Read, Seek};
 
 use containers::blocks::{Block, Container, Reach};
 use containers::tiff::Tiff;
-use containers::{in_memory, photoshop, png, xmp};
+use containers::{Budget, Pieces, in_memory, photoshop, png, xmp};
 
 use super::exif_block::{Directory, ExifBlock, Value};
 use super::exif_fields::{with_exif, with_xmp};
@@ -37,14 +38,18 @@ const OTHER_KEYWORDS: Fields = Fields {
     exif: &[0x9c9e],
 };
 const PEOPLE: Fields = Fields { xmp: &["PersonInImage", "Regions", "RegionInfo"], iptc: &[], exif: &[] };
+const WRITTEN: Fields = Fields { xmp: &["description", "subject"], iptc: &[], exif: &[] };
 
-/// The JPEG, PNG or WebP with this caption and these tags, and no others. `None` if it has them already, or has another format.
+/// The picture with this caption and these tags, and no others. `None` if it has them already. Only a JPEG, PNG or WebP has room for
+/// new words. Any other picture just loses the outdated ones.
 pub fn with_album_words(file: &[u8], caption: Option<&str>, tags: &[String]) -> Option<Vec<u8>> {
-    let container = Container::of(file)
-        .filter(|it| matches!(it, Container::Jpeg(0) | Container::Png | Container::Webp))?;
+    let container = Container::of(file)?;
     let outdated = outdated_fields(&read_embedded(std::io::Cursor::new(file)).words, caption, tags);
     if outdated.is_empty() {
         return None;
+    }
+    if !matches!(container, Container::Jpeg(0) | Container::Png | Container::Webp) {
+        return overwritten(file, container, &outdated);
     }
 
     let mut old_packet = None;
@@ -61,19 +66,73 @@ pub fn with_album_words(file: &[u8], caption: Option<&str>, tags: &[String]) -> 
     let mut file = with_exif(&file, &|block| without_fields(block, &exif_tags))
         .or_else(|| with_exif(&file, &|block| without_fields(block.compact_copy()?, &exif_tags)))
         .unwrap_or(file);
-    remove_iptc(&mut file, |number| outdated.iter().any(|fields| fields.iptc.contains(&number)));
+    if let Some(iptc) = iptc_in_jpeg(&file) {
+        remove_iptc(&mut file[iptc], &outdated);
+    }
 
     // Both properties are written anew in any case.
-    let is_outdated = |name: &str| {
-        let name = name.rsplit(':').next().unwrap_or(name);
-        ["description", "subject"].contains(&name) || outdated.iter().any(|fields| fields.xmp.contains(&name))
-    };
+    let is_outdated = |name: &str| is_property_of(&outdated, name) || is_property_of(&[WRITTEN], name);
     let rest = old_packet.and_then(|packet| xmp::without_properties(&packet, is_outdated));
     let rest = rest.and_then(|packet| String::from_utf8(packet).ok());
 
     // A JPEG has room for only 64 KiB. The old words go even if the new ones do not fit.
     let packets = [with_words(rest.as_deref(), caption, tags), with_words(None, caption, &[])];
     packets.iter().find_map(|packet| with_xmp(&file, packet.as_bytes()))
+}
+
+/// Whether a picture or film has words of its own that the album no longer shows.
+pub fn has_outdated_words(file: impl Read + Seek, caption: Option<&str>, tags: &[String]) -> bool {
+    let own = read_embedded(file).words;
+    let is_tag = |own: &String| tags.iter().any(|tag| tag.to_lowercase() == own.to_lowercase());
+    own.shown_caption().is_some_and(|own| Some(own) != caption) || !own.tags.iter().all(is_tag)
+}
+
+/// Overwrites the fields where they stand, because a HEIC, TIFF or RAW finds its picture by positions in the file.
+fn overwritten(file: &[u8], container: Container, outdated: &[Fields]) -> Option<Vec<u8>> {
+    let mut out = file.to_vec();
+    // Only the blocks of `Pieces` know their positions.
+    let pieces = Pieces::of_file(std::io::Cursor::new(file), Budget::METADATA).ok()?;
+
+    // A block that cannot be unpacked was not read at the import either.
+    let _ = container.blocks(&pieces, Reach::Whole, |block, content| {
+        let range = content.position().map(|start| in_memory(&(start..start + content.size())));
+        if let Some(bytes) = range.and_then(|range| out.get_mut(range)) {
+            overwrite_in_block(block, bytes, outdated);
+        }
+    });
+    Some(out)
+}
+
+fn overwrite_in_block(block: Block, bytes: &mut [u8], outdated: &[Fields]) -> Option<()> {
+    match block {
+        Block::Xmp | Block::MoreXmp => {
+            let rest = xmp::without_properties(bytes, |name| is_property_of(outdated, name));
+            let mut rest = rest.unwrap_or_default();
+            rest.resize(bytes.len(), b' ');
+            bytes.copy_from_slice(&rest);
+        }
+        Block::Exif => {
+            let exif = Tiff::with_any_header(&*bytes)?;
+            let tags = outdated.iter().flat_map(|fields| fields.exif);
+            let ranges: Vec<_> = tags.filter_map(|tag| exif.value_range(&exif.find_first(*tag)?)).collect();
+            for range in ranges {
+                bytes[range].fill(0);
+            }
+        }
+        Block::Iptc => remove_iptc(bytes, outdated),
+        Block::Resources => {
+            let iptc = photoshop::resources(bytes).find(|resource| resource.number == photoshop::IPTC)?;
+            remove_iptc(&mut bytes[iptc.data], outdated);
+        }
+        Block::Gps | Block::FilmIndex => {}
+    }
+    Some(())
+}
+
+/// Whether a property of XMP is among these fields, whatever its prefix.
+fn is_property_of(fields: &[Fields], name: &str) -> bool {
+    let name = name.rsplit(':').next().unwrap_or(name);
+    fields.iter().any(|fields| fields.xmp.contains(&name))
 }
 
 /// Which of a file's `own` words disagree with the album.
@@ -114,15 +173,14 @@ fn without_fields(block: ExifBlock, tags: &[u16]) -> Option<ExifBlock> {
     Some(block)
 }
 
-/// The other data sets of a JPEG move together, and zeros fill the rest, so that nothing else moves.
-fn remove_iptc(file: &mut [u8], is_unwanted: impl Fn(u8) -> bool) {
-    let Some(range) = iptc_in_jpeg(file) else { return };
-    let sets = photoshop::data_sets(&file[range.clone()]);
-    let kept_sets = sets.filter(|set| set.kind[0] != 2 || !is_unwanted(set.kind[1]));
+/// The other data sets move together, and zeros fill the rest, so that nothing else moves.
+fn remove_iptc(iptc: &mut [u8], outdated: &[Fields]) {
+    let is_outdated = |number: u8| outdated.iter().any(|fields| fields.iptc.contains(&number));
+    let kept_sets = photoshop::data_sets(iptc).filter(|set| set.kind[0] != 2 || !is_outdated(set.kind[1]));
 
     let mut kept: Vec<u8> = kept_sets.flat_map(|set| set.bytes).copied().collect();
-    kept.resize(range.len(), 0);
-    file[range].copy_from_slice(&kept);
+    kept.resize(iptc.len(), 0);
+    iptc.copy_from_slice(&kept);
 }
 
 /// A PNG without its XMP, and without the other texts in which programs repeat a caption or keywords.

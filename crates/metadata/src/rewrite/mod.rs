@@ -1,4 +1,4 @@
-//! Changes the metadata of a JPEG, PNG or WebP that leaves the album, without touching its pixels.
+//! Changes the metadata of a picture that leaves the album, without touching its pixels.
 //!
 //! The stored file of a version cannot have these changes: other members make it again to verify it, and compare its bytes.
 
@@ -15,7 +15,7 @@ use std::io::{self, Read, Seek};
 use containers::blocks::Container;
 use containers::{Budget, Pieces, Source as _, jpeg, png};
 
-pub use album_words::with_album_words;
+pub use album_words::{has_outdated_words, with_album_words};
 pub use exif_fields::{turned_jpeg, with_image_id};
 pub use for_others::ForOthers;
 pub use origin::Origin;
