@@ -81,6 +81,14 @@ fn numbered_files_have_their_captions_and_credits_when_read_back() {
     alice.ok(&[&export[..], &["--credit"]].concat());
     assert_eq!(read_back("XMP")[0], json!([captions[1], author]));
 
+    // Without the original, the picture would name the member who added it.
+    let original = super::heal::stored_file(&world, "alice", &fs::read(world.path("b.jpg")).unwrap());
+    fs::remove_file(&original).unwrap();
+    fs::create_dir(&original).unwrap();
+    let run = alice.run(&["export", "unread", "--size", "100", "--credit", "--name", "b.jpg"], "");
+    assert_ne!(run.code, 0, "{}", run.out);
+    assert!(!world.path("unread/b.jpg").exists());
+
     for pattern in ["../out-#", "/tmp/out-#", "..\\out-#"] {
         refused(&alice, &["export", "never", "--as", pattern], "usage");
     }

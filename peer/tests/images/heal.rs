@@ -128,7 +128,7 @@ fn what_rots_is_noticed_where_it_is_read() {
     assert_eq!(bob.run(&["fsck"], "").code, 0, "all of it was healed");
 }
 
-fn stored_file(world: &World, home: &str, bytes: &[u8]) -> PathBuf {
+pub(super) fn stored_file(world: &World, home: &str, bytes: &[u8]) -> PathBuf {
     let hash = blake3::hash(bytes).to_hex().to_string();
     world.path(home).join("blobs").join(&hash[..2]).join(&hash)
 }
