@@ -31,7 +31,7 @@ mod words;
 mod xmp;
 
 pub use apple::{AppleRow, is_apple_list, read_apple};
-pub use embedded::{Embedded, read_embedded};
+pub use embedded::{Embedded, read_embedded, with_zone_of_clock};
 pub use google::{is_dated_by_upload, read_google, read_google_album};
 pub use immich_go::read_immich_go;
 pub use mask::NameMask;

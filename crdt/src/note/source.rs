@@ -1,5 +1,6 @@
 //! Where a photo's date or place came from. An import notes that if it was not the file. The note repeats the value that it speaks
 //! of, as in `google 1985-06-01T12:00:00`. So it stops counting when a member sets another, also with a program that does not know it.
+//! The time zone that a sidecar states is noted in the same way, since an album's dates have none.
 
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +38,8 @@ const NOTED: [(Source, &str); 5] = [
     (Source::Change, "change"),
 ];
 
+const ZONE_KEY: &str = "zone";
+
 fn key_of(field: Field) -> Option<&'static str> {
     match field {
         Field::Taken => Some("taken"),
@@ -54,7 +57,25 @@ impl Source {
     }
 }
 
+impl Note {
+    /// Notes the time zone of a file's date. The value repeats that date, as in `2019-03-10T12:00:00+08:00`.
+    pub fn zone(file: BlobHash, taken_with_zone: &str, at: u64) -> Note {
+        let note = Note::of_file(file, Field::Source, Some(taken_with_zone.to_owned()), at);
+        Note { key: ZONE_KEY.to_owned(), ..note }
+    }
+}
+
 impl Album {
+    /// This date of a file with its time zone, if an import has noted one for it.
+    pub fn with_noted_zone(&self, file: &BlobHash, taken: &str) -> Option<&str> {
+        let noted = self.live.notes.value(&self.graph, *file, Field::Source, ZONE_KEY)?;
+        let is_zone = |text: &str| match text.as_bytes() {
+            [b'+' | b'-', h1, h2, b':', m1, m2] => [h1, h2, m1, m2].iter().all(|it| it.is_ascii_digit()),
+            _ => false,
+        };
+        noted.strip_prefix(taken).is_some_and(is_zone).then_some(noted)
+    }
+
     /// Where this value of a file's date or place came from.
     pub fn source(&self, file: &BlobHash, field: Field, value: &str) -> Source {
         let notes = self.live.notes.starting_at(&self.graph, *file, Field::Source, "");

@@ -100,14 +100,19 @@ impl Words<'_> {
         is_outdated || (self.replaces(value, present) && !settles_conflict)
     }
 
-    /// Where its date and its place came from.
+    /// Where its date and its place came from, and the zone of that date.
     fn sources(&self) -> impl Iterator<Item = Note> {
         let taken = self.from.images_of_blob(&self.file).into_iter().next().and_then(|view| view.image.taken);
         let place = self.from.noted(&self.file, Field::Place).map(str::to_owned);
-        [(Field::Taken, taken), (Field::Place, place)].into_iter().filter_map(|(field, value)| {
-            let value = value.filter(|_| self.is_new)?;
-            self.from.source(&self.file, field, &value).note(self.file, field, &value, self.now)
-        })
+        let zone = taken.as_deref().and_then(|taken| self.from.with_noted_zone(&self.file, taken));
+        let zone = zone.map(|zone| Note::zone(self.file, zone, self.now));
+
+        let sources =
+            [(Field::Taken, taken), (Field::Place, place)].into_iter().filter_map(|(field, value)| {
+                let value = value?;
+                self.from.source(&self.file, field, &value).note(self.file, field, &value, self.now)
+            });
+        sources.chain(zone).filter(|_| self.is_new)
     }
 
     fn tags(&self) -> Vec<Note> {

@@ -33,6 +33,14 @@ pub fn read_embedded(file: impl Read + Seek) -> Embedded {
     Pieces::of_file(file, Budget::METADATA).map(|file| read_pieces(&file)).unwrap_or_default()
 }
 
+/// A date of ISO 8601 in the form `2019-03-10T12:00:00+08:00`, if it has the zone of a clock. One in UTC has only been converted.
+pub fn with_zone_of_clock(text: &str) -> Option<String> {
+    let offset = jiff::fmt::temporal::Pieces::parse(text).ok()?.to_numeric_offset();
+    let offset = offset.filter(|_| !text.ends_with('Z'))?;
+    let time: jiff::Timestamp = text.parse().ok()?;
+    Some(format!("{:.0}", time.display_with_offset(offset)))
+}
+
 pub(crate) fn film_has_keywords(index: &[u8]) -> bool {
     !film::read(index).tags.is_empty()
 }
@@ -107,14 +115,11 @@ impl Found {
         Some(())
     }
 
-    /// Keeps the first date in ISO 8601 that has the zone of a clock. One in UTC has only been converted.
-    fn note_date(&mut self, text: Option<String>) -> Option<()> {
-        let text = text?;
-        let offset = jiff::fmt::temporal::Pieces::parse(&text).ok()?.to_numeric_offset();
-        let offset = offset.filter(|_| !text.ends_with('Z'))?;
-        let time: jiff::Timestamp = text.parse().ok()?;
-        self.taken_with_zone.get_or_insert(format!("{:.0}", time.display_with_offset(offset)));
-        Some(())
+    /// Keeps the first date that has the zone of a clock.
+    fn note_date(&mut self, text: Option<String>) {
+        if self.taken_with_zone.is_none() {
+            self.taken_with_zone = text.as_deref().and_then(with_zone_of_clock);
+        }
     }
 
     fn into_words(self) -> Words {

@@ -142,3 +142,86 @@ fn the_words_in_a_file_that_is_written_anew_are_read_back() {
         home.ok(&["apply", &path, &format!("decoded-{name}"), "invert"]);
     }
 }
+
+#[test]
+fn files_that_cannot_be_written_anew_lose_outdated_words_with_their_place() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    let in_films = ["-Keys:Description=at the clinic", "-Keys:Keywords=diagnosis", "-ItemList:Title=clinic"];
+    let kinds = ["420.heic", "small.avif", "like-a.nef", "h264-rotated.mp4", "hevc-rotated.mov"];
+    for kind in kinds {
+        for (name, author) in [(format!("in/off-{kind}"), "Ann"), (format!("in/on-{kind}"), "Bob")] {
+            put(&world, &name, sample(kind));
+            let words = if kind.contains("rotated") { &in_films[..] } else { &OLD_WORDS[..] };
+            let author = format!("-Artist={author}");
+            exiftool(&world, &[&["-m", "-q", "-overwrite_original", &author, &name], words].concat());
+        }
+    }
+    home.ok(&["add-image", "in"]);
+    for kind in kinds {
+        home.ok(&["caption", &format!("off-{kind}"), "--clear"]);
+        home.ok(&["untag", "diagnosis", &format!("off-{kind}")]);
+    }
+    home.ok(&["export", "out", "--strip-gps"]);
+
+    for kind in kinds {
+        let path = format!("out/off-{kind}");
+        let bytes = std::fs::read(world.path(&path)).unwrap();
+        let text = String::from_utf8_lossy(&bytes).replace('\0', "");
+        assert!(!text.contains("clinic") && !text.contains("diagnosis"), "{kind}");
+
+        let keys = ["Artist", "Warning", "ImageSize"];
+        assert_eq!(read(&world, &path, &keys), read(&world, &format!("in/off-{kind}"), &keys), "{kind}");
+        assert_eq!(
+            read(&world, &format!("out/on-{kind}"), &["Description"]),
+            json!(["at the clinic"]),
+            "{kind}"
+        );
+    }
+}
+
+#[test]
+fn the_zone_of_a_sidecar_survives_until_the_date_is_corrected() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    picture(&world, &home, "in/undated.jpg", 1, &[]);
+    picture(&world, &home, "in/dated.jpg", 2, &["-DateTimeOriginal=2019:03:10 12:00:00"]);
+    picture(&world, &home, "in/corrected.jpg", 3, &[]);
+    // Its header has only UTC.
+    put(&world, "in/film.mp4", sample("h264-rotated.mp4"));
+    let in_utc = ["-overwrite_original", "-all=", "-QuickTime:CreateDate=2019:03:10 06:15:00", "in/film.mp4"];
+    exiftool(&world, &in_utc);
+    let names = ["undated.jpg", "dated.jpg", "film.mp4", "corrected.jpg"];
+    for name in names {
+        put(&world, &format!("in/{name}.xmp"), xmp("exif:DateTimeOriginal='2019-03-10T12:00:00+05:45'"));
+    }
+    home.ok(&["add-image", "in"]);
+    home.ok(&["set-date", "corrected.jpg", "--to", "1965-07-14 18:30"]);
+
+    let digest = home.digest();
+    home.ok(&["add-image", "in"]);
+    assert_eq!(home.digest(), digest, "a second import notes nothing more");
+
+    let check_export = |folder: &str, album: &str| {
+        home.ok(&["export", folder, "--sidecars", "--album", album]);
+        let dates =
+            names.map(|name| read(&world, &format!("{folder}/{name}.xmp"), &["DateTimeOriginal"])[0].clone());
+        let in_nepal = "2019:03:10 12:00:00+05:45";
+        assert_eq!(dates, [in_nepal, in_nepal, in_nepal, "1965:07:14 18:30:00"], "{album}");
+    };
+    check_export("first", "trip");
+
+    home.ok(&["create-album", "copied"]);
+    home.ok(&[&["copy-image", "--album", "trip", "--to", "copied"], &names[..]].concat());
+    check_export("second", "copied");
+
+    home.ok(&["create-album", "again"]);
+    home.ok(&["add-image", "first", "--album", "again"]);
+    check_export("third", "again");
+}

@@ -334,9 +334,17 @@ impl<'a> Telling<'a> {
             .map_or(self.new_files.get(hash).copied().flatten(), |it| it.image.taken.as_deref());
         let place = told.place.map(|(degrees, source)| (note::place(degrees), source));
         let turn = matches!(told.turn, 90 | 180 | 270).then(|| told.turn.to_string());
+        let mending = told.mending(taken).filter(|_| album.noted(hash, Field::Taken).is_none());
+        let shown_date = mending.as_ref().map(|(date, _)| date.as_str()).or(taken);
+        let lacks_zone = |told: &&str| {
+            shown_date
+                .is_some_and(|date| told.starts_with(date) && album.with_noted_zone(hash, date).is_none())
+        };
+        let zone = told.taken_with_zone.as_deref().filter(lacks_zone);
+
         let values = [
             (Field::Caption, caption.map(|text| (text, Source::File))),
-            (Field::Taken, told.mending(taken)),
+            (Field::Taken, mending),
             (Field::Place, place),
             (Field::Turn, turn.map(|degrees| (degrees, Source::Sidecar))),
         ];
@@ -349,6 +357,7 @@ impl<'a> Telling<'a> {
             facts.extend(source.note(*hash, field, &value, now).map(Fact::from));
             facts.push(Note::of_file(*hash, field, Some(value), now).into());
         }
+        facts.extend(zone.map(|zone| Note::zone(*hash, zone, now).into()));
         if words.tags.len() > TAGS_MAX {
             self.lose(path, format!("it has more than {TAGS_MAX} keywords; the first came"));
         }

@@ -76,7 +76,7 @@ impl Sidecar {
         let file = path.and_then(|path| File::open(path).ok());
         let embedded = file.map(metadata::read_embedded).unwrap_or_default();
 
-        // An album keeps no zones. The file's own still holds if nobody has corrected its date.
+        // The file's own zone holds if no sidecar has stated another, and nobody has corrected its date.
         let is_unchanged = |own: &String| words.taken.as_ref().is_some_and(|taken| own.starts_with(taken));
         if let Some(own) = embedded.taken_with_zone.filter(is_unchanged) {
             words.taken = Some(own);

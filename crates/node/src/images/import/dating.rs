@@ -82,7 +82,7 @@ fn clock_in_name(path: &Path, utc: &Moment, fits: impl Fn(i64) -> bool) -> Optio
 }
 
 /// What the clock of this machine showed at a time in UTC. The photo may have been taken anywhere, so this is the last resort.
-fn local_time(utc: Moment) -> Moment {
+pub(crate) fn local_time(utc: Moment) -> Moment {
     let time = format!("{}Z", utc.second);
     let local = format!("{}T{}", terminal::time::date(&time), terminal::time::time_of_day(&time));
     Moment::read(local.as_bytes()).map_or(utc.clone(), |local| Moment { micros: utc.micros, ..local })

@@ -35,6 +35,7 @@ pub fn album_words(node: &Snapshot, album: &Album, image: &crdt::fact::Image) ->
         }),
     };
     let people = PhotoPeople::of(node, album).people_in(file);
+    let taken = image.taken.as_deref();
     Words {
         caption: album.caption(file).map(str::to_owned),
         tags: album.tags(file).map(str::to_owned).collect(),
@@ -44,7 +45,7 @@ pub fn album_words(node: &Snapshot, album: &Album, image: &crdt::fact::Image) ->
             .collect(),
         size: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
         rating: mine.or_else(|| Some(album.rating(file)?.mean()?.round())),
-        taken: image.taken.clone(),
+        taken: taken.map(|taken| album.with_noted_zone(file, taken).unwrap_or(taken).to_owned()),
         position: album.place(file).or_else(|| album.place(&image.version.as_ref()?.source)),
         exported: Some(Box::new(exported)),
         ..Words::default()

@@ -75,6 +75,9 @@ pub struct FileWords {
     is_film: bool,
     /// That of the camera's clock, if a sidecar has a date to compare: `+02:00`.
     zone: Option<String>,
+    has_own_zone: bool,
+    /// The date of the XMP sidecar with its time zone, unless the file states the same.
+    pub taken_with_zone: Option<String>,
 }
 
 impl FileWords {
@@ -109,7 +112,10 @@ impl FileWords {
             Some((stored, wanted)) => stored.turn_to(wanted),
             None => words.exported.as_ref().map(|exported| exported.turn),
         };
+        let taken_with_zone = words.taken.as_deref().and_then(metadata::with_zone_of_clock);
         FileWords {
+            taken_with_zone: taken_with_zone.filter(|told| file.taken_with_zone.as_ref() != Some(told)),
+            has_own_zone: file.taken_with_zone.is_some(),
             zone: file.zone.clone().filter(|_| words.taken.is_some()),
             words,
             turn: turn.unwrap_or(0),
@@ -177,9 +183,13 @@ impl FileWords {
             }
             _ => {}
         }
-        // Whoever mends a photo's clock by hours leaves a time with a zone too. So only UTC is taken for a mere conversion.
-        let is_converted = self.is_film || seconds(stated, "Z")? == moment;
         let ahead = seconds(taken, "Z")? - moment;
+        // A film that has only UTC is dated by this computer's zone. A zone in its sidecar is worth more.
+        let by_this_computer = seconds(&dating::local_time(Moment::from_unix(moment)?).second, "Z")? - moment;
+        let is_guessed = !self.has_own_zone && ahead.abs_diff(by_this_computer) < 60;
+
+        // Whoever mends a photo's clock by hours leaves a time with a zone too. So only UTC is taken for a mere conversion.
+        let is_converted = (self.is_film && !is_guessed) || seconds(stated, "Z")? == moment;
         Some(is_converted && dating::is_zone_offset(ahead))
     }
 }
