@@ -28,7 +28,7 @@ pub(crate) struct User {
 
 #[derive(Subcommand)]
 enum Action {
-    /// Create an account, or set a new password
+    /// Create an account, or set a new password, which ends its logins
     Add {
         name: String,
         /// File with the password in its first line (default: a new password is made up and shown)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Clicks through the page of the job service in a real browser: log in, drop a song, play and mix its parts, drop pictures, try filters, fetch the results,
-# a mistake, a phone. Then, with services of its own: styles, a film, and what goes wrong (lab_mishaps.py), and slow
-# uploads under a path of nginx (lab_uploads.py).
+# a mistake, a phone. Then, with services of its own: styles, a film, and what goes wrong (lab_mishaps.py), the end of a login
+# (lab_logins.py), and slow uploads under a path of nginx (lab_uploads.py).
 #
 #   scripts/e2e/lab_browser.sh [FOLDER]    leaves its screenshots in FOLDER
 #
@@ -34,6 +34,7 @@ song="$work/Cats - Nine Lives.wav"
 python3 "$here/lib/lab_page.py" song "$song" 20
 python3 "$here/lib/lab_page.py" "$BROWSER" "$work/profile" "http://$address/" "$shots" "$song" "$work"/pictures/*.png
 python3 "$here/lib/lab_mishaps.py" "$BROWSER" "$CALOTYPE_LAB" "$work" "$shots" "$work"/pictures/*.png
+python3 "$here/lib/lab_logins.py" "$BROWSER" "$CALOTYPE_LAB" "$work/logins" "$work"/pictures/*.png
 command -v nginx >/dev/null || skip "no nginx here"
 python3 "$here/lib/lab_uploads.py" "$BROWSER" "$CALOTYPE_LAB" "$work/uploads" "$shots" "$song" "$work"/pictures/*.png
 echo "all held"

@@ -22,7 +22,7 @@ class Lab:
 
     def __init__(self, program: str, folder: Path, processes: ExitStack) -> None:
         self.program, self.folder, self.processes = program, folder, processes
-        self.address = "127.0.0.1:0"
+        self.address, self.data = "127.0.0.1:0", str(folder / "mishaps-data")
         self.serve()
 
     def run(self, *words: str) -> subprocess.Popen[bytes]:
@@ -34,8 +34,7 @@ class Lab:
     def serve(self) -> None:
         ready, end = self.folder / "mishaps-ready", time.monotonic() + DEADLINE_SECONDS
         ready.unlink(missing_ok=True)
-        data = str(self.folder / "mishaps-data")
-        self.service = self.run("serve", "--http", self.address, "--workers", "0", "--retry-time", "1s", "--data", data, "--ready-file", str(ready))
+        self.service = self.run("serve", "--http", self.address, "--workers", "0", "--retry-time", "1s", "--data", self.data, "--ready-file", str(ready))
         while not ready.exists():
             assert self.service.poll() is None and time.monotonic() < end, "the service did not start"
             time.sleep(0.02)
@@ -43,6 +42,13 @@ class Lab:
 
     def worker(self, *words: str) -> subprocess.Popen[bytes]:
         return self.run("worker", "--controller", self.address, "--jobs", "1", *words)
+
+
+def log_in(it: Browser, name: str) -> None:
+    it.until("the way in", "document.querySelector('#enter')?.hidden === false")
+    it.eval(f"document.querySelector('#user').value = {json.dumps(name)}; document.querySelector('#password').value = 'secret'")
+    it.click("#enter button")
+    it.until("the drop zone", "!document.querySelector('main').hidden")
 
 
 def start(it: Browser, recipe: str, files: list[str]) -> None:
@@ -74,14 +80,42 @@ def refused_files(it: Browser, shots: str, folder: Path) -> None:
     for name, content in files.items():
         (folder / name).write_bytes(content)
     start(it, "sepia", [str(folder / name) for name in files])
-    it.until("each refused file has a row that says why", "document.querySelectorAll('#uploads .refused .bad').length === 3")
-    it.until("no row goes on waiting", f"!document.querySelector('main progress:not([hidden])') && !{ROW}")
-    said = it.eval("document.querySelector('#uploads').innerText")
+    reasons = "document.querySelectorAll('#workloads .bad').length === 2"
+    it.until("each refused file says why", f"{reasons} && document.querySelector('#uploads .bad')")
+    it.until("no row goes on waiting", "!document.querySelector('main progress:not([hidden])')")
+    said = it.eval("document.querySelector('#uploads').innerText + document.querySelector('#workloads').innerText")
     assert not any(words in said for words in ("/open", "add that", "album", "are kept", "`calotype ")), said
     it.shoot(shots, "refused")
-    for _ in files:
-        it.click("#uploads button")
-    it.until("they can be dismissed", "!document.querySelector('#uploads li')")
+    it.click("#uploads button")
+    it.until("a song's row can be dismissed", "!document.querySelector('#uploads li')")
+
+    it.reload()
+    it.until("the service remembers the pictures", f"{reasons} && {ROW}.innerText.includes('0 of 2 done · 2 refused')")
+    assert "notes.png: " in it.eval(f"{ROW}.innerText") and "not uploaded" not in it.eval(f"{ROW}.innerText")
+    it.click("#workloads .actions button")
+    it.click("#remove")
+    it.until("their workload can be removed", f"!{ROW}")
+
+
+def second_choice(it: Browser, pictures: list[str]) -> None:
+    it.choose("#files", pictures[:2])
+    it.until("two files are chosen", "document.querySelector('#start').innerText === 'Start 2 files'")
+    it.choose("#files", pictures[1:4])
+    it.until("a second choice adds the new ones", "document.querySelector('#start').innerText === 'Start 4 files'")
+    it.click("#clear")
+    it.until("the choice can be cleared", "document.querySelector('#start:disabled')?.innerText === 'Start' && document.querySelector('#look').hidden")
+
+
+def many_workloads(it: Browser) -> None:
+    count = "document.querySelectorAll('#workloads > li').length"
+    before = it.eval(count)
+    assert not it.eval("document.querySelector('#older').checkVisibility()")
+    create = "fetch('workloads', { method: 'POST', headers: { 'Calotype-User': 'ann' } })"
+    it.eval_later(f"Promise.all(Array.from({{ length: 100 }}, () => {create}))")
+
+    it.until("a long list offers older workloads", f"{count} === 100 && !document.querySelector('#older').hidden")
+    it.click("#older")
+    it.until("then it has all", f"{count} === {100 + before} && document.querySelector('#older').hidden")
 
 
 def film(it: Browser, shots: str, lab: Lab) -> None:
@@ -248,21 +282,20 @@ def main(browser: str, program: str, work: str, shots: str, *pictures: str) -> N
         processes.callback(it.process.terminate)
         it.width(1280, 800)
         it.ask("Page.navigate", url=f"http://{lab.address}/")
-        it.until("the way in", "document.querySelector('#enter')?.hidden === false")
-        it.eval("document.querySelector('#user').value = 'ann'; document.querySelector('#password').value = 'secret'")
-        it.click("#enter button")
-        it.until("the drop zone", "!document.querySelector('main').hidden")
+        log_in(it, "ann")
         styles(it, shots)
         refused_files(it, shots, Path(work))
         film(it, shots, lab)
         removing(it, shots)
         trying_again(it, shots, lab, list(pictures))
+        second_choice(it, list(pictures))
         backgrounds(it, shots, Path(work))
         large_photo(it, shots, Path(work))
         webm_files(it, Path(work))
         waiting_song(it, shots, lab)
         it.heard()
         lost_service(it, shots, lab)
+        many_workloads(it)
         # The browser itself notes each request that fails.
         complaints = [text for text in it.complaints if not text.startswith("Failed to load resource")]
         assert not complaints, complaints

@@ -56,6 +56,13 @@ def listen(it, shots, files, path):
     length, loudest = it.eval_later(heard.replace("document.querySelector('.player > a')", karaoke))
     assert length == 20 and loudest > 0.05, (length, loudest)
     print("  ok: so can the song without its vocals")
+    it.click(".part:nth-of-type(3) button")
+    it.until("the mix follows “Only this”", "document.querySelector('.player > a').href.endsWith('/mix.wav?drums=100')")
+    it.click(".part:nth-of-type(3) button")
+    it.until("and the sliders again", "document.querySelector('.player > a').href.endsWith('vocals=60&drums=100&bass=100')")
+    it.until("“Only this” has started the song", "document.querySelector('.play').innerText === 'Pause'")
+    it.click(".play")
+    it.until("it pauses", "document.querySelector('.play').innerText === 'Play'")
     it.click(".play")
     it.until("it plays", "document.querySelector('#songs .where input').valueAsNumber > 0.3")
     it.until("what it plays is heard", "document.querySelector('#songs li').player.level() > 0.01")
@@ -123,7 +130,7 @@ def main(program, profile, url, shots, music, *pictures):
         it.click("#remove")
         it.until("the workload is gone", "!document.querySelector('#workloads li')")
         it.click("#leave")
-        it.until("the way in again", "!document.querySelector('#enter').hidden")
+        it.until("the way in again", "document.querySelector('#enter')?.hidden === false")
         # The browser itself notes each refused request.
         complaints = [it for it in it.complaints if "the server responded with a status of 400" not in it]
         assert not complaints, complaints

@@ -15,7 +15,7 @@ from typing import Any
 
 from driver import DEADLINE_SECONDS
 from gallery import Browser
-from lab_mishaps import ROW, Lab, start
+from lab_mishaps import ROW, Lab, log_in, start
 
 STATE = f"{ROW}?.querySelector('.head p').innerText"
 # nginx cannot choose a free port. So one is held at 127.0.0.1, and nginx takes it at this other address of the machine.
@@ -38,7 +38,7 @@ class SlowBrowser(Browser):
             self.questions.append(params["type"])
 
     def hold_uploads(self) -> None:
-        self.ask("Fetch.enable", patterns=[{"urlPattern": "*/lab/images"}, {"urlPattern": "*/lab/music?name=*"}])
+        self.ask("Fetch.enable", patterns=[{"urlPattern": "*/workloads/*/missing/*"}, {"urlPattern": "*/lab/music?name=*"}])
 
     def wait_for(self, events: list[str]) -> str:
         """Takes the next of these events. The browser's events are read only while it is asked something."""
@@ -155,10 +155,7 @@ def main(browser: str, program: str, work: str, shots: str, song: str, *pictures
         it.hold_uploads()
 
         it.ask("Page.navigate", url=f"http://{address}/lab")
-        it.until("the way in", "document.querySelector('#enter')?.hidden === false")
-        it.eval("document.querySelector('#user').value = 'ann'; document.querySelector('#password').value = 'secret'")
-        it.click("#enter button")
-        it.until("the drop zone", "!document.querySelector('main').hidden")
+        log_in(it, "ann")
 
         counting(it, shots, list(pictures))
         leaving(it, list(pictures))

@@ -37,6 +37,10 @@ const MIGRATIONS: &[&str] = &["
     CREATE INDEX token_ends ON token (ends)
 "];
 
+/// Takes the values of [`account_values`].
+const INSERT_ACCOUNT: &str =
+    "INSERT INTO account (name, password, created, wrong, wrong_at) VALUES ($1, $2, now_ms(), 0, 0)";
+
 pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
     db.migrate("accounts", MIGRATIONS)
 }
@@ -64,7 +68,9 @@ impl Lab {
             self.password_checks.acquire().await.map_err(|_| internal("the service is shutting down"))?;
         let mut account = self.find_account(name).await?;
         if account.is_none() && may_create_account {
-            self.store_account(name, password.clone(), "DO NOTHING").await?;
+            let values = account_values(name, password.clone()).await?;
+            let insert = format!("{INSERT_ACCOUNT} ON CONFLICT (name) DO NOTHING");
+            self.run(move |sql| sql.execute(&insert, &values)).await?;
             // Another login may have created the account at the same moment, so the password is checked all the same.
             account = self.find_account(name).await?;
         }
@@ -75,12 +81,26 @@ impl Lab {
             paused.0.retry_after_ms = Some(WRONG_PAUSE_MS as u64);
             return Err(paused);
         }
-        let is_right = blocking(move || is_password(&password_hash, &password)).await?;
-        self.count_wrong_passwords(name, is_right).await?;
-        if !is_right {
-            return Err(wrong_login());
+        let checked_hash = password_hash.clone();
+        let is_right = blocking(move || is_password(&checked_hash, &password)).await?;
+
+        // A new password may be set meanwhile. Either that finds the token and ends it, or the count notices the new password.
+        let token =
+            if is_right { Some(self.new_token(name, Purpose::Pictures, LOGIN_MS).await?) } else { None };
+        let is_current = self.count_wrong_passwords(name, &password_hash, is_right).await?;
+        token.filter(|_| is_current).ok_or_else(wrong_login)
+    }
+
+    /// A name as its account spells it: `ann` for `Ann`. Earlier versions could create both, and then each stays itself.
+    pub(crate) async fn name_as_stored(&self, name: &str) -> Result<String> {
+        if self.find_account(name).await?.is_some() {
+            return Ok(name.to_owned());
         }
-        self.new_token(name, Purpose::Pictures, LOGIN_MS).await
+        // SQLite knows the capitals of ASCII only.
+        let lowercase = name.to_lowercase();
+        let stored =
+            self.account_names().await?.into_iter().find(|stored| stored.to_lowercase() == lowercase);
+        Ok(stored.unwrap_or_else(|| name.to_owned()))
     }
 
     async fn find_account(&self, name: &str) -> Result<Option<StoredAccount>> {
@@ -93,41 +113,31 @@ impl Lab {
     }
 
     /// Updates the count of wrong passwords in a row. A right password sets it to 0. A wrong one adds 1, or begins again at 1
-    /// if the last check is more than [`WRONG_PAUSE_MS`] ago.
-    async fn count_wrong_passwords(&self, name: &str, is_right: bool) -> Result<()> {
+    /// if the last check is more than [`WRONG_PAUSE_MS`] ago. Returns whether the account still has the hash that was checked.
+    async fn count_wrong_passwords(&self, name: &str, checked_hash: &str, is_right: bool) -> Result<bool> {
         let count_wrong = "UPDATE account SET wrong_at = now_ms(), wrong = CASE
-            WHEN $2 = 1 THEN 0 WHEN wrong_at > now_ms() - $3 THEN wrong + 1 ELSE 1 END WHERE name = $1";
-        let values = [Value::from(name), i64::from(is_right).into(), WRONG_PAUSE_MS.into()];
+            WHEN $2 = 1 THEN 0 WHEN wrong_at > now_ms() - $3 THEN wrong + 1 ELSE 1 END WHERE name = $1 AND password = $4";
+        let values =
+            [Value::from(name), i64::from(is_right).into(), WRONG_PAUSE_MS.into(), checked_hash.into()];
         // The transaction may run twice. That a wrong password then counts twice does no harm.
-        self.run(move |sql| sql.execute(count_wrong, &values)).await.map(drop)
+        Ok(self.run(move |sql| sql.execute(count_wrong, &values)).await? == 1)
     }
 
-    /// Makes an account, or gives it another password. Its tokens stay valid.
+    /// Makes an account, or gives it another password, which ends its logins.
     pub(crate) async fn add_account(&self, name: &str, password: Secret) -> Result<()> {
-        self.store_account(name, password, "DO UPDATE SET password = $2, wrong = 0").await
-    }
+        let stored = self.name_as_stored(name).await?;
+        if stored != name {
+            let hint = "choose another name, or spell it like that to set its password";
+            return Err(error::new(Code::Exists, format!("there is an account {stored} already"), hint));
+        }
 
-    /// Makes an account. If there is one of this name, SQL does what `on_conflict` says.
-    async fn store_account(&self, name: &str, password: Secret, on_conflict: &str) -> Result<()> {
-        let is_allowed = |c: char| c.is_alphanumeric() || "._-@+".contains(c);
-        if name.is_empty() || name.chars().count() > NAME_MAX || !name.chars().all(is_allowed) {
-            let hint = "use up to 64 letters, digits and . _ - @ +";
-            return Err(error::new(Code::Usage, format!("{name:?} cannot be the name of an account"), hint));
-        }
-        if password.0.is_empty() || password.0.len() > PASSWORD_MAX {
-            return Err(error::new(Code::Usage, "a password must have 1 to 1,024 bytes", "choose another"));
-        }
-        let hash = blocking(move || {
-            let salt = SaltString::generate(&mut OsRng);
-            Argon2::default().hash_password(password.0.as_bytes(), &salt).map(|hash| hash.to_string())
-        });
-        let hash = hash.await?.map_err(|error| internal(format!("cannot hash the password: {error}")))?;
-        let values = [Value::from(name), hash.as_str().into()];
-        let insert = format!(
-            "INSERT INTO account (name, password, created, wrong, wrong_at) VALUES ($1, $2, now_ms(), 0, 0)
-            ON CONFLICT (name) {on_conflict}"
-        );
-        self.run(move |sql| sql.execute(&insert, &values)).await.map(drop)
+        let values = account_values(name, password).await?;
+        let insert = format!("{INSERT_ACCOUNT} ON CONFLICT (name) DO UPDATE SET password = $2, wrong = 0");
+        self.run(move |sql| {
+            sql.execute(&insert, &values)?;
+            tokens::end_logins(sql, &stored)
+        })
+        .await
     }
 
     /// The names of all accounts, in alphabetical order.
@@ -135,6 +145,24 @@ impl Lab {
         let rows = self.run(|sql| sql.query("SELECT name FROM account ORDER BY name", &[])).await?;
         rows.iter().map(|row| row.text(0).map_err(Error::from)).collect()
     }
+}
+
+/// Checks the name and the password of an account. Returns the name and the password's hash.
+async fn account_values(name: &str, password: Secret) -> Result<[Value; 2]> {
+    let is_allowed = |c: char| c.is_alphanumeric() || "._-@+".contains(c);
+    if name.is_empty() || name.chars().count() > NAME_MAX || !name.chars().all(is_allowed) {
+        let hint = "use up to 64 letters, digits and . _ - @ +";
+        return Err(error::new(Code::Usage, format!("{name:?} cannot be the name of an account"), hint));
+    }
+    if password.0.is_empty() || password.0.len() > PASSWORD_MAX {
+        return Err(error::new(Code::Usage, "a password must have 1 to 1,024 bytes", "choose another"));
+    }
+    let hash = blocking(move || {
+        let salt = SaltString::generate(&mut OsRng);
+        Argon2::default().hash_password(password.0.as_bytes(), &salt).map(|hash| hash.to_string())
+    });
+    let hash = hash.await?.map_err(|error| internal(format!("cannot hash the password: {error}")))?;
+    Ok([name.into(), Value::Text(hash)])
 }
 
 fn is_password(hash: &str, password: &Secret) -> bool {

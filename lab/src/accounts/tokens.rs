@@ -79,6 +79,12 @@ impl Lab {
     }
 }
 
+/// Revokes the tokens of an account's logins. Workers' tokens stay, also if a user has the name under which they are stored.
+pub(super) fn end_logins(sql: &mut dyn Sql, account: &str) -> std::result::Result<(), DbError> {
+    let delete = "DELETE FROM token WHERE account = $1 AND purpose = $2";
+    sql.execute(delete, &[account.into(), Purpose::Pictures.name().into()]).map(drop)
+}
+
 /// Makes a token valid for `validity_ms` from now, also if it has expired. One that was revoked stays revoked.
 pub(crate) fn renew_token(
     sql: &mut dyn Sql,

@@ -12,13 +12,15 @@ use axum::http::request::Parts;
 use axum::http::{Extensions, Method};
 use messages::Code;
 
+use super::percent_encode;
 use crate::accounts::Purpose;
 use crate::error::{self, Error, Result};
 use crate::state::Lab;
 
-/// The page's cookie, for what the browser itself loads: pictures and downloads. It is accepted only for requests that
-/// change nothing.
+/// The cookie with the token of a browser, which all its tabs share.
 pub(crate) const COOKIE: &str = "calotype-lab";
+/// In this header the page names the account that it shows, percent-encoded.
+const PAGE_USER: &str = "calotype-user";
 
 /// The account that sends a request, by its token.
 pub(crate) struct Account(pub String);
@@ -27,15 +29,21 @@ impl FromRequestParts<Lab> for Account {
     type Rejection = Error;
 
     async fn from_request_parts(parts: &mut Parts, lab: &Lab) -> Result<Account> {
-        let token = match bearer(&parts.headers) {
-            Some(token) => token,
-            None if [Method::GET, Method::HEAD].contains(&parts.method) => {
-                token_in_cookie(&parts.headers).ok_or_else(no_token)?
-            }
-            None => return Err(no_token()),
-        };
-        lab.account_of(token, Purpose::Pictures).await.map(Account)
+        let account = lab.account_of(token_of(&parts.method, &parts.headers)?, Purpose::Pictures).await?;
+
+        // Another tab may have logged in since the page was loaded. What the page holds must not get into that account.
+        if parts.headers.get(PAGE_USER).is_some_and(|user| user != percent_encode(&account).as_str()) {
+            return Err(error::new(Code::Auth, "somebody else has logged in", "load the page again"));
+        }
+        Ok(Account(account))
     }
+}
+
+/// The token of a request. A browser also sends the cookie for pages at other ports of this host, but lets only the service's own
+/// page add a header. So the cookie changes nothing without [`PAGE_USER`].
+pub(crate) fn token_of<'a>(method: &Method, headers: &'a HeaderMap) -> Result<&'a str> {
+    let takes_cookie = [Method::GET, Method::HEAD].contains(method) || headers.contains_key(PAGE_USER);
+    bearer(headers).or(token_in_cookie(headers).filter(|_| takes_cookie)).ok_or_else(no_token)
 }
 
 /// The account that sends a request about songs. Requests without a token are accepted from this machine, as these routes
@@ -79,7 +87,7 @@ fn no_token() -> Error {
 }
 
 /// `headers::Cookie` would lose all that follows a stray quote in another server's cookie.
-fn token_in_cookie(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn token_in_cookie(headers: &HeaderMap) -> Option<&str> {
     let lines = headers.get_all(axum::http::header::COOKIE).iter().filter_map(|line| line.to_str().ok());
 
     lines

@@ -8,30 +8,40 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
+use axum::http::StatusCode;
 use axum::http::header::{self, HeaderMap};
-use axum::http::{HeaderName, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use headers::HeaderMapExt as _;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::sync::mpsc;
 
-/// Answers with a file that never changes, or with the range of it that the request asks for.
-pub(crate) fn file_answer(
+use crate::error::Result;
+use crate::state::Lab;
+
+/// Answers with a stored file, or with the range of it that the request asks for.
+pub(crate) async fn file_answer(
+    lab: &Lab,
     request_headers: &HeaderMap,
     name: &str,
     media: &str,
     hash: &str,
-    bytes: Vec<u8>,
-) -> Response {
+) -> Result<Response> {
     // Browsers display pictures and films only. Any other kind of file is offered as a download.
     let media = if media.starts_with("image/") || media.starts_with("video/") {
         media
     } else {
         "application/octet-stream"
     };
-    let bytes = Bytes::from(bytes);
-    let file_headers = FileHeaders { name, media, tag: hash, size: Some(bytes.len()), never_changes: true };
-    file_headers.answer(request_headers, |range| Body::from(bytes.slice(range)))
+    let bytes = if is_cached(request_headers, hash) { Bytes::new() } else { lab.load(hash).await?.into() };
+    let file_headers = FileHeaders { name, media, tag: hash, size: Some(bytes.len()) };
+    Ok(file_headers.answer(request_headers, |range| Body::from(bytes.slice(range))))
+}
+
+/// Whether the client has the file with this tag, and so gets no bytes. A proxy that compresses makes tags weak, and those count
+/// too (RFC 9110, 13.1.2).
+fn is_cached(request_headers: &HeaderMap, tag: &str) -> bool {
+    let known_tags = request_headers.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());
+    known_tags.is_some_and(|known| known.trim() == "*" || known.contains(&format!("\"{tag}\"")))
 }
 
 /// What the headers of an answer say about its file.
@@ -43,8 +53,6 @@ pub(crate) struct FileHeaders<'a> {
     pub tag: &'a str,
     /// Size of the whole file, in bytes. If it is not known, the whole file is sent.
     pub size: Option<usize>,
-    /// The bytes at this address stay the same for ever, so browsers need not ask again.
-    pub never_changes: bool,
 }
 
 impl FileHeaders<'_> {
@@ -57,26 +65,21 @@ impl FileHeaders<'_> {
     ) -> Response {
         let FileHeaders { name, media, size, .. } = self;
         let tag = format!("\"{}\"", self.tag);
-        let request_header =
-            |name: HeaderName| request_headers.get(name).and_then(|value| value.to_str().ok());
-        let caching =
-            if self.never_changes { "private, max-age=31536000, immutable" } else { "private, no-cache" };
         let headers = [
             (header::CONTENT_TYPE, media.to_owned()),
             (header::CONTENT_DISPOSITION, format!("inline; filename*=UTF-8''{}", percent_encode(name))),
             (header::ETAG, tag.clone()),
             (header::ACCEPT_RANGES, "bytes".to_owned()),
-            (header::CACHE_CONTROL, caching.to_owned()),
+            // A browser must ask before it shows its copy, since the login may have ended.
+            (header::CACHE_CONTROL, "private, no-cache".to_owned()),
             (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
         ];
-        let known_tags = request_header(header::IF_NONE_MATCH);
-        // A proxy that compresses makes tags weak, and those count too (RFC 9110, 13.1.2).
-        if known_tags.is_some_and(|known| known.trim() == "*" || known.contains(&tag)) {
+        if is_cached(request_headers, self.tag) {
             return (StatusCode::NOT_MODIFIED, headers).into_response();
         }
         let Some(size) = size else { return (headers, body(0..usize::MAX)).into_response() };
         // A client that has a part of an older file needs the whole new one.
-        let is_unchanged = request_header(header::IF_RANGE).is_none_or(|known| known == tag);
+        let is_unchanged = request_headers.get(header::IF_RANGE).is_none_or(|known| known == tag.as_str());
         let wanted = wanted_range(request_headers, size as u64).filter(|_| is_unchanged);
         match wanted.map(|range| range.start as usize..range.end as usize) {
             Some(range) if !range.is_empty() => {

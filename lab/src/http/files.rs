@@ -128,7 +128,7 @@ pub(crate) async fn frame(
     headers: HeaderMap,
 ) -> Result<Response> {
     let hash = lab.run(move |sql| records::find_frame(sql, &account, &id, number)).await?;
-    Ok(download::file_answer(&headers, &format!("{number}.png"), "image/png", &hash, lab.load(&hash).await?))
+    download::file_answer(&lab, &headers, &format!("{number}.png"), "image/png", &hash).await
 }
 
 /// `GET /files/ID/content`: the result of the work on this picture.

@@ -128,7 +128,7 @@ impl Lab {
     }
 
     /// Stores the bytes of a picture, and returns what has to be recorded about it.
-    async fn store_upload(&self, options: UploadOptions, file: UploadedFile) -> Result<Upload> {
+    pub(super) async fn store_upload(&self, options: UploadOptions, file: UploadedFile) -> Result<Upload> {
         let (bytes, header) = read_picture_header(file.bytes).await?;
         let size = bytes.len() as i64;
         let workers = self.workers().await?.len() as u64;
@@ -136,14 +136,18 @@ impl Lab {
         let bands = options.bands.unwrap_or_else(|| workers.min(pixels / BAND_PIXELS_MIN));
         let hash = self.store(bytes).await?;
         let UploadOptions { id, account, workload, is_awaited, .. } = options;
-        // Some browsers and scripts send a path. Only its last part is the name.
-        let name = file.name.rsplit(['/', '\\']).next().unwrap_or_default();
-        let name: String = name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect();
+        let name = stored_name(&file.name);
         // Bands are cut from the first frame only.
         let bands_max = if header.has_more_frames { 1 } else { BANDS_MAX.min(header.height.max(1).into()) };
         let bands = bands.clamp(1, bands_max) as i64;
         Ok(Upload { id, workload, account, name, hash, size, header, bands, is_awaited })
     }
+}
+
+/// The name under which a file is recorded. Some browsers and scripts send a path, of which only the last part is the name.
+pub(super) fn stored_name(sent: &str) -> String {
+    let name = sent.rsplit(['/', '\\']).next().unwrap_or_default();
+    name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect()
 }
 
 /// `GET /images/ID`.
@@ -164,8 +168,7 @@ pub(crate) async fn picture_answer(
     headers: &HeaderMap,
 ) -> Result<Response> {
     let stored = lab.run(move |sql| records::find_stored_picture(sql, &account, &id)).await?;
-    let bytes = lab.load(&stored.hash).await?;
-    Ok(download::file_answer(headers, &stored.name, &stored.media, &stored.hash, bytes))
+    download::file_answer(lab, headers, &stored.name, &stored.media, &stored.hash).await
 }
 
 /// The id for whatever a request creates. A request that is repeated with the same Idempotency-Key header gets the same id,

@@ -12,6 +12,7 @@ mod download;
 mod events;
 mod files;
 mod images;
+mod missing;
 mod music;
 mod page;
 mod preview;
@@ -31,7 +32,7 @@ use messages::Code;
 
 use crate::error::{self, Error};
 use crate::state::Lab;
-use auth::{Account, AccountOrLocal, COOKIE, bearer, is_trusted};
+use auth::{Account, AccountOrLocal, bearer, is_trusted};
 
 pub(crate) use auth::TrustLocal;
 pub(crate) use download::percent_encode;
@@ -43,6 +44,7 @@ pub(crate) fn router(lab: Lab, trust_local: TrustLocal) -> Router {
     Router::new()
         .route("/login", get(users::login).post(users::login))
         .route("/logout", delete(users::logout))
+        .route("/user", get(users::show))
         .route("/status", get(status::status))
         .route("/metrics", get(status::metrics))
         .route("/healthz", get(status::healthz))
@@ -50,6 +52,8 @@ pub(crate) fn router(lab: Lab, trust_local: TrustLocal) -> Router {
         .route("/workloads", get(workloads::list).post(workloads::create))
         .route("/workloads/{id}", get(workloads::show).delete(workloads::cancel))
         .route("/workloads/{id}/files", get(workloads::files))
+        .route("/workloads/{id}/missing", get(missing::list))
+        .route("/workloads/{id}/missing/{number}", post(missing::upload))
         .route("/workloads/{id}/retry", post(workloads::retry))
         .route("/workloads/{id}/zip", get(zip_file::zip))
         .route("/images", post(images::upload))

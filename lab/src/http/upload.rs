@@ -23,6 +23,9 @@ use crate::state::{Lab, blocking};
 
 /// Longest text of a form's field, in bytes. A form without a file may not be longer either.
 const TEXT_BYTES_MAX: usize = 64 << 10;
+/// The field with the names of a workload's files, which may be longer in a multipart form.
+pub(super) const FILES_FIELD: &str = "files";
+const FILES_BYTES_MAX: usize = 4 << 20;
 /// Most fields of a form.
 const FIELDS_MAX: usize = 32;
 
@@ -125,7 +128,8 @@ impl Form {
     }
 
     fn add_field(&mut self, name: String, value: String) -> Result<()> {
-        if value.len() > TEXT_BYTES_MAX || self.fields.len() >= FIELDS_MAX {
+        let bytes_max = if name == FILES_FIELD { FILES_BYTES_MAX } else { TEXT_BYTES_MAX };
+        if value.len() > bytes_max || self.fields.len() >= FIELDS_MAX {
             return Err(error::new(
                 Code::TooLarge,
                 "this form has too much text",

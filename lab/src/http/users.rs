@@ -1,18 +1,18 @@
 //! The routes for logging in and out. A login gives a token, which later requests send in their Authorization header. The
-//! web page also gets it as a cookie.
+//! web page has it as a cookie instead.
 
 use axum::Json;
 use axum::extract::{Request, State};
-use axum::http::StatusCode;
 use axum::http::header::{self, HeaderMap, HeaderValue};
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use messages::{Code, Secret};
 use serde_json::{Value, json};
 
-use super::auth::is_from_web_page;
-use super::{Account, COOKIE, bearer, is_trusted};
+use super::auth::{COOKIE, is_from_web_page, token_in_cookie, token_of};
+use super::{Account, is_trusted};
 use crate::error::{self, Result, internal};
 use crate::state::Lab;
 
@@ -40,7 +40,15 @@ async fn check_login(lab: Lab, request: Request) -> Result<Response> {
     let may_create_account = is_trusted(request.extensions(), request.headers());
     let is_https = request.headers().get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
     let secure = if is_https { "; Secure" } else { "" };
+    let earlier =
+        token_in_cookie(request.headers()).filter(|_| is_from_web_page(request.headers())).map(str::to_owned);
+    let user = lab.name_as_stored(&user).await?;
     let token = lab.login(&user, password, may_create_account).await?;
+    // A browser has one login. Nobody could end the one whose cookie is replaced now.
+    if let Some(earlier) = earlier {
+        lab.logout(&earlier).await?;
+    }
+
     // Without a Path, a browser sends the cookie to the folder of this route: `/`, or only `/lab` behind a proxy (RFC 6265, 5.1.4).
     let cookie = format!("{COOKIE}={}; HttpOnly; SameSite=Strict{secure}", token.0);
     let cookie =
@@ -60,13 +68,21 @@ fn basic_login(headers: &HeaderMap) -> Option<(String, Secret)> {
     Some((user.to_owned(), Secret(password.to_owned())))
 }
 
-/// Logs out. This takes the token from the Authorization header, as [`Account`] accepts the page's cookie only for requests that
-/// change nothing. Clients of an older service, which this one imitates, read `logout_message`.
+/// `GET /user`: who is logged in. The page cannot read its cookie, and asks here.
+pub(crate) async fn show(account: Result<Account>) -> Result<Json<Value>> {
+    match account {
+        Ok(Account(user)) => Ok(Json(json!({ "user": user }))),
+        Err(error) if error.0.code == Code::Auth => Ok(Json(json!({ "user": null }))),
+        Err(error) => Err(error),
+    }
+}
+
+/// Logs out. Clients of an older service, which this one imitates, read `logout_message`.
 pub(crate) async fn logout(
     State(lab): State<Lab>,
     Account(user): Account,
     headers: HeaderMap,
 ) -> Result<Json<Value>> {
-    lab.logout(bearer(&headers).unwrap_or_default()).await?;
+    lab.logout(token_of(&Method::DELETE, &headers)?).await?;
     Ok(Json(json!({ "logout_message": format!("Bye {user}, your token is no longer valid") })))
 }

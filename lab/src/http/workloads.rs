@@ -12,7 +12,7 @@ use serde::Deserialize;
 
 use super::images::id_for_request;
 use super::upload::Form;
-use super::{Account, background};
+use super::{Account, background, missing};
 use crate::error::{self, Result};
 use crate::records::{self, FileQuery, Ids, NewWorkload, WorkloadState};
 use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS};
@@ -20,8 +20,8 @@ use crate::{folders, kinds, needs};
 
 /// The recipe of a workload that names none.
 const DEFAULT_RECIPE: &str = "grayscale";
-/// Most workloads in a list.
-const WORKLOADS_MAX: i64 = 100;
+/// How many workloads a list has, unless the request gives a `limit`.
+const DEFAULT_LIMIT: u32 = 100;
 
 /// `POST /workloads`. With `results=versions` the results are made as an album needs them.
 pub(crate) async fn create(
@@ -34,6 +34,7 @@ pub(crate) async fn create(
     let mut form = Form::read(&lab, request, content).await?;
     let given = form.get("filter").unwrap_or_default().to_owned();
     let tags = needs::parse_tags(form.get("tags").unwrap_or_default())?;
+    let files = missing::read_names(&form)?;
     let (recipe, background) = match background::store_background(&lab, &mut form).await? {
         Some((recipe, background)) => (recipe, Some(background)),
         None => (read_recipe(&lab, form.get("filter")).await?, None),
@@ -42,7 +43,8 @@ pub(crate) async fn create(
     let default_name = || format!("{} {}", kinds::short_recipe(&recipe), &id[..6]);
     let name = form.get("workload_name").map_or_else(default_name, str::to_owned);
     let name: String = name.chars().filter(|c| !c.is_control()).take(200).collect();
-    let new_workload = NewWorkload { id, account, name, recipe, given, tags, is_for_album, background };
+    let new_workload =
+        NewWorkload { id, account, name, recipe, given, tags, is_for_album, background, files };
     let state = lab.run(move |sql| {
         records::add_workload(sql, &new_workload)?;
         records::find_workload(sql, &new_workload.account, &new_workload.id, Ids::Listed)
@@ -64,12 +66,19 @@ impl IdsQuery {
     }
 }
 
+#[derive(Deserialize)]
+pub(crate) struct LimitQuery {
+    limit: Option<u32>,
+}
+
 pub(crate) async fn list(
     State(lab): State<Lab>,
     Account(account): Account,
     Query(query): Query<IdsQuery>,
+    Query(LimitQuery { limit }): Query<LimitQuery>,
 ) -> Result<Json<Vec<WorkloadState>>> {
-    lab.run(move |sql| records::list_workloads(sql, &account, WORKLOADS_MAX, query.ids())).await.map(Json)
+    let limit = i64::from(limit.unwrap_or(DEFAULT_LIMIT));
+    lab.run(move |sql| records::list_workloads(sql, &account, limit, query.ids())).await.map(Json)
 }
 
 pub(crate) async fn show(

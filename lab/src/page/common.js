@@ -3,8 +3,44 @@
 
 const LOST = 'The service does not answer. Is it running?';
 
-/** Tells the page of `refresh` (something has changed at the service) and `logout` (the token is no longer valid). */
+/** Tells the page of `refresh`: something has changed at the service. */
 export const pageEvents = new EventTarget();
+
+/**
+ * The account that the page shows, once it is known. It never changes: the page ends with its login, and with it all that it holds.
+ * @type {string | null}
+ */
+let user = null;
+const loginEnd = new AbortController();
+/** Is aborted when the login ends. */
+export const loginSignal = loginEnd.signal;
+// The login is a cookie, which all tabs share. So they tell each other when it ends.
+const otherTabs = new BroadcastChannel(location.pathname);
+otherTabs.addEventListener('message', endPage);
+
+/** Returns who is logged in, if anybody is. */
+export async function findUser() {
+  const answer = user ? { user } : await loadJson('user');
+  user ??= answer.user;
+  return user;
+}
+
+/** @returns {Record<string, string>} With this header the service takes the cookie for changes too, but only if it is this user's. */
+export const loginHeaders = () => (user ? { 'Calotype-User': encodeURIComponent(user) } : {});
+
+export async function logOut() {
+  await sendRequest('logout', { method: 'DELETE' });
+  otherTabs.postMessage('logged out');
+  endPage();
+}
+
+function endPage() {
+  if (loginSignal.aborted) return;
+  loginEnd.abort();
+  document.body.hidden = true;
+  // After `reload`, Firefox would fill the fields in again, also with the chosen files.
+  location.replace(location.pathname);
+}
 
 /** @param {string} id */
 export const byId = id => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -50,16 +86,14 @@ export function refusalText(status, body) {
 }
 
 /**
- * Sends a request with the token. If the service refuses it, throws an error with the service's message.
+ * Sends a request with the login. If the service refuses it, throws an error with the service's message.
  * @param {string} path
  * @param {Omit<RequestInit, 'headers'> & {headers?: Record<string, string>}} options
  */
 export async function sendRequest(path, options = {}) {
-  /** @type {Record<string, string>} */
-  const headers = { ...options.headers };
-  const token = sessionStorage.getItem('token');
-  if (token && !headers.Authorization) headers.Authorization = `Bearer ${token}`;
-  const answer = await fetch(path, { ...options, headers }).catch(() => null);
+  const headers = { ...options.headers, ...loginHeaders() };
+  // After Back, a browser would take earlier answers from its cache without asking.
+  const answer = await fetch(path, { ...options, headers, cache: 'no-store' }).catch(() => null);
   options.signal?.throwIfAborted();
   const failure = answer && !answer.ok ? await answer.json().catch(() => null) : null;
   // A proxy answers like this for a service that it cannot reach, and the service for a database.
@@ -70,7 +104,7 @@ export async function sendRequest(path, options = {}) {
   }
   byId('lost').hidden = true;
   if (answer.ok) return answer;
-  if (answer.status === 401 && path !== 'login') pageEvents.dispatchEvent(new Event('logout'));
+  if (answer.status === 401 && user) endPage();
   throw new Error(refusalText(answer.status, failure));
 }
 
@@ -132,17 +166,4 @@ function ask(question) {
   byId('remove').onclick = () => dialog.close('remove');
   dialog.showModal();
   return new Promise(answer => dialog.addEventListener('close', () => answer(dialog.returnValue === 'remove'), { once: true }));
-}
-
-/**
- * Adds a row for a file that was not taken. It stays until it is dismissed.
- * @param {string} name
- * @param {string} why
- */
-export function showRefusal(name, why) {
-  const button = makeElement('button', { textContent: 'Dismiss' });
-  const head = makeElement('div', { className: 'head' }, makeElement('h2', { textContent: name }), makeElement('p', { textContent: 'not taken' }), button);
-  const item = makeElement('li', { className: 'refused' }, head, makeElement('p', { className: 'bad', textContent: why }));
-  button.addEventListener('click', () => item.remove());
-  byId('uploads').append(item);
 }

@@ -1,6 +1,6 @@
 // Songs on the page: uploading, progress, and playing and mixing their stems: vocals, drums, bass and the rest.
 
-import { askForRefresh, byId, eventHandler, makeElement, refusalText, reportError, requestButton, sendRequest, showRefusal, statusLine } from './common.js';
+import { askForRefresh, byId, eventHandler, loginHeaders, makeElement, refusalText, reportError, requestButton, sendRequest, statusLine } from './common.js';
 import { guardUpload } from './uploads.js';
 
 const STEMS = ['vocals', 'drums', 'bass', 'other'];
@@ -35,7 +35,8 @@ const formatTime = seconds => `${Math.floor(seconds / 60)}:${String(Math.floor(s
 export async function uploadSong(file) {
   const bar = makeElement('progress', { ariaLabel: 'Progress', max: 100, value: 0 });
   const line = makeElement('p', { textContent: 'uploading' });
-  const item = makeElement('li', {}, makeElement('div', { className: 'head' }, makeElement('h2', { textContent: file.name }), line), bar);
+  const head = makeElement('div', { className: 'head' }, makeElement('h2', { textContent: file.name }), line);
+  const item = makeElement('li', {}, head, bar);
   byId('uploads').prepend(item);
   try {
     const song = await guardUpload(sendFile(file, fraction => {
@@ -43,11 +44,14 @@ export async function uploadSong(file) {
       line.textContent = `uploading ${Math.floor(100 * fraction)} %`;
     }));
     await sendRequest(`music/${song.music_id}`, { method: 'POST' });
+    item.remove();
   } catch (error) {
-    showRefusal(file.name, error.message);
+    // The row stays until it is dismissed.
+    line.textContent = 'not taken';
+    head.append(makeElement('button', { textContent: 'Dismiss', onclick: () => item.remove() }));
+    bar.replaceWith(makeElement('p', { className: 'bad', textContent: error.message }));
   }
   askForRefresh();
-  item.remove();
 }
 
 // Uploads a file, and calls `showProgress` with the fraction that is sent. It uses XMLHttpRequest, as `fetch` does not tell the progress
@@ -56,7 +60,7 @@ function sendFile(file, showProgress) {
   return new Promise((done, failed) => {
     const request = new XMLHttpRequest();
     request.open('POST', `music?name=${encodeURIComponent(file.name)}`);
-    request.setRequestHeader('Authorization', `Bearer ${sessionStorage.getItem('token')}`);
+    for (const [name, value] of Object.entries(loginHeaders())) request.setRequestHeader(name, value);
     request.setRequestHeader('Content-Type', 'application/octet-stream');
     request.responseType = 'json';
     request.upload.addEventListener('progress', event => showProgress(event.loaded / (event.total || 1)));
@@ -184,9 +188,9 @@ class Player {
     return this.solo ? (this.solo === stem ? 100 : 0) : this.percents[stem];
   }
 
-  // Applies the sliders to the sound and to the link for the mix.
+  // Applies the sliders and “Only this” to the sound and to the link for the mix.
   applyMix() {
-    const query = STEMS.filter(stem => this.percents[stem]).map(stem => `${stem}=${this.percents[stem]}`).join('&');
+    const query = STEMS.filter(stem => this.percentOf(stem)).map(stem => `${stem}=${this.percentOf(stem)}`).join('&');
     this.mix.href = `music/${this.song.music_id}/mix.wav?${query || 'drums=0'}`;
     for (const stem of STEMS) {
       this.soloButtons[stem].ariaPressed = String(this.solo === stem);

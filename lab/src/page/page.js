@@ -1,7 +1,7 @@
 // The page of the job service: logging in, choosing files and a filter, and keeping the lists up to date.
 
 import { backgroundFile, markBackground, offerBackgrounds } from './background.js';
-import { askForRefresh, byId, eventHandler, loadJson, makeElement, pageEvents, reportError, sendRequest, showError } from './common.js';
+import { askForRefresh, byId, eventHandler, findUser, loadJson, logOut, makeElement, pageEvents, reportError, sendRequest, showError } from './common.js';
 import { isSong, refreshSongs, uploadSong } from './music.js';
 import { readSample, showPreview } from './preview.js';
 import { listStyles, markStyle } from './styles.js';
@@ -22,31 +22,17 @@ let filters = [];
 let listedAlgorithms = null;
 
 byId('trouble').addEventListener('click', () => showError(''));
-pageEvents.addEventListener('logout', showLogin);
-
-// Shows the login form.
-function showLogin() {
-  sessionStorage.removeItem('token');
-  byId('enter').hidden = false;
-  document.querySelector('main').hidden = byId('leave').hidden = true;
-  byId('workers').textContent = '';
-  byId('uploads').replaceChildren();
-}
 
 byId('enter').addEventListener('submit', eventHandler(async () => {
   // btoa takes only bytes, so encode the text first: names need not be ASCII.
   const bytes = new TextEncoder().encode(`${byId('user').value}:${byId('password').value}`);
   const pair = btoa(String.fromCharCode(...bytes));
-  const answer = await sendRequest('login', { method: 'POST', headers: { Authorization: `Basic ${pair}` } });
-  sessionStorage.setItem('token', (await answer.json()).token);
+  await sendRequest('login', { method: 'POST', headers: { Authorization: `Basic ${pair}` } });
   byId('password').value = '';
+  if (!(await findUser())) throw new Error('the browser has not kept the login (allow cookies for this page)');
   askForRefresh();
 }));
-
-byId('leave').addEventListener('click', eventHandler(async () => {
-  await sendRequest('logout', { method: 'DELETE' });
-  showLogin();
-}));
+byId('leave').addEventListener('click', eventHandler(logOut));
 
 // Fills the list of filters. Workers that come and go change it.
 async function listFilters() {
@@ -97,16 +83,26 @@ offerBackgrounds(tryRecipe);
 byId('filter').addEventListener('change', () => writeRecipe());
 byId('recipe').addEventListener('change', tryRecipe);
 
-// Uploads the songs among the files at once. Pictures and films wait for Start.
-async function takeFiles(files) {
+const isSameFile = (one, other) => one.name === other.name && one.size === other.size && one.lastModified === other.lastModified;
+
+// Uploads the songs among the files at once. Pictures and films wait for Start, with those that were chosen before.
+async function takeFiles(fileList) {
+  const files = [...fileList];
+  // Without this the browser would report no change when the same file is chosen again.
+  byId('files').value = '';
+
   const pictures = [];
-  for (const file of [...files]) {
+  for (const file of files) {
     if (await isSong(file)) uploadSong(file);
     else pictures.push(file);
   }
+  const added = pictures.filter(file => !chosenPictures.some(chosen => isSameFile(chosen, file)));
+  await choosePictures([...chosenPictures, ...added]);
+}
+
+async function choosePictures(pictures) {
   chosenPictures = pictures;
-  // Without this the browser would report no change when the same song is chosen again.
-  if (!chosenPictures.length) byId('files').value = '';
+  byId('clear').hidden = !pictures.length;
   byId('start').textContent = chosenPictures.length > 1 ? `Start ${chosenPictures.length} files` : 'Start';
 
   // Start waits until the example suits the picture.
@@ -125,6 +121,7 @@ async function takeFiles(files) {
   byId('start').disabled = false;
   updatePreview();
 }
+byId('clear').addEventListener('click', () => choosePictures([]));
 byId('files').addEventListener('change', () => takeFiles(byId('files').files));
 for (const name of ['dragover', 'dragleave', 'drop']) {
   byId('drop').addEventListener(name, event => {
@@ -153,25 +150,29 @@ byId('start').addEventListener('click', eventHandler(async () => {
   const order = new FormData();
   order.append('filter', byId('recipe').value);
   order.append('workload_name', files.length > 1 ? `${files.length} files` : files[0].name);
+  order.append('files', JSON.stringify(files.map(file => file.name)));
   const background = backgroundFile(byId('recipe').value);
   if (background) order.append('background', background);
   // The files stay chosen if the recipe is refused.
   byId('start').disabled = true;
   const answer = await sendRequest('workloads', { method: 'POST', body: order }).finally(() => (byId('start').disabled = false));
   const { workload_id: id } = await answer.json();
-  takeFiles([]);
+  choosePictures(chosenPictures.filter(file => !files.includes(file)));
   await uploadPictures(id, files);
 }));
 
 // Shows the current state. Returns whether any work is going on.
 async function refresh() {
+  const user = await findUser();
+  byId('enter').hidden = Boolean(user);
+  if (!user) return false;
+
   const { workers } = await loadJson('status?ids=false');
   const algorithms = String([...new Set(workers.flatMap(worker => worker.algorithms))].sort());
   if (algorithms !== listedAlgorithms) await listFilters();
   listedAlgorithms = algorithms;
-  if (!sessionStorage.getItem('token')) return false;
-  byId('enter').hidden = true;
-  document.querySelector('main').hidden = byId('leave').hidden = false;
+  byId('user-name').textContent = user;
+  document.querySelector('main').hidden = byId('account').hidden = false;
   showWorkers(workers);
   return (await Promise.all([refreshWorkloads(), refreshSongs()])).includes(true);
 }
@@ -182,9 +183,7 @@ async function keepRefreshing() {
     let endPause;
     const pause = new Promise(end => (endPause = end));
     pageEvents.addEventListener('refresh', endPause);
-    let isBusy = false;
-    if (!document.hidden && sessionStorage.getItem('token')) isBusy = await refresh().catch(reportError);
-    else if (!byId('lost').hidden) await sendRequest('healthz').catch(reportError);
+    const isBusy = !document.hidden && await refresh().catch(reportError);
     setTimeout(endPause, isBusy || !byId('lost').hidden ? 500 : 3000);
     await pause;
     pageEvents.removeEventListener('refresh', endPause);
@@ -192,5 +191,4 @@ async function keepRefreshing() {
 }
 
 document.addEventListener('visibilitychange', askForRefresh);
-if (!sessionStorage.getItem('token')) showLogin();
 keepRefreshing();

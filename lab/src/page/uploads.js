@@ -1,7 +1,6 @@
-// Sends the chosen pictures to their workload, one after the other. The service knows only the files that have arrived, so the page
-// itself counts those that are still to come, and asks before it is left while any upload runs.
+// Sends the chosen pictures to their workload, one after the other, and asks before the page is left while any upload runs.
 
-import { LostService, askForRefresh, sendRequest, showRefusal } from './common.js';
+import { LostService, askForRefresh, loginSignal, sendRequest, showError } from './common.js';
 
 /**
  * What stops the uploads, for each workload that has some running.
@@ -10,14 +9,14 @@ import { LostService, askForRefresh, sendRequest, showRefusal } from './common.j
 const running = new Map();
 
 /**
- * Has the browser ask before the page is left, until the upload has ended.
+ * Has the browser ask before the page is left, until the upload or the login has ended.
  * @template T
  * @param {Promise<T>} upload
  */
 export function guardUpload(upload) {
   // Each upload has its own listener, so that the end of one leaves the others guarded.
   const askFirst = (/** @type {Event} */ event) => event.preventDefault();
-  addEventListener('beforeunload', askFirst);
+  addEventListener('beforeunload', askFirst, { signal: loginSignal });
   return upload.finally(() => removeEventListener('beforeunload', askFirst));
 }
 
@@ -27,63 +26,27 @@ export const uploadingWorkloads = () => [...running.keys()];
 /** @param {string} workloadId */
 export const stopUploads = workloadId => running.get(workloadId)?.abort();
 
-/** @param {string} workloadId */
-const storageKey = workloadId => `files of workload ${workloadId}`;
-
 /**
- * How many files this tab has chosen for a workload, without those that were refused. It is stored in the browser, so that the
- * workload does not look complete after a reload has cut the uploads off.
- * @param {string} workloadId
- */
-export const expectedCount = workloadId => Number(sessionStorage.getItem(storageKey(workloadId)));
-
-/**
- * Uploads the files of a new workload. If the service takes none of them, the workload is removed.
+ * Uploads the files with whose names a workload was created. The service records what becomes of each.
  * @param {string} workloadId
  * @param {File[]} files
  */
 export async function uploadPictures(workloadId, files) {
   const stopper = new AbortController();
   running.set(workloadId, stopper);
-  sessionStorage.setItem(storageKey(workloadId), String(files.length));
   askForRefresh();
 
-  const takenCount = await guardUpload(sendAll(workloadId, files, stopper.signal));
-  running.delete(workloadId);
+  for (const [number, file] of files.entries()) {
+    if (stopper.signal.aborted || loginSignal.aborted) break;
 
-  if (!takenCount && !stopper.signal.aborted) await sendRequest(`workloads/${workloadId}?forget=true`, { method: 'DELETE' });
-  askForRefresh();
-}
-
-/**
- * Returns how many files the service has taken.
- * @param {string} workloadId
- * @param {File[]} files
- * @param {AbortSignal} signal
- */
-async function sendAll(workloadId, files, signal) {
-  let takenCount = 0;
-
-  for (const file of files) {
     const form = new FormData();
-    form.append('workload_id', workloadId);
-    form.append('type', 'original');
     form.append('data', file);
-
-    try {
-      await sendRequest('images', { method: 'POST', body: form, signal });
-      takenCount++;
-    } catch (error) {
-      if (signal.aborted) break;
-
-      // Leaving the page also ends a request without an answer. Such a file stays in the count, as one that is missing.
-      if (error instanceof LostService) {
-        showRefusal(file.name, 'the service did not answer, or the file is too large');
-      } else {
-        showRefusal(file.name, error instanceof Error ? error.message : String(error));
-        sessionStorage.setItem(storageKey(workloadId), String(expectedCount(workloadId) - 1));
-      }
-    }
+    const upload = sendRequest(`workloads/${workloadId}/missing/${number}`, { method: 'POST', body: form, signal: stopper.signal });
+    await guardUpload(upload).catch(error => {
+      // The service does not learn of all errors, such as the refusal of a proxy.
+      if (!stopper.signal.aborted && !(error instanceof LostService)) showError(`${file.name}: ${error.message}`);
+    });
   }
-  return takenCount;
+  running.delete(workloadId);
+  askForRefresh();
 }

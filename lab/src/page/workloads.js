@@ -1,8 +1,8 @@
 // The list of workloads: how far each is, its results, and the frames of a film while they are painted. The page asks for counts, and
 // for files only when a count has changed.
 
-import { byId, loadJson, makeElement, requestButton, statusLine } from './common.js';
-import { expectedCount, stopUploads, uploadingWorkloads } from './uploads.js';
+import { askForRefresh, byId, loadJson, makeElement, requestButton, statusLine } from './common.js';
+import { stopUploads, uploadingWorkloads } from './uploads.js';
 
 /**
  * @typedef {object} Workload
@@ -13,6 +13,8 @@ import { expectedCount, stopUploads, uploadingWorkloads } from './uploads.js';
  * @property {number} images
  * @property {number} done
  * @property {number} failed
+ * @property {number} missing
+ * @property {number} refused
  * @property {number} frames
  * @property {number} frames_done
  * @property {string | null} waiting_for
@@ -25,16 +27,26 @@ import { expectedCount, stopUploads, uploadingWorkloads } from './uploads.js';
 const SHOWN_MAX = 24;
 // Most films of a workload whose frames are shown.
 const FILMS_MAX = 4;
+// How many workloads are listed at first, and how many more at each request for older ones.
+const LISTED_STEP = 100;
 
 /** @type {Map<string, Row>} */
 const rows = new Map();
+let listedMax = LISTED_STEP;
+
+byId('older').addEventListener('click', () => {
+  listedMax += LISTED_STEP;
+  askForRefresh();
+});
 
 /** Shows the current state of all workloads. Returns whether any is being worked on. */
 export async function refreshWorkloads() {
   // An upload may end while the list is on its way. The list then lacks that file, which must not be called lost.
   const uploadingBefore = uploadingWorkloads();
   /** @type {Workload[]} */
-  const workloads = await loadJson('workloads?ids=false');
+  const workloads = await loadJson(`workloads?ids=false&limit=${listedMax + 1}`);
+  const older = workloads.splice(listedMax);
+  byId('older').hidden = !older.length;
   const uploading = new Set([...uploadingBefore, ...uploadingWorkloads()]);
   for (const [id, row] of rows) {
     if (workloads.some(workload => workload.workload_id === id)) continue;
@@ -55,16 +67,30 @@ export async function refreshWorkloads() {
 /** @param {Workload} workload */
 const isAtWork = workload => workload.images > 0 && (workload.status === 'running' || workload.status === 'scheduling');
 
+/**
+ * Names the first of a workload's missing files, which begin with the refused ones.
+ * @param {string} path
+ * @param {number} count
+ */
+async function missingLines(path, count) {
+  /** @type {{name: string, error: string | null}[]} */
+  const files = await loadJson(`${path}/missing`);
+  const lines = files.slice(0, Math.min(count, SHOWN_MAX)).map(file => `${file.name}: ${file.error ?? 'not uploaded'}`);
+  if (count > SHOWN_MAX) lines.push(`and ${count - SHOWN_MAX} more`);
+  return lines.map(textContent => makeElement('p', { className: 'bad', textContent }));
+}
+
 class Row {
   text = makeElement('p');
   actions = makeElement('span', { className: 'actions' });
   bar = makeElement('progress', { ariaLabel: 'Progress', max: 1 });
   films = makeElement('div');
   failures = makeElement('div', { className: 'failures' });
+  missing = makeElement('div', { className: 'failures' });
   results = makeElement('div', { className: 'results' });
   more = makeElement('p');
   title = makeElement('h2');
-  item = makeElement('li', {}, makeElement('div', { className: 'head' }, this.title, this.text, this.actions), this.bar, this.films, this.failures, this.results, this.more);
+  item = makeElement('li', {}, makeElement('div', { className: 'head' }, this.title, this.text, this.actions), this.bar, this.films, this.missing, this.failures, this.results, this.more);
   /**
    * What each part was last drawn from.
    * @type {Map<Element, string>}
@@ -81,12 +107,11 @@ class Row {
    * @param {boolean} isUploading whether this page is sending files for it
    */
   async show(workload, isUploading) {
-    const { done, failed, images, frames, frames_done: framesDone, status } = workload;
+    const { done, failed, images, missing, refused, frames, frames_done: framesDone, status } = workload;
     const path = `workloads/${workload.workload_id}`;
     if (status === 'cancelled') stopUploads(workload.workload_id);
 
-    // The service knows only the files that have arrived.
-    const total = Math.max(images, expectedCount(workload.workload_id));
+    const total = images + missing;
     const isBusy = isUploading || isAtWork(workload);
     const hasDownload = done > 0 && !isUploading;
 
@@ -94,12 +119,13 @@ class Row {
     this.text.textContent = statusLine(workload, [
       workload.filter,
       total ? `${done} of ${total} done${failed ? `, ${failed} failed` : ''}` : 'no files yet',
-      total > images && `${total - images} ${isUploading ? 'still uploading' : 'not uploaded'}`,
+      refused && `${refused} refused`,
+      missing > refused && `${missing - refused} ${isUploading ? 'still uploading' : 'not uploaded'}`,
       frames && `${framesDone} of ${frames} frames`,
       status === 'cancelled' && 'cancelled',
     ]);
     this.bar.hidden = !isBusy;
-    this.bar.value = (done + failed + framesDone / (frames || 1)) / (total || 1);
+    this.bar.value = (done + failed + refused + framesDone / (frames || 1)) / (total || 1);
     this.more.textContent = done > SHOWN_MAX ? `and ${done - SHOWN_MAX} more, which “Download all” has too` : '';
     /** @type {(state: string, count: number, limit: number) => Promise<LabFile[]>} */
     const files = async (state, count, limit) => (count ? loadJson(`${path}/files?status=${state}&limit=${limit}`) : []);
@@ -115,6 +141,9 @@ class Row {
     await this.draw(this.results, [Math.min(done, SHOWN_MAX)], async () => (await files('done', done, SHOWN_MAX)).map(file => this.result(file)));
     await this.draw(this.failures, [Math.min(failed, SHOWN_MAX), isAtWork(workload)], async () =>
       (await files('failed', failed, SHOWN_MAX)).map(file => makeElement('p', { className: 'bad', textContent: `${file.name}: ${file.error}` })));
+    // Files that this page is about to send are not named as missing.
+    const namedCount = isUploading ? refused : missing;
+    await this.draw(this.missing, [namedCount, refused], async () => (namedCount ? missingLines(path, namedCount) : []));
     await this.draw(this.films, [framesDone], async () => Promise.all((await files('running', framesDone, FILMS_MAX)).map(file => this.strip(file))));
     for (const [address, figure] of this.figures) if (!this.item.contains(figure)) this.figures.delete(address);
   }

@@ -2,6 +2,7 @@
 //! has the tables.
 //!
 //! * `workloads.rs`: a *workload* is a recipe, such as `blur:2`, and the pictures that it is applied to.
+//! * `missing.rs`: the files that a workload was created with, until they have arrived.
 //! * `work.rs`: the way of one picture from its upload to its result. That work is a *task* of the job queue.
 //! * `delivery.rs`: results that somebody's own program uploads.
 //! * `abandoned.rs`: removes the workloads that albums have left behind.
@@ -12,6 +13,7 @@ mod abandoned;
 mod delivery;
 mod files;
 mod frames;
+mod missing;
 mod work;
 mod workloads;
 
@@ -23,6 +25,7 @@ pub(crate) use files::{
     FileQuery, StoredPicture, find_file, find_stored_picture, list_files, list_files_named, list_results,
 };
 pub(crate) use frames::{FrameProgress, find_frame, frame_progress};
+pub(crate) use missing::{MissingFile, list_missing_files, missing_name, record_arrival, record_refusal};
 pub(crate) use work::{
     PictureHeader, Upload, accept_output, add_image, cancel_file, keep_bytes_for_task, record_failure,
     record_start, retry_file, retry_workload,
@@ -65,6 +68,10 @@ const MIGRATIONS: &[&str] = &["
     ALTER TABLE image ADD COLUMN frames_done BIGINT NOT NULL DEFAULT 0;
     CREATE TABLE frame (task TEXT NOT NULL, number BIGINT NOT NULL, hash TEXT NOT NULL, PRIMARY KEY (task, number));
     CREATE INDEX image_result ON image (created, id) WHERE type = 'filtered'
+", "
+    CREATE TABLE missing_file (
+        workload TEXT NOT NULL, number BIGINT NOT NULL, name TEXT NOT NULL, error TEXT, PRIMARY KEY (workload, number)
+    )
 "];
 
 pub(crate) fn prepare(db: &dyn Db) -> Result<(), DbError> {

@@ -9,6 +9,7 @@ use lab_client::{WaitReason, Workload, WorkloadStatus};
 use messages::Code;
 use serde::Serialize;
 
+use super::missing::add_missing_files;
 use crate::error::{self, Error, Result};
 use crate::needs;
 use crate::worker_list::{self, WorkerInfo};
@@ -28,6 +29,8 @@ pub(crate) struct NewWorkload {
     /// The results are for an album. The column is called `versions`, as an album calls a filtered picture a version.
     pub is_for_album: bool,
     pub background: Option<Background>,
+    /// The names of the files that are to come, if the user has given them.
+    pub files: Vec<String>,
 }
 
 /// The picture that a workload's recipe has as its background.
@@ -59,6 +62,9 @@ pub(crate) struct WorkloadState {
     tags: Vec<String>,
     /// How many results it has.
     done: i64,
+    /// How many of the files that it was created with the service has not got, and how many of those it has refused.
+    missing: i64,
+    refused: i64,
     /// Of the films and clips that are being worked on.
     frames: i64,
     frames_done: i64,
@@ -77,15 +83,20 @@ pub(crate) enum Ids {
 pub(crate) fn add_workload(sql: &mut dyn Sql, new_workload: &NewWorkload) -> Result<()> {
     let insert = "INSERT INTO workload (id, account, name, recipe, versions, given, tags, background_memory, created, cancelled)
         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, now_ms(), 0) ON CONFLICT DO NOTHING";
-    let NewWorkload { id, account, name, recipe, given, tags, is_for_album, background } = new_workload;
+    let NewWorkload { id, account, name, recipe, given, tags, is_for_album, background, files } =
+        new_workload;
     let (is_for_album, tags) = (Value::from(i64::from(*is_for_album)), Value::Text(tags.join(",")));
     let memory = Value::Int(background.as_ref().map_or(0, |it| it.memory as i64));
     let values =
         [id.into(), account.into(), name.into(), recipe.into(), is_for_album, given.into(), tags, memory];
-    if let (1, Some(Background { hash, .. })) = (sql.execute(insert, &values)?, background) {
+    if sql.execute(insert, &values)? == 0 {
+        return Ok(());
+    }
+
+    if let Some(Background { hash, .. }) = background {
         sql.execute("INSERT INTO part (task, hash) VALUES ($1, $2)", &[background_task(id), hash.into()])?;
     }
-    Ok(())
+    add_missing_files(sql, id, files)
 }
 
 /// The name under which the table `part` keeps a workload's background from the clean-up. The id alone can also be that of a
@@ -125,7 +136,9 @@ fn describe(
     let count = "SELECT count(*), count(CASE WHEN state = 'failed' THEN 1 END), count(result),
             count(CASE WHEN state IN ('queued', 'running') THEN 1 END),
             CAST(COALESCE(sum(CASE WHEN state = 'running' THEN frames END), 0) AS BIGINT),
-            CAST(COALESCE(sum(CASE WHEN state = 'running' THEN frames_done END), 0) AS BIGINT)
+            CAST(COALESCE(sum(CASE WHEN state = 'running' THEN frames_done END), 0) AS BIGINT),
+            (SELECT count(*) FROM missing_file WHERE workload = $1),
+            (SELECT count(missing_file.error) FROM missing_file WHERE workload = $1)
         FROM image WHERE workload = $1 AND type = 'original'";
     let counts = sql.query(count, &[id.into()])?;
     let count = |column| counts.first().map_or(Ok(0), |row| row.int(column));
@@ -161,7 +174,8 @@ fn describe(
         images,
         failed,
     };
-    Ok(WorkloadState { workload, recipe, tags, done, frames: count(4)?, frames_done: count(5)?, reason })
+    let (frames, frames_done, missing, refused) = (count(4)?, count(5)?, count(6)?, count(7)?);
+    Ok(WorkloadState { workload, recipe, tags, done, missing, refused, frames, frames_done, reason })
 }
 
 /// What holds up the jobs of a workload that no worker has.
@@ -203,6 +217,7 @@ pub(crate) fn cancel_workload(
     let cancelled = find_workload(sql, account, id, Ids::Listed)?;
     if forget {
         sql.execute("DELETE FROM part WHERE task = $1", &[background_task(id)])?;
+        sql.execute("DELETE FROM missing_file WHERE workload = $1", &[id.into()])?;
         for delete in ["DELETE FROM image WHERE workload = $1", "DELETE FROM workload WHERE id = $1"] {
             sql.execute(delete, &[id.into()])?;
         }

@@ -59,8 +59,7 @@ pub(crate) async fn listen(
     let sound_file = new_file();
     if format == "wav" {
         let size = Some(sound_file.size());
-        let file_headers =
-            FileHeaders { name: &name, media: "audio/wav", tag: &tag, size, never_changes: false };
+        let file_headers = FileHeaders { name: &name, media: "audio/wav", tag: &tag, size };
         return Ok(
             file_headers.answer(&headers, |range| body_from_pieces(wav_pieces(lab, sound_file, range)))
         );
@@ -73,8 +72,7 @@ pub(crate) async fn listen(
             *size += piece?.len();
         }
     }
-    let file_headers =
-        FileHeaders { name: &name, media: "audio/flac", tag: &tag, size, never_changes: false };
+    let file_headers = FileHeaders { name: &name, media: "audio/flac", tag: &tag, size };
     Ok(file_headers
         .answer(&headers, |range| body_from_pieces(only_range(flac_pieces(lab, sound_file), range))))
 }
