@@ -32,6 +32,15 @@ function open(element) {
   });
   // The shortcuts of the view beneath must not see these keys.
   element.addEventListener("keydown", (event) => event.stopPropagation());
+  // The rest of the double click that has opened it must neither close it nor answer its question.
+  let isNew = true;
+  const dropRestOfDoubleClick = (/** @type {MouseEvent} */ event) => {
+    isNew &&= event.detail > 1;
+    if (!isNew) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  };
+  element.addEventListener("click", dropRestOfDoubleClick, { capture: true });
   document.body.append(element);
   element.showModal();
   return element;

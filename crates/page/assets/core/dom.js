@@ -119,10 +119,37 @@ export function button({ label, icon: iconName, kind, iconOnly, submits, onClick
   const props = {
     type: submits ? "submit" : "button",
     class: ["button", kind, iconOnly && "icon-only"].filter(Boolean).join(" "),
-    on: onClick && { click: onClick },
+    // A tool without words, such as the one that turns a photo, may be meant twice.
+    on: onClick && { click: iconOnly ? onClick : oncePerDoubleClick(onClick) },
     ...(iconOnly && { "aria-label": label, title: label }),
   };
   return h("button", props, iconName && icon(iconName), !iconOnly && h("span", null, label));
+}
+
+/**
+ * A double click must not ask the node twice. A handler that returns no promise, and so asks nothing, gets every click.
+ * @param {(event: MouseEvent) => unknown} onClick
+ */
+function oncePerDoubleClick(onClick) {
+  let hasAsked = false;
+  return (/** @type {MouseEvent} */ event) => {
+    if (hasAsked && event.detail > 1) return;
+    hasAsked = onClick(event) instanceof Promise;
+  };
+}
+
+/**
+ * For work that makes something before it opens a dialog. While it runs, another call does nothing.
+ * @template {unknown[]} Given
+ * @param {(...given: Given) => Promise<unknown>} work
+ */
+export function oneAtATime(work) {
+  let isBusy = false;
+  return async (/** @type {Given} */ ...given) => {
+    if (isBusy) return;
+    isBusy = true;
+    await work(...given).finally(() => (isBusy = false));
+  };
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { home } from "../core/api.js";
 import { closed, confirm, dialog } from "../core/dialogs.js";
-import { button, fillList, h, icon, useStyle } from "../core/dom.js";
+import { button, fillList, h, icon, oneAtATime, useStyle } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
 import { copyButton } from "../core/forms.js";
 import { t } from "../core/language.js";
@@ -24,7 +24,7 @@ const LINK_LIFE_MS = 10 * 60_000;
 const loadBrowsers = () => home.get("api/browsers");
 
 /** Shows a code until a phone has scanned it. If the dialog is closed before, the code is ended. */
-async function pairPhone() {
+const pairPhone = oneAtATime(async () => {
   const { id, url, phone } = await home.post("api/browsers/pair", {});
   const element = dialog({
     title: t("Scan this with the phone"),
@@ -52,7 +52,7 @@ async function pairPhone() {
   if (paired) toast(t("{name} is paired", { name: paired.name }));
   else if (Date.now() - shownAt > LINK_LIFE_MS) toast(t("Nobody scanned the code in time"));
   else await home.post("api/browsers/end", { id });
-}
+});
 
 /** @type {(browser: Browser & {isThis: boolean}, reload: () => unknown) => HTMLElement} */
 function browserRow({ id, name, phone, address, served, first_seen: first, last_seen: last, until, isThis }, reload) {
