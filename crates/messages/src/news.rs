@@ -202,6 +202,8 @@ pub enum News {
     MoreChanges { count: u64, by: String },
     /// A photo of the user's is shown under another name, because one with the same name has come or gone.
     NameChanged { text: String },
+    /// So many of the user's changes do not show, because of what others did meanwhile.
+    Overruled { count: u64, text: String },
     /// Something that the user should know, in words.
     Warning { text: String },
 }

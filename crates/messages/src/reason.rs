@@ -37,5 +37,8 @@ pub enum Reason {
     RelativeFolder,
     MissingFolder { folder: String },
     NoWebSpace,
+    NotSetUpForAnswers,
+    UnknownCertificate { fingerprint: String },
+    OnlyCopyInVault,
     OnlyAtHome,
 }

@@ -1,7 +1,7 @@
 //! Tries what a visitor has to be able to do, and what a visitor must not be able to do. It writes only files of its own, and deletes
 //! them. Whether a write has happened is judged by reading the file with the publisher's credentials, and not by the server's word.
 
-use messages::{Code, Failure};
+use messages::{Code, Failure, Reason};
 use percent_encoding::utf8_percent_encode;
 use remote::http::header;
 use remote::{Address, Bytes};
@@ -23,7 +23,7 @@ impl Storage {
     pub(super) async fn probe(&self) -> Result<()> {
         if self.bucket.is_some() && self.setup.signing_key().token.is_some() {
             let why = "the key is a temporary one, and its signatures would end with it";
-            return Err(Failure::new(Code::Usage, why, format!("{SECOND_KEY} ({HOW_TO})")));
+            return Err(not_set_up(Code::Usage, why, SECOND_KEY));
         }
 
         let visitor = Visitor::of(&[&self.setup.address, &self.store.location()]);
@@ -169,7 +169,7 @@ impl Probe<'_> {
             let hint = format!(
                 "add a CORS rule that allows PUT from {own}, with the headers Content-Type and If-None-Match"
             );
-            return Err(Failure::new(Code::Usage, why, hint));
+            return Err(Failure::new(Code::Usage, why, hint).because(Reason::NotSetUpForAnswers));
         }
         Ok(())
     }
@@ -183,11 +183,11 @@ impl Probe<'_> {
         if !response.status.is_success() {
             let why =
                 format!("the web space does not take a visitor's piece: it answers with {}", response.status);
-            return Err(Failure::new(Code::Usage, why, format!("{} ({HOW_TO})", self.remedy(&response))));
+            return Err(not_set_up(Code::Usage, &why, self.remedy(&response)));
         }
         if !self.has_content(&slot.name, &content).await? {
             let why = "the web space takes a visitor's piece, but does not keep it in the link's folder";
-            return Err(Failure::new(Code::Usage, why, format!("check the root of its rule ({HOW_TO})")));
+            return Err(not_set_up(Code::Usage, why, "check the root of its rule"));
         }
         Ok((slot, content))
     }
@@ -303,5 +303,9 @@ fn content_of(bytes: usize) -> Bytes {
 
 fn unsafe_storage(harm: &str, hint: String) -> Failure {
     let why = format!("answers are not safe on this web space: visitors could {harm}");
-    Failure::new(Code::Denied, why, format!("{hint} ({HOW_TO})"))
+    not_set_up(Code::Denied, &why, &hint)
+}
+
+fn not_set_up(code: Code, why: &str, hint: &str) -> Failure {
+    Failure::new(code, why, format!("{hint} ({HOW_TO})")).because(Reason::NotSetUpForAnswers)
 }

@@ -107,12 +107,13 @@ fn with_next_step(failure: Failure, mut request: impl NamesPlace) -> Failure {
     let hint = format!(
         "compare it with the fingerprint that the server itself shows; if they are the same, add --fingerprint {fingerprint}"
     );
+    let reason = Some(Box::new(Reason::UnknownCertificate { fingerprint: fingerprint.clone() }));
     if request.named_place().is_none() {
-        return Failure { hint, ..failure };
+        return Failure { hint, reason, ..failure };
     }
 
     *request.fingerprint() = Some(fingerprint.clone());
     let text = format!("{}\n{ADVICE}", clean(&failure.message));
     let question = Question::new(text, "Trust this certificate for this vault?", request, Otherwise::Fail);
-    question.attached_to(Failure { hint, ..failure })
+    question.attached_to(Failure { hint, reason, ..failure })
 }

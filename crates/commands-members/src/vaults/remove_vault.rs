@@ -242,10 +242,9 @@ async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()
     let count = human::count(names.len() as u64, "original", "originals");
 
     // Files that are missing there count too, since a sync program may bring them back.
-    // The gallery offers "Remove anyway" when the hint names `--yes`.
     let message = format!("the vault may have the only copy of {count}: {}", human::list_names(&names, 5));
     let hint = "add another vault first, which gets them from this one; --yes removes it anyway";
-    Err(Failure::new(Code::Usage, message, hint))
+    Err(Failure::new(Code::Usage, message, hint).because(Reason::OnlyCopyInVault))
 }
 
 fn originals_of(album: &Album) -> Vec<crdt::id::BlobHash> {

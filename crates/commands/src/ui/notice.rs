@@ -205,7 +205,9 @@ fn marked_text(notice: &Notice) -> String {
         News::MoreChanges { count, .. } => {
             format!("{} in {album}: \0/log shows them", human::count(*count, "more change", "more changes"))
         }
-        News::Warning { text } | News::NameChanged { text } => terminal::clean_advice(text),
+        News::Warning { text } | News::NameChanged { text } | News::Overruled { text, .. } => {
+            terminal::clean_advice(text)
+        }
     }
 }
 

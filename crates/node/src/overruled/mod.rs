@@ -293,7 +293,8 @@ fn announce(node: &mut Node) {
     for id in album_ids(node) {
         // What is on hold has had news of its own.
         if let Some(work) = take_untold(node, id, Channel::News).filter(|work| work.count > work.on_hold) {
-            news::report(node, Some(work.album.clone()), News::Warning { text: work.text("\0/") });
+            let overruled = News::Overruled { count: work.count, text: work.text("\0/") };
+            news::report(node, Some(work.album), overruled);
         }
     }
 }

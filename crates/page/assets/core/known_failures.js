@@ -6,7 +6,7 @@ import { nameOf } from "./names.js";
 
 /** @typedef {{kind: string} & Record<string, string | number>} Reason */
 
-/** @type {Record<string, (values: Reason) => string>} */
+/** @type {Record<string, (values: Reason) => string | undefined>} */
 const TEXTS = {
   // Albums and photos.
   album_exists: ({ name }) => t("You already have an album “{name}”. Choose another name.", { name }),
@@ -47,6 +47,11 @@ const TEXTS = {
   missing_folder: ({ folder }) => t("There is no folder {folder}. Plug the drive in, or choose another folder.", { folder }),
   no_web_space: () => t("No web space is set up. Share has a guide for that."),
   only_at_home: () => t("Away from home, a phone can only see, add and comment. Do this at home."),
+
+  // The page answers these with a dialog. Elsewhere the node's own words say more: which photos, which server, which step.
+  only_copy_in_vault: () => undefined,
+  unknown_certificate: () => undefined,
+  not_set_up_for_answers: () => undefined,
 };
 
 /**

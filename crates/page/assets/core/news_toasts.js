@@ -33,24 +33,12 @@ const TEXTS = {
 };
 
 /**
- * How many of the user's changes a sync has overruled, if the notice is about that. The node says it in a warning.
- * @param {Notice} notice
- * @param {import("./types.js").Me} me
- * @returns {number}
- */
-function overruledCount({ kind, text, user, count }, me) {
-  if (kind === "held") return user === me.user ? count : 0;
-  const digits = kind === "warning" && /^([\d,]+) of your changes in /.exec(text)?.[1];
-  return digits ? Number(digits.replaceAll(",", "")) : 0;
-}
-
-/**
  * @param {Notice} notice
  * @param {import("./types.js").Me} me
  */
 export function tellNews(notice, me) {
-  const count = overruledCount(notice, me);
-  if (count) return void toast(tn(count, "{n} of your changes does not show. Activity has it.", "{n} of your changes do not show. Activity has them."));
+  const isOverruled = notice.kind === "overruled" || (notice.kind === "held" && notice.user === me.user);
+  if (isOverruled) return void toast(tn(notice.count, "{n} of your changes does not show. Activity has it.", "{n} of your changes do not show. Activity has them."));
 
   // The user's own changes have their own toasts.
   if ((notice.by ?? notice.author ?? notice.user) === me.user) return;

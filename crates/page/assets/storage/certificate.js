@@ -5,8 +5,6 @@ import { confirm } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { t } from "../core/language.js";
 
-const REFUSED = /^no secure connection to .+; its SHA-256 fingerprint is ([\dA-F:]{95})$/; // untranslated
-
 /**
  * Sends the fields of a command that names a vault. If the user confirms a certificate, sends them again with its fingerprint.
  * @template T
@@ -18,8 +16,8 @@ export async function withCertificateQuestion(fields, send) {
   try {
     return await send(fields);
   } catch (error) {
-    const fingerprint = error instanceof ApiError && REFUSED.exec(error.message)?.[1];
-    if (!fingerprint) throw error;
+    if (!(error instanceof ApiError) || error.reason?.kind !== "unknown_certificate") throw error;
+    const fingerprint = String(error.reason.fingerprint);
 
     const text = [
       h("p", null, t("This server’s certificate is unknown, or has changed. Compare its SHA-256 fingerprint with the one that the server itself shows.")),

@@ -30,7 +30,7 @@ function cautionText(caution) {
 export const cautionLines = (cautions = []) => cautions.map((caution) => h("p", { class: "problem" }, cautionText(caution)));
 
 /** Whether a failure says that a web space is not set up for answers. @param {unknown} failure */
-export const isAboutSending = (failure) => failure instanceof ApiError && /reference\/visitor-uploads|CORS/.test(failure.hint ?? "");
+export const isAboutSending = (failure) => failure instanceof ApiError && failure.reason?.kind === "not_set_up_for_answers";
 
 /** @param {import("../../replies.js").SendingResult} result */
 function sendingLine({ problem }) {

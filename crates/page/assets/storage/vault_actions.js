@@ -102,7 +102,7 @@ async function remove(api, { name, library, shared }, isCurator) {
       try {
         return await api.run("remove-vault", fields, null, options);
       } catch (error) {
-        const needsConsent = error instanceof ApiError && error.code === "usage" && error.hint.includes("--yes");
+        const needsConsent = error instanceof ApiError && error.reason?.kind === "only_copy_in_vault";
         if (!needsConsent) throw error;
 
         if (!(await confirmOnlyCopies(name, error))) return null;

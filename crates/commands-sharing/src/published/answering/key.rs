@@ -29,6 +29,7 @@ pub(crate) fn read(file: &Path, context: &Context<'_>) -> Result<Credentials> {
 pub(super) fn only_for_buckets() -> Failure {
     let hint = "a web server needs a rule instead: see docs/reference/visitor-uploads.md";
     Failure::new(Code::Usage, "only a bucket has a second key for answers", hint)
+        .because(Reason::NotSetUpForAnswers)
 }
 
 /// A damaged file counts as none: the probe then asks for the key again, if it is needed.

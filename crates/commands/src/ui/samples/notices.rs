@@ -85,6 +85,7 @@ pub(in crate::ui) fn notices() -> Vec<Notice> {
         News::MoreChanges { count: 1203, by: s("bob") },
         News::Warning { text: s(HOSTILE_TEXT) },
         News::NameChanged { text: s(HOSTILE_TEXT) },
+        News::Overruled { count: 2, text: s(HOSTILE_TEXT) },
     ];
     let at = || s("2026-11-21T08:30:00Z");
     news.into_iter()
