@@ -252,7 +252,7 @@ class Story:
         bob("purge", purged.name, "--yes")
         bob("web-space", space.folder, "--url", space.url)
         tv_id, tv_photos = let_tv_in(bob)
-        link, guest, phone = bob("publish", "--add"), bob("guest-link"), bob("connect", "phone", "--album", "trip")
+        link, guest, phone = bob("publish", "--add"), bob("guest-link"), bob("connect", "phone", "--yes", "--album", "trip")
 
         sender = Sender(link["url"], "visitor")
         published = {path for path in files_in(space.folder) if "in" not in path.parts}

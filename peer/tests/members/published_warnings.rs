@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::vaults::begin;
-use crate::world::{Home, World};
+use crate::world::{Home, World, wait_for};
 
 /// Nothing can listen on port 0.
 const PUBLISH: [&str; 4] = ["publish", "space", "--url", "http://127.0.0.1:0"];
@@ -68,6 +68,46 @@ fn each_link_warns_of_the_edits_that_change_its_own_selection() {
     alice.ok(&words("tag best photo4.bmp"));
     assert_no_warning(&alice, "untag best photo4.bmp");
     assert_no_warning(&alice, "remove-image photo4.bmp");
+}
+
+#[test]
+fn a_link_is_behind_until_its_update_has_succeeded() {
+    let world = World::new();
+    let alice = begin(&world);
+    alice.ok(&words("add-image photo1.bmp photo2.bmp"));
+    let link = publish(&alice, &[]);
+    let _up = alice.up(&[]);
+
+    assert_no_warning(&alice, "remove-image photo1.bmp");
+    assert_eq!(alice.json(&["published"])["links"][0]["images"], 1, "the reply has waited for it");
+
+    std::fs::rename(world.path("space"), world.path("unmounted")).unwrap();
+    assert_warning(&alice, "remove-image photo2.bmp", &link);
+}
+
+#[test]
+fn a_lower_role_names_the_links_that_end_and_a_higher_one_does_not_open_them() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    let links = [publish(&bob, &[]), bob.json(&["guest-link"])["id"].clone()];
+    publish(&alice, &[]);
+    world.sync(&["alice", "bob"]);
+
+    // Bob's computer learns of both changes at once.
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    let lowered = alice.json(&words("set-role bob viewer"));
+    let ending = lowered["ending_links"].as_array().unwrap();
+    assert!(ending.len() == 2 && ending.iter().all(|link| links.contains(&link["link"])), "{lowered}");
+
+    assert!(alice.json(&words("set-role bob contributor"))["ending_links"].is_null());
+    for link in alice.json(&["members"])["published"].as_array().unwrap() {
+        assert_eq!(link["is_ending"] == true, link["by"] == "bob", "{link}");
+    }
+
+    let _bob = bob.up(&[]);
+    let is_only_alices = || alice.json(&["members"])["published"].as_array().unwrap().len() == 1;
+    wait_for("the end of bob's links", || is_only_alices().then_some(()));
 }
 
 #[test]

@@ -30,33 +30,31 @@ fn no_code_looks_for_literal_words_in_a_failure() {
     assert_eq!(offences, [ALLOWED], "give the failure a messages::Cause");
 }
 
-/// JavaScript cannot share a constant with Rust, so this test holds the two sides together.
 #[test]
-fn the_hints_have_the_words_that_the_gallery_looks_for() {
-    const PROBE: &str = "crates/answers/src/mailbox/probe.rs";
-    const SHARED: [(&str, &str, &str); 8] = [
-        ("--yes", "storage/vault_actions.js", "crates/commands-members/src/vaults/remove_vault.rs"),
-        ("reference/visitor-uploads", "storage/guide.js", PROBE),
-        ("CORS", "storage/guide.js", PROBE),
-        ("no secure connection to", "storage/certificate.js", "crates/remote/src/server/mod.rs"),
-        ("; its SHA-256 fingerprint is ", "storage/certificate.js", "crates/remote/src/server/mod.rs"),
-        ("the album again lists", "core/wording.js", "crates/commands-core/src/changes/effects.rs"),
-        (
-            "the album shows the same as before",
-            "core/wording.js",
-            "crates/commands-upkeep/src/history/undo.rs",
-        ),
-        ("shown version", "core/wording.js", "crates/commands-core/src/changes/notes.rs"),
-    ];
-    let code = shipped_code();
+fn no_script_of_the_pages_looks_for_words_in_a_text_of_the_node() {
+    const TEXTS: [&str; 5] = ["message", "hint", "did", "warning", "why"];
+    // It decides nothing: it takes the commands and flags out of a text that is shown.
+    const ALLOWED: &str = "terminal_talk.js";
 
-    for (words, reader, writer) in SHARED {
-        let script = std::fs::read_to_string(root().join("crates/page/assets").join(reader)).unwrap();
-        assert!(script.replace("\\/", "/").contains(words), "{reader} no longer looks for {words:?}");
+    let mut offences = Vec::new();
+    for folder in std::fs::read_dir(root().join("crates/page/assets")).unwrap() {
+        for file in std::fs::read_dir(folder.unwrap().path()).into_iter().flatten() {
+            let file = file.unwrap();
+            let script = std::fs::read_to_string(file.path()).unwrap_or_default();
+            let code = script.replace("(error.", "(").replace("(failure.", "(");
 
-        let is_written = code.iter().any(|(path, code)| path == writer && code.contains(words));
-        assert!(is_written, "{reader} looks for {words:?}, which {writer} no longer writes");
+            let is_searched = |text: &str| {
+                let by_method = ["includes", "startsWith", "endsWith", "match", "replace"];
+                let by_pattern = [format!(".test({text}"), format!(".exec({text}")];
+                by_method.iter().any(|method| code.contains(&format!("{text}.{method}(")))
+                    || by_pattern.iter().any(|search| code.contains(search))
+            };
+            if TEXTS.into_iter().any(is_searched) {
+                offences.push(file.file_name());
+            }
+        }
     }
+    assert_eq!(offences, [ALLOWED], "give the failure a messages::Reason, or the reply a key");
 }
 
 /// The gallery words a failure by its reason, and the manual lists the reasons for scripts.

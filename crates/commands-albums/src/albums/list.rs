@@ -9,6 +9,7 @@ use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
 use crate::albums::succession_notes::{self, leaves_me_out, open_offers};
 use crate::albums::succession_texts::SuccessionNote;
+use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::announcements::{Publication, links_text};
 use commands_core::prelude::*;
 use commands_core::selection::twins;
@@ -177,7 +178,7 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
             images: Some(album.image_count() as u64),
             distinct: None,
             about: AboutAlbum::of(album),
-            links: Publication::all_of(album, |user| node.name_of(user)),
+            links: AlbumAudience::of(node, album).links,
         };
         (album.id(), entry)
     }));

@@ -8,7 +8,8 @@ use node::vaults::{LinkState, links_of};
 
 use super::succession_texts::{SuccessionKind as Kind, SuccessionNote};
 use commands_core::common::holders::gone_on_from;
-use commands_core::entrances::announcements::{Publication, links_text};
+use commands_core::entrances::AlbumAudience;
+use commands_core::entrances::announcements::links_text;
 use commands_core::prelude::*;
 
 /// The database's space that has, for each successor, the users whom `continue-album` has named as removed or left out.
@@ -411,7 +412,7 @@ fn of_links_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<Su
         return None;
     }
 
-    let mut links = Publication::all_of(archive, |user| node.name_of(user));
+    let mut links = AlbumAudience::of(node, archive).links;
     links.retain(|link| is_heir || link.by == node.name_of(&me));
     let mut invitations = links_of(archive);
     invitations.retain(|link| link.state == LinkState::Open && (is_heir || link.stated.author.user() == me));

@@ -2,7 +2,7 @@
 
 use super::add_image::{AddImage, AddedImages, FoundBy};
 use crate::albums::create_album::create;
-use commands_core::entrances::announcements::Publication;
+use commands_core::entrances::AlbumAudience;
 use commands_core::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -75,10 +75,7 @@ async fn find_private_album(node: &Handle, name: &str) -> Result<Option<AlbumId>
         let is_meant = |album: &&Album| album.name() == name && !node::albums::has_quit(node, &album.id());
         let Some(album) = node.engine.albums().find(is_meant) else { return Ok(None) };
 
-        let is_other = |user: UserId| Some(user) != node.user();
-        let has_other_member =
-            album.members().any(|member| member.role > Role::None && is_other(member.user));
-        if has_other_member || !Publication::following(node, album).is_empty() {
+        if !AlbumAudience::of_new_photos(node, album).is_empty() {
             let message = format!("other people can see the album {name:?}; nothing was added");
             let hint = "rename the folder; or add it to that album, without --as-albums";
             return Err(Failure::new(Code::Exists, message, hint));

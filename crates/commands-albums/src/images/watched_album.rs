@@ -10,7 +10,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use super::watch_folder::{albums_with_files_of, has_watched_for};
-use commands_core::common::transfers::has_other_members;
+use commands_core::entrances::AlbumAudience;
 use commands_core::prelude::*;
 use commands_core::settings::{FolderBinding, Settings};
 
@@ -191,8 +191,9 @@ async fn album_by_files(
 
 fn choose_without_files(node: &Snapshot, named: Option<AlbumId>, fallback: Fallback) -> Result<AlbumId> {
     let is_own = |id: AlbumId| node.engine.album(&id).is_some_and(|album| album.owner() == node.user());
-    let is_private =
-        |id: AlbumId| node.engine.album(&id).is_some_and(|album| !has_other_members(node, album));
+    let is_private = |id: AlbumId| {
+        node.engine.album(&id).is_some_and(|album| AlbumAudience::of_new_photos(node, album).is_empty())
+    };
     let is_only_album = node.engine.albums().count() == 1;
 
     let guess = match (fallback, named) {

@@ -24,6 +24,9 @@ pub struct Warnings {
     /// The published links that still show what the command has taken away.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub still_shown: Vec<StillShown>,
+    /// The links and TVs that have to end because of the command, and whose computers have not confirmed that.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ending_links: Vec<EndingLink>,
 }
 
 impl Warnings {
@@ -33,6 +36,7 @@ impl Warnings {
         notes.extend(self.match_doubts.iter().map(|doubt| format!("warning: {}\n", clean(doubt))));
         notes.extend(self.tie.iter().map(Tie::line));
         notes.extend(self.still_shown.iter().map(StillShown::line));
+        notes.extend(self.ending_links.iter().map(EndingLink::line));
         notes.extend(
             self.heir_warning
                 .iter()
@@ -55,7 +59,7 @@ pub struct StillShown {
     pub link: String,
     pub by: String,
     pub host: String,
-    /// Whether this computer keeps the link, and cannot update it now.
+    /// Whether this computer keeps the link, and has not been able to update it yet.
     pub is_here: bool,
     /// The name of the other computer that keeps it, if that is known.
     pub computer: Option<String>,
@@ -70,13 +74,31 @@ impl StillShown {
         let shows = if self.is_certain { "still shows" } else { "may still show" };
 
         let until = match &self.computer {
-            _ if self.is_here => "this computer reaches its web space".to_owned(),
+            _ if self.is_here => "this computer has updated it".to_owned(),
             Some(name) => {
                 format!("the computer \"{}\" is on and has synced", shorten(name, IMAGE_NAME_COLUMNS))
             }
             None => format!("{by}'s computer is on and has synced"),
         };
         format!("{by}'s link at {host} {shows} what was removed, until {until}\n")
+    }
+}
+
+/// A link or a TV that was open before a command.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct EndingLink {
+    /// The link's id, its maker and its album.
+    pub link: String,
+    pub by: String,
+    pub album: String,
+    /// As in `bob's guest link`.
+    pub text: String,
+}
+
+impl EndingLink {
+    fn line(&self) -> String {
+        let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
+        format!("in {album}, {} has to end; it works until its computer hears of that\n", clean(&self.text))
     }
 }
 

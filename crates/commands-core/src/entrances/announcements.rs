@@ -12,7 +12,7 @@
 
 use crdt::note::{Field, Note, NoteView};
 
-use super::time_text;
+use super::{AlbumAudience, time_text};
 use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
 use crate::outsiders::cuts::Lineage;
 use crate::outsiders::is_edited;
@@ -53,8 +53,8 @@ pub struct Publication {
 }
 
 impl Publication {
-    /// The links by which outsiders may see an album now, the oldest first.
-    pub fn all_of(album: &Album, name_of: impl Fn(&UserId) -> String) -> Vec<Self> {
+    /// The links by which outsiders may see an album, the oldest first.
+    pub(super) fn all_of(album: &Album, now: u64, name_of: &dyn Fn(&UserId) -> String) -> Vec<Self> {
         let mut notes_by_link: BTreeMap<(String, UserId), Vec<Note>> = BTreeMap::new();
         for NoteView { user, note, .. } in album.publications() {
             notes_by_link.entry((id_in(&note.key).to_owned(), user)).or_default().push(note);
@@ -64,7 +64,7 @@ impl Publication {
         for ((id, maker), notes) in notes_by_link {
             let terms: Vec<&str> = notes.iter().flat_map(|note| note.key.split(' ').skip(1)).collect();
             let until = terms.iter().find_map(|term| term.strip_prefix(UNTIL)?.parse::<u64>().ok());
-            if until.is_some_and(|until| until <= clock_ms()) {
+            if until.is_some_and(|until| until <= now) {
                 continue;
             }
 
@@ -91,9 +91,7 @@ impl Publication {
 
     /// Those of an album's links that may show a photo which is added now.
     pub fn following(node: &Snapshot, album: &Album) -> Vec<Self> {
-        let mut links = Self::all_of(album, |user| node.name_of(user));
-        links.retain(|link| !link.is_ending && !link.is_chosen);
-        links
+        AlbumAudience::of_new_photos(node, album).links
     }
 
     /// The album's links, if it shows an edit for one of these photos. Whatever replaces that edit may show more than it did, as
@@ -107,7 +105,7 @@ impl Publication {
             return Vec::new();
         }
 
-        let mut links = Self::all_of(album, |user| node.name_of(user));
+        let mut links = AlbumAudience::of(node, album).links;
         links.retain(|link| !link.is_ending);
         links
     }
@@ -115,7 +113,7 @@ impl Publication {
     /// Names the links that other members serve, with programs that may be older.
     pub fn names_of_others(node: &Snapshot, album: &Album) -> Vec<MembersLink> {
         let me = node.user().map(|me| node.name_of(&me));
-        let links = Self::all_of(album, |user| node.name_of(user));
+        let links = AlbumAudience::of(node, album).links;
         let of_others = links.into_iter().filter(|link| Some(&link.by) != me.as_ref());
         of_others.map(|link| MembersLink { link: link.short_text(), by: link.by }).collect()
     }
@@ -296,6 +294,16 @@ pub async fn retract(node: &Handle, album: String, id: String, retraction: Retra
             Retraction::Confirmation => Origin::Background,
         };
         edit_by(node, origin, album.id(), Vec::new(), notes.iter().map(|view| view.id).collect())
+    };
+    wait_until_stored(node.with(write).await??).await
+}
+
+/// Takes the permits from the links of a member who may no longer have any. Otherwise a higher role would open them again.
+pub async fn end_links_of(node: &Handle, album: AlbumId, maker: UserId) -> Result<()> {
+    let write = move |node: &mut Node| {
+        let notes = album_here(node, album)?.publications();
+        let permits = notes.iter().filter(|view| view.user == maker && is_permit(&view.note.key));
+        edit_by(node, Origin::Background, album, Vec::new(), permits.map(|view| view.id).collect())
     };
     wait_until_stored(node.with(write).await??).await
 }

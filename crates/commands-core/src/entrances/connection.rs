@@ -41,6 +41,9 @@ pub struct DavConnection {
     pub maker: String,
     pub label: Option<String>,
     pub may_see: bool,
+    /// Whether its user has not agreed that others see what it sends. Its files wait while its album has an audience.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_private: bool,
     pub made: u64,
     pub last_seen: Option<u64>,
     /// One that has ended is remembered while its folder has files.

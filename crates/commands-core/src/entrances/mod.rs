@@ -8,6 +8,7 @@
 //! phone that was paired by address, not by name, has to be paired anew when the computer gets another address.
 
 pub mod announcements;
+mod audience;
 pub mod away;
 mod certificate;
 mod connection;
@@ -27,6 +28,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use data_encoding::HEXLOWER;
 use rand::RngCore as _;
 
+pub use self::audience::AlbumAudience;
 pub use self::away::{AwayPass, ProxyWish, path_of_person};
 pub use self::certificate::Certificate;
 pub use self::connection::{ConnectionKind, DavConnection, Ending};

@@ -20,7 +20,8 @@ pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<Uncovered
         Revealed::CutParts(find_photos) => find_photos(node),
         Revealed::Album(SharedAlbum::Named(album)) => uncovered_by_sharing(node, album.as_deref()),
         // Outsiders do not get what another album hides.
-        Revealed::Album(SharedAlbum::OfLink(_) | SharedAlbum::ForOutsiders(_)) | Revealed::Nothing => {
+        Revealed::Album(SharedAlbum::OfLink(_) | SharedAlbum::ForOutsiders(_)) => Ok(Vec::new()),
+        Revealed::Album(SharedAlbum::ForNewPhone(_) | SharedAlbum::OfPhone(_)) | Revealed::Nothing => {
             Ok(Vec::new())
         }
     };

@@ -58,10 +58,14 @@ impl Undoing {
                     warnings.still_shown.push(link.clone());
                 }
             }
+            warnings.ending_links.extend(reply.warnings.ending_links.iter().cloned());
             warnings.heir_warning = warnings.heir_warning.or_else(|| reply.warnings.heir_warning.clone());
 
             let undone: UndoReport = reply.take()?;
             report.did = outcome_text(&undone);
+            report.effect = report.effect.max(Some(undone.effect()));
+            report.lacks_originals |=
+                undone.did.iter().any(|effect| matches!(effect, Effect::WithoutCopy(_)));
             report.album = undone.album;
             report.done += undone.did.iter().map(changed_images).sum::<u64>();
             report.later_work.extend(undone.later_work);

@@ -11,7 +11,7 @@ use commands_core::entrances::announcements::Publication;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 use commands_editing::editing::filter::{FilterRemarks, FilteredImages};
-use commands_upkeep::history::undo::effects_of;
+use commands_upkeep::history::undo::{UndoEffect, effects_of};
 use commands_upkeep::purge::restore::RestoredImages;
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -35,6 +35,11 @@ pub struct ChangeReport {
     /// After an undo: the later work that it has touched.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_work: Vec<TouchedWork>,
+    /// After an undo: what it has come to, and whether photos have come back whose originals no computer is known to have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<UndoEffect>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_originals: bool,
     #[serde(flatten)]
     pub remarks: FilterRemarks,
 }

@@ -16,7 +16,7 @@ use crate::vaults::add_library::free_name;
 use crate::vaults::waiting::{self, Until};
 use commands_core::common::held_work::HeldWork;
 use commands_core::common::open_purges::OpenPurge;
-use commands_core::entrances::announcements::Publication;
+use commands_core::entrances::AlbumAudience;
 use commands_core::prelude::*;
 
 const OPENED_AT_ONCE: usize = 4;
@@ -279,7 +279,7 @@ impl FoundVaults {
 /// The links that the albums know this user to have published, in words.
 fn published_links(node: &Snapshot) -> Vec<String> {
     let own_name = node.user().map(|user| node.name_of(&user));
-    let links = node.engine.albums().flat_map(|album| Publication::all_of(album, |user| node.name_of(user)));
+    let links = node.engine.albums().flat_map(|album| AlbumAudience::of(node, album).links);
 
     links
         .filter(|link| !link.is_guest_link && Some(&link.by) == own_name.as_ref())

@@ -2,6 +2,7 @@
 //!
 //! Effects of `members`: none.
 
+use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::announcements::Publication;
 use commands_core::prelude::*;
 
@@ -100,7 +101,7 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
         album: album.name().to_owned(),
         owner: owner.map(|owner| node.name_of(&owner)).unwrap_or_default(),
         members: members.into_iter().map(|(_, entry)| entry).collect(),
-        published: Publication::all_of(album, |user| node.name_of(user)),
+        published: AlbumAudience::of(node, album).links,
     })
 }
 

@@ -14,6 +14,7 @@ use crate::people::remove_user::OtherAlbums;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 use commands_core::common::named::find_member;
 use commands_core::common::shut_out_receipt::ShutOutReceipt;
+use commands_core::entrances::announcements::end_links_of;
 use commands_core::prelude::*;
 
 /// A role that can be given to a member. Another owner takes a successor (`commands_upkeep::succession`).
@@ -211,6 +212,10 @@ pub(super) async fn change_role_of(
     };
     let change = node.with(write_change).await??;
     let is_lowered = change.role < change.was;
+    if is_lowered && role < Role::Contributor {
+        // Who has lowered their own role can no longer write this. The role alone then ends their links.
+        let _ = Box::pin(end_links_of(node, id, user)).await;
+    }
 
     let mut membership = change.announce(node).await?;
     if is_lowered {

@@ -13,6 +13,7 @@ use super::sent_files::album_with;
 use commands_albums::images::add_image::stated::Stated;
 use commands_albums::images::add_image::{AddImage, AddedImages, FoundBy};
 use commands_albums::images::watch_folder::is_fault_of_file;
+use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::prelude::*;
 use commands_core::selection::camera_facts;
@@ -28,6 +29,8 @@ pub struct AddReceived {
     /// The connection's label, and the albums whose place its album has taken.
     pub label: Option<String>,
     pub former_albums: Vec<String>,
+    /// Whether nobody else may see the files.
+    pub is_private: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -181,7 +184,16 @@ impl Command for AddReceived {
         let strip_gps = node.strip_gps.is_on().await;
         let album = self.album.clone().unwrap_or_default();
         let maker = self.maker.clone();
-        let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+        let is_private = self.is_private;
+        let find_album = move |node: &mut Node| {
+            let album = shared_album(node, &album, &maker)?;
+            if is_private && !AlbumAudience::of_new_photos(node, album).is_empty() {
+                let message = "others can see its album now; to agree to that, renew the connection";
+                return Err(Failure::new(Code::Usage, message, "\0/connections names them"));
+            }
+            Ok(album.id())
+        };
+        let id = node.with(find_album).await??;
 
         let folder = self.folder.clone();
         let files = self.files.clone();

@@ -9,8 +9,9 @@ use super::connections::{ConnectionEntry, entries};
 use commands_albums::albums::create_album::CreateAlbum;
 use commands_core::entrances::shared_album::{require_right, shared_album};
 use commands_core::entrances::{
-    Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
-    change_record, checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
+    AlbumAudience, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE,
+    URL_COLUMNS, change_record, checked_label, folder_of, lan_address, new_secret, secret_hash,
+    unserved_note,
 };
 use commands_core::prelude::*;
 
@@ -58,6 +59,9 @@ pub struct Connect {
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     #[arg(skip)]
     pub no_lan: bool,
+    /// Whether `--yes` was given. For an album that is named, it also covers those who get to see it later.
+    #[arg(skip)]
+    pub is_agreed: bool,
 }
 
 impl Typed for Connect {
@@ -107,10 +111,6 @@ fn new_password() -> String {
     [(); 4].map(|()| (0..5).map(letter).collect::<String>()).join("-")
 }
 
-fn has_one_member(album: &Album) -> bool {
-    album.members().filter(|member| member.role > Role::None).count() == 1
-}
-
 /// Ids of the albums that phones were connected to, the newest last. Older programs noted them only in the connections.
 fn albums_of_phones(record: &Record) -> Vec<String> {
     let phones = record.connections.iter().filter(|connection| connection.kind == ConnectionKind::Phone);
@@ -157,7 +157,7 @@ fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Resul
 }
 
 /// The id of the last of the `earlier` albums that is still private, whatever it is called now. Else that of `camera`, which is
-/// made if need be. If an album of that name has other members, it is `camera 2`, and so on.
+/// made if need be. If others see an album of that name, it is `camera 2`, and so on.
 async fn private_album(
     node: &Handle,
     maker: String,
@@ -165,8 +165,10 @@ async fn private_album(
     progress_sender: &ProgressSender,
 ) -> Result<String> {
     let choose = move |node: &mut Node| {
-        let is_private =
-            |album: &&Album| has_one_member(album) && shared_album(node, &album.id().hex(), &maker).is_ok();
+        let is_private = |album: &&Album| {
+            let may_add = shared_album(node, &album.id().hex(), &maker).is_ok();
+            may_add && AlbumAudience::of_new_photos(node, album).is_empty()
+        };
         let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(&AlbumId::from_hex(id)?));
         if let Some(album) = earlier.find(is_private) {
             return (Some(album.id().hex()), album.name().to_owned(), node.current_album);
@@ -195,12 +197,21 @@ async fn private_album(
 impl Command for Connect {
     const NAME: &str = "connect";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| match (request.kind, &request.renew) {
+        (ConnectionKind::Phone, Some(id)) => Some(SharedAlbum::OfPhone(id.clone())),
+        (ConnectionKind::Phone, None) => request.album.clone().map(SharedAlbum::ForNewPhone),
+        // Each file is put into a folder on purpose.
+        (ConnectionKind::Folder, _) => None,
+    });
 
     type Reply = NewConnection;
 
+    fn agree(&mut self) {
+        self.is_agreed = self.album.is_some();
+    }
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Connect { kind, album, label, see, by_address, no_lan, renew } = self;
+        let Connect { kind, album, label, see, by_address, no_lan, renew, is_agreed } = self;
         let strip_gps = node.strip_gps.is_on().await;
         let is_renewed = renew.is_some();
         let (label, is_phone) = (checked_label(label)?, kind == ConnectionKind::Phone);
@@ -210,7 +221,7 @@ impl Command for Connect {
             album.map(|album| require_right(node, album)).transpose()?;
             Ok::<_, Failure>((
                 album.map(|album| album.id().hex()),
-                album.is_none_or(has_one_member),
+                album.is_none_or(|album| AlbumAudience::of_new_photos(node, album).is_empty()),
                 user.hex(),
                 node.lan_address,
                 node.config.mdns,
@@ -271,6 +282,7 @@ impl Command for Connect {
                 maker,
                 label,
                 may_see: see || !is_phone,
+                is_private: is_phone && is_private && !is_agreed,
                 made: clock_ms(),
                 last_seen: None,
                 ended: None,

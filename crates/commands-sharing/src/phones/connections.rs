@@ -7,8 +7,8 @@ use node::health::jobs::JobKind;
 
 use super::received::warnings::Condition;
 use commands_core::entrances::{
-    ConnectionKind, Ending, GalleryFolder, Record, URL_COLUMNS, change_record, folder_of, time_text,
-    unserved_note,
+    AlbumAudience, ConnectionKind, Ending, GalleryFolder, Record, URL_COLUMNS, change_record, folder_of,
+    time_text, unserved_note,
 };
 use commands_core::prelude::*;
 
@@ -61,6 +61,8 @@ pub struct ConnectionEntry {
     /// The album that gets its files.
     pub album: Option<String>,
     pub album_id: Option<String>,
+    /// Who else sees them there; `null` if the album takes none.
+    pub audience: Option<AlbumAudience>,
     /// Number of that album's members, and of its images that are not known to be on two machines.
     pub members: u64,
     pub unsafe_images: u64,
@@ -86,6 +88,9 @@ pub struct ConnectionEntry {
     /// The last 20.
     pub refused: Vec<RefusedUpload>,
     pub warnings: Vec<String>,
+    /// The warning that nothing answers at its address although calotype runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unserved_warning: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -138,7 +143,9 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
             if is_closed {
                 continue;
             }
-            entry.members = album.members().filter(|member| member.role > Role::None).count() as u64;
+            let audience = AlbumAudience::of_new_photos(node, album);
+            entry.members = audience.others.len() as u64 + 1;
+            entry.audience = Some(audience);
             let custody = Custody::of(node, album);
             let at_risk = album.entry_refs().filter(|entry| !custody.verdict(&entry.file()).is_safe());
             entry.unsafe_images = at_risk.count() as u64;
@@ -151,7 +158,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
 impl ConnectionEntry {
     /// Without what only the node knows of the album. Blocks.
     fn read(folder: &GalleryFolder, record: &Record, condition: Condition) -> Self {
-        let warnings = condition.warning_texts();
+        let (unserved_warning, warnings) = condition.split_warning_texts();
         let Condition { connection, summary, file_count, .. } = condition;
         let tree = folder.tree(&connection.id);
         let reach = match connection.entrance().is_in_lan() {
@@ -165,6 +172,7 @@ impl ConnectionEntry {
             label: connection.label.clone(),
             album: connection.album.as_deref().map(human::short_id),
             album_id: connection.album.clone(),
+            audience: None,
             members: 0,
             unsafe_images: 0,
             may_see: connection.may_see,
@@ -180,6 +188,7 @@ impl ConnectionEntry {
             kept: file_count.min(summary.kept),
             kept_in: tree.files().display().to_string(),
             warnings,
+            unserved_warning,
             refused: summary
                 .refused
                 .into_iter()
@@ -190,10 +199,10 @@ impl ConnectionEntry {
 
     /// Such as `adds to camera (only you)`.
     pub(super) fn rights_text(&self) -> String {
-        let who = match self.members {
-            0 => "not here any more".to_owned(),
-            1 => "only you".to_owned(),
-            count => format!("all its {count} members see what comes"),
+        let who = match &self.audience {
+            None => "not here any more".to_owned(),
+            Some(audience) if audience.is_empty() => audience.text(),
+            Some(audience) => format!("seen by {}", audience.text()),
         };
         let adds = self
             .album
@@ -228,7 +237,8 @@ impl ConnectionEntry {
         lines.extend(counts.map(|(count, what)| format!("{} {what}", human::count(*count, "file", "files"))));
         let cut = |text: &str| shorten(text, REASON_COLUMNS);
         lines.extend(self.refused.iter().map(|it| format!("refused {}: {}", cut(&it.path), cut(&it.why))));
-        lines.extend(self.warnings.iter().map(|warning| paint.bold(&cut(warning))));
+        let warnings = self.warnings.iter().chain(&self.unserved_warning);
+        lines.extend(warnings.map(|warning| paint.bold(&cut(warning))));
         format!(
             "{}  {name}: {rights}\n  {}\n",
             paint.bold(&shorten(&self.id, USER_NAME_COLUMNS)),

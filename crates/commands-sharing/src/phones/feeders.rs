@@ -1,15 +1,74 @@
 //! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
-//! connections. Such a request says so itself (`Command::REVEALS`).
+//! connections, and one that connects a phone first names the album's audience. Such a request says so itself (`Command::REVEALS`).
+//! An album may also be shared from another computer, where nobody is asked. The files of a phone then wait (`add_received.rs`).
 //!
 //! Effects of `Feeders`: none.
 
 use super::connections::{ConnectionList, entries};
-use commands_core::entrances::{ConnectionKind, Record, folder_of};
+use commands_core::entrances::{AlbumAudience, ConnectionKind, Record, change_record, folder_of};
 use commands_core::prelude::*;
 use commands_core::reveals::Revealed;
 
 /// Most connections that the warning names.
 const NAMED_MAX: usize = 5;
+
+/// That a request lets others see what phones send.
+pub struct PhoneWarning {
+    /// What the user has to know.
+    pub text: String,
+    pub prompt: &'static str,
+    /// Ids of the connections for which a yes counts from then on.
+    connections: Vec<String>,
+}
+
+impl PhoneWarning {
+    /// `None` also for a wrong album or id, which the command itself reports.
+    pub async fn by(request: &Request, node: &Handle, progress_sender: &ProgressSender) -> Option<Self> {
+        if let Some(feeders) = Feeders::before(request) {
+            let list = feeders.run(node, progress_sender).await.ok()?;
+            let text = Feeders::warning(&list)?;
+            let connections = list.connections.into_iter().map(|entry| entry.id).collect();
+            return Some(PhoneWarning { text, prompt: "Share it?", connections });
+        }
+
+        let shared = match request.revealed() {
+            Revealed::Album(shared) => shared,
+            Revealed::Nothing | Revealed::CutParts(_) => return None,
+        };
+        let (album, connections) = match shared {
+            SharedAlbum::ForNewPhone(album) => (album, Vec::new()),
+            SharedAlbum::OfPhone(id) => {
+                let folder = folder_of(node).await.ok()?;
+                let record = blocking(move || folder.read()).await.ok()?;
+                let mut private = record.connections.into_iter().filter(|phone| phone.is_private);
+                let phone = private.find(|phone| phone.id.eq_ignore_ascii_case(&id))?;
+                (phone.album?, vec![phone.id])
+            }
+            SharedAlbum::Named(_) | SharedAlbum::ForOutsiders(_) | SharedAlbum::OfLink(_) => return None,
+        };
+
+        let describe = move |node: &Snapshot| {
+            let album = node.album(Some(&album)).ok()?;
+            let audience = AlbumAudience::of_new_photos(node, album);
+            let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
+            let text = format!("all that the phone sends to {name} is seen by {}\n", audience.text());
+            (!audience.is_empty()).then_some(text)
+        };
+        let text = node.read_snapshot(describe).await.ok()??;
+        Some(PhoneWarning { text, prompt: "Connect it?", connections })
+    }
+
+    /// Notes the user's yes.
+    pub async fn accept(self, node: &Handle) -> Result<()> {
+        change_record(node, move |_, record| {
+            for connection in &mut record.connections {
+                connection.is_private &= !self.connections.contains(&connection.id);
+            }
+            Ok(())
+        })
+        .await
+    }
+}
 
 /// Asks for the open connections that add to an album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -27,6 +86,7 @@ impl Feeders {
                 Some(Feeders { album, link: None })
             }
             Revealed::Album(SharedAlbum::OfLink(link)) => Some(Feeders { album: None, link: Some(link) }),
+            Revealed::Album(SharedAlbum::ForNewPhone(_) | SharedAlbum::OfPhone(_)) => None,
             Revealed::Nothing | Revealed::CutParts(_) => None,
         }
     }

@@ -113,7 +113,7 @@ async fn look_at(node: &Handle, files: &LinkFiles, link: &Link) -> Look {
     Look { lifetime: link.lifetime(), album, is_current }
 }
 
-async fn update_unwatched(node: &Handle, files: &LinkFiles) -> Result<()> {
+pub(super) async fn update_unwatched(node: &Handle, files: &LinkFiles) -> Result<()> {
     let (progress_sender, _receiver) = mpsc::channel(1);
     update(node, files, &files.wait_for_turn().await?, Care::Changes, &progress_sender).await
 }

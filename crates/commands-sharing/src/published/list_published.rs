@@ -13,7 +13,7 @@ use super::update::{Care, LEFT_OUT_NAMED_MAX, forget, update};
 use super::view_link::ViewLink;
 use crate::published::answering::outside_album::OutsideAnswers;
 use commands_core::entrances::announcements::{Publication, Retraction, retract};
-use commands_core::entrances::{URL_COLUMNS, folder_of, time_text};
+use commands_core::entrances::{AlbumAudience, URL_COLUMNS, folder_of, time_text};
 use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::outsiders::left_out::LeftOut;
 use commands_core::prelude::*;
@@ -188,7 +188,7 @@ impl Command for Publications {
             let chosen = label.map(|label| node.album_id(Some(&label))).transpose()?;
             let albums = node.entered_albums.iter().filter(|id| chosen.is_none_or(|chosen| chosen == **id));
             let albums = albums.filter_map(|id| node.engine.album(id));
-            let told = albums.flat_map(|album| Publication::all_of(album, |user| node.name_of(user)));
+            let told = albums.flat_map(|album| AlbumAudience::of(node, album).links);
             Ok::<_, Failure>((chosen.map(|id| id.hex()), told.collect()))
         };
         let (chosen, elsewhere) = node.with(look).await??;
@@ -271,7 +271,7 @@ async fn end_elsewhere(node: &Handle, told: Publication, forgets: bool) -> Resul
 
     node.with(move |node| {
         let album = node.album(Some(&told.album_id)).ok()?;
-        Publication::all_of(album, |user| node.name_of(user)).into_iter().find(|link| link.id == told.id)
+        AlbumAudience::of(node, album).links.into_iter().find(|link| link.id == told.id)
     })
     .await
 }

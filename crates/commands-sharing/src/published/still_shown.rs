@@ -1,20 +1,22 @@
-//! Finds the published links that go on showing a picture after an edit has taken it off them.
+//! Finds what a command leaves outstanding on the links of an album: the links that have to end, and the published links that go on
+//! showing a picture after an edit has taken it off them.
 //!
-//! Only a link's own computer can update it. So two kinds of link lag behind an edit: those of other computers, and those of this
-//! computer that are *stuck*, because it is offline or their last update has failed. For each of these, what it selects before a
-//! command is compared with what it selects afterwards. No command has to say that it may take photos off a link.
+//! A link is behind until its update has succeeded, and only its own computer can update it. What a link selects before a command is
+//! compared with what it selects afterwards. So no command has to say that it may take photos off a link.
 
 use crdt::note::Field;
 use publish::Site;
+use tokio::time::{Instant, timeout_at};
 
+use super::keeper::update_unwatched;
 use super::link::{Link, LinkFiles};
 use super::list_published::LinkState;
 use super::space::WebSpace;
 use super::wanted::Sifted;
 use commands_core::changes::link_notes::id_in;
-use commands_core::command::StillShown;
+use commands_core::command::{EndingLink, StillShown};
 use commands_core::entrances::announcements::Publication;
-use commands_core::entrances::folder_of;
+use commands_core::entrances::{AlbumAudience, folder_of};
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
@@ -22,19 +24,24 @@ use commands_core::selection::select::SelectFlags;
 /// The files that the visitors of a link see, each with the photo for which it is shown.
 type ShownFiles = BTreeMap<BlobHash, BlobHash>;
 
-/// The albums with links that lag behind, as they were before a command ran. A command may edit others than the one that it names.
+/// How long a reply waits for the updates that take photos off this computer's links. They go on after that.
+const UPDATE_WAIT: Duration = Duration::from_secs(3);
+
+/// The albums with links, as they were before a command ran. A command may edit others than the one that it names.
 pub struct ShownBefore {
     albums: Vec<AlbumBefore>,
+    /// The links and TVs that did not have to end.
+    open_links: Vec<Publication>,
 }
 
 struct AlbumBefore {
     /// A clone is cheap. It is read only if the command edits this album.
     album: Album,
     links_elsewhere: Vec<StillShown>,
-    stuck_links: Vec<StuckLink>,
+    own_links: Vec<OwnLink>,
 }
 
-struct StuckLink {
+struct OwnLink {
     warning: StillShown,
     files: LinkFiles,
     link: Link,
@@ -43,35 +50,43 @@ struct StuckLink {
 }
 
 impl ShownBefore {
-    /// `None` if no link lags behind. In a home without published links, this reads no photo and no file.
+    /// `None` if no album has a link. Then this reads no photo and no file.
     pub async fn read(node: &Handle, progress_sender: &ProgressSender) -> Option<Self> {
-        let published = node.with(|node| published_albums(node)).await.ok()?;
-        if published.is_empty() {
+        let read = |node: &mut Node| (published_albums(node), all_links(node));
+        let (published, mut open_links) = node.with(read).await.ok()?;
+        if open_links.is_empty() {
             return None;
         }
+        open_links.retain(|link| !link.is_ending);
 
-        let own_links = LinkFiles::all(&folder_of(node).await.ok()?).await;
+        let all_files = LinkFiles::all(&folder_of(node).await.ok()?).await;
         let mut albums = Vec::new();
         for (album, links) in published {
             let mut links_elsewhere = Vec::new();
-            let mut stuck_links = Vec::new();
+            let mut own_links = Vec::new();
             for link in links {
-                let own_files = own_links.iter().find(|files| files.id == link.link).cloned();
-                match own_files {
-                    Some(files) => {
-                        let stuck = StuckLink::read(node, files, link, progress_sender).await;
-                        stuck_links.extend(stuck);
-                    }
+                match all_files.iter().find(|files| files.id == link.link).cloned() {
+                    Some(files) => own_links.extend(OwnLink::read(node, files, link, progress_sender).await),
                     None => links_elsewhere.push(link),
                 }
             }
-
-            if !links_elsewhere.is_empty() || !stuck_links.is_empty() {
-                albums.push(AlbumBefore { album, links_elsewhere, stuck_links });
-            }
+            albums.push(AlbumBefore { album, links_elsewhere, own_links });
         }
+        Some(ShownBefore { albums, open_links })
+    }
 
-        if albums.is_empty() { None } else { Some(ShownBefore { albums }) }
+    /// The links that were open before the command, and have to end now.
+    pub async fn ending_links(&self, node: &Handle) -> Vec<EndingLink> {
+        let links_now = node.with(|node| all_links(node)).await.unwrap_or_default();
+        let is_ending = |open: &&Publication| links_now.iter().any(|now| now.id == open.id && now.is_ending);
+
+        let describe = |link: &Publication| EndingLink {
+            link: link.id.clone(),
+            by: link.by.clone(),
+            album: link.album.clone(),
+            text: link.short_text(),
+        };
+        self.open_links.iter().filter(is_ending).map(describe).collect()
     }
 
     /// The links that still show what the command has taken off them. The command has succeeded, so this does not
@@ -88,75 +103,86 @@ impl ShownBefore {
 
 impl AlbumBefore {
     async fn links_behind(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Vec<StillShown>> {
-        let AlbumBefore { album: before, links_elsewhere, stuck_links } = self;
-
-        let mut with_flags_now = Vec::new();
-        for stuck in stuck_links {
-            let flags_now = look_up_flags(node, &stuck.link, progress_sender).await;
-            with_flags_now.push((stuck, flags_now));
-        }
+        let AlbumBefore { album: before, links_elsewhere, own_links } = self;
 
         let compare = move |node: &Snapshot| {
             let now = album_here(node, before.id())?;
-            let mut behind = Vec::new();
-            let mut stuck_with_losses = Vec::new();
-            if !may_have_lost_pictures(node, &before, now) {
-                return Ok((behind, stuck_with_losses));
-            }
-
-            // Only a link's own computer knows its selection, so for the others the whole album stands in.
-            let lost_by_album = lost_photos(&shown_of_album(node, &before), &shown_of_album(node, now));
-            if !lost_by_album.is_empty() {
-                behind = links_elsewhere;
-            }
-
-            for (StuckLink { warning, files, link, flags_before }, flags_now) in with_flags_now {
-                // A stuck link also shows what its selection lost earlier, such as a photo that was untagged and is now removed.
-                let mut lost = lost_by_album.clone();
-
-                // A selection that cannot be read must not cost the other links their warnings.
-                if let Ok(shown_before) = shown_by_link(node, &before, &link, flags_before)
-                    && let Ok(shown_now) = shown_by_link(node, now, &link, flags_now)
-                {
-                    lost.extend(lost_photos(&shown_before, &shown_now));
-                }
-
-                if !lost.is_empty() {
-                    stuck_with_losses.push((warning, files, lost));
-                }
-            }
-            Ok::<_, Failure>((behind, stuck_with_losses))
+            let find_lost = || lost_photos(&shown_of_album(node, &before), &shown_of_album(node, now));
+            let lost = may_have_lost_pictures(node, &before, now).then(find_lost);
+            Ok::<_, Failure>((before, lost))
         };
-        let (mut behind, stuck_with_losses) = node.read_snapshot(compare).await??;
+        let (before, Some(lost_by_album)) = node.read_snapshot(compare).await?? else {
+            return Ok(Vec::new());
+        };
 
-        // A photo that was added while the link was stuck has never been uploaded.
-        for (warning, files, lost) in stuck_with_losses {
-            if shows_any(&files, &lost).await.unwrap_or(true) {
-                behind.push(warning);
+        // Only a link's own computer knows its selection, so for the others the whole album stands in.
+        let mut behind = if lost_by_album.is_empty() { Vec::new() } else { links_elsewhere };
+
+        let mut updates = Vec::new();
+        for own in own_links {
+            // A link that is behind also shows what its selection lost earlier, such as a photo that was untagged and is now removed.
+            let mut lost = lost_by_album.clone();
+
+            // A selection that cannot be read must not cost the other links their warnings.
+            lost.extend(own.lost_by_selection(node, &before, progress_sender).await.unwrap_or_default());
+            if !lost.is_empty() {
+                let update = platform::tasks::spawn(is_updated(node.clone(), own.files.clone()));
+                updates.push((own, lost, update));
+            }
+        }
+
+        let deadline = Instant::now() + UPDATE_WAIT;
+        for (own, lost, update) in updates {
+            let has_succeeded = matches!(timeout_at(deadline, update).await, Ok(Ok(true)));
+
+            // A photo that was added while the link could not be updated has never been uploaded.
+            if !has_succeeded && shows_any(&own.files, &lost).await.unwrap_or(true) {
+                behind.push(own.warning);
             }
         }
         Ok(behind)
     }
 }
 
-impl StuckLink {
-    /// `None` if the link is not stuck. It is then updated at once, and a new failure of that is reported when it happens.
+impl OwnLink {
     async fn read(
         node: &Handle,
         files: LinkFiles,
         described: StillShown,
         progress_sender: &ProgressSender,
     ) -> Option<Self> {
-        let is_stuck = node.is_offline() || files.status().await.state == LinkState::Failed;
-        if !is_stuck {
-            return None;
-        }
-
         let link = files.link().await.ok().flatten()?;
         let flags_before = look_up_flags(node, &link, progress_sender).await;
         let warning = StillShown { is_here: true, is_certain: true, computer: None, ..described };
-        Some(StuckLink { warning, files, link, flags_before })
+        Some(OwnLink { warning, files, link, flags_before })
     }
+
+    /// The photos that the link selected in the album as it was, and selects no longer.
+    async fn lost_by_selection(
+        &self,
+        node: &Handle,
+        before: &Album,
+        progress_sender: &ProgressSender,
+    ) -> Result<Vec<BlobHash>> {
+        if !self.link.is_selection() {
+            return Ok(Vec::new());
+        }
+
+        let flags_now = look_up_flags(node, &self.link, progress_sender).await;
+        let (before, link, flags_before) = (before.clone(), self.link.clone(), self.flags_before.clone());
+        let compare = move |node: &Snapshot| {
+            let shown_before = shown_by_link(node, &before, &link, flags_before)?;
+            let shown_now = shown_by_link(node, album_here(node, before.id())?, &link, flags_now)?;
+            Ok(lost_photos(&shown_before, &shown_now))
+        };
+        node.read_snapshot(compare).await?
+    }
+}
+
+/// Updates a link now. One whose last update has failed is left to its keeper, which keeps the pauses that a server asks for.
+async fn is_updated(node: Handle, files: LinkFiles) -> bool {
+    let is_stuck = node.is_offline() || files.status().await.state == LinkState::Failed;
+    !is_stuck && update_unwatched(&node, &files).await.is_ok()
 }
 
 /// A link's flags, with the files that their `--place` and `--match` find now.
@@ -231,10 +257,16 @@ fn shown_of_album(node: &Snapshot, album: &Album) -> ShownFiles {
     shown
 }
 
+/// The links and TVs of all loaded albums.
+fn all_links(node: &Snapshot) -> Vec<Publication> {
+    let with_links = node.engine.albums().filter(|album| !album.publications().is_empty());
+    with_links.flat_map(|album| AlbumAudience::of(node, album).links).collect()
+}
+
 /// The loaded albums that have published links, each with its links.
 fn published_albums(node: &Snapshot) -> Vec<(Album, Vec<StillShown>)> {
     let mut published = Vec::new();
-    for album in node.engine.albums() {
+    for album in node.engine.albums().filter(|album| !album.publications().is_empty()) {
         let links = published_links(node, album);
         if !links.is_empty() {
             published.push((album.clone(), links));
@@ -260,7 +292,7 @@ fn published_links(node: &Snapshot, album: &Album) -> Vec<StillShown> {
         is_here: false,
         is_certain: !link.is_selection,
     };
-    let links = Publication::all_of(album, |user| node.name_of(user));
+    let links = AlbumAudience::of(node, album).links;
     links.into_iter().filter(|link| !link.is_guest_link).map(describe).collect()
 }
 

@@ -94,6 +94,36 @@ pub struct UndoReport {
     /// Whether the album shows the same values as before.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shows_the_same: bool,
+    /// If it has taken back edits of photos that stay in the album: whether one of them shows another picture now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changes_picture: Option<bool>,
+}
+
+/// What an undo has come to. Of several undos, the greatest speaks for all.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum UndoEffect {
+    Nothing,
+    ShowsTheSame,
+    TakenBack,
+    /// An edit is taken back, but a later one is shown as before.
+    PictureStays,
+    EarlierPicture,
+    /// A later edit has lost the changes of the undone one, and keeps the others.
+    TakenOutOfEdit,
+}
+
+impl UndoReport {
+    pub fn effect(&self) -> UndoEffect {
+        match self.changes_picture {
+            _ if self.shows_the_same => UndoEffect::ShowsTheSame,
+            _ if !self.taken_out_of.is_empty() => UndoEffect::TakenOutOfEdit,
+            Some(true) => UndoEffect::EarlierPicture,
+            Some(false) => UndoEffect::PictureStays,
+            None if effects_text(&self.did).is_empty() => UndoEffect::Nothing,
+            None => UndoEffect::TakenBack,
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -218,7 +248,7 @@ pub fn outcome_text(report: &UndoReport) -> String {
 impl Undo {
     /// Takes the command back in its own album, durably.
     pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
-        let ((mut report, mut files, check, removed), edit) =
+        let ((mut report, mut files, check, removed, shown_before), edit) =
             plan_edit(node, Origin::Person, move |node| self.prepare(node)).await?;
         let album = edit.album();
         let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
@@ -230,6 +260,9 @@ impl Undo {
         let describe = move |node: &Snapshot| {
             let album = album_here(node, album)?;
             (report.album, report.did) = (album.name().to_owned(), effects_of(node, album, command));
+            let staying = shown_before.iter().filter(|(photo, _)| album.has_file(photo));
+            report.changes_picture = staying.map(|(photo, before)| picture_of(album, photo) != *before).max();
+
             files.retain(|file| !node.engine.is_here(file));
             let trash = if files.is_empty() { Vec::new() } else { album.gone() };
             let in_trash =
@@ -282,6 +315,8 @@ impl Undo {
         // As it reads before it is taken back.
         let undone = describe_command(node, album, &undo.command);
         refuse_if_inherited(node, album, &undo.command, &undone)?;
+        let photos = photos_shown_anew(album, &undo.revision);
+        let shown_before = photos.iter().map(|photo| (*photo, picture_of(album, photo))).collect();
         let report = UndoReport {
             album: String::new(),
             id: String::new(),
@@ -289,26 +324,36 @@ impl Undo {
             did: Vec::new(),
             left: left_entries,
             also: None,
-            replacement_seen_by: Publication::showing_edits_of(
-                node,
-                album,
-                photos_shown_anew(album, &undo.revision),
-            ),
+            replacement_seen_by: Publication::showing_edits_of(node, album, photos),
             later_work: Vec::new(),
             taken_out_of: Vec::new(),
             shows_the_same: false,
+            changes_picture: None,
         };
         let check = crate::purge::call_back::still_in_time(album, &undo.revision);
         Ok((
-            (report, returning_files(album, &undo.revision), check, undo.revision.removes.clone()),
+            (
+                report,
+                returning_files(album, &undo.revision),
+                check,
+                undo.revision.removes.clone(),
+                shown_before,
+            ),
             album.id(),
             Wish::Revision(undo.revision),
         ))
     }
 }
 
-/// The report as far as it is known before the undo, the files that come back, what must still hold, and the facts that go.
-type Prepared = (UndoReport, BTreeSet<BlobHash>, node::run::LastCheck, Vec<FactId>);
+/// The report as far as it is known before the undo, the files that come back, what must still hold, the facts that go,
+/// and the pictures of the photos whose edits it touches.
+type Prepared =
+    (UndoReport, BTreeSet<BlobHash>, node::run::LastCheck, Vec<FactId>, BTreeMap<BlobHash, BlobHash>);
+
+/// The file that members have chosen to be shown for a photo.
+fn picture_of(album: &Album, photo: &BlobHash) -> BlobHash {
+    album.noted(photo, Field::Top).and_then(BlobHash::from_hex).unwrap_or(*photo)
+}
 
 /// Undoing what was carried over would remove the work of all members, and put the old trash into the album.
 fn refuse_if_inherited(

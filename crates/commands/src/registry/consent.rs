@@ -4,11 +4,11 @@
 use node::ProgressSender;
 use node::run::{Handle, Snapshot};
 
-use commands_core::command::{Command as _, Consent, Otherwise, Question, Request, Result};
+use commands_core::command::{Consent, Otherwise, Question, Request, Result};
 use commands_core::edits::EditGuard;
 use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
 use commands_core::reveals::Revealed;
-use commands_sharing::phones::feeders::Feeders;
+use commands_sharing::phones::feeders::PhoneWarning;
 
 /// Returns the check that has to hold again when the command plans its edit, since a cut may arrive until then.
 pub(super) async fn require(
@@ -48,18 +48,15 @@ async fn require_for_sharing(
     node: &Handle,
     progress_sender: &ProgressSender,
 ) -> Result<()> {
-    let Some(feeders) = Feeders::before(request) else { return Ok(()) };
+    let Some(warning) = PhoneWarning::by(request, node, progress_sender).await else { return Ok(()) };
 
-    // The command itself reports a wrong album.
-    let connections = feeders.run(node, progress_sender).await.ok();
-    let Some(text) = connections.as_ref().and_then(Feeders::warning) else { return Ok(()) };
-
-    let needed = Consent::to(&text);
+    let needed = Consent::to(&warning.text);
     if request.agreed.sharing.covers(&needed) {
-        return Ok(());
+        return warning.accept(node).await;
     }
 
     let mut confirmed = request.clone();
     confirmed.agreed.sharing = needed;
-    Err(Question::new(text, "Share it?", confirmed, Otherwise::Stop("nothing was shared".to_owned())).into())
+    let otherwise = Otherwise::Stop("nothing was shared".to_owned());
+    Err(Question::new(warning.text, warning.prompt, confirmed, otherwise).into())
 }

@@ -27,6 +27,7 @@ use commands_editing::editing::filter::merging;
 use commands_gallery::page_command::PageCommand;
 use commands_members::people::invite::Invite;
 use commands_sharing::published::change_link::ChangeLink;
+use commands_sharing::published::list_published::PublishedList;
 use commands_sharing::published::still_shown::ShownBefore;
 use commands_upkeep::system::unsent::Unsent;
 
@@ -193,6 +194,10 @@ async fn check_and_run(
         reply.warnings.wrong_extension = Box::pin(typed_extension::check(typed_file, &reply, node)).await;
     }
     if let Some(shown_before) = shown_before {
+        // The reply of `published --end` says itself what has become of the link.
+        if reply.get::<PublishedList>().is_none() {
+            reply.warnings.ending_links = Box::pin(shown_before.ending_links(node)).await;
+        }
         reply.warnings.still_shown.extend(Box::pin(shown_before.links_behind(node, progress_sender)).await);
     }
 

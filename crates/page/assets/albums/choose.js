@@ -6,7 +6,7 @@ import { h } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
 import { thumbnail } from "../core/thumbnail.js";
-import { audienceText, membersText } from "../sharing/audience.js";
+import { seenByText } from "../sharing/audience.js";
 import { askNewAlbum } from "./actions.js";
 import { inOrder } from "./order.js";
 
@@ -18,7 +18,7 @@ import { inOrder } from "./order.js";
  * @returns {Promise<{id: string, name: string} | null>}
  */
 export async function chooseAlbum(exceptId, title, note, newName = "", otherButton) {
-  const { albums, user } = await home.get("api/home");
+  const { albums } = await home.get("api/home");
   let [chosen, wantsNew] = [/** @type {import("../core/types.js").Album | null} */ (null), false];
   const offered = albums.filter((album) => album.id !== exceptId && !album.deleted && isAtLeast(album, "contributor"));
   const choices = inOrder(offered).map((album) => {
@@ -26,7 +26,7 @@ export async function chooseAlbum(exceptId, title, note, newName = "", otherButt
       chosen = album;
       element.close();
     };
-    const facts = [tn(album.count, "{n} photo", "{n} photos"), membersText(album, user), audienceText(album)].filter(Boolean).join(" · ");
+    const facts = [tn(album.count, "{n} photo", "{n} photos"), seenByText(album)].join(" · ");
     const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, facts));
     return h("button", { type: "button", class: "choice", on: { click } }, thumbnail(albumApi(album.id), album.cover), words);
   });

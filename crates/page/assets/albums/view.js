@@ -12,6 +12,7 @@ import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { thumbnail } from "../core/thumbnail.js";
+import { publicText } from "../sharing/audience.js";
 import { loadUnread, onUnreadChange, summaryOf } from "../core/unread.js";
 import { openInvite } from "../members/invite.js";
 import { safetyLink } from "../safety/verdict.js";
@@ -53,7 +54,7 @@ function albumCard(album, load) {
     "li",
     { class: `album-card${album.deleted ? " deleted" : ""}` },
     h("a", { href: `#/album/${album.id}` }, thumbnail(target.api, album.cover), h("h2", { dir: "auto" }, album.name), h("p", { class: "muted" }, summary(album))),
-    Boolean(album.links?.length) && h("span", { class: "chip public-badge" }, icon("link"), t("Public")),
+    Boolean(album.links?.length) && h("span", { class: "chip public-badge" }, icon("link"), publicText(album.links ?? [], { isShort: true })),
     album.unread && unreadLink(album, album.unread),
     h("div", { class: "card-people" }, members.slice(0, AVATARS_SHOWN).map(({ name, online }) => avatar(name, { online })), others > 0 && h("small", { class: "muted" }, `+${others}`)),
     more,

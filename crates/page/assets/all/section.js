@@ -50,7 +50,7 @@ export function conversations(subject) {
   const threads = holders.map((holder) => {
     const { api, ...standing } = holder;
     const card = cardOf(holder);
-    const audience = { album: holder.album, members: card ? membersText(card, subject.me.user) : "", hasOwnCaption: api.id !== subject.api.id };
+    const audience = { album: holder.album, members: card ? membersText(card) : "", hasOwnCaption: api.id !== subject.api.id };
     return { api, section: commentSection({ ...subject, api, me: { ...subject.me, ...standing } }, audience) };
   });
 

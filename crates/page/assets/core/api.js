@@ -8,7 +8,7 @@ import { confirmUncovering } from "./uncovering.js";
 
 /** @import { Commands, Reply, Routes } from "./types.js" */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query Null values are left out. */
-/** @typedef {{onProgress?: (progress: import("./types.js").Progress) => unknown, signal?: AbortSignal}} PostOptions */
+/** @typedef {{onProgress?: (progress: import("./types.js").Progress) => unknown, signal?: AbortSignal, confirmSharing?: () => Promise<boolean>}} PostOptions */
 
 /**
  * A request that failed. `code` is that of the node's failure, or one of the page's own: `stopped` (by the request's signal),
@@ -195,7 +195,8 @@ export class Api {
     const { agreed, uncovered } = reply ?? {};
     if (!agreed) return reply;
 
-    const isYes = uncovered.length ? await confirmUncovering(uncovered) : await confirmFeeders((await this.run("feeders")).connections);
+    const { confirmSharing = async () => confirmFeeders((await this.run("feeders")).connections) } = options;
+    const isYes = uncovered.length ? await confirmUncovering(uncovered) : await confirmSharing();
     if (!isYes) throw new ApiError({ code: "stopped", message: uncovered.length ? t("Nothing was changed.") : t("Nothing was shared.") });
     return this.#post(path, Object.assign({}, json, { agreed }), options);
   }

@@ -98,7 +98,7 @@ export async function undo(entry = undoable.at(-1)) {
     const answer = await api.run("undo", { commands });
     if (undoable.includes(entry)) undoable.splice(undoable.indexOf(entry), 1);
     const redo = () => change(api, api.run("undo", { commands: answer.commands }), doneText ?? t("Done again"));
-    const text = answer.did ? withLaterWork(undoneText(answer.did, doneText), answer) : t("Nothing was left to undo");
+    const text = withLaterWork(undoneText(answer, doneText), answer);
     toast(withFailures(withAudience(text, answer), answer), { action: answer.commands?.length ? { label: t("Redo"), onClick: redo } : null });
     return true;
   } catch (error) {
@@ -107,7 +107,7 @@ export async function undo(entry = undoable.at(-1)) {
   }
 }
 
-/** @type {(text: string, answer: {did: string, later_work?: {user: string, fate: string}[]}) => string} */
+/** @type {(text: string, answer: {later_work?: {user: string, fate: string}[]}) => string} */
 function withLaterWork(text, { later_work: touched = [] }) {
   const remarks = touched.map(({ user, fate }) => {
     const who = nameOf(user);
@@ -118,7 +118,7 @@ function withLaterWork(text, { later_work: touched = [] }) {
 
 /** @param {import("../../replies.js").StillShown} link */
 function stillShownText({ host, by, computer, is_here: isHere }) {
-  if (isHere) return t("The link at {host} shows it until this computer reaches the web space.", { host });
+  if (isHere) return t("The link at {host} shows it until this computer has updated it.", { host });
   return t("The link at {host} may show it until the computer of {who} is on and has synced.", { host, who: computer ? `${by} (${computer})` : by });
 }
 
@@ -126,14 +126,15 @@ function stillShownText({ host, by, computer, is_here: isHere }) {
  * Adds what outsiders see after a change. An edit may have left somebody out on purpose.
  * @type {(text: string, answer: object) => string}
  */
-function withAudience(text, answer) {
+export function withAudience(text, answer) {
   if ("links_of_others" in answer && Array.isArray(answer.links_of_others) && answer.links_of_others.length) {
     const names = listed([...new Set(answer.links_of_others.map((link) => link.by))]);
     text += ` · ${t("The links of {names} may still give out what is hidden, if an older calotype serves them.", { names })}`;
   }
 
-  const { still_shown: links = [] } = /** @type {import("../../replies.js").Warnings} */ (answer);
-  text = [text, ...new Set(links.map(stillShownText))].join(" · ");
+  const { still_shown: links = [], ending_links: ending = [] } = /** @type {import("../../replies.js").Warnings} */ (answer);
+  const endingText = (/** @type {{by: string}} */ { by }) => t("The links of {who} have to end. They work until their computer hears of that.", { who: nameOf(by) });
+  text = [text, ...new Set([...links.map(stillShownText), ...ending.map(endingText)])].join(" · ");
 
   if (!("replacement_seen_by" in answer)) return text;
   return `${text} · ${t("The album is public: the picture that replaces the edit goes out too.")}`;

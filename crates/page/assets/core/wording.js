@@ -73,18 +73,20 @@ export function failedPhotoText({ name, code, message, reason }) {
 }
 
 /**
- * Says that a change was taken back.
- * @param {string} did The node's account of the undo. It is in the terms of files, so it is only searched for what needs a remark.
+ * Says what an undo has come to.
+ * @param {Pick<import("../../replies.js").ChangeReport, "effect" | "lacks_originals">} answer
  * @param {string} [doneText] What the page said when the change was made.
  */
-export function undoneText(did, doneText) {
-  const isAboutEdit = /took back the changes? to (the|[\d,]+) shown version/.test(did);
-  const what = isAboutEdit ? t("The album shows the earlier picture again.") : doneText;
-
-  const remarks = [
-    what ? `${t("Undone")}: ${what}` : t("Undone"),
-    /^the album shows the same as before$/.test(did) && t("The album shows the same as before."),
-    /the album again lists/.test(did) && t("No computer is known to have the originals of some of these photos."),
-  ];
-  return remarks.filter(Boolean).join(" · ");
+export function undoneText({ effect, lacks_originals: lacksOriginals }, doneText) {
+  const undone = (/** @type {string | undefined} */ what) => (what ? `${t("Undone")}: ${what}` : t("Undone"));
+  const unchanged = `${undone(doneText)} · ${t("The album shows the same as before.")}`;
+  const texts = {
+    nothing: t("Nothing was left to undo"),
+    "shows-the-same": unchanged,
+    "taken-back": undone(doneText),
+    "picture-stays": unchanged,
+    "earlier-picture": undone(t("The album shows the earlier picture again.")),
+    "taken-out-of-edit": undone(t("Your changes are out of the picture, and the others stay.")),
+  };
+  return [texts[effect ?? "nothing"], lacksOriginals && t("No computer is known to have the originals of some of these photos.")].filter(Boolean).join(" · ");
 }

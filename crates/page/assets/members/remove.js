@@ -2,7 +2,7 @@
 
 import { closed, dialog } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
-import { toast, withProgress } from "../core/feedback.js";
+import { toast, withAudience, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { bytes } from "../core/text.js";
@@ -58,8 +58,9 @@ export async function removeMember(api, user) {
     choice = await choose(user, left, knownVaults);
   }
   if (!choice) return;
-  const { last_copies: names = [], unread_vaults: unread = [], shut_out: receipt } = await api.run("remove-user", { user });
-  const removed = t("{who} is no longer a member", { who: nameOf(user) });
+  const answer = await api.run("remove-user", { user });
+  const { last_copies: names = [], unread_vaults: unread = [], shut_out: receipt } = answer;
+  const removed = withAudience(t("{who} is no longer a member", { who: nameOf(user) }), answer);
   const done = receipt ? `${removed} · ${receiptText(receipt)}` : removed;
   const warnings = [names.length > 0 && onlyAt(user, names), unread.length > 0 && unreadVaultsText(unread)].filter(Boolean);
   if (warnings.length) toast(`${done} · ${warnings.join(" ")}`, { kind: "error" });

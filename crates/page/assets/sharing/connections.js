@@ -2,26 +2,40 @@
 
 import { home } from "../core/api.js";
 import { closed, confirm, dialog } from "../core/dialogs.js";
-import { button, fillList, h, icon } from "../core/dom.js";
+import { button, fillList, h, icon, oneAtATime } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { plainMessage } from "../core/terminal_talk.js";
 import { ago } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
+import { seenByText } from "./audience.js";
 import { qrCode, right } from "./parts.js";
 
 /** @typedef {import("../../replies.js").ConnectionEntry} Connection */
 /** @typedef {import("../../replies.js").NewConnection} NewConnection */
 
 /** @param {Connection} connection */
-function rightsOf({ album, members, may_see: maySee }) {
-  const adds = members ? tn(members, "Adds to {album} (only you).", "Adds to {album} (all its {n} members see what comes).", { album }) : t("Its album is not here any more.");
+function rightsOf({ album, audience, may_see: maySee }) {
+  const seenBy = album && audience && seenByText({ name: album, audience });
+  const adds = seenBy ? t("Adds to {album} ({who}).", { album, who: seenBy }) : t("Its album is not here any more.");
   return [album && adds, maySee && t("Reads all albums.")].filter(Boolean).join(" ");
 }
 
 /** @param {[string, string | null | undefined][]} lines */
 const secrets = (lines) => h("dl", { class: "account" }, lines.flatMap(([name, value]) => (value ? [h("dt", null, name), h("dd", { class: "secret-text" }, value)] : [])));
+
+/**
+ * The node's question before a phone adds to an album that others see.
+ * @param {string | null | undefined} albumId
+ */
+async function confirmAudience(albumId) {
+  const album = (await home.get("api/home")).albums.find(({ id }) => id === albumId);
+  if (!album) return false;
+
+  const text = [h("p", null, t("Others see all that the phone sends to {album}:", { album: album.name })), h("p", null, seenByText(album))];
+  return confirm({ title: t("Share future photos too?"), text, yes: t("Share anyway"), danger: true });
+}
 
 /** @param {NewConnection} made */
 function showCode({ code, url, lasting_url: lasting, dav, user, password, fingerprint, connection }) {
@@ -29,6 +43,7 @@ function showCode({ code, url, lasting_url: lasting, dav, user, password, finger
     title: t("Scan this in the Nextcloud app"),
     body: [
       h("div", { class: "qr-box" }, qrCode(code ?? ""), secrets([[t("Address"), lasting ?? url], [t("or"), lasting && url], [t("Name"), user], [t("Password"), password]])),
+      h("p", null, rightsOf(connection)),
       connection.reach === "machine" && h("p", { class: "problem" }, t("No phone can reach it: this computer is in no network, or keeps out of it.")),
       h("p", null, t("Then switch on the app's auto upload."), " ", fingerprint && t("On an iPhone, first type the address and accept the certificate."), " ", t("The password is shown only now.")),
       h("details", { class: "muted" }, h("summary", null, t("Other apps, and the certificate")), secrets([["WebDAV", dav.replace(url, lasting ?? url)], ["SHA-256", fingerprint]])),
@@ -46,16 +61,16 @@ async function connectPhone() {
     fields: [
       h("p", { class: "muted" }, t("The free Nextcloud app sends each new photo here. Nothing that you do here changes anything on the phone.")),
       field(t("Which phone (a note for you)"), "label", { required: false, maxlength: 64 }),
-      h("label", { class: "field" }, t("Its photos go to"), h("select", { name: "into" }, h("option", { value: "" }, t("A private album, “camera”")), choices)),
+      h("label", { class: "field" }, t("Its photos go to"), h("select", { name: "into" }, h("option", { value: "" }, t("A private album")), choices)),
       right("see", t("It may read all albums"), t("The app shows them as folders.")),
     ],
     yes: t("Show the code"),
-    submit: ({ label, into, see }, options) => home.run("connect", { kind: "phone", label, into: into || null, see: Boolean(see) }, null, options),
+    submit: ({ label, into, see }, options) => home.run("connect", { kind: "phone", label, into: into || null, see: Boolean(see) }, null, { ...options, confirmSharing: () => confirmAudience(into) }),
   });
   if (made) await showCode(made);
 }
 
-async function connectFolder() {
+const connectFolder = oneAtATime(async () => {
   const { dav } = await home.run("connect", { kind: "folder" });
   const element = dialog({
     title: t("Open this in a file manager"),
@@ -67,7 +82,7 @@ async function connectFolder() {
     buttons: [{ label: t("Done"), kind: "primary" }],
   });
   await closed(element);
-}
+});
 
 /** @type {(connection: Connection, reload: () => unknown) => HTMLElement} */
 function row(connection, reload) {
@@ -81,7 +96,7 @@ function row(connection, reload) {
   const renew = async () => {
     const text = t("The old password stops working. The phone keeps its list of files, so nothing is sent again.");
     if (!(await confirm({ title: t("New password for {name}", { name }), text, yes: t("Show the code") }))) return;
-    await showCode(await home.run("connect", { kind, renew: id }));
+    await showCode(await home.run("connect", { kind, renew: id }, null, { confirmSharing: () => confirmAudience(connection.album_id) }));
   };
   const facts = [
     seen ? t("Last seen {when}", { when: ago(seen) }) : t("Not seen yet"),
@@ -90,9 +105,7 @@ function row(connection, reload) {
     waiting && t("{n} still to be added", { n: waiting }),
     unsafe && tn(unsafe, "{n} photo on one computer only", "{n} photos on one computer only"),
   ];
-  // The page says in the user's language that nothing answers.
-  const others = connection.warnings.filter((warning) => !warning.includes(connection.url));
-  const warnings = [...others, ...(connection.served || isEnded ? [] : [t("Nothing answers at {address} now.", { address: connection.url })])];
+  const warnings = [...connection.warnings, ...(connection.served || isEnded ? [] : [t("Nothing answers at {address} now.", { address: connection.url })])];
   const leftOut = [...refused.map(({ path, why }) => `${path}: ${plainMessage(why)}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
   return h(
     "li",

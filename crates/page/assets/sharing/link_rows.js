@@ -128,15 +128,18 @@ function publicationText({ by, host, is_guest_link: isGuestLink, is_tv: isTv }) 
   return isGuestLink ? t("{who} has made a guest link.", { who }) : t("{who} has published this album at {host}.", { who, host });
 }
 
+/** @param {Publication} link */
+const endingText = ({ by }) => t("It works until the computer of {who} hears that it is to end.", { who: nameOf(by) });
+
 /** What every member sees of a link. @param {Publication} link */
-export const publicationLine = (link) => h("p", { class: "muted" }, publicationText(link));
+export const publicationLine = (link) => h("p", { class: "muted" }, publicationText(link), link.is_ending && ` ${endingText(link)}`);
 
 /**
  * The row of a link that another computer keeps.
  * @type {(album: Album, link: Publication, reload: () => unknown) => HTMLElement}
  */
 export function elsewhereRow({ api, me }, link, reload) {
-  const waiting = t("It works until the computer of {who} hears that it is to end.", { who: nameOf(link.by) });
+  const waiting = endingText(link);
 
   async function end() {
     const isSure = await confirm({ title: t("End this link?"), text: waiting, yes: t("End the link"), danger: true });

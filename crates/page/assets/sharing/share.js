@@ -2,7 +2,7 @@
 
 import { inAlbumOf } from "../all/albums.js";
 import { closed, dialog } from "../core/dialogs.js";
-import { button, fill, h, useStyle } from "../core/dom.js";
+import { button, fill, h, oneAtATime, useStyle } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
@@ -43,8 +43,9 @@ const FOR_CHOSEN_PHOTOS = [otherAlbumSection, hereSection, farSection];
 /** @type {(title: string, text: string, ...rest: import("../core/dom.js").Child[]) => HTMLElement} */
 const section = (title, text, ...rest) => h("section", { class: "share-way" }, h("h3", null, title), h("p", { class: "muted" }, text), ...rest);
 
-/** A link is made with one click, and captions may have been written for the members alone. @returns {HTMLElement} */
-const captionsNote = () => h("p", { class: "muted" }, t("A link also shows the name, date and caption of each photo."));
+/** A link is made with one click, and captions and tags may have been written for the members alone. @returns {HTMLElement} */
+const captionsNote = () =>
+  h("p", { class: "muted" }, t("A link also shows the name, date and caption of each photo."), " ", t("Guests here also see its tags, its average stars and the steps of its edit."));
 
 /** @param {Shared} shared */
 function memberSection(shared) {
@@ -71,17 +72,14 @@ function hereSection(shared) {
 async function farSection(shared) {
   const { api, images } = shared;
   const content = h("div", { class: "share-way" });
-  let isBusy = false;
   /** What only the test of a new web space tells. @type {import("../../replies.js").Caution[]} */
   let found = [];
 
-  /** Makes a button's handler. A double click must not publish twice. @param {() => Promise<unknown>} work */
-  const once = (work) => async () => {
-    if (isBusy) return;
-    isBusy = true;
-    await work().catch(showError);
-    isBusy = false;
+  const act = oneAtATime((/** @type {() => Promise<unknown>} */ work) => work().catch(showError));
 
+  /** Makes a button's handler. @param {() => Promise<unknown>} work */
+  const once = (work) => async () => {
+    await act(work);
     shared.reload?.();
     await load();
   };

@@ -9,7 +9,7 @@ import { keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { nodeText } from "../core/wording.js";
-import { makersOf } from "../sharing/audience.js";
+import { publicText } from "../sharing/audience.js";
 import { waitingMark } from "../waiting/mark.js";
 import { listMenu } from "./list_actions.js";
 import { showTimeline } from "./timeline.js";
@@ -54,7 +54,7 @@ export async function show(root, context) {
     const limits = isAtLeast(me, "contributor") ? "" : isEnglish && me.why ? nodeText(me.why) : asViewer;
     const links = album.links ?? [];
     publicMark.hidden = links.length === 0;
-    fill(publicMark, icon("link"), tn(links.length, "Public by {n} link from {who}", "Public by {n} links from {who}", { who: makersOf(links) }));
+    fill(publicMark, icon("link"), publicText(links));
     fill(standing, album.deleted ? t("This album was deleted.") : limits);
   }
   showAlbum(album);

@@ -2,6 +2,7 @@
 
 import { ApiError, albumApi, home } from "../core/api.js";
 import { t } from "../core/language.js";
+import { isPrivate } from "../sharing/audience.js";
 
 /** @typedef {import("./files.js").Chosen} Chosen */
 
@@ -17,7 +18,7 @@ export async function inAlbumsOfFolders(chosen) {
   const names = [...new Set(chosen.map(droppedFolderOf))];
   const existing = (await home.get("api/home")).albums.filter((album) => names.includes(album.name));
 
-  const shared = existing.find(({ members, links = [] }) => members.length > 1 || links.length > 0);
+  const shared = existing.find(({ audience }) => !isPrivate(audience));
   if (shared) {
     const message = t("Other people can see your album {album}, so nothing was added. Rename the folder.", { album: shared.name });
     throw new ApiError({ code: "", message });

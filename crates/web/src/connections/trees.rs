@@ -243,6 +243,7 @@ impl Trees {
             files: batch.files.clone(),
             label: connection.label.clone(),
             former_albums: connection.former_albums.clone(),
+            is_private: connection.is_private,
         };
         let reply = self.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await;
         let explain = |it: Failure| {

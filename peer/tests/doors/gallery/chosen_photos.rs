@@ -78,6 +78,7 @@ fn a_link_to_chosen_photos_takes_later_ones_only_after_saying_so() {
     assert_eq!(alice.ok(&["published", "--view", id]).trim(), "1.bmp");
     assert!(alice.ok(&["published"]).contains("only 1 chosen photo"));
 
+    // A link for chosen photos gets no new ones, so there is no question.
     alice.ok(&["connect", "phone", "--album", "trip", "--label", "pixel"]);
     let change = ["published", "--change", id, "--all-photos", "--tag", "best"];
     let trial = alice.run(&[&change[..], &["--dry-run"]].concat(), "");

@@ -51,7 +51,7 @@ def connect_phone(world: World) -> None:
         raise NotPossible
     home, album = world.any_album()
     world.switch_on(home.computer)
-    reply = world.do(home, "connect", "phone", "--album", album.name)
+    reply = world.do(home, "connect", "phone", "--yes", "--album", album.name)
     world.phones.append(Phone(home, album, reply["id"], reply["dav"], f"{reply['user']}:{reply['password']}"))
 
 

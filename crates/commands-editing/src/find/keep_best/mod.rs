@@ -22,6 +22,7 @@ use super::undecided::{self, UndecidedPair};
 use commands_albums::images::remove_image::is_own;
 use commands_albums::images::remove_image::require_right_to_remove;
 use commands_core::changes::effects::RemovedEntry;
+use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::announcements::{Publication, links_text};
 use commands_core::outsiders::is_edited;
 use commands_core::prelude::*;
@@ -215,7 +216,7 @@ impl Command for KeepCopies {
 async fn with_chosen_links(node: &Handle, album: AlbumId, report: KeptBest) -> Result<KeptBest> {
     let read = move |node: &mut Node| {
         let album = node.engine.album(&album)?;
-        Some(Publication::all_of(album, |user| node.name_of(user)))
+        Some(AlbumAudience::of(node, album).links)
     };
     let mut chosen_links = node.with(read).await?.unwrap_or_default();
     chosen_links.retain(|link| link.is_chosen && !link.is_ending && !report.groups.is_empty());

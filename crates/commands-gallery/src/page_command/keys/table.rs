@@ -89,11 +89,13 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     .visitor_details("overruled carried_by")
     .full_details("recoverable"),
     reply::<ImageDetails>("album image source versions ratings others names is_date_mended guest"),
-    reply::<ChangeReport>("album done did commands already failed images replacement_seen_by")
-        .visitor_details(
-            "later_work nobody_found same_file_as edited links_of_others public_links unchanged hint",
-        )
-        .full_details("unedited replaced lab_notes first_frame_only"),
+    reply::<ChangeReport>(
+        "album done did commands already failed images replacement_seen_by effect lacks_originals",
+    )
+    .visitor_details(
+        "later_work nobody_found same_file_as edited links_of_others public_links unchanged hint",
+    )
+    .full_details("unedited replaced lab_notes first_frame_only"),
     reply::<NotedImages>("album field id changed unchanged undated places replacement_seen_by")
         .visitor_details("kept_edits links_of_others"),
     reply::<CopiedImages>("album to to_id moved id copied already left seen_by")

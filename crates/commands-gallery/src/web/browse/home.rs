@@ -8,6 +8,7 @@ use node::timeline;
 use super::day_text;
 use commands_albums::albums::list::{AlbumEntry, known_albums};
 use commands_albums::albums::succession_notes::open_offers;
+use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::announcements::Publication;
 use commands_core::prelude::*;
 
@@ -46,6 +47,8 @@ pub struct AlbumCard {
     /// The links by which people who are no members see it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<Publication>,
+    /// Who else sees a photo that is added now.
+    pub audience: AlbumAudience,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -131,6 +134,7 @@ fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
         members: members(node, album),
         deleted: entry.about.deleted,
         links: entry.links,
+        audience: AlbumAudience::of_new_photos(node, album),
     })
 }
 

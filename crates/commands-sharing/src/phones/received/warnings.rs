@@ -150,6 +150,15 @@ impl Condition {
         self.warnings().into_iter().map(|warning| warning.error.message).collect()
     }
 
+    /// The warning that nothing answers at its address, and the others.
+    pub(crate) fn split_warning_texts(&self) -> (Option<String>, Vec<String>) {
+        let mut warnings = self.warnings();
+        let unserved = warnings.extract_if(.., |warning| warning.topic == Topic::Address).last();
+
+        let text = |warning: Warning| warning.error.message;
+        (unserved.map(text), warnings.into_iter().map(text).collect())
+    }
+
     pub(crate) fn name(&self) -> &str {
         self.connection.label.as_deref().unwrap_or(&self.connection.id)
     }

@@ -1,7 +1,7 @@
 //! Counts the photos that visitors have sent and that no member has let out yet, for `status`.
 
 use commands_core::arguments::offered_line::flag_with_value;
-use commands_core::entrances::announcements::Publication;
+use commands_core::entrances::AlbumAudience;
 use commands_core::outsiders::WAITING_TAG;
 use commands_core::prelude::*;
 
@@ -44,7 +44,7 @@ pub fn count_in_all_albums(node: &Snapshot) -> Vec<WaitingPhotos> {
         }
 
         // The search reads all tags, and without a link there is nothing to let photos out to.
-        if Publication::all_of(album, |user| node.name_of(user)).is_empty() {
+        if AlbumAudience::of(node, album).links.is_empty() {
             continue;
         }
         let files = waiting_files(album);

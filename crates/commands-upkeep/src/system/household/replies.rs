@@ -43,10 +43,8 @@ impl HouseholdPerson {
             self.last_upload = self.last_upload.take().max(connection.last_file);
 
             // If the home is not running, that is why nothing answers at the connection's address.
-            let is_news = |warning: &String| self.running || !warning.contains(&connection.url);
-            let warnings: Vec<String> =
-                connection.warnings.iter().filter(|warning| is_news(warning)).cloned().collect();
-            self.warnings.extend(warnings);
+            self.warnings.extend(connection.unserved_warning.filter(|_| self.running));
+            self.warnings.extend(connection.warnings);
         }
 
         // Connections have spoken for themselves, and a failing home is shown at its own person.

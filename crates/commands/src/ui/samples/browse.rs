@@ -8,6 +8,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let machines = vec![MemberMachine { label: Some("laptop".into()), online: true, here: true }];
     let card = AlbumCard {
         links: Vec::new(),
+        audience: commands_core::entrances::AlbumAudience::default(),
         id: HASH.into(),
         name: evil(),
         owner: "alice".into(),

@@ -196,6 +196,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             left,
             also: None,
             replacement_seen_by: Vec::new(),
+            changes_picture: None,
             taken_out_of: Vec::new(),
             later_work: Vec::new(),
             shows_the_same: false,

@@ -2,7 +2,7 @@
 
 use super::{HASH, HOSTILE_TEXT};
 use crate::api::*;
-use commands_core::command::StillShown;
+use commands_core::command::{EndingLink, StillShown};
 use commands_sharing::published::web_space::SendingResult;
 
 const AT: &str = "2026-11-21T08:30:00Z";
@@ -75,6 +75,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         album: Some("camera".into()),
         album_id: Some(HASH.into()),
         members: 1,
+        audience: Some(commands_core::entrances::AlbumAudience::default()),
         unsafe_images: 12,
         may_see: false,
         url: "https://192.168.1.20:24003".into(),
@@ -90,6 +91,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         kept_in: "/home/alice/calotype/gallery/connections/3f2a9c1b/files".into(),
         refused: vec![RefusedUpload { path: HOSTILE_TEXT.into(), why: "it is no image".into() }],
         warnings: vec!["silent for 9 days".into()],
+        unserved_warning: None,
     };
     let connected = NewConnection {
         id: connection.id.clone(),
@@ -251,6 +253,9 @@ fn still_on_links() -> Reply {
     };
     let mut reply = Reply::new(removed);
     reply.warnings.still_shown = vec![elsewhere, here];
+    let text = "bob's guest link".into();
+    reply.warnings.ending_links =
+        vec![EndingLink { link: "5d41402a".into(), by: "bob".into(), album: HOSTILE_TEXT.into(), text }];
     reply
 }
 

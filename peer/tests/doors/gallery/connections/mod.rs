@@ -2,6 +2,7 @@
 
 mod again;
 mod apps;
+mod audience;
 mod bursts;
 mod clients;
 #[cfg(target_os = "linux")]

@@ -1,0 +1,154 @@
+// What the page says of who sees an album, and of what a change has come to, is what has happened.
+import { renameSync } from "node:fs";
+import { join } from "node:path";
+
+import { expect, newFolder, test } from "./harness/index.js";
+import { photoAt } from "./harness/viewer.js";
+
+const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
+const toastOf = (page) => page.locator(".toast:not(.news) p");
+
+test("a phone adds to an album with a link only after a yes @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ name: "camera", photos: 1 });
+  await album.run(alice, "guest-link");
+  const code = page.getByRole("dialog", { name: "Scan this in the Nextcloud app" });
+  await open(alice, "#/browsers");
+
+  await press(page, "Connect a phone");
+  await press(page, "Show the code");
+  await expect(code).toContainText("Adds to camera 2 (Only you).");
+  await press(code, "Done");
+
+  await press(page, "Connect a phone");
+  await page.getByLabel("Its photos go to").selectOption(album.id);
+  await press(page, "Show the code");
+  const question = page.getByRole("dialog", { name: "Share future photos too?" });
+  await expect(question).toContainText("camera is public: whoever has a link from alice sees new photos.");
+  await press(question, "Cancel");
+  await expect(page.getByRole("alert")).toContainText("Nothing was shared.");
+  expect((await alice.run("connections")).connections).toHaveLength(1);
+
+  await press(page, "Show the code");
+  await press(question, "Share anyway");
+  await expect(code).toContainText("Adds to camera (camera is public");
+  await alice.run("connections", "--end", "all");
+  await album.run(alice, "guest-links", "--end", "all");
+  for (const command of ["delete-album", "quit-album"]) await alice.attempt("--no-sync", "--yes", command, "camera 2");
+});
+
+test("a lower role ends a member's links, and the page says so @desktop", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "contributor" } });
+  await album.run(bob, "guest-link");
+  await album.sync();
+  await open(alice, `#/album/${album.id}/members`);
+  const line = page.getByText("bob has made a guest link.");
+  await expect(line).toHaveText("bob has made a guest link.");
+
+  await page.getByLabel("Role of bob").selectOption("viewer");
+  await expect(toastOf(page)).toContainText("The links of bob have to end.");
+  await expect(line).toContainText("It works until the computer of bob hears that it is to end.");
+  await open(alice, `#/album/${album.id}`);
+  await expect(page.getByText("A link may still be open")).toBeVisible();
+
+  await album.run(alice, "set-role", "bob", "contributor");
+  await expect.poll(async () => (await album.run(alice, "members")).published).toBeUndefined();
+  expect((await album.run(bob, "guest-links")).links).toEqual([]);
+});
+
+test("Share names all that a guest learns of a photo @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: [{ name: "a.jpg" }] });
+  for (const words of [["tag", "divorce", "a.jpg"], ["caption", "a.jpg", "Dusk"], ["rate-image", "a.jpg", "4"]]) await album.run(alice, ...words);
+  const { url } = await album.run(alice, "--no-lan", "guest-link");
+  const { image } = await (await page.request.get(`${url}api/image/${(await album.hashes())["a.jpg"]}`)).json();
+  expect(image).toMatchObject({ tags: ["divorce"], caption: "Dusk", rating: { mean: 4 } });
+
+  await open(alice, `#/album/${album.id}`);
+  await press(page, "Share");
+  const words = { name: "name", taken: "date", caption: "caption", tags: "tags", rating: "stars", recipe: "steps of its edit" };
+  for (const word of Object.values(words)) await expect(page.getByText("A link also shows")).toContainText(word);
+
+  // The names of people are a right of their own, and the other keys describe the picture's file.
+  const others = ["people", "hash", "size", "width", "height", "turn", "media", "stack", "verified", "local"];
+  expect(Object.keys(image).sort()).toEqual([...Object.keys(words), ...others].sort());
+  await album.run(alice, "guest-links", "--end", "all");
+});
+
+test("the first removal that a link cannot follow warns @desktop", async ({ page, open, alice, newAlbum }) => {
+  const [album, folder] = [await newAlbum({ photos: [{ name: "a.jpg" }, { name: "b.jpg" }] }), newFolder()];
+  const [space, away] = [join(folder, "space"), join(folder, "away")];
+  // Nothing can listen on port 0.
+  await album.run(alice, "publish", space, "--url", "http://127.0.0.1:0");
+  await open(alice, photoAt(album, (await album.hashes())["a.jpg"]));
+  await page.getByRole("button", { name: "Edit", exact: true }).waitFor();
+
+  renameSync(space, away);
+  await page.keyboard.press("Delete");
+  await expect(toastOf(page)).toContainText("shows it until this computer has updated it.");
+
+  renameSync(away, space);
+  await album.run(alice, "published", "--end", "all");
+  await alice.attempt("web-space", "--forget");
+});
+
+for (const [bobsRecipe, told, isShownAnew] of [
+  ["crop:0,0,200,200", "Undone: Your changes are out of the picture, and the others stay.", true],
+  ["look:golden", "The album shows the same as before.", false],
+]) {
+  test(`an undo beneath another member's ${bobsRecipe} says what the album shows @desktop`, async ({ page, open, alice, bob, newAlbum }) => {
+    const album = await newAlbum({ photos: [{ name: "a.jpg" }], members: { bob: "curator" } });
+    const shown = async () => (await album.run(alice, "get-images")).images.find(({ name }) => name === "a.jpg").stack.shows.hash;
+    await open(alice, photoAt(album, (await album.hashes())["a.jpg"]));
+    await press(page, "Edit");
+    await page.getByRole("button", { name: "Vivid" }).click();
+    await press(page, "Save");
+    await expect(page.locator(".toast").getByRole("button", { name: "Undo" })).toBeVisible();
+    await album.sync();
+    await album.run(bob, "filter", "a.jpg", bobsRecipe, "--show");
+    await album.sync();
+
+    const before = await shown();
+    await page.keyboard.press("Control+z");
+    await expect(toastOf(page)).toContainText(told);
+    expect((await shown()) !== before).toBe(isShownAnew);
+  });
+}
+
+test("a double click makes one thing, however long the node takes @desktop", async ({ page, open, alice }) => {
+  await open(alice, "#/browsers");
+  const button = page.getByRole("button", { name: "Connect a folder" });
+  const address = page.getByRole("dialog", { name: "Open this in a file manager" });
+  const expectOne = async () => {
+    await press(address, "Done");
+    await expect(page.getByRole("list", { name: "Connections" }).getByRole("listitem")).toHaveCount(1);
+    expect((await alice.run("connections", "--end", "all")).ended).toHaveLength(1);
+  };
+
+  await button.dblclick();
+  await expectOne();
+
+  // Two presses before the answer.
+  await button.evaluate((element) => [element.click(), element.click()]);
+  await expectOne();
+
+  // The dialog is there before the second click, which lands on its backdrop.
+  await button.click();
+  await address.waitFor();
+  await page.mouse.move(2, 2);
+  await page.mouse.down({ clickCount: 2 });
+  await page.mouse.up({ clickCount: 2 });
+  await expectOne();
+});
+
+test("every button that asks the node takes a double click as one @desktop", async ({ page, open, alice }) => {
+  await open(alice, "#/albums");
+  await page.getByRole("button", { name: "New album" }).waitFor();
+  await page.evaluate(async () => {
+    const { button } = await import(new URL("core/dom.js", location.href).href);
+    window.counts = { asks: 0, turns: 0 };
+    const buttons = [button({ label: "asks", onClick: async () => window.counts.asks++ }), button({ label: "turns", onClick: () => window.counts.turns++ })];
+    document.querySelector("main").append(...buttons);
+  });
+
+  for (const name of ["asks", "turns"]) await page.getByRole("button", { name }).dblclick();
+  expect(await page.evaluate(() => window.counts)).toEqual({ asks: 1, turns: 2 });
+});
