@@ -10,6 +10,7 @@ Photos are also copied to a second album, and corrected in both as the gallery's
 marker that was cut there, and no word that was not meant for it.
 A box in either album counts for the outsiders of both, until Alice chooses the original. Each file has a place, a serial number and old
 words, which ExifTool must not find in a picture for others. Alice's own pictures keep their place, and an archive keeps every byte.
+The audience that Alice is told of must be just the links that open, also when Bob's links end with his role.
 Links are changed along the way, and `published --view` must agree with what they give. Seed 0 begins with fixed steps. CALOTYPE names the program.
 --released leaves out `--change`, `--view`, `--show`, the stage and the newer filters, so that the leaks of a release without these can be seen.
 """
@@ -229,6 +230,8 @@ class Play:
         self.names: dict[str, str] = {}
         self.known: set[str] = set()
         self.links: list[Link] = []
+        # For each link and TV that the first album ever had: what members are to be told of it, and whether it opens now.
+        self.entrances: dict[str, tuple[str, Callable[[], bool]]] = {}
         self.fetched = 0
         # Each way in which an outsider got too much or too little, with the number of the command after which it first did.
         self.errors: dict[str, int] = {}
@@ -252,18 +255,27 @@ class Play:
         assert alice("duplicates")["groups"] == [["blue480.jpg", "blue360.jpg"]]
         self.name_person(self.photos[0])
         self.tag(self.photos[3])
-        self.guest_link: str = alice("guest-link")["url"]
-        self.guest_link_with_originals: str = alice("guest-link", "--originals")["url"]
+        self.guest_link = self.make_guest_link(alice)
+        self.guest_link_with_originals = self.make_guest_link(alice, "--originals")
         self.tv_address = self.admit_tv()
         for selection in SELECTIONS:
             self.publish(selection)
+
+    def make_guest_link(self, maker: Machine, *flags: str) -> str:
+        link = maker("guest-link", *flags)
+        self.entrances[link["id"]] = "guest", lambda: b'"tiles"' in fetch(f"{link['url']}api/tiles")
+        return link["url"]
+
+    def note_published(self, link_id: str, address: str, password: str = "") -> None:
+        self.entrances[link_id] = "visitor", lambda: not Visit(address, password).root.get("ended")
 
     def admit_tv(self) -> str:
         """Returns the address under which it gets the album."""
         url = self.alice("tv")["url"].rstrip("/")
         with DIRECT.open(urllib.request.Request(f"{url}/api/code", b"", {"Calotype-TV": "none"})) as answer:
             address = f"{url}/album/{json.load(answer)['secret']}/"
-        self.alice("tv", json.loads(fetch(f"{address}state"))["digits"])
+        tv = self.alice("tv", json.loads(fetch(f"{address}state"))["digits"])
+        self.entrances[tv["id"]] = "tv", lambda: b'"photos"' in fetch(f"{address}photos")
         return address
 
     def do(self, *words: str) -> dict[str, Any]:
@@ -577,6 +589,7 @@ class Play:
         # Nothing can listen on port 0. The files are read from the folder.
         link = self.do("publish", "space", "--url", "http://127.0.0.1:0", *flags)
         self.links.append(Link(link["id"], self.address_of(link["url"]), {selection}, has_originals))
+        self.note_published(link["id"], self.links[-1].address)
 
     def replace_link(self) -> None:
         link = self.links.pop(0)
@@ -619,6 +632,7 @@ class Play:
             self.note_error(f"the former address of {link.id} still has pieces")
         link.id = changed["link"]["id"]
         link.address = address
+        self.note_published(link.id, address, link.password)
 
         after = Visit(address, link.password)
         if (changed["gained"], changed["lost"]) != (len(after.items.keys() - before.items), len(before.items.keys() - after.items)):
@@ -629,6 +643,38 @@ class Play:
     def change_any_link(self) -> None:
         kinds = ["all-photos", "tag", "person", "originals", "names", "expiry", "password"]
         self.change_link(self.random.choice(self.links), *self.random.sample(kinds, self.random.randint(1, 2)))
+
+    def end_links_by_role(self, is_bob_away: bool | None = None) -> None:
+        """Bob makes links, and is a viewer for a while. If he is away, his computer learns of both roles at once."""
+        if self.is_released:
+            return
+
+        is_bob_away = self.random.random() < 0.5 if is_bob_away is None else is_bob_away
+        earlier = set(self.entrances)
+        self.make_guest_link(self.bob)
+        link = self.bob("publish", "space", "--url", "http://127.0.0.1:0")
+        self.note_published(link["id"], link["url"].replace("http://127.0.0.1:0", (self.bob.folder / "space").as_uri()))
+        bobs = set(self.entrances) - earlier
+        self.bob.sync()
+        self.check_audience()
+
+        if is_bob_away:
+            self.bob("offline")
+        told = {link["link"] for link in self.do("set-role", "bob", "viewer").get("ending_links", [])}
+        if told != bobs:
+            self.note_error(f"a lower role tells of the end of {told}, and not of {bobs}")
+
+        def wait_for_end() -> None:
+            self.bob("online")
+            self.bob.sync()
+            wait_until("the end of Bob's links", lambda: not any(self.entrances[link_id][1]() for link_id in bobs))
+
+        if not is_bob_away:
+            wait_for_end()
+        self.check_audience()
+        self.do("set-role", "bob", "contributor")
+        self.check_audience()
+        wait_for_end()
 
     def take_step(self) -> None:
         of_photo: list[Callable[[Photo], None]] = [
@@ -651,6 +697,7 @@ class Play:
             self.correct_everywhere,
         ]
         of_album: list[Callable[[], None]] = [*[self.restore] * 4, *[self.keep_best] * 2, self.replace_link, *[self.change_any_link] * 6]
+        of_album += [self.end_links_by_role] * 2
         of_album += [functools.partial(self.edit_many, by_show) for by_show in (True, False)]
 
         present = [photo for photo in self.photos if photo.still in self.names]
@@ -681,6 +728,7 @@ class Play:
         with_originals = [] if whole.has_originals else ["originals"]
         changes = [["names", *with_originals], ["names"], ["tag", "password"], ["all-photos", "originals"]]
         return [
+            *(functools.partial(self.end_links_by_role, is_bob_away) for is_bob_away in (True, False)),
             *(functools.partial(self.change_link, whole, *kinds) for kinds in changes),
             *(functools.partial(step, photo) for step, photo in steps_of_photos),
             self.keep_best,
@@ -868,6 +916,26 @@ class Play:
             if not photo.is_cut_in_family and not photo.had_box and Sight(photo.scene, has_marker=True, is_film=False) not in seen:
                 self.note_error(f"a guest of family lacks {photo.scene}")
 
+    def check_audience(self) -> None:
+        """Whatever opens must be stated, and whatever is stated as open must open. A link that has to end may do either."""
+        stated = {link["id"]: link for link in self.alice("members").get("published", [])}
+        for link_id in stated.keys() - self.entrances.keys():
+            self.note_error(f"the audience has the unknown link {link_id}")
+
+        for link_id, (kind, opens) in self.entrances.items():
+            link = stated.get(link_id)
+            if link and link.get("is_ending"):
+                continue
+            if opens() != bool(link):
+                self.note_error(f"the link {link_id} of a {kind} is stated as {'open' if link else 'closed'}, and is not")
+            if link and kind != ("tv" if link.get("is_tv") else "guest" if link.get("is_guest_link") else "visitor"):
+                self.note_error(f"the link {link_id} of a {kind} is stated as {link}")
+
+        for own in self.links:
+            told = stated.get(own.id, {})
+            if told.get("is_ending") or told.get("is_selection", False) != (own.selections != {"all"}):
+                self.note_error(f"the link {own.id} to {own.selections} is stated as {told}")
+
     def check_all(self) -> None:
         self.alice(*SYNC)
         ways: list[Callable[[], None]] = [
@@ -877,7 +945,7 @@ class Play:
             *(functools.partial(self.check_visitor, link) for link in self.links),
             self.check_family,
             self.check_hidden,
-            *([] if self.is_released else [self.check_small, self.check_own_files]),
+            *([] if self.is_released else [self.check_small, self.check_own_files, self.check_audience]),
         ]
         for way in self.random.sample(ways, len(ways)):
             way()
@@ -915,7 +983,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", type=int, default=2)
     parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--steps", type=int, default=30)
+    parser.add_argument("--steps", type=int, default=32)
     parser.add_argument("--released", action="store_true")
     arguments = parser.parse_args()
 
