@@ -4,7 +4,7 @@
 //! Effects of `apply`: none.
 
 use clap::value_parser;
-use filters::vocabulary::{self, PhotoSize, liked_name};
+use filters::vocabulary::{self, PhotoSize};
 use filters::{PictureFeature, Recipe};
 
 use crate::editing::generated_background::BackgroundWish;
@@ -171,7 +171,7 @@ pub fn recipe_for_editor(recipe: &str, photo: PhotoSize) -> Result<String> {
 
 /// Refuses `like:NAME`, which means nothing without an album.
 pub fn refuse_looks(recipe: &str) -> Result<()> {
-    if recipe.split('+').any(|step| liked_name(step).is_some()) {
+    if vocabulary::has_like(recipe) {
         let why = "like:NAME takes the look of a photo in an album, and apply works without one";
         return Err(Failure::new(Code::Usage, why, "type the steps themselves; \0/info NAME shows them"));
     }

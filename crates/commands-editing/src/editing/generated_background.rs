@@ -34,7 +34,7 @@ impl BackgroundWish {
             let has_form = filter.trim().eq_ignore_ascii_case("background") && call.contains(':');
             AlgorithmCall::parse(call).ok().filter(|_| has_form)
         };
-        let steps: Vec<String> = recipe.split('+').map(str::to_owned).collect();
+        let steps: Vec<String> = filters::edit::steps_of(recipe).map(str::to_owned).collect();
         let (position, call) =
             steps.iter().enumerate().find_map(|(position, step)| Some((position, call_in(step)?)))?;
 

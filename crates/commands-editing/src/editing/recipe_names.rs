@@ -69,7 +69,7 @@ pub fn with_background_name(recipe: &str, name: &str) -> String {
         Ok(parsed) if parsed.background_file().is_some() => format!("background:{name}"),
         _ => step.to_owned(),
     };
-    recipe.split('+').map(readable_step).collect::<Vec<_>>().join("+")
+    filters::edit::steps_of(recipe).map(readable_step).collect::<Vec<_>>().join("+")
 }
 
 impl Show for NamedRecipes {

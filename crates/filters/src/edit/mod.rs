@@ -22,9 +22,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 pub use self::merge::Merged;
+pub use self::pieces::steps_as_typed;
 use self::pieces::{Kind, Piece, Setting, pieces_of};
 use self::roles::{CONCEALING_FILTERS, OWN_KINDS, changes_nothing};
-pub use self::roles::{Role, filter_of, has_cut, has_hide, is_placed, rotates, steps_of, summary};
+pub use self::roles::{Role, filter_of, has_cut, has_filter, has_hide, is_placed, rotates, steps_of, summary};
 use crate::filter::hide::Hide;
 use crate::vocabulary::STYLE_SIDE;
 use crate::{Channels, Crop, Fit, Recipe, RecipeError, Shape, Step};
@@ -54,6 +55,13 @@ pub struct Edit {
     /// No list is empty.
     settings: BTreeMap<Kind, Vec<Setting>>,
     rest: Vec<String>,
+}
+
+/// The steps of a recipe in the order in which an edit of an original with this size runs them. A recipe with a step at 0 stays as
+/// it is, since that step may have to take an earlier one off.
+pub fn in_order(size: (u32, u32), recipe: &str) -> String {
+    let edit = Edit::read(size, recipe).filter(|_| !steps_of(recipe).any(changes_nothing));
+    edit.map_or_else(|| recipe.to_owned(), |edit| edit.to_string())
 }
 
 impl Edit {
@@ -131,6 +139,15 @@ impl Edit {
     pub fn with_boxes_of(mut self, other: &Edit) -> Edit {
         self.boxes.extend(other.boxes.clone());
         self
+    }
+
+    /// Its boxes, and then these steps of the same original in their own order. That is the recipe of a separate version.
+    ///
+    /// # Errors
+    /// There are too many boxes.
+    pub fn boxes_before(&self, steps: &Recipe) -> Result<Recipe, RecipeError> {
+        let texts: Vec<String> = self.boxes.keys().cloned().chain([steps.to_string()]).collect();
+        steps.with_other_steps(&texts.join("+"))
     }
 
     /// The recipe that makes its picture. `None` if it leaves the original as it is.

@@ -38,28 +38,45 @@ impl fmt::Display for Setting {
 
 pub(super) fn pieces_of(recipe: &str) -> Vec<Piece> {
     let texts: Vec<&str> = steps_of(recipe).collect();
-    let steps: Vec<Option<Step>> = texts.iter().map(|text| Step::parse(text).ok()).collect();
     let mut pieces = Vec::new();
-    let mut position = 0;
 
-    while position < steps.len() {
-        let Some((turn, group)) = upright_group(&steps[position..]) else {
-            let unknown = || Piece::Unknown(texts[position].to_owned());
-            pieces.push(steps[position].map_or_else(unknown, |step| piece_of(step, None)));
-            position += 1;
-            continue;
+    for (upright, group) in groups_of(&texts) {
+        let piece_for = |text: &&str| match Step::parse(text) {
+            Ok(step) => piece_of(step, upright),
+            Err(_) => Piece::Unknown((*text).to_owned()),
         };
+        let (moves, others): (Vec<Piece>, Vec<Piece>) =
+            group.iter().map(piece_for).partition(|piece| matches!(piece, Piece::Placed(_)));
 
-        // A flip or a resize in the same group needs the two rotations as well.
-        let (moves, settings): (Vec<Step>, Vec<Step>) =
-            group.iter().flatten().partition(|step| step.is_geometry());
-        if moves.len() > 2 {
-            pieces.extend(moves.into_iter().map(Piece::Placed));
+        // The two rotations are moves only if a flip or a resize in the group needs them as well.
+        if upright.is_none() || moves.len() > 2 {
+            pieces.extend(moves);
         }
-        pieces.extend(settings.into_iter().map(|step| piece_of(step, Some(turn))));
-        position += group.len();
+        pieces.extend(others);
     }
     pieces
+}
+
+/// The steps of a stored recipe without the rotations that set the photo upright. Nobody typed them, so names leave them out.
+pub fn steps_as_typed(recipe: &str) -> Vec<&str> {
+    let texts: Vec<&str> = steps_of(recipe).collect();
+    let groups = groups_of(&texts).into_iter();
+    let typed = groups.flat_map(|(upright, group)| match upright {
+        Some(_) => &group[1..group.len() - 1],
+        None => group,
+    });
+    typed.copied().collect()
+}
+
+/// Each step by itself, or an upright group with its first rotation.
+fn groups_of<'a, 'text>(mut texts: &'a [&'text str]) -> Vec<(Option<Turn>, &'a [&'text str])> {
+    let mut groups = Vec::new();
+    while !texts.is_empty() {
+        let (upright, length) = upright_group(texts).map_or((None, 1), |(turn, length)| (Some(turn), length));
+        groups.push((upright, &texts[..length]));
+        texts = &texts[length..];
+    }
+    groups
 }
 
 fn piece_of(step: Step, upright: Option<Turn>) -> Piece {
@@ -70,18 +87,19 @@ fn piece_of(step: Step, upright: Option<Turn>) -> Piece {
     }
 }
 
-/// The first steps, if they are two rotations that cancel around steps which depend on which way is up.
-fn upright_group(steps: &[Option<Step>]) -> Option<(Turn, &[Option<Step>])> {
-    let turn_at = |position: usize| match steps.get(position) {
-        Some(Some(Step::Rotate(Rotate::Turn(turn)))) => Some(*turn),
+/// The first rotation and the number of steps, if these begin with two rotations that cancel around steps which depend on which
+/// way is up.
+fn upright_group(texts: &[&str]) -> Option<(Turn, usize)> {
+    let turn_at = |position: usize| match Step::parse(texts.get(position)?) {
+        Ok(Step::Rotate(Rotate::Turn(turn))) => Some(turn),
         _ => None,
     };
-    let needs_upright = |step: &&Option<Step>| {
-        matches!(step, Some(Step::Backdrop(_) | Step::Background(_) | Step::Flip(_) | Step::Resize(_)))
+    let needs_upright = |text: &&&str| {
+        matches!(Step::parse(text), Ok(Step::Backdrop(_) | Step::Background(_) | Step::Flip(_) | Step::Resize(_)))
     };
 
     let there = turn_at(0)?;
-    let enclosed = steps[1..].iter().take_while(needs_upright).count();
+    let enclosed = texts[1..].iter().take_while(needs_upright).count();
     let back = turn_at(enclosed + 1)?;
-    (enclosed > 0 && there.degrees() + back.degrees() == 360).then(|| (there, &steps[..enclosed + 2]))
+    (enclosed > 0 && there.degrees() + back.degrees() == 360).then_some((there, enclosed + 2))
 }

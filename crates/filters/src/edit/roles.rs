@@ -66,7 +66,17 @@ pub fn has_cut(recipe: &str) -> bool {
 
 /// Whether a stored recipe, or one step of it, covers a part of the picture.
 pub fn has_hide(recipe: &str) -> bool {
-    steps_of(recipe).any(|step| filter_of(step) == "hide")
+    has_filter(recipe, "hide")
+}
+
+/// Whether a stored recipe has the filter or the look of this name. So `sepia` finds `look:sepia,50` too.
+pub fn has_filter(recipe: &str, name: &str) -> bool {
+    steps_of(recipe).any(|step| filter_of(step) == name || (filter_of(step) == "look" && choice_of(step) == name))
+}
+
+/// The first parameter of a step, or nothing.
+fn choice_of(step: &str) -> &str {
+    step.split([':', ',']).nth(1).unwrap_or_default()
 }
 
 /// Whether a stored recipe leaves the picture turned by a right angle. Two rotations that cancel are none.
@@ -87,11 +97,9 @@ pub fn summary(recipe: &str) -> String {
 
     for step in steps_of(recipe).filter(|step| Role::of(step).kind == "look") {
         // A style that was taken from a picture has a long code in the place of a name.
-        let choice = step
-            .split([':', ','])
-            .nth(1)
-            .filter(|choice| crate::step::choices(filter_of(step)).iter().any(|known| known.name == *choice));
-        words.push(choice.unwrap_or(filter_of(step)).to_owned());
+        let (filter, choice) = (filter_of(step), choice_of(step));
+        let is_named = crate::step::choices(filter).iter().any(|known| known.name == choice);
+        words.push(if is_named { choice } else { filter }.to_owned());
     }
 
     let is_slider = |step: &str| !is_placed(step) && !CONCEALING_FILTERS.contains(&filter_of(step));

@@ -94,6 +94,17 @@ fn a_box_comes_first_unless_it_would_cover_less_there() {
     check_changes(Replacing::SameKinds, &rows);
 }
 
+#[test]
+fn a_separate_version_has_the_boxes_and_keeps_its_own_order() {
+    let typed = "vignette:30+crop:1,1,5,5";
+    let covered = edit("crop:10,20,50,50+hide:1,1,2,2+sepia").boxes_before(&typed.parse().unwrap());
+    assert_eq!(covered.unwrap().to_string(), "hide:11,21,2,2+vignette:30+crop:1,1,5,5");
+
+    assert_eq!(in_order(PHOTO, typed), "crop:1,1,5,5+vignette:30");
+    assert_eq!(in_order(PHOTO, "sepia+warmth:0"), "sepia+warmth:0");
+    assert_eq!(steps_as_typed("sepia+rotate:90+flip:h+rotate:270+rotate:90"), ["sepia", "flip:h", "rotate:90"]);
+}
+
 /// Two originals that differ everywhere must give the same pixels where the box was drawn. Each is noise around the same mean, so
 /// that the patch has one colour in both.
 #[test]

@@ -157,6 +157,11 @@ pub fn liked_name(step: &str) -> Option<&str> {
     filter.trim().eq_ignore_ascii_case("like").then(|| name.trim())
 }
 
+/// Whether the open form of a recipe has a step `like:NAME`.
+pub fn has_like(text: &str) -> bool {
+    text.split('+').any(|step| liked_name(step).is_some())
+}
+
 /// Checks the open form of a recipe without its photo and its album. Only an album knows the steps of `like:NAME`, so one that needs
 /// the whole picture stands in for them.
 ///

@@ -320,15 +320,7 @@ impl FilterChoice {
             (FilterChoice::None, version) => version.is_none(),
             (_, None) => false,
             (FilterChoice::Any, Some(_)) => true,
-            // A recipe looks like `grayscale+blur:2`.
-            (FilterChoice::With(name), Some(version)) => {
-                // The name of a look counts too, so that `sepia` finds `look:sepia,50`.
-                let has_name = |step: &str| {
-                    let look = step.strip_prefix("look:").and_then(|values| values.split(',').next());
-                    step.split(':').next() == Some(name) || look == Some(name)
-                };
-                version.recipe.split('+').any(has_name)
-            }
+            (FilterChoice::With(name), Some(version)) => filters::edit::has_filter(&version.recipe, name),
         }
     }
 }

@@ -3,7 +3,7 @@
 //! It is replaced before a recipe is read, so albums never store it, and a later change of that photo changes no other.
 
 use filters::edit::{Edit, steps_of};
-use filters::vocabulary::{EXAMPLE_SIDE, liked_name};
+use filters::vocabulary::{EXAMPLE_SIDE, has_like, liked_name};
 
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
@@ -15,7 +15,7 @@ pub(super) async fn spell_out_looks(
     recipe: &str,
 ) -> Result<String> {
     let recipe = recipe.to_owned();
-    if steps_of(&recipe).all(|step| liked_name(step).is_none()) {
+    if !has_like(&recipe) {
         return Ok(recipe);
     }
 

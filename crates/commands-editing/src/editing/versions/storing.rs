@@ -84,7 +84,7 @@ pub(super) fn version_name(source: &str, recipe: &str, extension: &str) -> Strin
         Ok(call) if AlgorithmCall::is_in(recipe) => call.name,
         _ => {
             // A class photo has dozens of boxes.
-            let steps = super::upright::steps_as_typed(recipe);
+            let steps = filters::edit::steps_as_typed(recipe);
             let runs = steps.chunk_by(|step, next| has_hide(step) && has_hide(next));
             let run_in_name = |run: &[&str]| match run {
                 [step] => step_in_name(step),

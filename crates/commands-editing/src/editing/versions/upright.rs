@@ -10,9 +10,6 @@ use lab_client::AlgorithmCall;
 use commands_core::outsiders::places::shape_for_filters;
 use commands_core::prelude::*;
 
-/// The filters that [`upright`] may put between rotations.
-const UPRIGHT_FILTERS: [&str; 4] = ["background", "backdrop", "flip", "resize"];
-
 /// Who has worded a recipe.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wording {
@@ -144,32 +141,4 @@ fn turn_of_background(album: &Album, step: &Step) -> u16 {
         return 0;
     }
     album.turn(&background.image.hash)
-}
-
-/// The steps of a stored recipe without the rotations that [`upright`] has added. Nobody typed them, so names leave them out.
-pub(super) fn steps_as_typed(recipe: &str) -> Vec<&str> {
-    let is_upright_step =
-        |step: &&&str| UPRIGHT_FILTERS.contains(&step.split(':').next().unwrap_or_default());
-    let stored: Vec<&str> = recipe.split('+').collect();
-    let mut typed = Vec::new();
-    let mut rest = &stored[..];
-
-    while let [step, later @ ..] = rest {
-        let back = match *step {
-            "rotate:90" => Some("rotate:270"),
-            "rotate:180" => Some("rotate:180"),
-            "rotate:270" => Some("rotate:90"),
-            _ => None,
-        };
-        let enclosed = later.iter().take_while(is_upright_step).count();
-
-        if enclosed > 0 && back.is_some() && later.get(enclosed).copied() == back {
-            typed.extend_from_slice(&later[..enclosed]);
-            rest = &later[enclosed + 1..];
-        } else {
-            typed.push(*step);
-            rest = later;
-        }
-    }
-    typed
 }

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::edit::{self, Replacing, steps_of};
-use filters::vocabulary::liked_name;
+use filters::vocabulary::has_like;
 
 pub use self::catching_up::Overruling;
 use self::catching_up::catch_up;
@@ -247,7 +247,7 @@ impl EditPhotos {
 
 /// Which steps of a photo's edit make way for this recipe.
 fn replacing_for(recipe: &str, replaces: bool) -> Replacing {
-    if steps_of(recipe).any(|step| liked_name(step).is_some()) {
+    if has_like(recipe) {
         Replacing::LookAndSliders
     } else if replaces || steps_of(recipe).any(|step| edit::Role::of(step).kind == "look") {
         Replacing::SameKinds
