@@ -1,11 +1,16 @@
 //! The changes that the members make, and how the test reads the steps of a recipe.
 
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
 use filters::edit::{Edit, Replacing};
-use filters::{Channels, Recipe, Shape};
+use filters::{Channels, Raster, Recipe, Samples, Shape};
 
-const SIDE: u32 = 3000;
+/// Wide enough to be made smaller for a style, and low enough that its pixels can be marked for each box.
+const WIDTH: u32 = 2000;
+const HEIGHT: u32 = 600;
+/// A box of 9 pixels grows a little with each straightening.
+const CONVERTED_SIDE_MAX: usize = 80;
 /// It comes and goes with a style, and with the size of a crop.
 pub(super) const STYLE_SIZE: &str = "resize:1500";
 
@@ -52,12 +57,12 @@ pub(super) fn steps_of(recipe: &impl ToString) -> Vec<String> {
 }
 
 pub(super) fn shape() -> Option<crdt::fact::Shape> {
-    Some(crdt::fact::Shape { media: "image/jpeg".into(), width: SIDE, height: SIDE })
+    Some(crdt::fact::Shape { media: "image/jpeg".into(), width: WIDTH, height: HEIGHT })
 }
 
 /// The steps after a change. `number` differs from one change to the next.
 pub(super) fn changed(earlier: &[String], change: Change, number: u32) -> Vec<String> {
-    let mut size = Shape { width: SIDE, height: SIDE, channels: Channels::Rgb };
+    let mut size = Shape { width: WIDTH, height: HEIGHT, channels: Channels::Rgb };
     for step in earlier {
         size = step.parse::<Recipe>().unwrap().steps()[0].shape(size).unwrap();
     }
@@ -87,8 +92,44 @@ pub(super) fn changed(earlier: &[String], change: Change, number: u32) -> Vec<St
     let is_small = size.width.max(size.height) <= 1500;
     let new_steps =
         if is_small { new_steps.trim_start_matches(STYLE_SIZE).trim_start_matches('+') } else { &new_steps };
-    let edit = Edit::read((SIDE, SIDE), &earlier.join("+")).unwrap();
-    steps_of(&edit.changed(&new_steps.parse().unwrap(), Replacing::SameKinds))
+    let edit = Edit::read((WIDTH, HEIGHT), &earlier.join("+")).unwrap();
+    let mut later = steps_of(&edit.changed(&new_steps.parse().unwrap(), Replacing::SameKinds));
+    if change == Change::Hide
+        && std::env::var("BREAK").is_ok_and(|it| earlier.iter().any(|step| step.starts_with(&it)))
+    {
+        // BREAK
+        later = [vec![new_steps.to_owned()], earlier.to_vec()].concat(); // BREAK
+        later = steps_of(&Edit::read((WIDTH, HEIGHT), &later.join("+")).unwrap()); // BREAK
+    } // BREAK
+
+    if change == Change::Hide {
+        check_with_marks(new_steps, earlier, &later);
+    }
+    later
+}
+
+/// Checks that the boxes of `later` cover what the member saw where they drew a box on the picture of `earlier`. It marks the pixels
+/// of the original that are in no box, and lets the filters move them. So it does not rely on the conversion of boxes.
+fn check_with_marks(drawn: &str, earlier: &[String], later: &[String]) {
+    let mut marks = vec![u8::MAX; (WIDTH * HEIGHT) as usize];
+    for step in later.iter().take_while(|step| is_box(step)) {
+        let numbers: Vec<usize> = step.split([':', ',']).filter_map(|part| part.parse().ok()).collect();
+        let [x, y, width, height] = numbers[..] else { panic!("{step} is no box") };
+        assert!(width.max(height) <= CONVERTED_SIDE_MAX, "{drawn} on {earlier:?} has grown to {step}");
+
+        for row in marks.chunks_mut(WIDTH as usize).skip(y).take(height) {
+            row[x..x + width].fill(0);
+        }
+    }
+    let original = Raster::new(WIDTH, HEIGHT, Channels::Gray, Samples::U8(marks)).unwrap();
+
+    let moves = earlier.iter().filter(|step| is_move(step) || *step == STYLE_SIZE).cloned();
+    let steps: Vec<String> = moves.chain([drawn.replace("hide", "crop")]).collect();
+    let recipe: Recipe = steps.join("+").parse().unwrap();
+    let under_box = recipe.apply(&original, &mut |_| ControlFlow::Continue(())).unwrap();
+
+    let is_covered = matches!(&under_box.samples, Samples::U8(marks) if marks.iter().all(|mark| *mark == 0));
+    assert!(is_covered, "{later:?} shows what {drawn} covers on {earlier:?}");
 }
 
 /// The steps that `later` has gained.

@@ -24,7 +24,7 @@ fn the_edits_of_a_revoked_computer_are_merged_once_they_are_accepted() {
     group.members.pop();
     group.play(OWNER, Event::Edit(Change::Look));
 
-    assert_eq!(group.come_to_rest(), ["hide:4,1500,9,9", STYLE_SIZE, "warmth:2", "style:wave", "oil:4,3"]);
+    assert_eq!(group.come_to_rest(), ["hide:4,300,9,9", STYLE_SIZE, "warmth:2", "style:wave", "oil:4,3"]);
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn an_edit_is_merged_once_the_removal_of_its_author_is_overruled() {
     group.set_role(OWNER, curator, Role::Contributor);
     group.pull(3, OWNER);
     assert!(group.merge(3));
-    assert_eq!(group.shown_steps(3), ["hide:4,1500,9,9", "look:vivid,2"]);
+    assert_eq!(group.shown_steps(3), ["hide:4,300,9,9", "look:vivid,2"]);
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn the_base_is_what_both_had_seen_also_if_it_was_undone_since() {
     group.play(0, Event::Edit(Change::Warmth));
     group.play(1, Event::Edit(Change::Hide));
 
-    assert_eq!(group.come_to_rest(), ["hide:12,1500,9,9", "warmth:2"]);
+    assert_eq!(group.come_to_rest(), ["hide:12,300,9,9", "warmth:2"]);
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn after_a_clash_that_both_have_seen_its_winner_is_the_base() {
     group.play(0, Event::Edit(Change::Look));
     group.play(1, Event::Edit(Change::Hide));
 
-    assert_eq!(group.come_to_rest(), ["hide:16,1500,9,9", STYLE_SIZE, "style:wave", "oil:4,3"]);
+    assert_eq!(group.come_to_rest(), ["hide:16,300,9,9", STYLE_SIZE, "style:wave", "oil:4,3"]);
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn a_restored_photo_has_no_picture_until_its_edit_with_a_box_is_back() {
     assert!(group.members[2].album.has_file(&PHOTO));
     assert_eq!(group.shown(2), None);
 
-    assert_eq!(group.come_to_rest(), ["hide:4,1500,9,9"]);
+    assert_eq!(group.come_to_rest(), ["hide:4,300,9,9"]);
 }
 
 #[test]
@@ -116,5 +116,5 @@ fn undos_that_cross_a_later_edit_take_their_changes_out_of_it() {
     group.play(0, Event::Undo);
     group.play(1, Event::Edit(Change::Hide));
 
-    assert_eq!(group.come_to_rest(), ["hide:12,1500,9,9"]);
+    assert_eq!(group.come_to_rest(), ["hide:12,300,9,9"]);
 }
