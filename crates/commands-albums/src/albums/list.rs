@@ -17,7 +17,7 @@ use commands_core::selection::twins;
 /// List your albums
 ///
 /// Lists all albums that you can enter. A star marks the current album. For each album that you have entered, the list also
-/// shows the number of images, and any links that make the album public.
+/// shows the number of photos, and any links that make the album public.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype list
@@ -52,7 +52,7 @@ pub struct AlbumEntry {
     pub current: bool,
     /// `null` if the album is not here.
     pub images: Option<u64>,
-    /// The number of images if one file under one name counts once, where that is less.
+    /// The number of images if one file under one name counts once, and an edit not at all, where that is less.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub distinct: Option<u64>,
     /// Empty if the album is not here.
@@ -208,7 +208,7 @@ impl Show for Albums {
         let row = |album: &AlbumEntry| {
             let name = left(shorten(&album.name, 48));
             let images = match album.distinct.or(album.images) {
-                Some(count) => human::count(count, "image", "images"),
+                Some(count) => human::count(count, "photo", "photos"),
                 // It may have been entered, but its history has not arrived yet.
                 None => "not entered".to_owned(),
             };

@@ -4,6 +4,8 @@
 //! A command is what one user did at one go, in one or several signed edits (ops). An op is on hold if its author had no
 //! right to it: it is kept, but has no effect.
 
+use crdt::note::Field;
+
 use crate::arguments::period;
 use crate::changes::notes::Notes;
 use crate::changes::without_copy::WithoutCopy;
@@ -146,6 +148,10 @@ pub fn short_name(text: &str) -> String {
 
 /// What a command did, in words, without who did it.
 pub fn effects_text(effects: &[Effect]) -> String {
+    if let Some(text) = edit_text("edited", effects).or_else(|| undone_edit_text(effects)) {
+        return text;
+    }
+
     // A purge removes its images too, for older programs.
     let is_purge = effects.iter().any(|effect| matches!(effect, Effect::Purged(_)));
     let lacks_files = effects.iter().any(|effect| matches!(effect, Effect::WithoutCopy(_)));
@@ -165,13 +171,54 @@ pub fn inherited_text(effects: &[Effect]) -> String {
 
 /// The same for a command that has merged edits. `None` if it shows no picture.
 pub fn merge_text(effects: &[Effect]) -> Option<String> {
-    let photos = effects.iter().find_map(|effect| match effect {
-        Effect::Noted(notes) if notes.field == crdt::note::Field::Top => Some(notes.images()),
+    edit_text("merged the edits of", effects)
+}
+
+/// `edited a.jpg: golden, cropped`. `None` unless the command has brought new pictures of photos, and shows them.
+fn edit_text(verb: &str, effects: &[Effect]) -> Option<String> {
+    let choices = effects.iter().find_map(|effect| match effect {
+        Effect::Noted(notes) if is_only_about_choices(effects, notes) => Some(notes),
+        _ => None,
+    })?;
+    let pictures = effects.iter().find_map(|effect| match effect {
+        Effect::Added(names) | Effect::Restored(names) if names.count <= choices.count => Some(names),
         _ => None,
     })?;
 
-    let added = effects.iter().find(|effect| matches!(effect, Effect::Added(_)))?;
-    Some(format!("merged the edits of {photos}: {}", effect_text(added)))
+    // A picture from another program has no steps that could be summed up.
+    let summary_of = |image: &NamedImage| {
+        let recipe = image.recipe.as_deref().filter(|recipe| recipe.parse::<filters::Recipe>().is_ok());
+        recipe.map(filters::edit::summary)
+    };
+    let summaries: BTreeSet<Option<String>> = pictures.images.iter().map(summary_of).collect();
+    let common =
+        summaries.first().filter(|_| summaries.len() == 1 && pictures.images.len() as u64 == choices.count);
+
+    let summary = common.cloned().flatten().map(|summary| format!(": {summary}"));
+    Some(format!("{verb} {}{}", choices.photos(), summary.unwrap_or_default()))
+}
+
+/// `None` unless the command has taken such an edit back, and all files of the earlier pictures are still there.
+fn undone_edit_text(effects: &[Effect]) -> Option<String> {
+    let removes_pictures = effects.iter().any(|effect| matches!(effect, Effect::Removed(_)));
+    effects.iter().find_map(|effect| match effect {
+        Effect::Unnoted(notes) if removes_pictures && is_only_about_choices(effects, notes) => {
+            Some(format!("took back the edit of {}", notes.photos()))
+        }
+        _ => None,
+    })
+}
+
+/// Whether these notes choose pictures, and the command has touched nothing else than versions and their turns.
+fn is_only_about_choices(effects: &[Effect], choices: &Notes) -> bool {
+    let is_part = |effect: &Effect| match effect {
+        Effect::Added(names) | Effect::Restored(names) | Effect::Removed(names) => {
+            names.images.iter().all(|image| image.version_of.is_some())
+        }
+        Effect::Noted(notes) | Effect::Unnoted(notes) => matches!(notes.field, Field::Top | Field::Turn),
+        _ => false,
+    };
+    choices.field == Field::Top && effects.iter().all(is_part)
 }
 
 fn effect_text(effect: &Effect) -> String {
@@ -234,7 +281,14 @@ fn effect_text(effect: &Effect) -> String {
 fn image_names_text(verb: &str, names: &ImageNames) -> String {
     // Twins can be told only where all entries are named.
     let (is_cut, mut seen) = (names.count > names.images.len() as u64, BTreeSet::new());
-    let shown = names.images.iter().filter(|image| is_cut || seen.insert((&image.name, &image.hash)));
+    // A version that comes and goes with its photo is a part of that.
+    let files: BTreeSet<&String> = names.images.iter().map(|image| &image.hash).collect();
+    let is_photo =
+        |image: &NamedImage| image.version_of.as_ref().is_none_or(|source| !files.contains(source));
+    let shown = names
+        .images
+        .iter()
+        .filter(|image| is_cut || (is_photo(image) && seen.insert((&image.name, &image.hash))));
     let shown: Vec<String> = shown.map(|image| image.name.clone()).collect();
     names_text(verb, &shown, if is_cut { names.count } else { shown.len() as u64 })
 }

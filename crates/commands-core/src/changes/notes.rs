@@ -71,13 +71,22 @@ impl Notes {
     }
 
     /// The names of the images, or their number if they are many or not all known.
-    pub(crate) fn images(&self) -> String {
+    fn images(&self) -> String {
+        self.names_or_number("image", "images")
+    }
+
+    /// As [`Self::images`], for notes that only photos have.
+    pub(super) fn photos(&self) -> String {
+        self.names_or_number("photo", "photos")
+    }
+
+    fn names_or_number(&self, one: &str, many: &str) -> String {
         let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
 
         if self.count <= 3 && names.len() as u64 == self.count {
             human::list_names(&names, 3)
         } else {
-            human::count(self.count, "image", "images")
+            human::count(self.count, one, many)
         }
     }
 

@@ -44,7 +44,7 @@ fn a_look_and_a_hidden_area_become_one_edit_that_can_be_verified_and_exported() 
         assert_eq!(run(home, "verify a.hide-8-8-20-20+classic.webp")["verified"], true);
         assert_eq!(run(home, "info a.bmp")["image"]["stack"]["shows"]["turn"], 90);
         assert_eq!(run(home, "log --overruled")["entries"], json!([]));
-        assert!(home.ok(&["log"]).contains("merged the edits of a.bmp: made a.hide-8-8-20-20+classic.webp"));
+        assert!(home.ok(&["log"]).contains("merged the edits of a.bmp: classic, 1 box"));
     }
     assert_eq!(run(&alice, "export prints --shown")["written"], 1);
 
