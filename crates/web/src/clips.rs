@@ -26,7 +26,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use super::limits::{CLIPS_MAX, PICTURE_SIDE_MAX};
 use super::node_connection::NodeConnection;
 use super::pictures::final_recipe;
-use commands::api::{PictureOf, ShownImage};
+use commands::api::{PictureOf, ShownImage, TriedSteps};
 use commands::host::run_blocking;
 use decoder::{Decoder, explain};
 use versions::VersionError;
@@ -54,13 +54,13 @@ impl Clips {
         node: &NodeConnection,
         album: &str,
         hash: &str,
-        recipe: Option<String>,
+        steps: Option<TriedSteps>,
         turn: u16,
     ) -> Option<Body> {
         let permit = self.permits.clone().try_acquire_owned().ok()?;
-        let has_recipe = recipe.is_some();
+        let has_recipe = steps.is_some();
         // The node (the running peer) says where the image's file is.
-        let request = PictureOf { album: Some(album.to_owned()), hash: hash.to_owned(), whole: true, recipe };
+        let request = PictureOf { album: Some(album.to_owned()), hash: hash.to_owned(), whole: true, steps };
         let shown: ShownImage = node.ask(request).await.ok()?;
         // The clip itself is not here, only its preview, which is a still picture.
         if shown.image.preview {

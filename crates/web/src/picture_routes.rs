@@ -22,7 +22,7 @@ use super::limits::{FILTERED_SIDE_MIN, PICTURE_SIDE_MAX};
 use super::pictures::{Jpeg, Size};
 use super::responses::{Answer, failure_response, or_failure, refuse_query, response, set_header};
 use super::{Gallery, GalleryState};
-use commands::api::{Code, Failure, Result, StageRows, StoredFile};
+use commands::api::{Code, Failure, Result, StageRows, StoredFile, TriedSteps};
 
 /// Is part of each ETag. Raise it when the same image gives a better picture than before, so that browsers do not keep the old one.
 const PICTURES_EDITION: u32 = 2;
@@ -37,6 +37,9 @@ pub(crate) struct FilteredQuery {
     /// Whether a clip shall play. Otherwise only its first frame is sent.
     #[serde(default, rename = "moves")]
     plays_clip: bool,
+    /// Whether the recipe's boxes replace those of the photo. Otherwise these stay.
+    #[serde(default)]
+    own_boxes: bool,
     turn: Option<u16>,
 }
 
@@ -47,28 +50,41 @@ pub(crate) async fn send_filtered_picture(
     query: Result<Query<FilteredQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
-    let Ok(Query(FilteredQuery { recipe, plays_clip, side, turn })) = query else {
+    let Ok(Query(FilteredQuery { recipe, plays_clip, own_boxes, side, turn })) = query else {
         return refuse_query("there is no recipe, or side is no number");
     };
     if side.is_some_and(|side| !(FILTERED_SIDE_MIN..=PICTURE_SIDE_MAX).contains(&side)) {
         return refuse_query(&format!("side is from {FILTERED_SIDE_MIN} to {PICTURE_SIDE_MAX}"));
     }
     let Gallery { node, pictures, clips, .. } = &*gallery;
+    let steps = TriedSteps { recipe, own_boxes };
     let answer = async {
         let image = turned(pictures.find(node, &album, &hash).await?, turn);
         if plays_clip
             && may_move(&image)
-            && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(recipe.clone()), image.turn).await
+            && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(steps.clone()), image.turn).await
         {
             return Ok(response("image/gif", gif));
         }
-        let recipe = pictures.read_recipe(node, &album, &hash, recipe).await?;
-        let (image, recipe) = Box::pin(pictures.as_edit(node, &album, image, recipe)).await?;
-        let making = format!("{side:?} {recipe}");
-        send_jpeg(&headers, &image, &making, Box::pin(pictures.filtered(node, &album, &image, recipe, side)))
-            .await
+        send_filtered(&gallery, &album, &image, steps, side, &headers).await
     };
     or_failure(answer.await)
+}
+
+async fn send_filtered(
+    gallery: &Gallery,
+    album: &str,
+    image: &StoredFile,
+    steps: TriedSteps,
+    side: Option<u32>,
+    headers: &HeaderMap,
+) -> Result<Answer> {
+    let Gallery { node, pictures, .. } = gallery;
+    let (source, recipe) = Box::pin(pictures.as_edit(node, album, image, steps)).await?;
+
+    let making = format!("{side:?} {recipe}");
+    send_jpeg(headers, &source, &making, Box::pin(pictures.filtered(node, album, &source, recipe, side)))
+        .await
 }
 
 /// Sends some rows of the picture that a stage has made, from the row `first` on. The running peer has encoded them as a JPEG.
@@ -142,6 +158,11 @@ async fn send_picture(
     };
     let image = turned(image, turn.map(|query| query.turn));
 
+    // Only an original is sent uncovered. A version from before a box is made again, with that box.
+    if image.lacks_box {
+        let steps = TriedSteps { recipe: "rotate:0".to_owned(), own_boxes: false };
+        return Box::pin(send_filtered(gallery, album, &image, steps, Some(PICTURE_SIDE_MAX), headers)).await;
+    }
     if size != Size::Small
         && may_move(&image)
         && let Some(gif) = clips.stream_gif(node, album, &image.hash, None, image.turn).await

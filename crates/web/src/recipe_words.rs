@@ -44,15 +44,20 @@ pub(crate) struct RecipeQuery {
     height: u32,
     #[serde(default)]
     turn: u16,
+    /// Whether the text is a stored recipe, whose steps are not read as words.
+    #[serde(default)]
+    stored: bool,
 }
 
-/// `GET api/recipe`: the steps that a typed text stands for, with the numbers that suit a photo.
+/// `GET api/recipe`: the steps that a typed text stands for, with the numbers that suit a photo, in the order in which its edit runs them.
 pub(crate) async fn read_typed_recipe(query: Result<Query<RecipeQuery>, QueryRejection>) -> Answer {
-    let Ok(Query(RecipeQuery { text, width, height, turn })) = query else {
+    let Ok(Query(RecipeQuery { text, width, height, turn, stored })) = query else {
         return refuse_query("there is no text, or the size is no number");
     };
 
-    match commands::apply::recipe_for_editor(&text, PhotoSize::new(width, height).turned(turn)) {
+    let photo = PhotoSize::new(width, height).turned(turn);
+    let steps = if stored { Ok(text) } else { commands::apply::recipe_for_editor(&text, photo) };
+    match steps.map(|steps| filters::edit::in_order((width, height), &steps)) {
         Ok(recipe) => response("application/json", Body::from(json!({ "recipe": recipe }).to_string())),
         Err(failure) => failure_response(failure),
     }

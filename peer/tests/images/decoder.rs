@@ -568,7 +568,7 @@ async fn what_cannot_be_drawn_is_told() {
             preview: false,
             turn: 0,
         };
-        let shown = ShownImage { recipe: None, album: "trip".into(), image, source: None };
+        let shown = ShownImage { recipe: None, runs_on: None, album: "trip".into(), image, source: None };
         picture::draw(&shown, Some(10), &ui, &decoder(Limits::default())).await
     };
     let failure = drawn(b"no image at all").await.unwrap_err();

@@ -100,13 +100,13 @@ pub fn dispensable_entries(
 }
 
 /// A note that says which picture a photo shows.
-struct Choice {
+pub struct Choice {
     photo: BlobHash,
-    picture: BlobHash,
-    at: u64,
+    pub picture: BlobHash,
+    pub at: u64,
 }
 
-fn choices_in(notes: &[Fact]) -> impl Iterator<Item = Choice> {
+pub fn choices_in(notes: &[Fact]) -> impl Iterator<Item = Choice> {
     notes.iter().filter_map(|fact| match fact {
         Fact::Note(note) if note.field == Field::Top => {
             let photo = note.image?;

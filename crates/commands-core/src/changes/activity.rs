@@ -6,6 +6,7 @@ use std::cell::LazyCell;
 use crdt::note::{Field, Note};
 use node::news::is_note_of_edit;
 
+use crate::outsiders::cuts::photo_of_edit;
 use crate::prelude::*;
 
 /// Most members who get a line. One further line counts the others.
@@ -135,9 +136,7 @@ impl Activity {
         element: &crdt::Element,
         shows_edit: &dyn Fn(&Note) -> bool,
     ) {
-        let is_edit = |image: &crdt::fact::Image| {
-            image.version.as_ref().is_some_and(|version| album.was_made_to_show(&version.source, image))
-        };
+        let is_edit = |image: &crdt::fact::Image| photo_of_edit(album, image).is_some();
         let is_gone = |file: Option<&str>| {
             file.and_then(BlobHash::from_hex).is_some_and(|file| !album.names_blob(&file))
         };

@@ -7,6 +7,8 @@ use std::sync::OnceLock;
 
 use crdt::fact::{Image, Version};
 use crdt::note::Field;
+use decoder::explain::ExplainedError as _;
+use filters::Recipe;
 use filters::edit::{Edit, Merged, is_placed, steps_of};
 pub use filters::edit::{has_cut, has_hide};
 use node::stacks::{Reach, Stacks};
@@ -50,6 +52,12 @@ impl Lineage {
         }
         cuts
     }
+}
+
+/// The photo in whose place an image was made to be shown. `None` for an original, and for a version that somebody made to keep.
+pub fn photo_of_edit(album: &Album, image: &Image) -> Option<BlobHash> {
+    let photo = image.version.as_ref()?.source;
+    album.was_made_to_show(&photo, image).then_some(photo)
 }
 
 /// The edits of an album.
@@ -160,8 +168,7 @@ impl<'a> Edits<'a> {
             return true;
         }
 
-        let picture = picture.filter(|picture| picture.original == edit.original);
-        let values = picture.and_then(|picture| self.value_of(picture).zip(self.value_of(edit)));
+        let values = picture.and_then(|picture| self.values_of_both(picture, edit));
         values.is_some_and(|(picture, edit)| picture.has_cuts_of(&edit))
     }
 
@@ -181,12 +188,6 @@ impl<'a> Edits<'a> {
         let chosen =
             self.choices(photo).into_iter().filter_map(|choice| self.value_of_file(original, choice));
         chosen.fold(edit, |edit, choice| edit.with_boxes_of(&choice))
-    }
-
-    /// The steps that cover all that the choices for a photo cover. `None` if there are none.
-    pub fn boxes_of(&self, photo: BlobHash) -> Option<String> {
-        let unedited = self.value_of(&Lineage::new(photo, ""))?;
-        Some(self.with_chosen_boxes(&photo, photo, unedited).to_string()).filter(|steps| !steps.is_empty())
     }
 
     /// Merges a new picture, which began from the picture `base`, with what the photo shows by now. Every box that `base` lacks
@@ -210,8 +211,44 @@ impl<'a> Edits<'a> {
     /// The picture to show in a file's place where nobody has asked for that very file: the file itself, unless it lacks a box of its
     /// photo. `None` if no picture has all boxes.
     pub fn with_boxes(&self, stacks: &Stacks, file: BlobHash) -> Option<BlobHash> {
-        let picture = self.lineage(file);
-        let original = picture.as_ref().map_or(file, |picture| picture.original);
+        let covered = self.choices_with_boxes(stacks, file);
+        let has_all = |file: &BlobHash| {
+            covered
+                .iter()
+                .all(|choice| file == choice || self.has_boxes_of(self.lineage(*file).as_ref(), *choice))
+        };
+        std::iter::once(file).chain(covered.iter().copied()).find(has_all)
+    }
+
+    /// Fails if an image, after these further steps, shows what a box of its photo covers.
+    pub fn require_boxes(&self, stacks: &Stacks, image: &Image, steps: &str) -> Result<()> {
+        let picture = self.lineage(image.hash).map(|lineage| lineage.followed_by(steps));
+        let is_lacking =
+            |choice: &BlobHash| *choice != image.hash && !self.has_boxes_of(picture.as_ref(), *choice);
+        let Some(edit) = self.choices_with_boxes(stacks, image.hash).into_iter().find(is_lacking) else {
+            return Ok(());
+        };
+
+        let edit =
+            self.album.images_of_blob(&edit).pop().map_or("a removed edit".to_owned(), |view| view.name);
+        let hint = "use the picture that the album shows; \0/save NAME PATH --original gives the file itself";
+        Err(Failure::new(Code::Usage, format!("{} shows what {edit} hides", image.name), hint))
+    }
+
+    /// The recipe of a separate version of this image: the boxes of its photo, and then the steps. Boxes count the pixels of the
+    /// original, so this fails for an earlier version that lacks one.
+    pub fn with_boxes_first(&self, stacks: &Stacks, source: &Image, steps: Recipe) -> Result<Recipe> {
+        let Err(refusal) = self.require_boxes(stacks, source, "") else { return Ok(steps) };
+        let unedited = self.value_of(&Lineage::new(source.hash, "")).ok_or(refusal)?;
+
+        let boxes = self.with_chosen_boxes(&source.hash, source.hash, unedited);
+        let recipe = boxes.boxes_before(&steps).map_err(|error| error.failure())?;
+        self.require_boxes(stacks, source, &recipe.to_string()).map(|()| recipe)
+    }
+
+    /// Those choices for the photo of this file whose boxes count.
+    fn choices_with_boxes(&self, stacks: &Stacks, file: BlobHash) -> Vec<BlobHash> {
+        let original = self.lineage(file).map_or(file, |picture| picture.original);
         let photo = stacks.top_above(&original).unwrap_or(original);
 
         // Whoever removes an edit without its photo is asked about its boxes.
@@ -220,16 +257,19 @@ impl<'a> Edits<'a> {
             let is_missing = self.album.has_file(&photo) && !self.album.has_file(choice);
             is_missing && awaited.iter().all(|edit| edit.hash != *choice)
         };
-        let mut covered = self.choices(&photo);
-        covered.retain(|choice| self.hides(*choice) && !was_removed_knowingly(choice));
+        let mut choices = self.choices(&photo);
+        choices.retain(|choice| self.hides(*choice) && !was_removed_knowingly(choice));
+        choices
+    }
 
-        let has_boxes_of = |file: BlobHash, choice: BlobHash| {
-            let Some(edit) = self.lineage(choice) else { return false };
-            let values = self.value_of_file(edit.original, file).zip(self.value_of(&edit));
-            file == choice || values.is_some_and(|(own, edit)| own.has_boxes_of(&edit))
-        };
-        let mut candidates = std::iter::once(file).chain(covered.iter().copied());
-        candidates.find(|candidate| covered.iter().all(|choice| has_boxes_of(*candidate, *choice)))
+    fn has_boxes_of(&self, picture: Option<&Lineage>, edit: BlobHash) -> bool {
+        let values = self.lineage(edit).and_then(|edit| self.values_of_both(picture?, &edit));
+        values.is_some_and(|(picture, edit)| picture.has_boxes_of(&edit))
+    }
+
+    /// `None` unless both are of the same original.
+    fn values_of_both(&self, one: &Lineage, other: &Lineage) -> Option<(Edit, Edit)> {
+        self.value_of(one).filter(|_| one.original == other.original).zip(self.value_of(other))
     }
 
     /// The refusal of a change that would show again what `edit` leaves out of the photo with this name.

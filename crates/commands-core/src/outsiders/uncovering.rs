@@ -75,9 +75,12 @@ impl Edits<'_> {
     }
 
     /// The picture to use where a photo becomes part of another one: its edit, if that leaves something out. The name of a version
-    /// means that version. Fails if the album shows no picture that has the photo's cuts.
+    /// means that version, unless it lacks a box. Fails if the album shows no picture that has the photo's cuts.
     pub fn covered_picture(&self, stacks: &Stacks, named: ImageView) -> Result<ImageView> {
         let photo = named.image.hash;
+        if named.image.version.is_some() {
+            self.require_boxes(stacks, &named.image, "")?;
+        }
         if stacks.is_beneath(&photo) || self.uncovered_by_file(stacks, photo).is_none() {
             return Ok(named);
         }

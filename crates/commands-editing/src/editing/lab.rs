@@ -21,10 +21,12 @@ use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use crate::editing::lab_hints;
-use crate::editing::versions::upright::{Wording, upright};
+use crate::editing::versions::upright::Wording;
 use crate::editing::versions::{
     apply_recipe, read_image_bytes, read_recipe, store_version, store_version_as, version_of_algorithm,
+    version_recipe,
 };
+use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
 /// Largest number of images that are at the service or on their way at the same time: more than a few workers need.
@@ -49,11 +51,19 @@ impl Order {
         }
     }
 
-    /// The order for one picture, which may be turned.
-    pub(crate) fn upright(&self, album: &Album, picture: &BlobHash, wording: Wording) -> Result<Order> {
+    /// The order for one picture, which may be turned, or lack the boxes of its photo.
+    pub(crate) fn fitted(
+        self,
+        node: &Snapshot,
+        album: &Album,
+        picture: &Image,
+        wording: Wording,
+    ) -> Result<Order> {
         match self {
-            Order::Filters(recipe) => upright(album, picture, recipe, wording).map(Order::Filters),
-            Order::Algorithm(_) => Ok(self.clone()),
+            Order::Filters(recipe) => {
+                version_recipe(node, album, picture, &recipe, wording).map(Order::Filters)
+            }
+            Order::Algorithm(_) => Ok(self),
         }
     }
 
@@ -168,7 +178,7 @@ impl Lab {
         let bytes = read_image_bytes(node, source.hash).await?;
         let on_wait = wait_reporter(progress_sender);
         let Order::Filters(recipe) = &self.order else {
-            let upright = Box::pin(self.upright_file(node, source.hash, bytes, progress_sender)).await?;
+            let upright = Box::pin(self.upright_file(node, source.clone(), bytes, progress_sender)).await?;
             let Some(bytes) = upright else { return Ok(None) };
 
             let version = tokio::select! {
@@ -213,16 +223,21 @@ impl Lab {
     }
 
     /// The photo's file as the album shows it, since an algorithm knows nothing of a turn. `None` if the work was stopped.
+    /// Fails for a picture that lacks a box, which nobody could add to the result.
     async fn upright_file(
         &self,
         node: &Handle,
-        photo: BlobHash,
+        photo: Image,
         file: Vec<u8>,
         progress_sender: &ProgressSender,
     ) -> Result<Option<Vec<u8>>> {
         let id = self.album;
-        let turn =
-            node.read_snapshot(move |node| album_here(node, id).map(|album| album.turn(&photo))).await??;
+        let read_turn = move |node: &Snapshot| {
+            let album = album_here(node, id)?;
+            Edits::of(album).require_boxes(&node::stacks::current(node, album), &photo, "")?;
+            Ok::<_, Failure>(album.turn(&photo.hash))
+        };
+        let turn = node.read_snapshot(read_turn).await??;
         if turn == 0 {
             return Ok(Some(file));
         }

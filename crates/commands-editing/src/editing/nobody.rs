@@ -39,12 +39,16 @@ pub(crate) async fn sources_without_person(
     node: &Handle,
     id: AlbumId,
     versions: &[ImageEntry],
-) -> Vec<String> {
-    let mut names = Vec::new();
+    progress_sender: &ProgressSender,
+) -> NobodyFound {
+    let mut nobody_found = Vec::new();
     for version in images_of(node, id, versions).await {
-        names.extend(source_without_person(node, id, version).await);
+        tokio::select! {
+            name = source_without_person(node, id, version) => nobody_found.extend(name),
+            () = progress_sender.closed() => return NobodyFound::default(),
+        }
     }
-    names
+    NobodyFound { nobody_found }
 }
 
 /// The names of the animated PNGs and the TIFFs of several pages of which these versions were made. Of other animations all frames

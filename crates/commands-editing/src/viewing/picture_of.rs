@@ -5,9 +5,11 @@
 use crdt::ImageView;
 
 use super::show::{FileChoice, ShownImage, picture_file};
+use crate::editing::filter::preview_of_edit;
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::sizing::recipe_for;
 use crate::editing::versions::upright::{Wording, upright};
+use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::view_of_removed;
 
@@ -18,9 +20,17 @@ pub struct PictureOf {
     pub album: Option<String>,
     pub hash: String,
     pub whole: bool,
-    /// A recipe to apply. The answer has the recipe with numbers in place of images' names.
+    /// With these, the answer has the file and the recipe that make the image's edit with them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub recipe: Option<String>,
+    pub steps: Option<TriedSteps>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TriedSteps {
+    /// As people type it.
+    pub recipe: String,
+    /// Whether its boxes replace those of the photo, as in the editor.
+    pub own_boxes: bool,
 }
 
 impl Command for PictureOf {
@@ -31,8 +41,8 @@ impl Command for PictureOf {
     type Reply = ShownImage;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let recipe = match &self.recipe {
-            Some(text) => Some(read_open_recipe(node, self.album.as_deref(), text).await?),
+        let tried = match self.steps {
+            Some(tried) => Some((read_open_recipe(node, self.album.as_deref(), &tried.recipe).await?, tried)),
             None => None,
         };
         let find_image = move |node: &Snapshot| {
@@ -42,10 +52,20 @@ impl Command for PictureOf {
                 let removed = album.gone().into_iter().find(|view| view.image.hash.hex() == self.hash);
                 removed.as_ref().map(view_of_removed).ok_or(failure)
             })?;
-            let recipe = recipe.map(|recipe| recipe_for(album, &view.image, &recipe)).transpose()?;
-            let recipe = recipe.map(|recipe| upright(album, &view.image.hash, &recipe, Wording::Editor));
-            let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
-            Ok::<_, Failure>((album.name().to_owned(), album.turn(&view.image.hash), view, recipe))
+            let (name, turn) = (album.name().to_owned(), album.turn(&view.image.hash));
+            let Some((steps, tried)) = tried else {
+                // Whoever looks at a version has not asked for the original.
+                if view.image.version.is_some() {
+                    Edits::of(album).require_boxes(&node::stacks::current(node, album), &view.image, "")?;
+                }
+                return Ok((name, turn, view, None));
+            };
+
+            let steps = recipe_for(album, &view.image, &steps)?;
+            let steps = upright(album, &view.image.hash, &steps, Wording::Editor)?;
+            let (source, recipe) =
+                preview_of_edit(node, album, view, (&tried.recipe, steps), tried.own_boxes)?;
+            Ok::<_, Failure>((name, turn, source, Some(recipe.to_string())))
         };
         let (album, turn, view, recipe) = node.read_snapshot(find_image).await??;
         let blob = view.image.hash;
@@ -58,6 +78,7 @@ impl Command for PictureOf {
             album,
             image: picture_file(node, &view, turn, file_choice).await?,
             source: None,
+            runs_on: recipe.is_some().then(|| blob.hex()),
             recipe,
         })
     }

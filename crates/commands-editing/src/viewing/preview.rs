@@ -20,7 +20,7 @@ use commands_core::prelude::*;
 /// preview is filtered instead, which looks the same and is faster.
 ///
 /// -o writes the result to a file, in full size. With the same file extension, this is the same file that /filter would
-/// add, except that the result for a rotated image is rotated too, and that the boxes of hide stay on a photo.
+/// add, except that the result for a rotated image is rotated too.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype preview sunset.jpg sepia

@@ -10,14 +10,14 @@ use filters::{Recipe, RecipeError};
 use node::find::index::renewed_preview;
 use node::storage::blobs::discard_if_damaged;
 
-use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::sizing::recipe_for;
-use crate::editing::versions::upright::{Wording, upright};
+use crate::editing::versions::upright::Wording;
+use crate::editing::versions::{read_open_recipe, version_recipe};
 use crate::viewing::browse_album;
 use crate::viewing::picture_of::PictureOf;
 use commands_albums::images::files::lend_copy;
 use commands_core::common::transfers;
-use commands_core::outsiders::cuts::Edits;
+use commands_core::outsiders::cuts::{Edits, has_hide};
 use commands_core::prelude::*;
 
 /// Show an image in the terminal
@@ -92,6 +92,9 @@ pub struct ShownImage {
     pub source: Option<PictureFile>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recipe: Option<String>,
+    /// For [`PictureOf`] with a recipe: the hash of the image on which `recipe` runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub runs_on: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -131,9 +134,9 @@ impl Command for Picture {
         let find_images = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let mut view = image_named(album, &self.name)?;
+            let (stacks, edits) = (node::stacks::current(node, album), Edits::of(album));
             if self.as_shown {
-                let stacks = node::stacks::current(node, album);
-                view = Edits::of(album).covered_picture(&stacks, view)?;
+                view = edits.covered_picture(&stacks, view)?;
                 view = stacks.shown(album, &view.image.hash).unwrap_or(view);
             }
 
@@ -146,22 +149,25 @@ impl Command for Picture {
                 }
                 None => None,
             };
+
+            // Whoever names a version has not asked for the original.
+            let named = std::iter::once(&view).chain(second_image.as_ref().filter(|_| self.beside.is_some()));
+            for version in named.filter(|view| view.image.version.is_some()) {
+                edits.require_boxes(&stacks, &version.image, "")?;
+            }
+
             let turn_of = |view: &ImageView| album.turn(&view.image.hash);
             let turns = (turn_of(&view), second_image.as_ref().map_or(0, turn_of));
-            let recipe = recipe.map(|recipe| recipe_for(album, &view.image, &recipe)).transpose()?;
-            let recipe = recipe.map(|recipe| upright(album, &view.image.hash, &recipe, Wording::Typed));
+            let steps = recipe.map(|recipe| recipe_for(album, &view.image, &recipe)).transpose()?;
+            let recipe = steps.map(|steps| version_recipe(node, album, &view.image, &steps, Wording::Typed));
             let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
-            let boxes = recipe.as_ref().and_then(|_| Edits::of(album).boxes_of(view.image.hash));
-            Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe, boxes))
+            Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe))
         };
-        let (album, view, second_image, (turn, second_turn), mut recipe, boxes) =
+        let (album, view, second_image, (turn, second_turn), recipe) =
             node.read_snapshot(find_images).await??;
 
-        // A filter's preview does not show what the photo's boxes cover. They count the pixels of the whole picture.
-        if let Some(boxes) = boxes {
-            recipe = recipe.map(|recipe| format!("{boxes}+{recipe}"));
-            file_choice.whole = true;
-        }
+        // Boxes count the pixels of the whole picture.
+        file_choice.whole |= recipe.as_deref().is_some_and(has_hide);
         let choice_for = move |view: &ImageView| {
             let is_photo = view.image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("image/"));
             let has_detail = detailed && is_photo && node.blobs.has(&view.image.hash.0);
@@ -186,7 +192,7 @@ impl Command for Picture {
         if let Some(preview) = files.find(|file| file_choice.whole && file.preview) {
             return Err(not_downloaded(&preview.name));
         }
-        Ok(ShownImage { album, image, source, recipe })
+        Ok(ShownImage { album, image, source, recipe, runs_on: None })
     }
 }
 
@@ -314,7 +320,7 @@ pub async fn load_recipe<Answer: Future<Output = Result<ShownImage>>>(
 ) -> Result<Recipe> {
     let recipe: Recipe = text.parse().map_err(|error: RecipeError| error.failure())?;
     let Some(hash) = recipe.missing_background().map(BlobHash) else { return Ok(recipe) };
-    let request = PictureOf { album: Some(album.to_owned()), hash: hash.hex(), whole: true, recipe: None };
+    let request = PictureOf { album: Some(album.to_owned()), hash: hash.hex(), whole: true, steps: None };
     let PictureFile { name, path, preview, .. } = ask_node(request).await?.image;
     if preview {
         return Err(not_downloaded(&name));

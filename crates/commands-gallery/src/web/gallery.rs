@@ -16,7 +16,7 @@ use commands_sharing::browsers::PhonePage;
 
 pub use commands_albums::images::details::{ImageDetails, UserRating};
 pub use commands_albums::images::writing::archive_time;
-pub use commands_editing::viewing::picture_of::PictureOf;
+pub use commands_editing::viewing::picture_of::{PictureOf, TriedSteps};
 
 /// The longest time for which `--for` lets a phone in: a week.
 const PHONE_PAGE_LIFETIME_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);

@@ -48,9 +48,9 @@ pub struct StoredFile {
     /// The upright width and height that the album states.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sides: Option<(u32, u32)>,
-    /// Of a version: the hash of its source, and its recipe.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub made_of: Option<(String, String)>,
+    /// Whether it is a version that shows what a box of its photo covers.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_box: bool,
     /// Degrees by which it is shown turned.
     pub turn: u16,
     pub has_preview: bool,
@@ -79,10 +79,8 @@ impl Command for FindFiles {
             let album = node.album(self.album.as_deref())?;
             let (mut views, mut absent) = (lookalikes(album, &self.like), BTreeSet::new());
             let edits = Edits::of(album);
-            let wanted_for = |file: BlobHash| match self.keeps_boxes {
-                true => edits.with_boxes(&node::stacks::current(node, album), file),
-                false => Some(file),
-            };
+            let with_boxes = |file: BlobHash| edits.with_boxes(&node::stacks::current(node, album), file);
+            let wanted_for = |file: BlobHash| if self.keeps_boxes { with_boxes(file) } else { Some(file) };
             for hash in self.hashes.iter().filter_map(|hash| wanted_for(BlobHash::from_hex(hash)?)) {
                 match album.images_of_blob(&hash).into_iter().next() {
                     Some(view) => views.push(view),
@@ -103,7 +101,7 @@ impl Command for FindFiles {
                     size: image.size,
                     sides: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
                     media: image.shape.map(|shape| shape.media),
-                    made_of: image.version.map(|version| (version.source.hex(), version.recipe)),
+                    lacks_box: image.version.is_some() && with_boxes(image.hash) != Some(image.hash),
                     turn: album.turn(&image.hash),
                     has_preview: image.preview.is_some(),
                     is_removed: index >= live_count,

@@ -95,7 +95,10 @@ fn upright_group(texts: &[&str]) -> Option<(Turn, usize)> {
         _ => None,
     };
     let needs_upright = |text: &&&str| {
-        matches!(Step::parse(text), Ok(Step::Backdrop(_) | Step::Background(_) | Step::Flip(_) | Step::Resize(_)))
+        matches!(
+            Step::parse(text),
+            Ok(Step::Backdrop(_) | Step::Background(_) | Step::Flip(_) | Step::Resize(_))
+        )
     };
 
     let there = turn_at(0)?;

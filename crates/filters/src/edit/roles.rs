@@ -71,7 +71,8 @@ pub fn has_hide(recipe: &str) -> bool {
 
 /// Whether a stored recipe has the filter or the look of this name. So `sepia` finds `look:sepia,50` too.
 pub fn has_filter(recipe: &str, name: &str) -> bool {
-    steps_of(recipe).any(|step| filter_of(step) == name || (filter_of(step) == "look" && choice_of(step) == name))
+    steps_of(recipe)
+        .any(|step| filter_of(step) == name || (filter_of(step) == "look" && choice_of(step) == name))
 }
 
 /// The first parameter of a step, or nothing.

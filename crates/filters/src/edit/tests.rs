@@ -102,7 +102,10 @@ fn a_separate_version_has_the_boxes_and_keeps_its_own_order() {
 
     assert_eq!(in_order(PHOTO, typed), "crop:1,1,5,5+vignette:30");
     assert_eq!(in_order(PHOTO, "sepia+warmth:0"), "sepia+warmth:0");
-    assert_eq!(steps_as_typed("sepia+rotate:90+flip:h+rotate:270+rotate:90"), ["sepia", "flip:h", "rotate:90"]);
+    assert_eq!(
+        steps_as_typed("sepia+rotate:90+flip:h+rotate:270+rotate:90"),
+        ["sepia", "flip:h", "rotate:90"]
+    );
 }
 
 /// Two originals that differ everywhere must give the same pixels where the box was drawn. Each is noise around the same mean, so

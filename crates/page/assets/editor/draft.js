@@ -1,7 +1,7 @@
 // The recipe that is being worked on. All parts of the editor change it here, and follow its changes.
 
-import { countGeometrySteps, fileSize, photoAfter, readGeometry, resultSize, splitGeometry, writeGeometry } from "./geometry.js";
-import { inEditorsOrder, isBox, isGeometry } from "./placing.js";
+import { countGeometrySteps, photoAfter, readGeometry, resultSize, splitGeometry, writeGeometry } from "./geometry.js";
+import { isBox, isGeometry } from "./placing.js";
 import { withSizeForStyle } from "./style_size.js";
 
 /** @import { Geometry } from "./geometry.js" */
@@ -135,14 +135,13 @@ export class Draft {
   }
 
   /**
-   * Replaces all that turns, mirrors and cuts before the look. Boxes stay on what they hide, also those that were typed later.
+   * Replaces all that turns, mirrors and cuts before the look. Boxes count the pixels of the file, and so stay on what they hide.
    * @param {string[]} geometry
    * @param {string} [gesture]
    */
   replaceGeometry(geometry, gesture) {
     const before = this.geometrySteps.length;
-    const boxes = inEditorsOrder(fileSize(this.photo), this.#steps).filter(isBox);
-    const steps = [...boxes, ...geometry, ...this.#steps.slice(before).filter((step) => !isBox(step))];
+    const steps = [...this.boxes, ...geometry, ...this.#steps.slice(before)];
     this.set(steps, this.#selected < before ? steps.length - 1 : this.#selected + steps.length - this.#steps.length, gesture);
   }
 

@@ -12,6 +12,7 @@ import { allAlbums } from "../core/api.js";
  * @property {number} turn Degrees by which that list shows the file turned, clockwise.
  * @property {boolean} local Whether the file is on this machine.
  * @property {string[]} [album_ids] Among all photos: the albums that have it.
+ * @property {boolean} [own_boxes] Whether its recipes are whole edits. The program adds the photo's boxes to all others.
  */
 
 /**

@@ -25,9 +25,9 @@ const REQUESTS_MAX = 2;
  * @param {{recipe: string, side: number, signal: AbortSignal}} wanted
  * @returns {Promise<string>} An object URL, which the caller revokes.
  */
-export async function fetchFiltered(api, { hash, turn }, { recipe, side, signal }) {
+export async function fetchFiltered(api, { hash, turn, own_boxes }, { recipe, side, signal }) {
   const noAnswer = () => Promise.reject(new ApiError({ code: signal.aborted ? "stopped" : "offline", message: "calotype does not answer" })); // untranslated
-  const response = await fetch(api.url(`filtered/${hash}`, { recipe, side, turn }), { signal }).catch(noAnswer);
+  const response = await fetch(api.url(`filtered/${hash}`, { recipe, side, turn, own_boxes }), { signal }).catch(noAnswer);
   if (!response.ok) throw new ApiError((await response.json().catch(noAnswer)).error);
   return URL.createObjectURL(await response.blob().catch(noAnswer));
 }
@@ -105,16 +105,13 @@ export class Thumbnails {
   #api;
   #photo;
   #signal;
-  #boxes;
 
   /**
    * @param {Api} api
    * @param {Photo} photo
    * @param {AbortSignal} signal Ends the loading, and frees the pictures.
-   * @param {() => string[]} [boxes] The steps that cover parts of the photo. Each picture has them.
    */
-  constructor(api, photo, signal, boxes = () => []) {
-    this.#boxes = boxes;
+  constructor(api, photo, signal) {
     this.#api = api;
     this.#photo = photo;
     this.#signal = signal;
@@ -154,8 +151,7 @@ export class Thumbnails {
     this.#waiting.delete(picture);
     this.#requests += 1;
     try {
-      const recipe = [...this.#boxes(), wanted.recipe].join("+");
-      picture.src = await fetchFiltered(this.#api, this.#photo, { recipe, side: wanted.side, signal: this.#signal });
+      picture.src = await fetchFiltered(this.#api, this.#photo, { ...wanted, signal: this.#signal });
       this.#urls.push(picture.src);
       picture.dataset.state = "ready";
     } catch (error) {

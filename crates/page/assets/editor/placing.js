@@ -118,28 +118,6 @@ export function pointInFile(file, steps, point) {
 }
 
 /**
- * The same edit in the editor's order. Boxes come first and count the pixels of the file, so that a changed crop cannot move them
- * off a face. Then comes the geometry, and then the rest.
- * @param {Size} file
- * @param {string[]} steps
- */
-export function inEditorsOrder(file, steps) {
-  const boxes = steps.flatMap((step, index) => {
-    if (!isBox(step)) return [];
-    const before = steps.slice(0, index);
-    const { width, height } = before.reduce(sizeAfter, file);
-    const corners = cornersOfBox(numbersOf(step)).map(([x, y]) => pointInFile(file, before, [Math.min(x, width), Math.min(y, height)]));
-    return boxAround(file, corners);
-  });
-
-  // After `resize`, geometry counts other pixels, and must stay where it is.
-  const rest = steps.filter((step) => !isBox(step));
-  const resizeIndex = rest.findIndex((step) => filterOf(step) === "resize");
-  const fixed = resizeIndex < 0 ? [] : rest.splice(resizeIndex);
-  return [...boxes, ...rest.filter(isGeometry), ...rest.filter((step) => !isGeometry(step)), ...fixed];
-}
-
-/**
  * The step that hides these points of the file.
  * @param {Size} file
  * @param {Point[]} points

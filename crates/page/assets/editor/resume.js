@@ -6,7 +6,7 @@ import { BOXES_MAX, Draft, RECIPE_BYTES_MAX, STEPS_MAX } from "./draft.js";
 import { fileSize, turned } from "./geometry.js";
 import { filterOf, isAlgorithm, stepsOf } from "./names.js";
 import { loadPhoto } from "./photo.js";
-import { inEditorsOrder, isBox } from "./placing.js";
+import { isBox } from "./placing.js";
 import { withoutUprightTurns } from "./upright.js";
 
 /** @import { ImageId } from "../core/types.js" */
@@ -35,7 +35,8 @@ export async function resume(api, version, albumIds) {
   }
 
   const photo = await loadPhoto(api, { ...source, album_ids: albumIds });
-  const draft = new Draft(photo, inEditorsOrder(fileSize(photo), steps));
+  const ordered = await api.get("api/recipe", { text: steps.join("+"), ...fileSize(photo), stored: true });
+  const draft = new Draft(photo, stepsOf(ordered.recipe));
   // A new version is turned like its source, so a turn that only the edit has becomes a step.
   if (shownTurn !== photo.turn) draft.setGeometry(turned(draft.geometry, (shownTurn - photo.turn) / 90));
 

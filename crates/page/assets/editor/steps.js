@@ -130,7 +130,7 @@ export function recipeField({ api, draft, signal }) {
   let spelling = Promise.resolve();
 
   /**
-   * Has the program write the draft's words as steps. If they are no recipe, the preview says why.
+   * Has the program write the draft's words as steps, in the order in which they will be saved. If they are no recipe, the preview says why.
    * @param {string} text
    */
   const spellOut = async (text) => {

@@ -67,8 +67,8 @@ export async function openWorkbench(api, image, purpose) {
       return null;
     }
     const { signal } = end;
-    const draft = new Draft(photo, stepsOf(purpose.start ?? ""));
-    return await run({ api, catalog, draft, thumbnails: new Thumbnails(api, photo, signal, () => draft.boxes), signal }, purpose);
+    const draft = new Draft({ ...photo, own_boxes: Boolean(purpose.start) }, stepsOf(purpose.start ?? ""));
+    return await run({ api, catalog, draft, thumbnails: new Thumbnails(api, photo, signal), signal }, purpose);
   } catch (error) {
     showError(error);
     return null;

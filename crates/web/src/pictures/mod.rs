@@ -18,7 +18,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use axum::body::Bytes;
-use filters::edit::{Edit, Replacing};
 use filters::{Raster, Recipe};
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, Semaphore};
@@ -30,7 +29,7 @@ use super::limits::{
 use super::node_connection::NodeConnection;
 use super::picture_cache::Cache;
 use super::stored_files::{self, film_kind, still_kind};
-use commands::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage, StoredFile};
+use commands::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage, StoredFile, TriedSteps};
 use commands::host::run_blocking;
 use commands::turned;
 use decoder::explain::{self, ExplainedError as _};
@@ -221,55 +220,23 @@ impl Pictures {
         self.decoder.decode(&self.read(file).await?).await.map_err(|error| error.failure())
     }
 
-    /// A recipe as people type it, ready to be applied. It may name other images of the album.
+    /// The file and the recipe of the edit that an image becomes by these steps, so that a preview shows what will be saved.
     ///
     /// Fails with `usage` for an invalid recipe.
-    pub(crate) async fn read_recipe(
-        &self,
-        node: &NodeConnection,
-        album: &str,
-        hash: &str,
-        text: String,
-    ) -> Result<Recipe> {
-        commands::apply::check_recipe_form(&text)?;
-        let request = PictureOf {
-            album: Some(album.to_owned()),
-            hash: hash.to_owned(),
-            whole: false,
-            recipe: Some(text),
-        };
-        final_recipe(node, &node.ask(request).await?, &self.decoder).await
-    }
-
-    /// The file and the recipe of the edit that an image becomes by these steps, so that a preview shows what will be saved.
     pub(crate) async fn as_edit(
         &self,
         node: &NodeConnection,
         album: &str,
-        image: StoredFile,
-        steps: Recipe,
+        image: &StoredFile,
+        steps: TriedSteps,
     ) -> Result<(StoredFile, Recipe)> {
-        let (source, earlier_steps) = match &image.made_of {
-            Some((source, recipe)) => (self.find(node, album, source).await.ok(), recipe.as_str()),
-            None => (Some(image.clone()), ""),
-        };
-        let is_picture =
-            |file: &StoredFile| file.media.as_deref().is_some_and(|media| media.starts_with("image/"));
+        commands::apply::check_recipe_form(&steps.recipe)?;
+        let hash = image.hash.clone();
+        let request = PictureOf { album: Some(album.to_owned()), hash, whole: false, steps: Some(steps) };
+        let shown: ShownImage = node.ask(request).await?;
 
-        let whole_edit = source.filter(is_picture).and_then(|source| {
-            let edit = Edit::read(source.sides?, earlier_steps)?.changed(&steps, Replacing::SameKinds);
-            // A rotation by nothing shows the original.
-            let recipe =
-                edit.recipe().ok()?.map_or_else(|| "rotate:0".to_owned(), |recipe| recipe.to_string());
-            Some((source, recipe))
-        });
-        match whole_edit {
-            Some((source, recipe)) if source.hash != image.hash || recipe != steps.to_string() => {
-                let recipe = self.read_recipe(node, album, &source.hash, recipe).await?;
-                Ok((StoredFile { turn: image.turn, ..source }, recipe))
-            }
-            _ => Ok((image, steps)),
-        }
+        let source = self.find(node, album, shown.runs_on.as_ref().unwrap_or(&image.hash)).await?;
+        Ok((StoredFile { turn: image.turn, ..source }, final_recipe(node, &shown, &self.decoder).await?))
     }
 
     /// A picture of an image with a recipe applied. With `side` it is made quickly, from a shrunk copy of the image. Without, it
@@ -381,6 +348,6 @@ async fn find_file(
     image: &StoredFile,
     whole: bool,
 ) -> Result<PictureFile> {
-    let request = PictureOf { album: Some(album.to_owned()), hash: image.hash.clone(), whole, recipe: None };
+    let request = PictureOf { album: Some(album.to_owned()), hash: image.hash.clone(), whole, steps: None };
     Ok(node.ask(request).await?.image)
 }

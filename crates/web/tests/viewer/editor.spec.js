@@ -359,12 +359,14 @@ test("the editor hides the rotations around a background, and asks before a crop
 test("every picture of the editor has the photo's boxes @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
   await album.run(alice, "filter", "quarters.png", "hide:300,200,600,400");
+  // The program adds the boxes to all other requests.
   const recipes = [];
-  page.on("request", (request) => request.url().includes("/filtered/") && recipes.push(new URL(request.url()).searchParams.get("recipe")));
+  page.on("request", (request) => request.url().includes("own_boxes=true") && recipes.push(new URL(request.url()).searchParams.get("recipe")));
 
   const { editor } = await edit({ page, open }, album, "quarters.png");
   await expect.poll(() => editor.locator(".editor-sample img[data-state=ready]").count()).toBeGreaterThan(3);
   await shot(page, "editor-covered");
+  expect(recipes).not.toEqual([]);
   expect(recipes.filter((recipe) => !recipe.includes("hide:300,200,600,400"))).toEqual([]);
 });
 
@@ -378,6 +380,20 @@ test("steps that were added one by one are resumed from the original, with the b
   await expect(button("Save")).toBeDisabled();
   await button("Remove Turn, Crop").click();
   await expect(recipe).toHaveValue("hide:240,620,80,60+resize:300+look:sepia");
+});
+
+test("a typed recipe is shown in the order in which it is saved @desktop", async ({ page, open, newAlbum }) => {
+  const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
+  const { editor, recipe, button } = await edit({ page, open }, album, "quarters.png");
+  const ordered = "hide:110,220,50,50+crop:100,200,600,400+vignette:30";
+
+  await recipe.fill("vignette:30+crop:100,200,600,400+hide:10,20,50,50");
+  await recipe.blur();
+  await expect(recipe).toHaveValue(ordered);
+
+  await button("Save").click();
+  await expect(editor).toHaveCount(0);
+  expect((await versionsOf(album)).map((version) => version.recipe)).toEqual([ordered]);
 });
 
 test("Save keeps a look that has come while the editor was open @desktop", async ({ page, open, alice, newAlbum }) => {
@@ -524,7 +540,7 @@ test("on a large photo lengths grow, a style brings its size, and typed words be
   await expect(button("Remove Blur")).toBeVisible();
   await expect(recipe, "words stay while they are typed").toHaveValue("black and white, then blur");
   await recipe.blur();
-  await expect(recipe).toHaveValue("grayscale+blur:6");
+  await expect(recipe).toHaveValue("blur:6+grayscale");
   await settled();
   await checkAccessible(page);
   await shot(page, "editor-more");

@@ -253,7 +253,7 @@ impl Tools {
     }
 
     async fn locate(&self, hash: &str, whole: bool) -> Result<PictureFile> {
-        let request = PictureOf { album: self.album.label(), hash: hash.to_owned(), whole, recipe: None };
+        let request = PictureOf { album: self.album.label(), hash: hash.to_owned(), whole, steps: None };
         let shown: ShownImage = self.album.control.get(request).await?;
         Ok(shown.image)
     }

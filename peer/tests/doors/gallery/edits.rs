@@ -69,6 +69,7 @@ fn only_an_explicit_request_gets_what_a_box_covers() {
     };
     let uncovered = picture(format!("large/{photo}"));
     assert_eq!(live_count(), 1);
+    let early = run(&home, "filter IMG_1.JPG invert")["image"]["hash"].as_str().unwrap().to_owned();
 
     let edit =
         run(&home, "filter IMG_1.JPG hide:0,0,20,20+grayscale")["image"]["hash"].as_str().unwrap().to_owned();
@@ -76,6 +77,12 @@ fn only_an_explicit_request_gets_what_a_box_covers() {
     assert_eq!(picture(format!("large/{photo}?covered=true")), picture(format!("large/{edit}")));
     assert_eq!(picture(format!("large/{photo}")), uncovered);
     assert_eq!(live_count(), 0);
+
+    // A version from before the box gets it, and so does each try, unless the editor takes it away.
+    let tried = |query: &str| picture(format!("filtered/{photo}?side=2048&recipe={query}"));
+    assert_eq!(picture(format!("large/{early}")), tried("hide:0,0,20,20%2Binvert&own_boxes=true"));
+    assert_eq!(tried("invert"), tried("hide:0,0,20,20%2Binvert&own_boxes=true"));
+    assert_ne!(tried("invert"), tried("invert&own_boxes=true"));
 
     // A look that is tried on an edit replaces its look, and keeps its box.
     assert_eq!(

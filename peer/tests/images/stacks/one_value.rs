@@ -208,3 +208,76 @@ fn show_preview_and_status_take_an_edited_photo_as_the_album_does() {
     let status = home.ok(&["status"]);
     assert!(status.contains("3 photos of"), "{status}");
 }
+
+#[test]
+fn a_version_has_the_boxes_of_its_photo_and_an_earlier_one_is_not_drawn() {
+    let world = World::new();
+    let home = crate::world::set_ups::album(&world);
+    run(&home, "filter a.bmp grayscale --as early.png");
+    run(&home, "filter a.bmp hide:0,0,2,2");
+
+    let recipe_after = |line: &str| run(&home, line)["image"]["recipe"].take();
+    assert_eq!(recipe_after("filter a.bmp invert+flip:h"), "hide:0,0,2,2+invert+flip:h");
+    assert_eq!(recipe_after("filter a.bmp gamma:2 --together"), "hide:0,0,2,2+gamma:2");
+
+    let made = run(&home, "filter --all posterize:4")["made"].take();
+    let mut recipes: Vec<&str> =
+        made.as_array().unwrap().iter().filter_map(|it| it["recipe"].as_str()).collect();
+    recipes.sort_unstable();
+    assert_eq!(recipes, ["hide:0,0,2,2+posterize:4", "posterize:4", "posterize:4"]);
+    assert_eq!(run(&home, "filter --all posterize:4")["already"].as_array().unwrap().len(), 3);
+
+    for line in [
+        "show early.png",
+        "compare b.bmp early.png",
+        "preview early.png invert",
+        "filter early.png invert",
+        "filter b.bmp background:early.png",
+        "stage open early.png",
+    ] {
+        refuses(&home, line, "early.png shows what");
+    }
+
+    run(&home, "set-top a.bmp --yes");
+    run(&home, "show early.png");
+    assert_eq!(recipe_after("filter a.bmp invert"), "invert");
+}
+
+#[test]
+fn log_undo_stage_and_the_list_of_albums_speak_of_photos() {
+    let world = World::new();
+    let _peers = world.trip(&BOTH);
+    let [alice, _] = edit_apart(&world, &[], &[]);
+    let says = |line: &str, words: &str| {
+        let out = alice.ok(&line.split(' ').collect::<Vec<_>>());
+        assert!(out.contains(words), "{line}: {out}");
+    };
+
+    run(&alice, "filter a.bmp golden --show");
+    run(&alice, "filter a.bmp hide:1,1,9,9+crop:0,0,30,30");
+    says("log -n 1", "alice edited a.bmp: golden, cropped, 1 box\n");
+    says(
+        "undo --yes",
+        "undid in trip: edited a.bmp: golden, cropped, 1 box\n  took back the edit of a.bmp\n",
+    );
+    says("albums", " 1 photo ");
+
+    says("stage open a.bmp", "a.bmp\n");
+    run(&alice, "stage propose vivid --time 2s");
+    run(&alice, "stage vote 1");
+    wait_for("the winner", || run(&alice, "stage")["style"].is_string().then_some(()));
+    says("stage keep", "a.bmp, look:vivid, kept as its edit\n");
+    run(&alice, "stage close");
+
+    for side in 41..44 {
+        std::fs::write(world.path(&format!("{side}.bmp")), bitmap(side, side)).unwrap();
+        run(&alice, &format!("add-image {side}.bmp"));
+    }
+    run(&alice, "filter --all soft --show");
+    says("log -n 1", "alice edited 4 photos: soft\n");
+    says("albums", " 4 photos ");
+    assert_eq!(run(&alice, "log -n 1")["entries"][0]["did"][0]["kind"], "added");
+
+    run(&alice, "remove-image 41.bmp");
+    says("log -n 1", "alice removed 41.bmp\n");
+}

@@ -87,12 +87,7 @@ pub(super) async fn filter_images(
         match version {
             Ok(Some(image)) => made.versions.push((source_name, image)),
             Ok(None) => made.left += 1,
-            Err(failure) => made.failed.push(FailedVersion {
-                source: source_name,
-                code: failure.code,
-                message: failure.message,
-                hint: failure.hint,
-            }),
+            Err(failure) => made.failed.push(FailedVersion::new(source_name, failure)),
         }
     }
     made
@@ -178,6 +173,14 @@ impl VersionMaker {
             VersionMaker::Lab(_) => lab::IMAGES_AT_ONCE,
             VersionMaker::Together(shared_work) => shared_work.pictures_at_once(),
         }
+    }
+
+    /// Clears up at a job service, and returns what that has said about its results.
+    pub(super) async fn leave(self) -> Vec<String> {
+        let VersionMaker::Lab(lab) = self else { return Vec::new() };
+        let notes = lab.notes();
+        lab.leave().await;
+        notes
     }
 
     /// Makes the version of one image; `None` if the work was stopped.

@@ -23,7 +23,7 @@ use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::FilterError;
 use filters::vocabulary;
-use node::together::{SharedWork, load_background};
+use node::together::SharedWork;
 
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::named::images_to_filter;
@@ -35,10 +35,10 @@ use crate::editing::nobody::{
 };
 use crate::editing::together;
 use crate::editing::versions::sizing::{offer_stronger, read_size};
-use crate::editing::versions::upright::{Wording, read_upright};
+use crate::editing::versions::upright::Wording;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use commands_albums::images::adding::{
-    IfKnown, KnownEntry, add_images, check_image_name, entries_of, require_right_to_add,
+    IfKnown, add_images, check_image_name, entries_of, require_right_to_add,
 };
 use commands_core::arguments::offered_line::flag_with_value;
 use commands_core::arguments::recipe_words::{has_comparative, open_form};
@@ -48,8 +48,8 @@ use commands_core::selection::image_choice::{ImageChoice, looks_like_pattern, me
 use commands_core::selection::select::{FilterChoice, SelectFlags};
 
 pub use self::edit::merging;
-pub(crate) use self::edit::winner;
 pub use self::edit::{EditKind, EditPhotos, Overruling};
+pub(crate) use self::edit::{recipe::preview_of_edit, winner};
 pub use self::report::{
     FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages, KnownVersion,
 };
@@ -75,7 +75,8 @@ pub use crate::editing::together::Share;
 /// the album show the result. A step replaces the earlier one of its kind, as `vivid 50%` replaces any look, and `vivid 0%`
 /// takes it off. like:NAME copies the look and the sliders of another photo, except exposure and warmth. What was cropped or
 /// hidden stays so. The earlier edit goes to the trash, unless somebody has named it, rated it or written about it. Among many
-/// photos, those that would not change are skipped. A recipe with `hide` is shown without --show too.
+/// photos, those that would not change are skipped. A recipe with `hide` is shown without --show too, and every later
+/// version gets its boxes.
 ///
 /// --separate adds the result as a separate photo, for example to cut each print out of a scan.
 ///
@@ -278,88 +279,62 @@ impl Command for Filter {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        match self.lab.clone() {
-            Some(lab) => Box::pin(self.make_at_lab(lab, node, progress_sender)).await,
-            None => Box::pin(self.make_here(node, progress_sender)).await,
-        }
+        Box::pin(self.make(node, progress_sender)).await
     }
 }
 
 impl Filter {
-    async fn make_here(self, node: &Handle, progress_sender: &ProgressSender) -> Result<FilteredImage> {
-        let wording = self.wording;
-        let id = require_right_to_add(node, self.album.clone()).await?;
-        let text = open_form(&self.recipe)?;
-        let size = read_size(node, id, &self.name).await?;
-        let recipe = read_recipe(node, self.album.as_deref(), &vocabulary::complete(&text, size)).await?;
-        let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
-        let (source_name, source) = find_source(node, id, self.name, progress_sender).await?;
-        let recipe = read_upright(node, id, source.hash, recipe, wording).await?;
-        let recipe = load_background(node, id, recipe).await?;
-        let version = match self.together {
-            true => {
-                let image_count = 1;
-                let shared_work = SharedWork::begin(node, id, recipe.clone(), image_count).await;
-                let (image, maker) =
-                    ((source_name.clone(), source), VersionMaker::Together(Box::new(shared_work)));
-                filter_one(node, image, progress_sender, &maker).await?
-            }
-            false => {
-                make_version(node, &source, recipe, progress_sender, progress_reporter(progress_sender))
-                    .await?
-            }
-        };
-        let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
-
-        let hint = offer_stronger(&text, size, "\0/filter", &[source_name.as_str()], &[]);
-        let mut reply = add_version(node, id, source_name, version, new_name).await?;
-        reply.remarks.hint = hint.filter(|_| wording == Wording::Typed);
-        Ok(reply)
-    }
-
-    async fn make_at_lab(
-        self,
-        lab: String,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> Result<FilteredImage> {
-        let Filter { album, name, recipe, new_name, wording, .. } = self;
-        let id = require_right_to_add(node, album.clone()).await?;
+    async fn make(self, node: &Handle, progress_sender: &ProgressSender) -> Result<FilteredImage> {
+        let Filter { album, name, recipe, new_name, lab, together, wording } = self;
+        let (album, lab) = (album.as_deref(), lab.as_deref());
+        let id = require_right_to_add(node, album.map(str::to_owned)).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
 
-        let mut recipe = Box::pin(spell_for_lab(node, id, &lab, &recipe)).await;
+        let mut text = match lab {
+            Some(lab) => Box::pin(spell_for_lab(node, id, lab, &recipe)).await,
+            None => open_form(&recipe)?,
+        };
         let mut hint = None;
-        if !names_algorithm(&recipe) && wording != Wording::Final {
+        if !names_algorithm(&text) {
             let size = read_size(node, id, &name).await?;
-            hint =
-                offer_stronger(&recipe, size, "\0/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
-            recipe = vocabulary::complete(&recipe, size);
+            let flags = Vec::from_iter(lab.map(|lab| flag_with_value("lab", lab)));
+            hint = offer_stronger(&text, size, "\0/filter", &[name.as_str()], &flags);
+            text = vocabulary::complete(&text, size);
         }
 
-        let (order, (source_name, source)) = match BackgroundWish::read(node, id, &recipe).await? {
-            Some(wish) => {
-                let (source_name, source) = find_source(node, id, name, progress_sender).await?;
-                let recipe = wish.generate(node, id, &source, &lab, progress_sender).await?;
-                (Order::Filters(recipe), (source_name, source))
-            }
-            None => {
-                let order = Order::read(node, album.as_deref(), &recipe).await?;
-                (order, find_source(node, id, name, progress_sender).await?)
-            }
+        // A wrong recipe is refused before the photo is fetched.
+        let (order, (source_name, source)) = if let Some(lab) = lab
+            && let Some(wish) = BackgroundWish::read(node, id, &text).await?
+        {
+            let (source_name, source) = find_source(node, id, name, progress_sender).await?;
+            let recipe = wish.generate(node, id, &source, lab, progress_sender).await?;
+            (Order::Filters(recipe), (source_name, source))
+        } else {
+            let order = match lab {
+                Some(_) => Order::read(node, album, &text).await?,
+                None => Order::Filters(read_recipe(node, album, &text).await?),
+            };
+            (order, find_source(node, id, name, progress_sender).await?)
         };
 
-        let picture = source.hash;
-        let set_upright = move |node: &Snapshot| order.upright(album_here(node, id)?, &picture, wording);
-        let order = node.read_snapshot(set_upright).await??.with_background(node, id).await?;
+        let picture = source.clone();
+        let fit = move |node: &Snapshot| order.fitted(node, album_here(node, id)?, &picture, wording);
+        let order = node.read_snapshot(fit).await??;
 
-        let lab = Lab::open(node, id, &lab, order).await?;
-        let maker = VersionMaker::Lab(lab.clone());
-        let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
-        let lab_notes = lab.notes();
-        lab.leave().await;
+        let image_count = 1;
+        let maker = open_maker(node, id, lab, together, order, image_count).await?;
+        let version = match &maker {
+            VersionMaker::ThisMachine(recipe) => {
+                let on_progress = progress_reporter(progress_sender);
+                make_version(node, &source, recipe.clone(), progress_sender, on_progress).await
+            }
+            _ => filter_one(node, (source_name.clone(), source), progress_sender, &maker).await,
+        };
+        let lab_notes = maker.leave().await;
 
         let version = version?.ok_or_else(|| FilterError::Cancelled.failure())?;
         let mut reply = add_version(node, id, source_name, version, new_name).await?;
+        let hint = hint.filter(|_| wording == Wording::Typed);
         reply.remarks = FilterRemarks { lab_notes, hint, ..reply.remarks };
         Ok(reply)
     }
@@ -478,10 +453,7 @@ impl Command for FilterMany {
         let mut report = Box::pin(self.add_versions(node, id, progress_sender)).await?;
         report.remarks.first_frame_only = Box::pin(sources_with_more_frames(node, id, &report.made)).await;
         if wording == Wording::Typed {
-            report.remarks.nobody.nobody_found = tokio::select! {
-                names = sources_without_person(node, id, &report.made) => names,
-                () = progress_sender.closed() => Vec::new(),
-            };
+            report.remarks.nobody = sources_without_person(node, id, &report.made, progress_sender).await;
         }
         report.into_result(wording).map(FilterReply::Many)
     }
@@ -526,19 +498,12 @@ impl FilterMany {
             let opened =
                 open_maker(node, id, self.lab.as_deref(), self.together, order, images.len() as u64).await;
             let maker = match opened {
-                Ok(Some(maker)) => maker,
-                Ok(None) => continue,
+                Ok(maker) => maker,
                 Err(failure) if versions.is_empty() => return Err(failure),
                 // The versions of the earlier batches still have to be added.
-                Err(Failure { code, message, hint, .. }) => {
-                    for (source, _) in images {
-                        report.failed.push(FailedVersion {
-                            source,
-                            code,
-                            message: message.clone(),
-                            hint: hint.clone(),
-                        });
-                    }
+                Err(failure) => {
+                    let failed = |(source, _)| FailedVersion::new(source, failure.clone());
+                    report.failed.extend(images.into_iter().map(failed));
                     continue;
                 }
             };
@@ -547,25 +512,14 @@ impl FilterMany {
             report.failed.extend(made.failed);
             report.left += made.left;
 
-            match maker {
-                VersionMaker::Lab(lab) => {
-                    lab_notes.extend(lab.notes());
-                    lab.leave().await;
-                }
-                VersionMaker::Together(shared_work) => {
-                    add_shares(&mut report.shares, together::list_shares(&shared_work));
-                }
-                VersionMaker::ThisMachine(_) | VersionMaker::Edits(_) => {}
+            if let VersionMaker::Together(shared_work) = &maker {
+                add_shares(&mut report.shares, together::list_shares(shared_work));
             }
+            lab_notes.extend(maker.leave().await);
         }
 
         let outcome = add_images(node, id, versions, IfKnown::LeaveOut).await?;
-        let known_versions = outcome.known.into_iter();
-        report.already.extend(known_versions.map(|KnownEntry { source, name, hash }| KnownVersion {
-            source,
-            name,
-            hash,
-        }));
+        report.already.extend(outcome.known.into_iter().map(KnownVersion::from));
         let read_entries = move |node: &mut Node| {
             report.made = entries_of(node, album_here(node, id)?, &outcome.added);
             report.command = outcome.command.map(|command| command.hex());
@@ -576,7 +530,7 @@ impl FilterMany {
     }
 }
 
-/// Chooses who makes the versions of one batch. `None` if nobody can.
+/// Chooses who makes the versions of one batch.
 async fn open_maker(
     node: &Handle,
     id: AlbumId,
@@ -584,17 +538,18 @@ async fn open_maker(
     together: bool,
     order: Order,
     image_count: u64,
-) -> Result<Option<VersionMaker>> {
+) -> Result<VersionMaker> {
     let maker = match (lab, order.with_background(node, id).await?) {
         (Some(url), order) => VersionMaker::Lab(Lab::open(node, id, url, order).await?),
         (None, Order::Filters(recipe)) if together => {
             VersionMaker::Together(Box::new(SharedWork::begin(node, id, recipe, image_count).await))
         }
         (None, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
-        // Only a recipe for a lab is read as an algorithm.
-        (None, Order::Algorithm(_)) => return Ok(None),
+        (None, Order::Algorithm(_)) => {
+            return Err(Failure::new(Code::Usage, "an algorithm needs a job service", "name it with --lab"));
+        }
     };
-    Ok(Some(maker))
+    Ok(maker)
 }
 
 /// Each helper is listed once, also if it has worked on several batches.

@@ -89,10 +89,10 @@ pub(super) fn plan(
     let mut batches: BTreeMap<String, Batch> = BTreeMap::new();
     for view in selected {
         let order = wanted.order_for(album, &view.image);
-        let own_order = match order.and_then(|order| order.upright(album, &view.image.hash, wording)) {
+        let own_order = match order.and_then(|order| order.fitted(node, album, &view.image, wording)) {
             Ok(own_order) => own_order,
-            Err(Failure { code, message, hint, .. }) => {
-                report.failed.push(FailedVersion { source: view.name, code, message, hint });
+            Err(failure) => {
+                report.failed.push(FailedVersion::new(view.name, failure));
                 continue;
             }
         };

@@ -5,6 +5,7 @@ use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::nobody::NobodyFound;
 use crate::editing::together::{self, Share};
 use crate::editing::versions::upright::Wording;
+use commands_albums::images::adding::KnownEntry;
 use commands_core::entrances::announcements::{HideWarning, Publication};
 use commands_core::prelude::*;
 use commands_core::printing::page;
@@ -69,6 +70,18 @@ pub struct FailedVersion {
     pub code: Code,
     pub message: String,
     pub hint: String,
+}
+
+impl FailedVersion {
+    pub(super) fn new(source: String, failure: Failure) -> Self {
+        FailedVersion { source, code: failure.code, message: failure.message, hint: failure.hint }
+    }
+}
+
+impl From<KnownEntry> for KnownVersion {
+    fn from(KnownEntry { source, name, hash }: KnownEntry) -> Self {
+        KnownVersion { source, name, hash }
+    }
 }
 
 /// What else there is to say of new versions. It is a part of the replies of `filter` and `stage`.

@@ -29,6 +29,7 @@ use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
 use crate::editing::versions::upright::{Wording, upright};
 use commands_core::arguments::when::parse_duration;
+use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
 /// How long `propose` waits for the right to propose, after it has asked for it.
@@ -329,8 +330,9 @@ async fn open_image(
         rights::require_role(node, album, Role::Viewer)?;
 
         let named = image_named(album, &name)?;
-        let edit = node::stacks::current(node, album).shown(album, &named.image.hash);
-        Ok::<_, Failure>(edit.unwrap_or(named).image)
+        let stacks = node::stacks::current(node, album);
+        let image = stacks.shown(album, &named.image.hash).unwrap_or(named).image;
+        Edits::of(album).require_boxes(&stacks, &image, "").map(|()| image)
     };
     let image = node.read_snapshot(find_image).await??;
     let is_occupied = move |node: &mut Node| node.stages.of(&id).is_some_and(|stage| stage.show().is_some());

@@ -10,6 +10,7 @@ use crate::editing::filter::FilterRemarks;
 use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
+use commands_core::outsiders::cuts::photo_of_edit;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 
@@ -51,6 +52,9 @@ pub struct StageState {
     /// The picture from which the next vote starts, unless that is the one on the stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_picture: Option<PageImage>,
+    /// For each of the named pictures that is an edit: the name of its photo.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub photos: BTreeMap<String, String>,
     /// For `keep`: the id of the command that has added the result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keep_id: Option<String>,
@@ -158,7 +162,7 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
     })
 }
 
-/// Fills in `edit_of` and `next_picture`, which may take too long for the node's loop.
+/// Fills in `edit_of`, `next_picture` and `photos`, which may take too long for the node's loop.
 pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageState) -> Result<()> {
     let Some(picture) = state.hash.as_deref().and_then(BlobHash::from_hex) else {
         return Ok(());
@@ -178,6 +182,18 @@ pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageSt
 
     let next = next_picture(node, id).await?;
     state.next_picture = next.map(|view| PageImage { hash: view.image.hash.hex(), name: view.name });
+
+    let next = state.next_picture.iter().map(|next| &next.name);
+    let names: Vec<String> = state.image.iter().chain(&state.result).chain(next).cloned().collect();
+    let find_photos = move |node: &Snapshot| {
+        let with_photo = |name: String| {
+            let album = node.engine.album(&id)?;
+            let photo = photo_of_edit(album, &image_named(album, &name).ok()?.image)?;
+            Some((name, album.images_of_blob(&photo).pop()?.name))
+        };
+        names.into_iter().filter_map(with_photo).collect()
+    };
+    state.photos = node.read_snapshot(find_photos).await?;
     Ok(())
 }
 
@@ -196,7 +212,10 @@ impl Show for StageState {
         }
         if let Some(next) = self.next_picture.as_ref().filter(|next| Some(&next.name) != self.result.as_ref())
         {
-            let name = shorten(&next.name, IMAGE_NAME_COLUMNS);
+            let name = match self.photos.get(&next.name) {
+                Some(photo) => format!("the edit of {}", shorten(photo, IMAGE_NAME_COLUMNS)),
+                None => shorten(&next.name, IMAGE_NAME_COLUMNS),
+            };
             page.notes += &format!("the next vote starts from {name}, which the album shows now\n");
         }
         page.notes.extend(self.remarks.warnings().iter().map(|warning| format!("{warning}\n")));
@@ -229,7 +248,7 @@ impl StageState {
     /// `sunset.jpg, oil:4, kept as painted.jpg`
     fn heading(&self, image: &str, paint: Paint) -> String {
         let short = |text: &str| shorten(text, RECIPE_COLUMNS);
-        let mut out = paint.bold(&short(image));
+        let mut out = paint.bold(&short(self.photos.get(image).map_or(image, String::as_str)));
 
         // An open vote is about the picture, and not about the winner of the last one.
         if self.seconds_to_vote().is_some() {
@@ -239,8 +258,10 @@ impl StageState {
         if let Some(style) = &self.style {
             out.push_str(&format!(", {}", short(style)));
         }
-        if let Some(result_name) = &self.result {
-            out.push_str(&format!(", kept as {}", short(result_name)));
+        match &self.result {
+            Some(result) if self.photos.contains_key(result) => out.push_str(", kept as its edit"),
+            Some(result) => out.push_str(&format!(", kept as {}", short(result))),
+            None => {}
         }
         out + "\n"
     }

@@ -28,6 +28,7 @@ pub(crate) use self::of_algorithm::version_of_algorithm;
 pub(crate) use self::of_video::{VIDEO_CODER, video_kind};
 pub use self::recipe::read_open_recipe;
 pub use self::recipe::read_recipe;
+pub(crate) use self::recipe::version_recipe;
 pub(crate) use self::storing::store_version;
 pub(crate) use self::storing::store_version_as;
 use commands_core::prelude::*;

@@ -4,11 +4,13 @@
 //! is then only a draft. This file decodes each named image, and puts the numbers that describe it in place of its name.
 //! For `background` it puts the image's hashes there.
 
+use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::vocabulary::{self, OpenRecipe};
 use filters::{Draft, FilterError, Recipe, RecipeError};
 
 use super::read_image_bytes;
+use super::upright::{Wording, upright};
 use crate::editing::apply::{explain_missing_background, explain_missing_style};
 use commands_core::arguments::recipe_words::open_form;
 use commands_core::outsiders::cuts::Edits;
@@ -29,6 +31,18 @@ pub async fn read_open_recipe(node: &Handle, album_label: Option<&str>, text: &s
     let text = super::like::spell_out_looks(node, album_label, &open_form(text)?).await?;
     let recipe = Box::pin(look_up_pictures(node, album_label, &vocabulary::with_stand_ins(&text))).await?;
     Ok(OpenRecipe::new(&text, recipe))
+}
+
+/// The recipe that makes a separate version of this image by these steps. It sets a turned photo upright, and has the photo's boxes.
+pub(crate) fn version_recipe(
+    node: &Snapshot,
+    album: &Album,
+    source: &Image,
+    steps: &Recipe,
+    wording: Wording,
+) -> Result<Recipe> {
+    let steps = upright(album, &source.hash, steps, wording)?;
+    Edits::of(album).with_boxes_first(&node::stacks::current(node, album), source, steps)
 }
 
 async fn look_up_pictures(node: &Handle, album_label: Option<&str>, text: &str) -> Result<Recipe> {

@@ -62,17 +62,6 @@ pub fn upright(album: &Album, picture: &BlobHash, recipe: &Recipe, wording: Word
     })
 }
 
-/// As [`upright`], outside a snapshot. The result may lack the picture of its background, which `load_background` gives it.
-pub(crate) async fn read_upright(
-    node: &Handle,
-    id: AlbumId,
-    picture: BlobHash,
-    recipe: Recipe,
-    wording: Wording,
-) -> Result<Recipe> {
-    node.read_snapshot(move |node| upright(album_here(node, id)?, &picture, &recipe, wording)).await?
-}
-
 /// By how much the picture has to be rotated for each step.
 fn degrees_of_steps(album: &Album, picture: &BlobHash, recipe: &Recipe, wording: Wording) -> Vec<u16> {
     let turn = album.turn(picture);

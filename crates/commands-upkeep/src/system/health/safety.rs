@@ -12,6 +12,7 @@ use super::jobs::{album_flag, sync_command};
 use commands_core::common::further_copies::{FurtherPlace, FurtherReport};
 use commands_core::common::recoverable::Recoverable;
 use commands_core::common::safety::{Risk, RiskKind, Safety};
+use commands_core::outsiders::cuts::photo_of_edit;
 use commands_core::prelude::*;
 
 const ADD_VAULT: &str = "\0/addVault PLACE --all-albums";
@@ -76,9 +77,11 @@ impl<'a> SafetyCount<'a> {
         }
 
         let is_lost = !has_place && entry.view().is_some_and(|view| losses.is_lost(&view));
+        let version = outline.is_version.then(|| entry.view()).flatten();
+        let photo = version.and_then(|view| photo_of_edit(self.albums[self.albums.len() - 1], &view.image));
         self.files.push(Whereabouts {
             file: outline.file,
-            photo: photo_of_edit(self.albums[self.albums.len() - 1], entry, outline).unwrap_or(outline.file),
+            photo: photo.unwrap_or(outline.file),
             album: self.albums.len() - 1,
             verdict: *verdict,
             is_lost,
@@ -111,13 +114,6 @@ impl<'a> SafetyCount<'a> {
         let safety = add_up(node, &albums, &files, &copies, &mut report);
         (safety, report)
     }
-}
-
-/// `None` unless the entry was made to be shown in the place of a photo.
-fn photo_of_edit(album: &Album, entry: EntryRef<'_>, outline: &Outline<'_>) -> Option<BlobHash> {
-    let image = outline.is_version.then(|| entry.view())??.image;
-    let photo = image.version.as_ref()?.source;
-    album.was_made_to_show(&photo, &image).then_some(photo)
 }
 
 /// Lists the further copies, and the lost originals that they have.

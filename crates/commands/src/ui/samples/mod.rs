@@ -688,6 +688,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "shown",
             Reply::new(ShownImage {
                 recipe: None,
+                runs_on: None,
                 album: album(),
                 image: PictureFile {
                     turn: 0,

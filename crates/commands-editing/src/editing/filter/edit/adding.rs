@@ -6,26 +6,25 @@ use node::stacks::Stacks;
 
 use super::catching_up::{changed_meanwhile, choices_of};
 use super::job::Job;
-use super::{Attention, Editing, failed};
+use super::{Attention, Editing};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::making::NamedImages;
 use crate::editing::filter::report::FilterRemarks;
-use crate::editing::filter::{FilteredImages, KnownVersion};
+use crate::editing::filter::{FailedVersion, FilteredImages, KnownVersion};
 use commands_albums::images::adding::{
-    IfKnown, KnownEntry, entries_of, note_stored, read_stacks, start_adding_and_removing, stored_files,
+    IfKnown, entries_of, note_stored, read_stacks, start_adding_and_removing, stored_files,
 };
-use commands_albums::images::replaced_edits;
+use commands_albums::images::replaced_edits::{self, choices_in};
 use commands_albums::notes::set_top::notes_to_show;
 use commands_core::entrances::announcements::{HideWarning, Publication};
-use commands_core::outsiders::cuts::{Edits, Lineage, has_hide};
+use commands_core::outsiders::cuts::{Edits, Lineage, has_hide, photo_of_edit};
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 
-/// `jobs` are by their sources.
 pub(super) async fn add(
     node: &Handle,
     editing: &Editing,
-    jobs: BTreeMap<BlobHash, Job>,
+    jobs: Vec<Job>,
     pictures: NamedImages,
     mut report: FilteredImages,
 ) -> Result<FilteredImages> {
@@ -33,13 +32,14 @@ pub(super) async fn add(
     // Whoever names a picture means to keep it after the next edit.
     let has_own_name = editing.new_name.is_some();
     let stacks = read_stacks(node, id).await?;
+    let jobs: BTreeMap<BlobHash, Job> = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
 
     let start_adding = move |node: &mut Node| {
         let album = album_here(node, id)?;
         let mut addition = Addition::new(album, &stacks);
         for (name, picture) in pictures {
             if let Err(failure) = addition.take(kind, &jobs, picture) {
-                report.failed.push(failed(name, failure));
+                report.failed.push(FailedVersion::new(name, failure));
             }
         }
         for job in jobs.values().filter(|job| job.shows_original) {
@@ -54,7 +54,7 @@ pub(super) async fn add(
                 None => addition.show_original(job),
             };
             if let Err(failure) = outcome {
-                report.failed.push(failed(job.name.clone(), failure));
+                report.failed.push(FailedVersion::new(job.name.clone(), failure));
             }
         }
 
@@ -106,12 +106,7 @@ pub(super) async fn add(
     wait_until_stored(durable).await?;
 
     let describe = move |node: &Snapshot| {
-        let known = outcome.known.into_iter();
-        report.already.extend(known.map(|KnownEntry { source, name, hash }| KnownVersion {
-            source,
-            name,
-            hash,
-        }));
+        report.already.extend(outcome.known.into_iter().map(KnownVersion::from));
         report.made = entries_of(node, album_here(node, id)?, &outcome.added);
         report.remarks = remarks;
         report.command = outcome.command.map(|command| command.hex());
@@ -140,21 +135,14 @@ struct ShownAgain {
 
 impl ShownAgain {
     fn take_from(pictures: &mut NamedImages, node: &Snapshot, album: &Album, notes: &[Fact]) -> Self {
-        let choices = notes.iter().filter_map(|fact| match fact {
-            Fact::Note(note) if note.field == Field::Top => {
-                Some((BlobHash::from_hex(note.value.as_deref()?)?, note.at))
-            }
-            _ => None,
-        });
-        let times: BTreeMap<BlobHash, u64> = choices.filter(|(file, _)| album.has_file(file)).collect();
+        let known = choices_in(notes).filter(|choice| album.has_file(&choice.picture));
+        let times: BTreeMap<BlobHash, u64> = known.map(|choice| (choice.picture, choice.at)).collect();
 
         let mut again = ShownAgain::default();
         for (source, picture) in pictures.extract_if(.., |(_, picture)| times.contains_key(&picture.hash)) {
             let views = album.images_of_blob(&picture.hash);
             let is_own_edit = |view: &&crdt::ImageView| {
-                let photo = view.image.version.as_ref().map(|version| version.source);
-                Some(view.user) == node.user()
-                    && photo.is_some_and(|photo| album.was_made_to_show(&photo, &view.image))
+                Some(view.user) == node.user() && photo_of_edit(album, &view.image).is_some()
             };
             again.earlier_entries.extend(views.iter().filter(is_own_edit).map(|view| view.id));
             again.entries.push(entry_to_show(album, &picture, times[&picture.hash]));

@@ -1,7 +1,7 @@
 //! `filter --show` and `filter --separate`. Unlike plain `filter` they change what people see of the album, so neither may bring
 //! back what an edit has left out.
 //!
-//! `plan.rs` makes a job for each photo, `catching_up.rs` merges it with what others have changed meanwhile, `job.rs` makes its
+//! `plan.rs` makes a job for each photo (`recipe.rs`), `catching_up.rs` merges it with what others have changed meanwhile, `job.rs` makes its
 //! picture, and `adding.rs` writes all of them as one command. The editor's Save takes the same way, and so does the winner of a vote
 //! (`winner.rs`). `merging/` uses the same jobs for edits that members have made apart.
 //!
@@ -12,26 +12,25 @@ mod catching_up;
 mod job;
 pub mod merging;
 mod plan;
+pub(super) mod recipe;
 pub(crate) mod winner;
 
 use std::sync::Arc;
 
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
-use filters::edit::{self, Replacing, steps_of};
-use filters::vocabulary::has_like;
 
 pub use self::catching_up::Overruling;
 use self::catching_up::catch_up;
 use self::job::Job;
 pub(super) use self::job::Jobs;
 use self::plan::Planner;
+use self::recipe::replacing_for;
 
 use super::making::{NamedImages, VersionMaker, filter_images};
 use super::named::images_to_filter;
 
-use super::{FailedVersion, FilterRemarks, FilterReply, FilteredImage, FilteredImages};
-use commands_core::arguments::recipe_words::open_form;
+use super::{FailedVersion, FilterReply, FilteredImage, FilteredImages};
 
 use crate::editing::nobody::{names_with_more_frames, sources_without_person};
 use crate::editing::versions::read_open_recipe;
@@ -139,7 +138,6 @@ impl Editing {
             jobs.iter().filter(|job| filtered.contains(&job.name)).map(|job| job.source.clone()).collect();
         let first_frame_only = Box::pin(names_with_more_frames(node, sources)).await;
 
-        let jobs = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
         let mut edited = adding::add(node, &self, jobs, pictures, report).await?;
 
         edited.remarks.first_frame_only = first_frame_only;
@@ -164,7 +162,7 @@ impl Editing {
             match outcome {
                 Ok(job) => current.push(job),
                 Err(failure) if self.attention == Attention::Many => {
-                    report.failed.push(failed(name, failure))
+                    report.failed.push(FailedVersion::new(name, failure))
                 }
                 Err(failure) => return Err(failure),
             }
@@ -202,25 +200,14 @@ impl EditPhotos {
     async fn edit(
         self,
         node: &Handle,
+        id: AlbumId,
         attention: Attention,
         progress_sender: &ProgressSender,
     ) -> Result<FilteredImages> {
-        let EditPhotos {
-            album,
-            which,
-            recipe,
-            new_name,
-            kind,
-            replaces,
-            wording,
-            began_from,
-            overruling,
-            ..
-        } = self;
-        let id = require_right_to_add(node, album).await?;
-        let new_name = new_name.as_deref().map(check_image_name).transpose()?;
+        let EditPhotos { which, recipe, kind, replaces, wording, began_from, overruling, .. } = self;
+        let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
         let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
-        let replacing = replacing_for(&open_form(&recipe)?, replaces);
+        let replacing = replacing_for(&recipe, replaces)?;
 
         let make_plan = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -242,17 +229,6 @@ impl EditPhotos {
         let mut edited = editing.carry_out(node, jobs, report, progress_sender).await?;
         edited.remarks.hint = hint;
         Ok(edited)
-    }
-}
-
-/// Which steps of a photo's edit make way for this recipe.
-fn replacing_for(recipe: &str, replaces: bool) -> Replacing {
-    if has_like(recipe) {
-        Replacing::LookAndSliders
-    } else if replaces || steps_of(recipe).any(|step| edit::Role::of(step).kind == "look") {
-        Replacing::SameKinds
-    } else {
-        Replacing::Nothing
     }
 }
 
@@ -296,12 +272,9 @@ impl Command for EditPhotos {
 
         let wording = self.wording;
         let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
-        let mut report = Box::pin(self.edit(node, attention, progress_sender)).await?;
+        let mut report = Box::pin(self.edit(node, id, attention, progress_sender)).await?;
         if looks_for_person && wording == Wording::Typed {
-            report.remarks.nobody.nobody_found = tokio::select! {
-                names = sources_without_person(node, id, &report.made) => names,
-                () = progress_sender.closed() => Vec::new(),
-            };
+            report.remarks.nobody = sources_without_person(node, id, &report.made, progress_sender).await;
         }
 
         // Only the list can say that the work was stopped.
@@ -310,18 +283,11 @@ impl Command for EditPhotos {
             return report.into_result(wording).map(FilterReply::Many);
         };
 
-        let remarks = std::mem::take(&mut report.remarks);
-        let result = match remarks.unedited.first() {
-            Some(photo) => reply_for_original(node, id, photo.clone(), report).await,
-            None => reply_for_one(node, id, name, report).await,
-        };
-        match result {
-            Ok(reply) => Ok(FilteredImage { remarks, ..reply }.into()),
-            Err(failure) => Err(remarks.add_to_hint(failure)),
-        }
+        reply_for_one(node, id, name, report).await.map(FilterReply::One)
     }
 }
 
+/// The reply for the one image of this name.
 async fn reply_for_one(
     node: &Handle,
     id: AlbumId,
@@ -329,50 +295,27 @@ async fn reply_for_one(
     mut report: FilteredImages,
 ) -> Result<FilteredImage> {
     if let Some(failed) = report.failed.pop() {
-        return Err(Failure::new(failed.code, failed.message, failed.hint));
+        return Err(report.remarks.add_to_hint(Failure::new(failed.code, failed.message, failed.hint)));
     }
 
     let read_entry = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         let new = !report.made.is_empty();
-        let known: Vec<BlobHash> =
-            report.already.iter().filter_map(|known| BlobHash::from_hex(&known.hash)).collect();
 
-        let image = report.made.pop().or_else(|| entries_of(node, album, &known).pop());
+        // If no step is left, the photo shows itself.
+        let unedited = report.remarks.unedited.iter().filter_map(|photo| image_named(album, photo).ok());
+        let known = report.already.iter().filter_map(|known| BlobHash::from_hex(&known.hash));
+        let shown: Vec<BlobHash> = known.chain(unedited.map(|photo| photo.image.hash)).collect();
+
+        let image = report.made.pop().or_else(|| entries_of(node, album, &shown).pop());
         let image = image.ok_or_else(|| filters::FilterError::Cancelled.failure())?;
 
         // The recipe starts from the original, also if a version was named.
         let entry = BlobHash::from_hex(&image.hash).and_then(|file| album.images_of_blob(&file).pop());
         let source = entry.and_then(|view| album.images_of_blob(&view.image.version?.source).pop());
-        let source = source.map_or(name, |view| view.name);
-        Ok(FilteredImage { album: report.album, image, source, new, remarks: FilterRemarks::default() })
+        let source =
+            source.map(|view| view.name).or(report.remarks.unedited.first().cloned()).unwrap_or(name);
+        Ok(FilteredImage { album: report.album, image, source, new, remarks: report.remarks })
     };
     node.read_snapshot(read_entry).await?
-}
-
-/// The reply for one photo whose edit has no step left.
-async fn reply_for_original(
-    node: &Handle,
-    id: AlbumId,
-    name: String,
-    report: FilteredImages,
-) -> Result<FilteredImage> {
-    let read_entry = move |node: &Snapshot| {
-        let album = album_here(node, id)?;
-        let photo = image_named(album, &name)?;
-
-        let image = node.image_entry(album, &photo);
-        Ok(FilteredImage {
-            album: report.album,
-            image,
-            source: photo.name,
-            new: false,
-            remarks: FilterRemarks::default(),
-        })
-    };
-    node.read_snapshot(read_entry).await?
-}
-
-fn failed(source: String, failure: Failure) -> FailedVersion {
-    FailedVersion { source, code: failure.code, message: failure.message, hint: failure.hint }
 }

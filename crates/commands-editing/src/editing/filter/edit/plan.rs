@@ -4,25 +4,25 @@ use std::sync::Arc;
 
 use codec::UndecodedMedia;
 use crdt::ImageView;
-use crdt::fact::{Image, Version};
 use filters::Recipe;
 use filters::Step;
-use filters::edit::{Edit, Replacing};
+use filters::edit::Replacing;
 use filters::vocabulary::OpenRecipe;
 use node::stacks::{self, Stacks};
 
+use super::Attention;
 use super::catching_up::choices_of;
 use super::job::Job;
-use super::{Attention, failed};
+use super::recipe::one_recipe;
 use crate::editing::filter::EditKind;
-use crate::editing::filter::{FilteredImages, KnownVersion};
+use crate::editing::filter::{FailedVersion, FilteredImages, KnownVersion};
 use crate::editing::versions::sizing::{
     advise_stronger, offer_stronger, recipe_for, size_of_photo, text_for_report,
 };
 use crate::editing::versions::upright::{Wording, upright};
 use commands_core::arguments::offered_line::offered_line;
 use commands_core::common::transfers::{is_within_reach, not_here};
-use commands_core::outsiders::cuts::{Edits, GENERATIONS_MAX, Lineage, has_cut, has_hide};
+use commands_core::outsiders::cuts::{Edits, Lineage, has_hide};
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::outsiders::left_out::undecoded_kind;
 use commands_core::outsiders::{Grant, Outside, Withheld};
@@ -87,7 +87,7 @@ impl<'a> Planner<'a> {
             bases.push(base.clone());
 
             if is_film && self.kind == EditKind::Show {
-                report.failed.push(failed(photo.name.clone(), video_refusal(&photo.name, hides)));
+                report.failed.push(FailedVersion::new(photo.name.clone(), video_refusal(&photo.name, hides)));
             } else if is_of_many && self.kind == EditKind::Show && self.has_steps(&base) {
                 report.already.push(KnownVersion {
                     source: photo.name,
@@ -97,7 +97,7 @@ impl<'a> Planner<'a> {
             } else {
                 match self.job(&photo, base) {
                     Ok(job) => jobs.push(job),
-                    Err(failure) => report.failed.push(failed(photo.name, failure)),
+                    Err(failure) => report.failed.push(FailedVersion::new(photo.name, failure)),
                 }
             }
         }
@@ -112,23 +112,12 @@ impl<'a> Planner<'a> {
         let text = self.steps.to_string();
         let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image);
 
-        match (bases, self.kind) {
-            ([base], EditKind::Show) => offer_stronger(
-                &text,
-                size_of_base(base),
-                "\0/undo and then \0/filter",
-                &[first_job.name.as_str()],
-                &["--show".to_owned()],
-            ),
-            ([base], EditKind::Separate) => offer_stronger(
-                &text,
-                size_of_base(base),
-                "\0/filter",
-                &[base.name.as_str()],
-                &["--separate".to_owned()],
-            ),
-            _ => advise_stronger(&text, bases.iter().map(size_of_base)),
-        }
+        let [base] = bases else { return advise_stronger(&text, bases.iter().map(size_of_base)) };
+        let (command, name, flag) = match self.kind {
+            EditKind::Show => ("\0/undo and then \0/filter", &first_job.name, "--show"),
+            EditKind::Separate => ("\0/filter", &base.name, "--separate"),
+        };
+        offer_stronger(&text, size_of_base(base), command, &[name.as_str()], &[flag.to_owned()])
     }
 
     fn entry(&self, file: &BlobHash) -> Option<ImageView> {
@@ -173,22 +162,15 @@ impl<'a> Planner<'a> {
         let (photo_file, base_file) = (photo.image.hash, base.image.hash);
         let base_pixels = base.image.version.as_ref().map(|version| version.pixels.0);
         let steps = self.steps_for(&base)?;
-        let (source, recipe) = match self.kind {
-            EditKind::Show => self.one_recipe(photo_file, base.image, &steps),
-            // The editor has shown its steps in the order of an edit. A typed recipe keeps its own.
-            EditKind::Separate if self.attention == Attention::Previewed => {
-                let edit = base
-                    .image
-                    .shape
-                    .as_ref()
-                    .and_then(|shape| Edit::read((shape.width, shape.height), &steps.to_string()));
-                let recipe = edit.and_then(|edit| edit.recipe().ok()?);
-                (base.image, recipe.or_else(|| Some(steps.clone())))
-            }
-            EditKind::Separate => (base.image, Some(steps.clone())),
+        let (source, recipe) = match (self.kind, self.attention) {
+            (_, Attention::Previewed) => one_recipe(self.album, base, &steps, self.replacing, None),
+            (EditKind::Show, _) => one_recipe(self.album, base, &steps, self.replacing, Some(photo_file)),
+            // A typed recipe keeps its order.
+            (EditKind::Separate, _) => (base, None),
         };
+        let source = source.image;
 
-        let shows_original = recipe.is_none() && source.hash == photo_file;
+        let shows_original = self.kind == EditKind::Show && recipe.is_none() && source.hash == photo_file;
         let recipe = recipe.unwrap_or(steps);
         let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe.to_string()));
         if self.kind == EditKind::Separate {
@@ -253,47 +235,6 @@ impl<'a> Planner<'a> {
             None => Ok(()),
         }
     }
-
-    /// The earliest file from which one recipe makes the edit of `base` with the new steps. That is the original, unless the recipe
-    /// would be too long, or has a step that cannot be run here. The recipe is `None` if no step is left.
-    fn one_recipe(&self, photo: BlobHash, base: Image, steps: &Recipe) -> (Image, Option<Recipe>) {
-        let recipe_on = |source: &Image, earlier_steps: &str| {
-            let shape = source.shape.as_ref()?;
-            let edit = Edit::read((shape.width, shape.height), earlier_steps)?.changed(steps, self.replacing);
-
-            // Only the editor takes boxes away. So any other edit of a photo with a conflict has the boxes of all rivals.
-            let edit = match self.attention {
-                Attention::Previewed => edit,
-                _ => self.edits.with_chosen_boxes(&photo, source.hash, edit),
-            };
-            edit.recipe().ok()
-        };
-
-        let mut recipe = recipe_on(&base, "").unwrap_or_else(|| Some(steps.clone()));
-        let mut source = base;
-        let mut earlier_steps = String::new();
-
-        for _ in 0..GENERATIONS_MAX {
-            let Some(version) = &source.version else { break };
-            let Some(earlier) = self.entry(&version.source) else { break };
-
-            earlier_steps = format!("{}+{earlier_steps}", version.recipe);
-            let Some(longer) = recipe_on(&earlier.image, &earlier_steps) else { break };
-
-            let cannot_run = |recipe: &Recipe| {
-                let lacks_background =
-                    recipe.background_file().is_some_and(|file| self.entry(&BlobHash(file)).is_none());
-                lacks_background || may_move_cut(&earlier.image, version, &recipe.to_string())
-            };
-            if longer.as_ref().is_some_and(cannot_run) {
-                break;
-            }
-
-            source = earlier.image;
-            recipe = longer;
-        }
-        (source, recipe)
-    }
 }
 
 /// A video cannot show an edit, so a box would hide nothing in it.
@@ -305,15 +246,6 @@ pub(crate) fn video_refusal(video: &str, hides: bool) -> Failure {
         false => "without --show, \0/filter adds a filtered copy beneath the video",
     };
     Failure::new(Code::Usage, format!("{video} is a video, and only photos can show an edit"), hint)
-}
-
-/// Whether a recipe's cuts may lie elsewhere in `source` than they did for the author of `version`. Another decoder may find a picture
-/// of another size in a RAW.
-pub(super) fn may_move_cut(source: &Image, version: &Version, recipe: &str) -> bool {
-    let media = source.shape.as_ref().and_then(|shape| codec::Media::from_mime(&shape.media));
-    let has_same_decoder = media.is_some_and(|media| codec::pixel_engine(media) == version.pixel_engine);
-
-    stacks::is_raw(source) && !has_same_decoder && has_cut(recipe)
 }
 
 fn is_new_frame(step: &Step) -> bool {

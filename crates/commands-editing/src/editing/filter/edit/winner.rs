@@ -7,7 +7,7 @@ use filters::edit::Replacing;
 
 use super::plan::Planner;
 pub(crate) use super::plan::video_refusal;
-use super::{Attention, EditKind, Editing, Overruling, reply_for_one, reply_for_original};
+use super::{Attention, EditKind, Editing, Overruling, reply_for_one};
 use crate::editing::filter::{FilteredImage, FilteredImages};
 use crate::editing::versions::upright::Wording;
 use commands_core::outsiders::cuts::Edits;
@@ -83,13 +83,9 @@ impl Winner {
         let name = job.name.clone();
 
         let editing = Editing { album: id, kind, attention, overruling, new_name, made_before };
-        let mut report = editing.carry_out(node, vec![job], report, progress_sender).await?;
+        let report = editing.carry_out(node, vec![job], report, progress_sender).await?;
 
-        let (remarks, command) = (std::mem::take(&mut report.remarks), report.command.clone());
-        let reply = match remarks.unedited.is_empty() {
-            true => reply_for_one(node, id, name, report).await?,
-            false => reply_for_original(node, id, name, report).await?,
-        };
-        Ok((FilteredImage { remarks, ..reply }, command))
+        let command = report.command.clone();
+        Ok((reply_for_one(node, id, name, report).await?, command))
     }
 }

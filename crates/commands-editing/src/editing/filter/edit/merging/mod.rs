@@ -17,7 +17,7 @@ use node::overruled::Merging;
 pub use self::rule::{DueMerge, due_after_undo, due_merges};
 use super::Attention;
 use super::job::{Job, Jobs};
-use super::plan::may_move_cut;
+use super::recipe::may_move_cut;
 use crate::editing::filter::EditKind;
 use crate::editing::filter::making::{VersionMaker, filter_images};
 use commands_core::common::transfers::is_within_reach;
