@@ -114,7 +114,7 @@ impl State {
             return Ok(());
         }
         // The list may have changed while the request waited for the disk.
-        let allowed = self.check_allowed(self.registry.name_of(&cert.user()).unwrap_or_default());
+        let allowed = self.check_allowed(self.registry.claimed_name(&cert.user()).unwrap_or_default());
         let ended_sessions = match allowed.and_then(|()| self.registry.begin(id, cert)) {
             Ok(ended_sessions) => ended_sessions,
             Err(failure) => {

@@ -82,7 +82,12 @@ impl Registry {
         self.plan_account(name, cert, password)
     }
 
-    fn plan_account(&self, name: &str, cert: &Certificate, password: Option<Vec<u8>>) -> Result<Change> {
+    pub(super) fn plan_account(
+        &self,
+        name: &str,
+        cert: &Certificate,
+        password: Option<Vec<u8>>,
+    ) -> Result<Change> {
         if let Some(other) = self.names.get(&cert.user()) {
             return Err(Failure::new(
                 Code::Exists,

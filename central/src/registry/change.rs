@@ -7,11 +7,11 @@
 
 use std::sync::Arc;
 
-use crdt::id::{PublicKey, UserId};
+use crdt::id::PublicKey;
 use crdt::keys::{Certificate, Revocation};
 use crdt::member_ops::MemberOp;
 
-use super::{GuessId, MailboxRow, Taken};
+use super::{Application, GuessId, MailboxRow, Taken};
 use crate::proto::{AlbumEntry, End};
 
 /// A durable change.
@@ -56,13 +56,8 @@ pub enum Change {
         /// The root key, encrypted by the user.
         sealed: Option<Vec<u8>>,
     },
-    /// Whether a user has yet to prove a code (`strangers.rs`).
-    Stranger {
-        /// The user.
-        user: UserId,
-        /// False once they have proved one.
-        is_stranger: bool,
-    },
+    /// A stranger has asked for an account. This alone is not stored.
+    Application(Application),
     /// The list of members of a new album, or a newer list of a known one.
     List(Box<AlbumEntry>),
     /// Further signed ops about one album's members.
@@ -115,8 +110,6 @@ pub struct Rows {
     pub member_ops: Vec<Arc<MemberOp>>,
     /// Mailboxes.
     pub mailboxes: Vec<MailboxRow>,
-    /// The users who have yet to prove a code.
-    pub strangers: Vec<UserId>,
 }
 
 /// One account as stored.

@@ -48,6 +48,8 @@ pub use self::mailbox::{Guess, GuessId, MailboxRow, Taken};
 pub use self::mailboxes::Letter;
 pub(crate) use self::presence::check_addresses;
 pub(crate) use self::sessions::ShutOut;
+pub use self::strangers::Application;
+pub(crate) use self::strangers::refusal_of_stranger;
 
 type Result<T, E = Failure> = std::result::Result<T, E>;
 
@@ -127,7 +129,7 @@ impl Registry {
                 ATTEMPTS_KEYS_MAX,
             ),
             mailboxes: Mailboxes::new(rows.mailboxes),
-            strangers: Strangers::new(rows.strangers),
+            strangers: Strangers::default(),
         };
         let mut left_out = 0;
         for account in rows.accounts {
@@ -168,6 +170,7 @@ impl Registry {
             Change::MailboxEnd { guess_id, end } => return self.apply_end(guess_id, end),
             Change::MailboxClose { number } => return self.apply_close(number),
             Change::Account { name, password, cert } => {
+                self.strangers.applications.remove(&cert.user());
                 self.insert_account(AccountRow { name, root: cert.root, password, escrow: None });
                 self.insert_device(DeviceRow { cert, label: None });
             }
@@ -194,8 +197,7 @@ impl Registry {
                     account.escrow = sealed;
                 }
             }
-            Change::Stranger { user, is_stranger: true } => _ = self.strangers.unproven.insert(user),
-            Change::Stranger { user, is_stranger: false } => _ = self.strangers.unproven.remove(&user),
+            Change::Application(application) => self.strangers.note(application),
             Change::MailboxOpen(row) => self.mailboxes.insert(*row),
             Change::MailboxAnswer { guess_id } => self.apply_answer(guess_id),
             Change::MailboxForget { numbers } => self.mailboxes.forget(&numbers),

@@ -1,29 +1,43 @@
-//! Who may have an account at the built-in central server. Nobody starts that one on purpose, and after one invitation it listens in
-//! every network that its computer joins. So it is only for that computer, and for the people whom its users let in.
+//! Who may have an account at the built-in central. Nobody starts that one on purpose, and after one invitation it listens in every
+//! network that its computer joins. So it is only for that computer, and for the people whom its users let in.
 //!
-//! A guest needs an account to try a code. So while a code is open, another computer can make one, but its user is a *stranger* until
-//! a member has confirmed that they knew the code's words. Nobody finds a stranger by name, so nobody gives them an album in the
-//! belief that they are a friend. Nor can they open a code, with which they would confirm each other.
+//! A guest needs a session to try a code. So while a code is open, another computer gets one as a *stranger*. What it has sent to
+//! register is only an *application*, which is kept in memory and reserves no name. That becomes an account once a member has
+//! confirmed the code's words, or an album lists the user.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use crdt::id::UserId;
+use crdt::keys::Certificate;
 
 use super::{Change, GuessId, Registry, Result, SessionId};
 use crate::proto::{Code, End, Failure, LookupOk};
 
-#[derive(Debug)]
+/// Most applications that are kept. A device whose application was dropped sends it again when it next connects.
+const APPLICATIONS_MAX: usize = 1024;
+
+/// The account that a stranger has asked for, as in [`Change::Account`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Application {
+    name: String,
+    password: Option<Vec<u8>>,
+    cert: Certificate,
+}
+
+#[derive(Debug, Default)]
 pub(super) struct Strangers {
     /// A central that somebody has started on purpose knows no strangers.
     is_built_in: bool,
-    /// The users whose account came from another computer, and who have proved no code.
-    pub(super) unproven: BTreeSet<UserId>,
+    pub(super) applications: BTreeMap<UserId, Application>,
 }
 
 impl Strangers {
-    pub(super) fn new(unproven: Vec<UserId>) -> Self {
-        Strangers { is_built_in: false, unproven: unproven.into_iter().collect() }
+    pub(super) fn note(&mut self, application: Application) {
+        if self.applications.len() >= APPLICATIONS_MAX {
+            self.applications.pop_first();
+        }
+        self.applications.insert(application.cert.user(), application);
     }
 }
 
@@ -32,65 +46,70 @@ impl Registry {
         self.strangers.is_built_in = true;
     }
 
-    /// Checks whether a user may make an account from `address`. Returns what has to be stored before that account.
-    pub(crate) fn plan_newcomer(&self, user: UserId, address: IpAddr, now_ms: u64) -> Result<Option<Change>> {
-        let is_known = self.names.contains_key(&user) || self.is_vouched_for(&user);
-        if !self.strangers.is_built_in || address.is_loopback() || is_known {
-            return Ok(None);
-        }
+    /// Decides what becomes of a planned account that was asked for from `address`. Any other change passes.
+    pub(crate) fn screen_account(&self, planned: Change, address: IpAddr, now_ms: u64) -> Result<Change> {
+        let Change::Account { name, password, cert } = planned else { return Ok(planned) };
+        let user = cert.user();
 
-        if !self.has_open_album_code(now_ms) {
-            return Err(Failure::new(
-                Code::Denied,
-                "this is the built-in central server of another computer, which takes only people with an invitation code",
-                "ask for a code, and join with it; `calotype central` runs a server at which anybody can register",
-            ));
+        // A device registers with its password on one connection, and then resumes without it on another.
+        let earlier = self.strangers.applications.get(&user).filter(|earlier| earlier.name == name);
+        let password = password.or_else(|| earlier?.password.clone());
+
+        if !self.strangers.is_built_in || address.is_loopback() || self.albums_of_user.contains_key(&user) {
+            return Ok(Change::Account { name, password, cert });
         }
-        Ok(Some(Change::Stranger { user, is_stranger: true }))
+        if !self.has_open_album_code(now_ms) {
+            return Err(refusal_of_stranger());
+        }
+        Ok(Change::Application(Application { name, password, cert }))
     }
 
-    /// Plans to note that a stranger has proved a code. `None` if the guess was wrong, or was not a stranger's.
+    /// Plans the account of a stranger who has proved a code. `None` if the guess was wrong, or was not a stranger's.
     pub(crate) fn plan_proof(&self, guess_id: GuessId) -> Option<Change> {
         let device = self.guess(guess_id).filter(|guess| guess.end == Some(End::Used))?.by.device?;
-        let has_device = |user: &&UserId| {
-            self.account_of(user).is_some_and(|account| account.devices.contains_key(&device))
-        };
+        self.plan_grant(self.strangers.applications.values().find(|it| it.cert.device == device)?)
+    }
 
-        let user = *self.strangers.unproven.iter().find(has_device)?;
-        Some(Change::Stranger { user, is_stranger: false })
+    /// Plans the account of a session's stranger whom an album has listed since they applied.
+    pub(crate) fn plan_listed(&self, session: SessionId) -> Option<Change> {
+        let user = self.session_user(session).ok().filter(|user| self.albums_of_user.contains_key(user))?;
+        self.plan_grant(self.strangers.applications.get(&user)?)
+    }
+
+    /// `None` if somebody else has got the name meanwhile.
+    fn plan_grant(&self, Application { name, password, cert }: &Application) -> Option<Change> {
+        self.check_free(name).and_then(|()| self.plan_account(name, cert, password.clone())).ok()
+    }
+
+    pub(crate) fn is_stranger(&self, session: SessionId) -> bool {
+        self.session_user(session).is_ok_and(|user| !self.names.contains_key(&user))
+    }
+
+    /// The name of a user's account, or else the one that they have applied for.
+    pub(crate) fn claimed_name(&self, user: &UserId) -> Option<&str> {
+        self.name_of(user).or_else(|| Some(&self.strangers.applications.get(user)?.name))
     }
 
     /// As `lookup`, for a session. The device that answers a stranger's code has to check their name, so it alone finds them.
     pub(crate) fn lookup_for(&self, session: SessionId, name: &str) -> Result<LookupOk> {
         let asking_user = self.session_user(session)?;
-        let found = self.lookup(name)?;
+        let is_found = |(user, application): &(&UserId, &Application)| {
+            application.name == name && (**user == asking_user || self.is_answering(session, user))
+        };
 
-        if self.is_stranger(&found.user)
-            && found.user != asking_user
-            && !self.is_answering(session, &found.user)
-        {
-            let hint = "people on other computers get in with an invitation code";
-            return Err(Failure::new(Code::NotFound, format!("there is no account {name}"), hint));
+        match self.strangers.applications.iter().find(is_found) {
+            Some((user, application)) if self.check_free(name).is_ok() => {
+                Ok(LookupOk { name: name.to_owned(), root: application.cert.root, user: *user })
+            }
+            _ => self.lookup(name),
         }
-        Ok(found)
     }
+}
 
-    pub(super) fn refuse_stranger(&self, user: &UserId) -> Result<()> {
-        if !self.is_stranger(user) {
-            return Ok(());
-        }
-        let message = "you have not joined an album at this central server, which is the built-in one of another computer";
-        Err(Failure::new(Code::Denied, message, "ask for a new code, and join with it"))
-    }
-
-    fn is_stranger(&self, user: &UserId) -> bool {
-        self.strangers.is_built_in && self.strangers.unproven.contains(user) && !self.is_vouched_for(user)
-    }
-
-    /// Whether an album lists this user, who may have joined it without this central. A stranger's own albums do not count.
-    fn is_vouched_for(&self, user: &UserId) -> bool {
-        let mut albums =
-            self.albums_of_user.get(user).into_iter().flatten().filter_map(|id| self.albums.get(id));
-        albums.any(|album| !self.strangers.unproven.contains(&album.owner()))
-    }
+pub(crate) fn refusal_of_stranger() -> Failure {
+    Failure::new(
+        Code::Denied,
+        "this is the built-in central server of another computer, which takes only people with an invitation code",
+        "ask for a code, and join with it; `calotype central` runs a server at which anybody can register",
+    )
 }

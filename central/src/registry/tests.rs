@@ -559,7 +559,6 @@ fn a_registry_loaded_from_its_rows_is_the_same() {
         revoked: vec![],
         albums: before.albums(1, None).unwrap().albums,
         mailboxes: vec![],
-        strangers: vec![],
     };
     let (mut after, left_out) = Registry::load(rows);
     assert_eq!(left_out, 1, "a device without an account");

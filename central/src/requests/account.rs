@@ -16,6 +16,7 @@ use crdt::keys::{Certificate, Domain, verify};
 use super::{AnswerResult, RequestHandler, ok, ok_without_content};
 use crate::password::{self, Challenge, PasswordError};
 use crate::proto::{Bytes, Code, EscrowOk, Failure, NO_HINT, SessionOk, StartOk};
+use crate::registry::{Change, Registry};
 
 /// A request of two parts whose first part is done.
 pub(super) enum HalfDoneRequest {
@@ -62,17 +63,17 @@ impl RequestHandler {
         self.check_device(&cert, sig)?;
         self.check_allowed(&name)?;
         self.count_registration()?;
-        self.check_newcomer(&cert).await?;
 
         // An account that was reclaimed gets its password by registering again.
-        let has_account = self.hub.core.lock().registry.name_of(&cert.user()).is_some();
         let (id, planned_name, planned_cert) = (self.id, name.clone(), cert.clone());
-        self.make_change(move |registry| {
-            registry.plan_register(&planned_name, &planned_cert, record, Some(id)).map(Some)
-        })
-        .await?;
+        let plan =
+            move |registry: &Registry| registry.plan_register(&planned_name, &planned_cert, record, Some(id));
+        let has_account = self.has_account(&cert);
+        self.make_account(plan).await?;
 
-        self.log_change(if has_account { "new password" } else { "new account" }, &name);
+        if self.has_account(&cert) {
+            self.log_change(if has_account { "new password" } else { "new account" }, &name);
+        }
         self.begin_session(name, cert)
     }
 
@@ -80,10 +81,18 @@ impl RequestHandler {
         self.hub.core.lock().check_allowed(name)
     }
 
-    /// The mark of a stranger is stored before their account, so that a crash cannot leave the account without it.
-    async fn check_newcomer(&self, cert: &Certificate) -> Result<(), Failure> {
-        let (user, address, now) = (cert.user(), self.address, self.hub.core.now_ms());
-        self.make_change(move |registry| registry.plan_newcomer(user, address, now)).await.map(drop)
+    fn has_account(&self, cert: &Certificate) -> bool {
+        self.hub.core.lock().registry.name_of(&cert.user()).is_some()
+    }
+
+    /// As `make_change`. At the built-in central, a stranger's account is refused, or becomes an application.
+    async fn make_account(
+        &self,
+        plan: impl FnOnce(&Registry) -> Result<Change, Failure> + Send + 'static,
+    ) -> AnswerResult {
+        let (address, now) = (self.address, self.hub.core.now_ms());
+        self.make_change(move |registry| registry.screen_account(plan(registry)?, address, now).map(Some))
+            .await
     }
 
     fn log_change(&self, what: &str, name: &str) {
@@ -174,11 +183,11 @@ impl RequestHandler {
         check_name(&name)?;
         self.check_allowed(&name)?;
         self.count_registration()?;
-        self.check_newcomer(&cert).await?;
         let (planned_name, planned_cert) = (name.clone(), cert.clone());
-        self.make_change(move |registry| registry.plan_reclaim(&planned_name, &planned_cert).map(Some))
-            .await?;
-        self.log_change("new account, reclaimed by its device", &name);
+        self.make_account(move |registry| registry.plan_reclaim(&planned_name, &planned_cert)).await?;
+        if self.has_account(&cert) {
+            self.log_change("new account, reclaimed by its device", &name);
+        }
         self.begin_session(name, cert)
     }
 

@@ -9,6 +9,8 @@ mod directory;
 mod mailboxes;
 mod member_ops;
 mod refusals;
+#[cfg(test)]
+mod tests;
 
 use std::net::IpAddr;
 use std::time::SystemTime;
@@ -19,7 +21,7 @@ use serde_json::value::RawValue;
 use self::account::HalfDoneRequest;
 use crate::hub::Hub;
 use crate::proto::{Answer, Ask, Code, Failure, HelloOk, NO_HINT, Nonce, Request, VERSION};
-use crate::registry::{Change, Registry, SessionId};
+use crate::registry::{Change, Registry, SessionId, refusal_of_stranger};
 
 /// Answers the requests of one connection.
 pub(crate) struct RequestHandler {
@@ -73,6 +75,8 @@ impl RequestHandler {
         // The second part of a request must come right after the first, so any other request in between drops the
         // first.
         let half_done = self.half_done.take();
+        self.check_stranger(&ask).await?;
+
         match ask {
             Ask::Hello { v, .. } => answer_hello(v, self.nonce, self.hub.relay.is_some()),
 
@@ -117,6 +121,30 @@ impl RequestHandler {
             Ask::MailboxLook { number } => self.on_mailbox_look(number),
             Ask::Knock { number, body } => self.on_knock(number, body).await,
             Ask::Mail { exchange, body, end } => self.on_mail(exchange, body, end).await,
+        }
+    }
+
+    /// A session without an account may try a code, and store nothing (`registry/strangers.rs`).
+    async fn check_stranger(&self, ask: &Ask) -> Result<(), Failure> {
+        let id = self.id;
+        let is_stranger = || self.hub.core.lock().registry.is_stranger(id);
+        if is_stranger() {
+            self.make_change(move |registry| Ok(registry.plan_listed(id))).await?;
+        }
+
+        match ask {
+            Ask::RegisterStart { .. } | Ask::RegisterFinish { .. } | Ask::Resume { .. } | Ask::Logout => {
+                Ok(())
+            }
+            // A device asks these in each session.
+            Ask::Lookup { .. }
+            | Ask::Announce { .. }
+            | Ask::Devices
+            | Ask::Albums { .. }
+            | Ask::Mailboxes => Ok(()),
+            Ask::MailboxLook { .. } | Ask::Knock { .. } | Ask::Mail { .. } => Ok(()),
+            _ if is_stranger() => Err(refusal_of_stranger()),
+            _ => Ok(()),
         }
     }
 

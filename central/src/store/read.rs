@@ -61,16 +61,7 @@ pub(super) fn load_rows(connection: &Connection) -> rusqlite::Result<Rows> {
         Ok(UncheckedOp { op: row.get(0)?, by: certificate_from_row(row, 1)? })
     })?;
     let member_ops = ops.into_iter().filter_map(UncheckedOp::trust).map(Arc::new).collect();
-    let strangers = query_all(connection, "SELECT user FROM stranger", |row| Ok(UserId(row.get(0)?)))?;
-    Ok(Rows {
-        accounts,
-        devices,
-        revoked,
-        albums,
-        member_ops,
-        strangers,
-        mailboxes: load_mailboxes(connection)?,
-    })
+    Ok(Rows { accounts, devices, revoked, albums, member_ops, mailboxes: load_mailboxes(connection)? })
 }
 
 /// Reads the mailboxes, one for each invitation code, with the *guesses*: the attempts that people made to use the code.

@@ -11,7 +11,6 @@
 //! | `member_op` | signed op about an album's members. `root`, `device` and `cert` are the signer's certificate |
 //! | `mailbox` | invitation code. `boxes` has what each device needs to answer it, encrypted for that device |
 //! | `guess` | attempt to use a code. `body` is the hash of the attempt's first message |
-//! | `stranger` | user who has an account at the built-in central, and has yet to prove a code |
 
 use std::path::Path;
 
@@ -21,7 +20,7 @@ use super::{StoreError, classify, unusable};
 
 /// The migrations of the schema, oldest first. A database's `user_version` is the number of migrations that it went
 /// through.
-pub(super) const MIGRATIONS: [&str; 7] = [
+pub(super) const MIGRATIONS: [&str; 6] = [
     // In `album`, `sig` is the signature of the list. `root`, `device` and `cert` are the signer's certificate: its two
     // keys and its own signature.
     "
@@ -77,9 +76,6 @@ pub(super) const MIGRATIONS: [&str; 7] = [
     CREATE TABLE IF NOT EXISTS member_op (
         album BLOB NOT NULL, op TEXT NOT NULL, root BLOB NOT NULL, device BLOB NOT NULL, cert BLOB NOT NULL
     ) STRICT;
-",
-    "
-    CREATE TABLE stranger (user BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
 ",
 ];
 

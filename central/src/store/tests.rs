@@ -233,18 +233,3 @@ fn databases_that_are_newer_or_damaged_are_refused() {
     std::fs::write(&path, "not a database ".repeat(100)).unwrap();
     assert!(matches!(Store::open(&path), Err(StoreError::Unusable { .. })));
 }
-
-#[test]
-fn a_stranger_stays_one_across_a_restart_until_the_proof() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("central.db");
-    let (eve, bob) = (UserId([1; 32]), UserId([2; 32]));
-
-    let (mut store, ..) = Store::open(&path).unwrap();
-    for (user, is_stranger) in [(eve, true), (bob, true), (bob, true), (bob, false)] {
-        store.commit(&Change::Stranger { user, is_stranger }).unwrap();
-    }
-    drop(store);
-
-    assert_eq!(Store::open(&path).unwrap().2.strangers, [eve]);
-}

@@ -56,12 +56,7 @@ fn execute_change(transaction: &Transaction<'_>, change: &Change) -> rusqlite::R
         Change::Escrow { name, sealed } => {
             execute("UPDATE account SET escrow = ?2 WHERE name = ?1", params![name, sealed])
         }
-        Change::Stranger { user, is_stranger: true } => {
-            execute("INSERT OR IGNORE INTO stranger (user) VALUES (?1)", params![&user.0[..]])
-        }
-        Change::Stranger { user, is_stranger: false } => {
-            execute("DELETE FROM stranger WHERE user = ?1", params![&user.0[..]])
-        }
+        Change::Application(_) => Ok(()),
         Change::List(entry) => execute(
             "INSERT OR REPLACE INTO album (album, owner, name, list, sig, root, device, cert)
              VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)",

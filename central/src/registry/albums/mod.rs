@@ -55,12 +55,6 @@ pub(super) struct Album {
     entry: Arc<AlbumEntry>,
 }
 
-impl Album {
-    pub(super) fn owner(&self) -> UserId {
-        self.entry.owner
-    }
-}
-
 /// Orders the lists of an album: by `lamport`, the album's logical time, then by the BLAKE3 hash of the text. The highest wins.
 type Rank = (u64, [u8; 32]);
 

@@ -122,7 +122,6 @@ impl Registry {
         now_ms: u64,
     ) -> Result<Change> {
         let opener = self.session_user(session)?;
-        self.refuse_stranger(&opener)?;
         if ttl_ms == 0 || ttl_ms > MAILBOX_TTL_MS_MAX {
             return Err(usage(format!("a code is good for 1 to {MAILBOX_TTL_MS_MAX} ms")));
         }

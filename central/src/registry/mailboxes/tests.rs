@@ -672,70 +672,28 @@ fn the_number_of_people_for_a_code_is_limited() {
     assert_eq!(error_code(uses(MailboxKind::Device, 2)), Code::Usage);
 }
 
-const EVE: SessionId = 5;
-
-impl Cast {
-    /// Does what a request to register from another computer does.
-    fn register_from_afar(&mut self, home: &Home, session: SessionId) -> Result<(), Failure> {
-        let mark = self.registry.plan_newcomer(home.cert.user(), remote_address(9), 0)?;
-        let account = self.registry.plan_register(home.name, &home.cert, vec![7; 192], None)?;
-
-        for change in mark.into_iter().chain([account]) {
-            self.registry.apply(change, session, 0);
-        }
-        self.registry.begin(session, home.cert.clone()).unwrap();
-        Ok(())
-    }
-}
-
+/// The application keeps the password of the first connection. Whoever is listed needs no code.
 #[test]
-fn the_built_in_central_takes_no_account_from_afar_without_an_open_code() {
-    let eve = home("eve", 5);
-    assert!(cast().register_from_afar(&eve, EVE).is_ok(), "a central that was started on purpose");
-
-    let mut cast = cast();
+fn an_application_becomes_an_account_when_an_album_lists_its_user() {
+    const EVE: SessionId = 5;
+    let (mut cast, eve) = (cast(), home("eve", 5));
     cast.registry.serve_as_built_in();
-    assert_eq!(error_code(cast.register_from_afar(&eve, EVE)), Code::Denied);
-    assert_eq!(cast.registry.plan_newcomer(eve.cert.user(), LOOPBACK, 0).unwrap(), None);
+    cast.open(0);
 
-    let number = cast.open(0);
-    let close = cast.registry.plan_close(ALICE, number, 0).unwrap().unwrap();
-    cast.registry.apply(close, ALICE, 0);
-    assert_eq!(error_code(cast.register_from_afar(&eve, EVE)), Code::Denied, "the code was cancelled");
+    let registered = cast.registry.plan_register("eve", &eve.cert, vec![7; 192], None).unwrap();
+    let reclaimed = cast.registry.plan_reclaim("eve", &eve.cert).unwrap();
+    for planned in [registered, reclaimed.clone()] {
+        let application = cast.registry.screen_account(planned, remote_address(9), 0).unwrap();
+        cast.registry.apply(application, EVE, 0);
+    }
+    cast.registry.begin(EVE, eve.cert.clone()).unwrap();
+    assert!(cast.registry.is_stranger(EVE) && cast.registry.plan_listed(EVE).is_none());
 
-    // A member needs no code, as after the central has lost its accounts.
     let members = [(&cast.alice, Role::Owner), (&eve, Role::Viewer)];
     let text = signed_list(&list(5, 2, &members), &cast.alice, None);
     store_list(&mut cast.registry, ALICE, text, 0).unwrap();
-    cast.register_from_afar(&eve, EVE).unwrap();
-    assert!(cast.registry.lookup_for(ALICE, "eve").is_ok());
-}
 
-#[test]
-fn nobody_finds_a_stranger_until_they_have_proved_a_code() {
-    for (end, is_found) in [(End::Burnt, false), (End::Used, true)] {
-        let (mut cast, eve) = (cast(), home("eve", 5));
-        cast.registry.serve_as_built_in();
-        let number = cast.open(0);
-        cast.register_from_afar(&eve, EVE).unwrap();
-
-        // Neither an album nor a code of her own makes her known.
-        let text = signed_list(&list(6, 1, &[(&eve, Role::Owner)]), &eve, Some(&eve));
-        store_list(&mut cast.registry, EVE, text, 0).unwrap();
-        let what = (MailboxKind::Album, Some(AlbumId([6; 32])));
-        let own_code = cast.registry.plan_mailbox(EVE, what, vec![sealed(eve.cert.device)], DAY, 0);
-        assert_eq!(error_code(own_code), Code::Denied);
-        assert_eq!(error_code(cast.registry.lookup_for(ALICE, "eve")), Code::NotFound);
-
-        cast.knock(EVE, number, "words", 1, 0).unwrap();
-        cast.mail(ALICE, 1, None, 0).unwrap();
-        assert!(cast.registry.lookup_for(ALICE, "eve").is_ok(), "whoever answers checks her name");
-        assert_eq!(error_code(cast.registry.lookup_for(CAROL, "eve")), Code::NotFound);
-
-        cast.mail(ALICE, 1, Some(end), 0).unwrap();
-        if let Some(proof) = cast.registry.plan_proof(first_guess(number)) {
-            cast.registry.apply(proof, ALICE, 0);
-        }
-        assert_eq!(cast.registry.lookup_for(ALICE, "eve").is_ok(), is_found);
-    }
+    let account = Change::Account { name: "eve".into(), password: Some(vec![7; 192]), cert: eve.cert };
+    assert_eq!(cast.registry.plan_listed(EVE).unwrap(), account);
+    assert_eq!(cast.registry.screen_account(reclaimed, remote_address(9), 2 * DAY).unwrap(), account);
 }
