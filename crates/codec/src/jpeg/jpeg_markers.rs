@@ -24,7 +24,6 @@ pub(crate) const RESTART_INTERVAL: u8 = 0xdd;
 pub(crate) const APP0: u8 = 0xe0;
 pub(crate) const APP2: u8 = 0xe2;
 pub(crate) const APP3: u8 = 0xe3;
-pub(crate) const APP11: u8 = 0xeb;
 pub(crate) const APP14: u8 = 0xee;
 pub(crate) const APP15: u8 = 0xef;
 pub(crate) const COMMENT: u8 = 0xfe;

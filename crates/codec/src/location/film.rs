@@ -97,12 +97,19 @@ impl FilmChanges {
 
     /// Reads the changed film. `film` is the original, from its first byte on.
     pub fn apply<R: Read>(&self, film: R) -> impl Read {
-        ChangedFilm { film, position: 0, fills: &self.fills }
+        ChangedFilm { film, position: 0, changes: self }
     }
 
-    /// Changes a film in memory.
-    pub fn apply_to(&self, film: &mut [u8]) {
-        overwrite(film, 0, &self.fills);
+    /// Changes the piece of the film that begins at `start`.
+    pub fn apply_to(&self, start: u64, piece: &mut [u8]) {
+        let end = start + piece.len() as u64;
+        let first = self.fills.partition_point(|(range, _)| range.end <= start);
+
+        for (range, pattern) in self.fills[first..].iter().take_while(|(range, _)| range.start < end) {
+            for position in range.start.max(start)..range.end.min(end) {
+                piece[(position - start) as usize] = pattern[((position - range.start) % 4) as usize];
+            }
+        }
     }
 }
 
@@ -229,28 +236,16 @@ impl Sifter<'_, '_> {
     }
 }
 
-/// Changes the piece of a film that begins at `start`.
-fn overwrite(piece: &mut [u8], start: u64, fills: &[Fill]) {
-    let end = start + piece.len() as u64;
-    let first = fills.partition_point(|(range, _)| range.end <= start);
-
-    for (range, pattern) in fills[first..].iter().take_while(|(range, _)| range.start < end) {
-        for position in range.start.max(start)..range.end.min(end) {
-            piece[(position - start) as usize] = pattern[((position - range.start) % 4) as usize];
-        }
-    }
-}
-
 struct ChangedFilm<'a, R> {
     film: R,
     position: u64,
-    fills: &'a [Fill],
+    changes: &'a FilmChanges,
 }
 
 impl<R: Read> Read for ChangedFilm<'_, R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let len = self.film.read(out)?;
-        overwrite(&mut out[..len], self.position, self.fills);
+        self.changes.apply_to(self.position, &mut out[..len]);
         self.position += len as u64;
         Ok(len)
     }

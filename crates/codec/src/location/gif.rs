@@ -3,11 +3,6 @@
 //! Behind its header a GIF is a sequence of *blocks*: frames, and extensions. Only two kinds of extensions can tell a location:
 //! comments, and those of applications, one of which has XMP. A GIF has no offsets, so the blocks are copied to a new file, and
 //! unwanted ones are left out.
-//!
-//! *Content credentials* (C2PA) are signed statements about the picture. They are removed if they mention a location, and also
-//! if anything else was changed, because they sign the bytes of the file.
-
-use std::ops::Range;
 
 use super::{Stripper, find, names};
 use crate::frames::{gif_colour_table_len, gif_data_end};
@@ -25,15 +20,6 @@ const APPLICATION_DATA_START: usize = 14;
 
 /// Ids of application extensions that are known to be without a location.
 const GIF_PLAIN: [&[u8]; 3] = [b"NETSCAPE2.0", b"ANIMEXTS1.0", b"ICCRGBG1012"];
-/// The id of the application extension with content credentials.
-const GIF_CREDENTIALS: &[u8] = b"C2PA_GIF\x01\0\0";
-
-/// Content credentials that were copied to the new file.
-struct Credentials {
-    /// Where they are in the new file.
-    range: Range<usize>,
-    mention_location: bool,
-}
 
 impl Stripper {
     /// Returns the file without the location, up to its trailer. `None` if its header is cut off.
@@ -41,7 +27,6 @@ impl Stripper {
         // The header, and the colour table that may follow it.
         let mut start = 13 + gif_colour_table_len(*bytes.get(10)?);
         let mut out = bytes.get(..start)?.to_vec();
-        let mut credentials = None;
         while let Some(end) = block_end(bytes, start) {
             let block = &bytes[start..end];
             let application_id = block
@@ -49,12 +34,6 @@ impl Stripper {
                 .filter(|_| block.starts_with(&[EXTENSION, APPLICATION, 11]));
             match application_id {
                 Some(b"XMP DataXMP") => self.copy_gif_xmp(block, &mut out),
-                Some(GIF_CREDENTIALS) => {
-                    let range = out.len()..out.len() + block.len();
-                    credentials =
-                        Some(Credentials { range, mention_location: names::mentions_location(block) });
-                    out.extend(block);
-                }
                 Some(id) if GIF_PLAIN.contains(&id) && !names::mentions_location(block) => out.extend(block),
                 // Other extensions and comments are left out.
                 Some(_) => {}
@@ -65,11 +44,6 @@ impl Stripper {
             if block[0] == TRAILER {
                 break;
             }
-        }
-        if let Some(Credentials { range, mention_location }) = credentials
-            && (mention_location || !bytes.starts_with(&out))
-        {
-            out.drain(range);
         }
         // Zeros behind the end stay, so that a file without a location is not changed.
         out.extend(bytes[start..].iter().take_while(|byte| **byte == 0));

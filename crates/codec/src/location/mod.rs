@@ -4,8 +4,8 @@
 //! Only metadata changes; the coded pixels stay byte for byte. In a JPEG, a TIFF and a WebP nothing moves either: the location is
 //! overwritten with zeros or blanks, so that all offsets stay right, also those of gain maps and maker notes.
 //!
-//! Parts that are not known to be harmless are removed as a whole, and so are comments. Only in camera RAW do they stay, because
-//! the picture may need them. [`Stripped::unread`] then names them.
+//! Parts that are not known to be harmless are removed as a whole. So are comments, and content credentials (C2PA), which sign the
+//! bytes of the file. Only in camera RAW do unknown parts stay, because the picture may need them. [`Stripped::unread`] names them.
 //!
 //! [`strip_location`] chooses by the type of the file. To *strip* something is to remove the location from it, and each module adds
 //! the methods for one format to [`Stripper`]:
@@ -16,11 +16,10 @@
 //! | `boxed` | HEIC, AVIF, JPEG XL and CR3 |
 //! | `film`, `film_tracks` | MP4 and MOV |
 //! | `tiff` | TIFF files, most camera RAW, and the EXIF block of any file |
-//! | `xmp`, `extended_xmp`, `photoshop`, `maker_notes`, `thermal` | other metadata within files |
+//! | `xmp`, `photoshop`, `maker_notes` | other metadata within files |
 //! | `names` | the names and words that tell a location |
 
 mod boxed;
-mod extended_xmp;
 mod film;
 mod film_tracks;
 mod gif;
@@ -33,7 +32,6 @@ mod photoshop;
 mod png;
 #[cfg(test)]
 mod tests;
-mod thermal;
 mod tiff;
 mod webp;
 mod xmp;
@@ -92,7 +90,7 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
         }
         _ if undecoded.is_some_and(UndecodedMedia::is_film) => {
             FilmChanges::find(std::io::Cursor::new(bytes), FilmNotes::Own).ok().map(|changes| {
-                changes.apply_to(&mut out);
+                changes.apply_to(0, &mut out);
                 stripper.unread.extend(changes.unread.map(str::to_owned));
             })
         }

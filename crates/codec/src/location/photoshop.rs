@@ -51,7 +51,7 @@ impl Stripper {
     }
 }
 
-pub(super) fn md5(bytes: &[u8]) -> [u8; 16] {
+fn md5(bytes: &[u8]) -> [u8; 16] {
     use md5::Digest as _;
     md5::Md5::digest(bytes).into()
 }

@@ -3,9 +3,6 @@
 //! A PNG is a sequence of *chunks*, each named by four letters. It has no offsets, so the chunks are copied to a new file, where
 //! they may be shorter or missing. The location may be in the chunk with EXIF, or in a text chunk: as XMP, as other metadata in
 //! hex digits, or in words. Texts and chunks that are not known to be harmless are left out.
-//!
-//! *Content credentials* (C2PA) are signed statements about the picture. They are removed if they mention a location, and also
-//! if anything else was changed, because they sign the bytes of the file.
 
 use containers::in_memory;
 use containers::png::{CHUNKS_START, HEX_KEYWORD_HEAD, TextChunk, XMP_KEYWORD, chunks, hex_bytes};
@@ -30,21 +27,12 @@ impl Stripper {
     pub(super) fn strip_png(&mut self, bytes: &[u8]) -> Option<Vec<u8>> {
         // The signature of the format.
         let mut out = bytes.get(..8)?.to_vec();
-        // Where `out` has content credentials, and whether they mention a location.
-        let (mut credentials, mut credentials_mention_location) = (Vec::new(), false);
         let mut chunks = chunks(bytes, CHUNKS_START);
         loop {
             let part = chunks.next()?;
             let (kind, data) = (&part.kind[..], &bytes[in_memory(&part.body)]);
             // With its head and its checksum.
             let chunk = bytes.get(in_memory(&(part.start..part.body.end + 4)))?;
-            // Content credentials stay for now; whether they must go is known only at the end.
-            if kind == b"caBX" {
-                credentials.push(out.len()..out.len() + chunk.len());
-                credentials_mention_location |= names::mentions_location(data);
-                out.extend(chunk);
-                continue;
-            }
             match self.strip_png_chunk(kind, data) {
                 Some((_, new_data)) if new_data == data => out.extend(chunk),
                 Some((new_kind, new_data)) => {
@@ -60,9 +48,6 @@ impl Stripper {
             if kind == b"IEND" {
                 break;
             }
-        }
-        if credentials_mention_location || out != bytes {
-            credentials.into_iter().rev().for_each(|chunk| drop(out.drain(chunk)));
         }
         Some(out)
     }

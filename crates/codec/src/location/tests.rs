@@ -183,17 +183,9 @@ fn thumbnails_lose_the_location() {
     assert!(!has(&after, LATITUDE) && after.len() == outer.len());
     assert!(decode(&after[at + 30..], &Limits::default()).is_ok());
 
-    use base64::Engine as _;
-    let code = base64::engine::general_purpose::STANDARD.encode(&small);
-    let (first, second) = code.split_at(76);
-    let text = format!("<D><g:image>{first}&#xA;{second}</g:image><g:depth>AAA/9j/</g:depth></D>");
-    let plain = jpeg(&[segment(0xe1, &[XMP, text.as_bytes()].concat())]);
-    let after = strip(&plain).bytes.expect("there is a place");
-    let from = find(&after, &first.as_bytes()[..40]).unwrap();
-    let code: Vec<u8> = after[from..from + code.len() + 5].to_vec();
-    let code = String::from_utf8(code).unwrap().replace("&#xA;", "");
-    let small = base64::engine::general_purpose::STANDARD.decode(code).unwrap();
-    assert!(!has(&small, LATITUDE) && decode(&small, &Limits::default()).is_ok());
+    let text = b"<D><g:image>\n/9j/4AAQ&#xA;SkZJRg</g:image><g:depth>AAA/9j/</g:depth></D>";
+    let after = strip(&jpeg(&[segment(0xe1, &[XMP, text].concat())])).bytes.unwrap();
+    assert!(!has(&after, b"4AAQ") && !has(&after, b"SkZJRg") && has(&after, b" </g:image>"));
     assert!(has(&after, b"AAA/9j/"));
 }
 
@@ -249,35 +241,15 @@ fn jpegs_lose_every_kind_of_place() {
 
 /// An XMP packet is longer than a segment. The first packet names the rest by its MD5.
 #[test]
-fn long_xmp_loses_the_location_and_is_still_found() {
-    let long = format!(
-        "<D><a:data>{}</a:data><Iptc4xmpExt:LocationCreated>Bern</Iptc4xmpExt:LocationCreated></D>",
-        "x".repeat(90)
-    );
-    let digest = |text: &str| {
-        use md5::Digest as _;
-        let sum = md5::Md5::digest(text.as_bytes());
-        sum.iter().map(|byte| format!("{byte:02X}")).collect::<String>()
-    };
-    let part = |from: usize, to: usize| {
-        let numbers = [(long.len() as u32).to_be_bytes(), (from as u32).to_be_bytes()].concat();
-        let head = [b"http://ns.adobe.com/xmp/extension/\0", digest(&long).as_bytes()].concat();
-        segment(0xe1, &[&head[..], &numbers, &long.as_bytes()[from..to]].concat())
-    };
-    let first = format!("<D xmpNote:HasExtendedXMP='{}'/>", digest(&long));
-    // The name of the place is cut in two, and the parts come in the wrong order.
-    let cut = long.find("Bern").unwrap() + 2;
-    let bytes =
-        jpeg(&[segment(0xe1, &[XMP, first.as_bytes()].concat()), part(cut, long.len()), part(0, cut)]);
+fn the_rest_of_a_long_xmp_packet_is_removed_with_its_name() {
+    let digest = "0123456789ABCDEF0123456789ABCDEF";
+    let first = format!("<D dc:title='Hut' xmpNote:HasExtendedXMP='{digest}'/>");
+    let rest =
+        format!("http://ns.adobe.com/xmp/extension/\0{digest}\0\0\0\x17\0\0\0\0<rdf:RDF>Bern</rdf:RDF>");
+
+    let bytes = jpeg(&[segment(0xe1, &[XMP, first.as_bytes()].concat()), segment(0xe1, rest.as_bytes())]);
     let stripped = check(&bytes);
-    assert!(!has(&stripped, b"Be") && has(&stripped, b"xxxx"));
-    let mut rest = format!("<D><a:data>{}</a:data></D>", "x".repeat(90));
-    rest.push_str(&" ".repeat(long.len() - rest.len()));
-    let named = format!("<D xmpNote:HasExtendedXMP='{}'/>", digest(&rest));
-    assert!(has(&stripped, named.as_bytes()));
-    // A part is missing, so all of the text is removed.
-    let bytes = jpeg(&[part(0, cut), segment(0xe1, &[XMP, XML.as_bytes()].concat())]);
-    assert!(!has(&strip(&bytes).bytes.unwrap(), b"xxxx"));
+    assert!(has(&stripped, b"dc:title='Hut'") && !has(&stripped, digest.as_bytes()));
 }
 
 /// A gain map and a film follow the picture in the file. An index, and lengths in XMP, say where the gain map is.
@@ -436,31 +408,14 @@ fn comments_are_removed() {
     }
 }
 
-/// A thermal camera writes a file of records over several segments. Here the record with the location is cut in two.
+/// None of these has a word that tells of a location.
 #[test]
-fn thermal_pictures_lose_the_location() {
-    let mut records = b"FFF\0".to_vec();
-    records.resize(64, 0);
-    records[0x14..0x18].copy_from_slice(&101_u32.to_be_bytes());
-    records[0x18..0x20].copy_from_slice(&[0, 0, 0, 64, 0, 0, 0, 2]);
-    for (kind, at, len) in [(1_u16, 128_u32, 12_u32), (0x2b, 140, 8)] {
-        let mut record = [0; 32];
-        record[..2].copy_from_slice(&kind.to_be_bytes());
-        record[0x0c..0x10].copy_from_slice(&at.to_be_bytes());
-        record[0x10..0x14].copy_from_slice(&len.to_be_bytes());
-        records.extend(record);
+fn segments_that_are_not_listed_are_removed() {
+    for (marker, head) in
+        [(0xe1, &b"FLIR\0"[..]), (0xe1, b"PARROT\0"), (0xe5, b"RMETA\0"), (0xeb, b"JP\0\x01c2pa")]
+    {
+        check(&jpeg(&[segment(marker, &[head, b"46.948"].concat())]));
     }
-    records.extend(b"temperatures46.948 N");
-    let (first, second) = records.split_at(143);
-    let bytes = jpeg(&[
-        segment(0xe1, &[b"FLIR\0\x01\0\x01", first].concat()),
-        segment(0xe1, &[b"FLIR\0\x01\x01\x01", second].concat()),
-    ]);
-    let stripped = check(&bytes);
-    assert!(has(&stripped, b"temperatures") && !has(&stripped, b"46.") && !has(&stripped, b"948"));
-    // Data of an unknown maker is removed.
-    let other = strip(&jpeg(&[segment(0xe5, b"RMETA\0 fields")]));
-    assert!(other.unread.is_empty() && !has(&other.bytes.unwrap(), b"fields"));
 }
 
 fn chunk(kind: &[u8], data: &[u8]) -> Vec<u8> {

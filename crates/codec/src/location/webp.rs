@@ -8,7 +8,7 @@ use containers::{in_memory, webp};
 use super::{Stripper, readable};
 
 /// The known kinds of chunks.
-const WEBP_PLAIN: [&[u8]; 8] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP", b"C2PA"];
+const WEBP_PLAIN: [&[u8]; 7] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP"];
 
 impl Stripper {
     /// Removes the location from `out`, which begins as a copy of the file `bytes`. `None` if a chunk is cut off.
@@ -16,10 +16,9 @@ impl Stripper {
         let size = u32::from_le_bytes(bytes.get(4..8)?.try_into().ok()?) as usize;
         // Some writers give too large a size; decoders read such files, too.
         let end = size.checked_add(8)?.min(bytes.len());
-        let mut credentials = Vec::new();
         for chunk in webp::chunks(bytes, webp::CHUNKS_START).take_while(|it| it.body.start <= end as u64) {
             let (kind, range) = (&chunk.kind[..], chunk.is_whole.then(|| in_memory(&chunk.body))?);
-            let (data, data_out) = (&bytes[range.clone()], &mut out[range.clone()]);
+            let (data, data_out) = (&bytes[range.clone()], &mut out[range]);
             match kind {
                 b"EXIF" => self.strip_exif(data, data_out),
                 b"XMP " => self.strip_xmp(data, data_out),
@@ -28,17 +27,10 @@ impl Stripper {
                     self.strip_unknown(data, data_out, (!WEBP_PLAIN.contains(&kind)).then_some(name));
                 }
             }
-            if kind == b"C2PA" {
-                credentials.push(range);
-            }
         }
         // Data behind the chunks is cut off, as it could be anything. Zeros stay.
         if bytes[end..].iter().any(|byte| *byte != 0) {
             out.truncate(end);
-        }
-        // Content credentials (C2PA) sign the bytes of the file, so they are no longer valid in a changed one.
-        if out != bytes {
-            credentials.into_iter().for_each(|range| out[range].fill(0));
         }
         Some(())
     }

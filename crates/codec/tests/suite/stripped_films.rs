@@ -50,7 +50,7 @@ fn film(in_index: &[u8], at_end: &[u8]) -> Vec<u8> {
 fn stripped(film: &[u8], notes: FilmNotes) -> (Vec<u8>, Option<&'static str>) {
     let changes = FilmChanges::find(Cursor::new(film), notes).unwrap();
     let mut out = film.to_vec();
-    changes.apply_to(&mut out);
+    changes.apply_to(0, &mut out);
 
     let byte_by_byte = std::io::BufReader::with_capacity(3, changes.apply(film)).bytes();
     assert!(byte_by_byte.map(Result::unwrap).eq(out.iter().copied()));
@@ -122,7 +122,7 @@ fn a_track_of_data_in_fragments_is_reported() {
 fn stripped_once(film: &[u8]) -> (Vec<u8>, Option<&'static str>) {
     let changes = FilmChanges::find(Cursor::new(film), FilmNotes::Own).unwrap();
     let mut out = film.to_vec();
-    changes.apply_to(&mut out);
+    changes.apply_to(0, &mut out);
     (out, changes.unread)
 }
 
