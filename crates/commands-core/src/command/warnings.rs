@@ -7,9 +7,6 @@ use crate::selection::select::Tie;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Warnings {
-    /// The photos of which more is seen than before.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub uncovered: Vec<UncoveredPhoto>,
     /// Why `--match` may have selected more than was meant, as sentences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub match_doubts: Vec<String>,
@@ -32,8 +29,8 @@ pub struct Warnings {
 impl Warnings {
     /// Whole lines, which follow the notes of the reply's page.
     pub fn notes(&self) -> String {
-        let mut notes = uncovered_lines(&self.uncovered, "shows");
-        notes.extend(self.match_doubts.iter().map(|doubt| format!("warning: {}\n", clean(doubt))));
+        let mut notes: String =
+            self.match_doubts.iter().map(|doubt| format!("warning: {}\n", clean(doubt))).collect();
         notes.extend(self.tie.iter().map(Tie::line));
         notes.extend(self.still_shown.iter().map(StillShown::line));
         notes.extend(self.ending_links.iter().map(EndingLink::line));
@@ -125,27 +122,4 @@ impl WrongExtension {
 
         format!("warning: despite its file extension, {} is {what}; {}\n", clean(name), clean_advice(fix))
     }
-}
-
-/// Most photos that a question or a warning names.
-const NAMED_MAX: usize = 5;
-
-/// One line for each photo. `verb` is "shows" or "would show".
-pub fn uncovered_lines(photos: &[UncoveredPhoto], verb: &str) -> String {
-    let mut lines = String::new();
-
-    for UncoveredPhoto { photo, edit, hides, album } in photos.iter().take(NAMED_MAX) {
-        let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
-        let photo = shorten(photo, IMAGE_NAME_COLUMNS);
-        let cut = if *hides { "hides in" } else { "leaves out of" };
-        let place =
-            album.as_deref().map(|album| format!(", in the album {}", clean(album))).unwrap_or_default();
-        lines += &format!("this {verb} what {edit} {cut} {photo}{place}\n");
-    }
-
-    if photos.len() > NAMED_MAX {
-        let others = human::count((photos.len() - NAMED_MAX) as u64, "more photo", "more photos");
-        lines += &format!("the same goes for {others}\n");
-    }
-    lines
 }

@@ -9,8 +9,8 @@ use node::find::photo::Photo;
 use node::stacks;
 
 use super::cuts::{Edits, Lineage};
+use super::uncovering::uncovered_lines;
 use super::{Grant, Outside};
-use crate::command::uncovered_lines;
 use crate::prelude::*;
 use crate::selection::all_albums::library_with;
 use crate::selection::select::SelectFlags;
@@ -125,46 +125,6 @@ pub fn uncovered_by_sharing(node: &Snapshot, album_label: Option<&str>) -> Resul
     Ok(photos.filter_map(|photo| hidden.shown_by_file(photo.view.image.hash)).collect())
 }
 
-/// What these files of an album show although another album hides it, with each photo once.
-pub fn uncovered_by_files(
-    node: &Snapshot,
-    album: &Album,
-    files: impl IntoIterator<Item = BlobHash>,
-) -> Vec<UncoveredPhoto> {
-    let hidden = HiddenParts::in_other_albums(node, album);
-    let mut named = BTreeSet::new();
-
-    let uncovered = files.into_iter().filter_map(|file| hidden.shown_by_file(file));
-    uncovered.filter(|it| named.insert((it.album.clone(), it.photo.clone()))).collect()
-}
-
-/// As [`uncovered_by_files`], for a command that may have loaded only the album into which it has just put these files.
-pub async fn uncovered_by_adding(
-    node: &Handle,
-    id: AlbumId,
-    files: Vec<BlobHash>,
-) -> Result<Vec<UncoveredPhoto>> {
-    let find_need =
-        move |node: &mut Node| (files.iter().any(|file| node.is_covered_in_left_out(file)), files);
-    let (needs_others, files) = node.with(find_need).await?;
-    if needs_others {
-        node.load_whole_home().await?;
-    }
-
-    // Most new files are in no other album, and asking that is cheaper than a snapshot.
-    let find_shared = move |node: &mut Node| {
-        let is_elsewhere =
-            |file: &BlobHash| node.engine.albums().any(|it| it.id() != id && it.has_file(file));
-        files.into_iter().filter(is_elsewhere).collect::<Vec<_>>()
-    };
-    let shared = node.with(find_shared).await?;
-    if shared.is_empty() {
-        return Ok(Vec::new());
-    }
-
-    node.read_snapshot(move |node| Ok(uncovered_by_files(node, album_here(node, id)?, shared))).await?
-}
-
 impl UncoveredPhoto {
     /// Refuses to make a picture for others of this photo.
     pub fn withholding(self) -> Failure {
@@ -178,7 +138,7 @@ impl UncoveredPhoto {
 
     /// Refuses to make a new photo of this one. No album would know later that it shows the hidden part.
     pub fn refusal(self) -> Failure {
-        let message = uncovered_lines(&[self], "would show");
+        let message = uncovered_lines(&[self]);
         Failure::new(Code::Usage, message.trim_end(), "hide that part in this album too, and try again")
     }
 }

@@ -9,7 +9,6 @@ use node::stacks::Stacks;
 use super::cuts::{Edits, Lineage};
 use super::hidden_parts::uncovered_by_sharing;
 use super::places::Places;
-use crate::command::uncovered_lines;
 use crate::prelude::*;
 use crate::reveals::Revealed;
 
@@ -37,10 +36,33 @@ pub fn require_consent(request: &Request, uncovered: Vec<UncoveredPhoto>) -> Res
 
     let mut confirmed = request.clone();
     confirmed.agreed.uncovering = needed;
-    let text = uncovered_lines(&uncovered, "would show");
+    let text = uncovered_lines(&uncovered);
     let question =
         Question::new(text, "Uncover it?", confirmed, Otherwise::Stop("nothing was changed".to_owned()));
     Err(Question { uncovered, ..question }.into())
+}
+
+/// Most photos that a question names.
+const NAMED_MAX: usize = 5;
+
+/// One line for each photo.
+pub(super) fn uncovered_lines(photos: &[UncoveredPhoto]) -> String {
+    let mut lines = String::new();
+
+    for UncoveredPhoto { photo, edit, hides, album } in photos.iter().take(NAMED_MAX) {
+        let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
+        let photo = shorten(photo, IMAGE_NAME_COLUMNS);
+        let cut = if *hides { "hides in" } else { "leaves out of" };
+        let place =
+            album.as_deref().map(|album| format!(", in the album {}", clean(album))).unwrap_or_default();
+        lines += &format!("this would show what {edit} {cut} {photo}{place}\n");
+    }
+
+    if photos.len() > NAMED_MAX {
+        let others = human::count((photos.len() - NAMED_MAX) as u64, "more photo", "more photos");
+        lines += &format!("the same goes for {others}\n");
+    }
+    lines
 }
 
 impl Edits<'_> {

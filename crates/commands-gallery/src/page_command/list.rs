@@ -7,7 +7,7 @@
 
 use super::input::Input;
 use super::rule::{Rule, anywhere, at_home};
-use super::{change, library, uncovering, undoing};
+use super::{change, library, undoing};
 use crate::web::browse::{Tiles, TilesFrom, TimelineView};
 use crate::web::page_find::{FindHits, MapPlaces, MapWindow};
 use crate::web::set_aside::{ListSetAside, RestoreSetAside};
@@ -178,7 +178,6 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
         "set-top" => {
             at_home(|page| Ok(SetTop { album: page.album()?, names: Vec::new(), select: page.select()? }))
         }
-        "uncovers" => anywhere(uncovering::uncovers),
         "copy-image" => anywhere(|page| {
             let which = library::photos_to_transfer(page)?;
             Ok(CopyImage {

@@ -164,7 +164,6 @@ impl PageCommand {
             Work::Request(request) => Box::pin(run_request(request, sender, runner)).await,
             Work::Change(change) => Box::pin(change.run(runner)).await,
             Work::Undo(undoing) => Box::pin(undoing.run(runner)).await,
-            Work::Reply(reply) => Ok(reply),
         }
     }
 

@@ -11,8 +11,6 @@ pub(super) enum Work {
     Request(Request),
     Change(Box<Change>),
     Undo(Undoing),
-    /// The reply is known already.
-    Reply(Reply),
 }
 
 impl<C: Command> From<C> for Work {
@@ -28,7 +26,7 @@ impl Work {
             Work::Request(request) => request.access(),
             // Some of their requests are for the terminal, since they take any path or any command. Here they take only images and
             // uploads, and `Undoing` checks each command.
-            Work::Change(_) | Work::Undo(_) | Work::Reply(_) => Access::Visitor,
+            Work::Change(_) | Work::Undo(_) => Access::Visitor,
         }
     }
 }

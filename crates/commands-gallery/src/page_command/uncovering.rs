@@ -1,26 +1,14 @@
-//! What the gallery's editor and its uploads would show although a crop or a `hide` leaves it out. All other commands of the page
+//! What the gallery's editor would show although a crop or a `hide` leaves it out. All other commands of the page
 //! declare that themselves (`Command::REVEALS`).
 
 use node::stacks;
 
 use super::change::{FilterPurpose, FilterWish};
-use super::input::Input;
-use super::rule::Work;
-use crate::web::downloads::Originals;
 use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 use commands_editing::editing::versions::read_open_recipe;
 use commands_editing::editing::versions::sizing::recipe_for;
-
-/// The page's command `uncovers`: those of its images that show what another album hides.
-pub(super) fn uncovers(page: &mut Input<'_>) -> Result<Work> {
-    let files = Originals { album: page.album()?, images: page.images()?, stacks: false };
-
-    let mut reply = Reply::new(reply_done("nothing was changed")?);
-    reply.warnings.uncovered = files.uncovered(page.node).unwrap_or_default();
-    Ok(Work::Reply(reply))
-}
 
 /// Only the editor's whole recipe for one image can uncover something. Added steps never do.
 pub(super) async fn by_editor(

@@ -53,7 +53,6 @@
  *   "connect": Rust.NewConnection,
  *   "connections": Rust.ConnectionList,
  *   "feeders": Rust.ConnectionList,
- *   "uncovers": Pick<Rust.Warnings, "uncovered">,
  *   "invite-tv": Rust.TvAddress,
  *   "admit-tv": Rust.TvEntry,
  *   "storage": Rust.StorageUse,

@@ -4,20 +4,10 @@ import { confirm } from "./dialogs.js";
 import { t, tn } from "./language.js";
 import { listed } from "./text.js";
 
-/** @import { Api } from "./api.js" */
-/** @typedef {NonNullable<import("./types.js").Commands["uncovers"]["uncovered"]>} UncoveredPhotos */
+/** @typedef {{photo: string, hides: boolean, album?: string}[]} UncoveredPhotos */
 
 /** Most photos that the question names. */
 const NAMED_MAX = 5;
-
-/**
- * Those of an album's files that show what another album hides.
- * @type {(api: Api, hashes: string[]) => Promise<UncoveredPhotos>}
- */
-export async function findHiddenElsewhere(api, hashes) {
-  const answer = await api.run("uncovers", {}, hashes.map((hash) => ({ hash, name: "" })));
-  return answer.uncovered ?? [];
-}
 
 /**
  * Resolves to whether the user agrees that these are uncovered.

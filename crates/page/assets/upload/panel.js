@@ -88,7 +88,7 @@ const list = (label, entries, render) =>
  * @param {Sending} sending
  * @param {(wishes: Wish[]) => unknown} send
  */
-export function showSummary({ added, known, failed, uncovered, unread, left, undoable, albumNames }, send) {
+export function showSummary({ added, known, failed, unread, left, undoable, albumNames }, send) {
   const changes = [...undoable.values()];
   changes.forEach(noteUndoable);
   const undoAll = async () => {
@@ -110,13 +110,6 @@ export function showSummary({ added, known, failed, uncovered, unread, left, und
     closeButton(),
     albumNames.size > 0 && h("p", null, t("Added to {albums}", { albums: listed([...albumNames]) })),
     added > 0 && audience,
-    uncovered.length > 0 && [
-      h("p", { class: "problem" }, t("These files show what another album hides")),
-      list(t("These files show what another album hides"), uncovered, ({ photo, album = "" }) => [
-        h("bdi", null, photo),
-        h("small", { class: "muted" }, t("It is hidden in {albums}.", { albums: album })),
-      ]),
-    ],
     left > 0 && h("p", { class: "muted" }, tn(left, "You stopped it: {n} file was not sent.", "You stopped it: {n} files were not sent.")),
     known.length > 0 &&
       h(
@@ -143,7 +136,7 @@ export function showSummary({ added, known, failed, uncovered, unread, left, und
     ],
     buttons.length > 0 && h("div", { class: "row" }, buttons),
   );
-  if (!(left || failed.length || uncovered.length || unread.size || sampled.length)) closeSoon();
+  if (!(left || failed.length || unread.size || sampled.length)) closeSoon();
 }
 
 /**

@@ -4,7 +4,6 @@
 import { noteUpload } from "../activity/runs.js";
 import { ApiError } from "../core/api.js";
 import { t } from "../core/language.js";
-import { findHiddenElsewhere } from "../core/uncovering.js";
 import { byShot, isFilm } from "./files.js";
 import { SAMPLED_BYTES_MIN, fingerprint } from "./fingerprint.js";
 import { framesOf } from "./frames.js";
@@ -40,8 +39,6 @@ export class Sending extends EventTarget {
   known = [];
   /** @type {(Failure & {name: string, wish?: Wish})[]} */
   failed = [];
-  /** @type {import("../core/uncovering.js").UncoveredPhotos} The files that show what another album hides. */
-  uncovered = [];
   /** @type {Set<string>} The photos and sidecars whose words did not come along, each with the reason. */
   unread = new Set();
   /** @type {Map<string | null, {api: Api, commands: string[]}>} What undoes the adding, by album. */
@@ -246,9 +243,6 @@ export class Sending extends EventTarget {
     if (api.id && commands.length) this.undoable.set(api.id, { api, commands });
     noteUpload(commands);
     if (answer.added) document.dispatchEvent(new Event("photos-added"));
-
-    // The files are in the album whatever becomes of this question.
-    if (api.id && answer.added) this.uncovered.push(...(await findHiddenElsewhere(api, answer.hashes).catch(() => [])));
   }
 
   /** After Stop, the shots that have arrived are added, and the server need not keep what has come of the others. */

@@ -106,8 +106,6 @@ struct AddAnswer {
     /// For `undo`.
     commands: Vec<String>,
     already: Vec<String>,
-    /// Those that the files have in the album.
-    hashes: Vec<String>,
     /// For each photo or sidecar whose words did not come along: its name, and why.
     words_left_out: Vec<String>,
     failed: Vec<NotAdded>,
@@ -329,7 +327,6 @@ async fn add_files(
             added: report.added,
             commands: Vec::from_iter(report.command.clone()),
             already: report.already.iter().map(name_of).collect(),
-            hashes: report.hashes.values().cloned().collect(),
             words_left_out: report
                 .words_left_out
                 .iter()

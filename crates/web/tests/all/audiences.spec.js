@@ -276,17 +276,18 @@ test("a rotation of several photos starts from the turn in sight @desktop", asyn
   expect(images.find((image) => image.recipe === "rotate:90").turn).toBe(90);
 });
 
-test("an upload names the files of which another album hides a part", async ({ library: { user, camera, family }, bob, page, open }) => {
+test("an upload into a shared album leaves out what another album hides", async ({ library: { user, camera, family }, bob, page, open }) => {
   await family.run(bob, "filter", "a.jpg", "hide:150,150,100,100", "--show");
   await family.sync();
   const file = join(newFolder(), "a.jpg");
   await camera.run(user, "save", "a.jpg", file);
-  const club = await Album.make(user, { name: "Club", photos: 1 });
+  const club = await Album.make(user, { name: "Club", photos: 1, members: { bob: "viewer" } });
 
   await open(user, `#/album/${club.id}`);
   const [chooser] = await Promise.all([page.waitForEvent("filechooser"), press(page, "Add")]);
   await chooser.setFiles(file);
-  await expect(page.getByRole("list", { name: "These files show what another album hides" })).toContainText("It is hidden in Family.");
+  await expect(page.getByRole("list", { name: "Not added" })).toContainText("album Family hides a part");
+  expect(await club.hashes()).not.toHaveProperty(["a.jpg"]);
   await shot(page, "audiences-upload-hidden");
 });
 

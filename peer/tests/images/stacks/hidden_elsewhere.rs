@@ -1,4 +1,4 @@
-//! What one album hides of a photo does not reach outsiders through another album, nor its members unannounced.
+//! What one album hides of a photo does not reach outsiders through another album, nor its members unasked.
 
 use serde_json::Value;
 
@@ -78,29 +78,47 @@ fn no_new_photo_is_made_of_a_part_that_another_album_hides() {
 }
 
 #[test]
-fn a_command_that_loads_one_album_still_warns() {
+fn a_covered_file_is_not_added_where_members_would_see_it() {
     let world = World::new();
-    let home = album(&world);
-    hide_in_family(&home);
-    run(&home, "filter a.bmp invert --as inverted.png --album trip");
-    run(&home, "save inverted.png inverted.png --original --album trip");
-    run(&home, "create-album club");
+    let peers = world.trip(&["alice", "bob"]);
+    let home = world.home("alice");
+    world.image("a.bmp", 1);
+    world.image("b.bmp", 2);
+    for line in [
+        "create-album club",
+        "create-album family",
+        "add-image a.bmp",
+        "filter a.bmp invert --as inverted.png",
+        "filter a.bmp hide:0,0,2,2 --show --as covered.png",
+        "save inverted.png inverted.png --original",
+        "save covered.png covered.png --original",
+    ] {
+        run(&home, line);
+    }
 
-    let warnings_of = |line: &str| {
+    // Without a running calotype, a command loads only the album that it changes.
+    peers.into_iter().for_each(|peer| _ = peer.end());
+    let exit_code_of = |line: &str| {
         let mut command = home.command(&Vec::from_iter(line.split(' ')));
         let output = command.env("CALOTYPE_TEST_LEAVE_OUT_SMALL_ALBUMS", "1").output().unwrap();
-        assert!(output.status.success(), "{line}: {output:?}");
-        String::from_utf8(output.stderr).unwrap()
+        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert_eq!(said.contains("the album family hides"), !output.status.success(), "{line}: {said}");
+        output.status.code().unwrap()
     };
 
     // This start writes the stubs that the next ones need.
-    warnings_of("status");
-    assert!(!warnings_of("add-image b.bmp").contains("family"));
-
-    for line in ["add-image inverted.png", "add-image a.bmp"] {
-        let warnings = warnings_of(line);
-        assert!(warnings.contains("album family"), "{line}: {warnings}");
+    run(&home, "status");
+    for files in ["inverted.png", "a.bmp --dry-run", "a.bmp --as other.bmp"] {
+        assert_ne!(exit_code_of(&format!("add-image {files} --album trip")), 0);
     }
+    assert_eq!(exit_code_of("add-image a.bmp b.bmp covered.png --album trip"), 7);
+    let in_trip = run(&home, "get-images --album trip --sort name");
+    let names = in_trip["images"].as_array().unwrap().iter().map(|image| image["name"].as_str().unwrap());
+    assert_eq!(Vec::from_iter(names), ["b.bmp", "covered.png"]);
+
+    // Nobody else sees a private album, until its owner has agreed.
+    assert_eq!(exit_code_of("add-image a.bmp --album club"), 0);
+    refuses(&home, "add-user bob --album club", "in the album family");
 }
 
 #[test]

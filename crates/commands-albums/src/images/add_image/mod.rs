@@ -9,6 +9,7 @@
 
 pub mod again;
 mod classic;
+mod covered;
 mod dry_run;
 mod people;
 mod previews;
@@ -36,9 +37,7 @@ pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::images::folder_albums::{FolderAlbums, add_as_albums};
-use commands_core::command::uncovered_lines;
 use commands_core::outsiders::WAITING_TAG;
-use commands_core::outsiders::hidden_parts::uncovered_by_adding;
 use commands_core::prelude::*;
 use commands_core::rights::will_contribute;
 
@@ -54,8 +53,8 @@ use commands_core::rights::will_contribute;
 /// are listed in the output, but not added.
 ///
 /// --strip-gps removes the GPS location from each photo before anything is stored, and ignores the locations in sidecar
-/// files. The picture itself does not change, but the file in the album then differs from your file. If part of a file
-/// cannot be read and might still contain the location, the file is listed in the output. To always remove locations, use
+/// files. The picture itself does not change, but the file in the album then differs from your file. A file whose
+/// location cannot be removed is not added. To always remove locations, use
 /// the setting strip_gps = true.
 ///
 /// --version-of adds a picture that you have edited in another program as a version of its photo. Nobody can verify such a
@@ -218,10 +217,6 @@ impl Command for AddImage {
         let typed_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
         let found_by = self.found_by.clone().unwrap_or(typed_by);
 
-        // The current album may change while this command runs. If there is none, the adding says so.
-        let label = self.album.clone();
-        let album = node.with(move |node| node.album_id(label.as_deref()).ok()).await?;
-
         let (report, command) = self.add_files(found_by, node, progress_sender).await?;
         if report.would_add.is_some() {
             return report.into_result().map(AddReply::Images);
@@ -234,23 +229,7 @@ impl Command for AddImage {
             _ => None,
         };
 
-        let new_files = report.added.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
-        let uncovered = match album {
-            Some(id) => Box::pin(uncovered_by_adding(node, id, new_files)).await?,
-            None => Vec::new(),
-        };
-
-        match report.into_result() {
-            Ok(report) => Ok(AddedImages { added_again, uncovered, ..report }.into()),
-            Err(mut failure) => {
-                if failure.code == Code::Partial {
-                    failure.hint.extend(
-                        uncovered_lines(&uncovered, "may show").lines().map(|line| format!("; {line}")),
-                    );
-                }
-                Err(failure)
-            }
-        }
+        Ok(AddedImages { added_again, ..report.into_result()? }.into())
     }
 }
 
@@ -308,8 +287,9 @@ impl AddImage {
         let import = Import::new(node, id, name, self.strip_gps).await.without(unwanted).with_frames(frames);
         let import =
             import.awaiting_paused_copies(matches!(found_by, FoundBy::Watcher)).with_dry_run(self.dry_run);
-        let (outcomes, mut found) =
+        let (mut outcomes, mut found) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
+        Box::pin(covered::leave_out(node, id, &found_by, &mut outcomes)).await?;
         if self.dry_run {
             let mut report = report.with_dry_run(node, id, outcomes).await?;
             report.paths_mut().for_each(|path| sources.show_origin(path));

@@ -69,9 +69,6 @@ pub struct AddedImages {
     /// For `--version-of` with `--show`: the name of the photo in whose place the version is shown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shown_for: Option<String>,
-    /// As in [`Warnings`].
-    #[serde(skip)]
-    pub uncovered: Vec<UncoveredPhoto>,
     /// Id of the command, hex, if it wrote something. Only the gallery reads it.
     #[serde(skip)]
     pub command: Option<String>,
@@ -325,10 +322,6 @@ impl AddedImages {
 impl Show for AddedImages {
     fn undo_id(&self) -> Option<&str> {
         self.command.as_deref()
-    }
-
-    fn shared_warnings(&self) -> Warnings {
-        Warnings { uncovered: self.uncovered.clone(), ..Warnings::default() }
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {

@@ -27,14 +27,13 @@ const COMMANDS_WITH_DETAILS: &[&str] = &[
     "add", "answers", "change-link", "copy-image", "filter", "find", "health", "holders", "info",
     "keep-best", "log", "move-image", "only-here", "published", "purge", "purges", "rate", "recover",
     "remove", "remove-user", "restore", "revoke-device", "set-top", "stage", "take-heart-back", "test-place",
-    "tiles", "uncovers", "undo", "web-space",
+    "tiles", "undo", "web-space",
 ];
 
 /// The keys of [`Warnings`], with the least detail that includes each.
 const WARNINGS: &[(&str, Detail)] = &[
     ("still_shown", Detail::OfCommand),
     ("ending_links", Detail::OfCommand),
-    ("uncovered", Detail::ForVisitor),
     ("heir_warning", Detail::Full),
     ("wrong_extension", Detail::Full),
 ];
@@ -135,12 +134,10 @@ mod tests {
             computer: None,
             is_certain: true,
         };
-        let photo = UncoveredPhoto { photo: "sunset.jpg".into(), edit: None, hides: true, album: None };
 
         let mut reply = Reply::new(reply_done("done").unwrap());
         *reply.warnings = Warnings {
             still_shown: vec![link],
-            uncovered: vec![photo],
             heir_warning: Some("bob was removed".into()),
             ..Warnings::default()
         };
@@ -158,9 +155,9 @@ mod tests {
         }
 
         let for_visitor = keys_for(Detail::of_command("remove", Access::Visitor));
-        assert_eq!(for_visitor, ["done", "still_shown", "uncovered"]);
+        assert_eq!(for_visitor, ["done", "still_shown"]);
         let for_phone = keys_for(Detail::of_command("remove", Access::Paired));
-        assert_eq!(for_phone, ["done", "heir_warning", "still_shown", "uncovered"]);
+        assert_eq!(for_phone, ["done", "heir_warning", "still_shown"]);
     }
 
     #[test]

@@ -3,14 +3,12 @@
 //!
 //! Effects of `Originals`: none.
 
-use crdt::ImageView;
 use node::custody::Custody;
 use node::stacks::{self, Reach};
 
 use crate::web::page_entries::entries_with_hashes;
 use commands_albums::images::writing::images_to_write;
 use commands_core::common::transfers::{is_within_reach, not_here};
-use commands_core::outsiders::hidden_parts::uncovered_by_files;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 
@@ -43,25 +41,6 @@ pub struct OriginalFile {
     pub time: String,
 }
 
-impl Originals {
-    /// What the files show although another album hides it. The page asks about that before it shares a photo.
-    pub(crate) fn uncovered(&self, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-        let album = node.album(self.album.as_deref())?;
-        let (views, _) = self.find_entries(node, album);
-        Ok(uncovered_by_files(node, album, views.iter().map(|view| view.image.hash)))
-    }
-
-    /// Also returns the names of the images that the album does not have.
-    fn find_entries(&self, node: &Snapshot, album: &Album) -> (Vec<ImageView>, Vec<String>) {
-        let (mut views, missing) =
-            entries_with_hashes(self.images.clone(), |hash| album.images_of_blob(hash));
-        if self.stacks {
-            views = stacks::current(node, album).extend(album, views, Reach::Beneath);
-        }
-        (views, missing)
-    }
-}
-
 impl Command for Originals {
     const NAME: &str = "originals";
     const ACCESS: Access = Access::Guest;
@@ -72,7 +51,11 @@ impl Command for Originals {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let list_files = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
-            let (views, mut missing) = self.find_entries(node, album);
+            let (mut views, mut missing) =
+                entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
+            if self.stacks {
+                views = stacks::current(node, album).extend(album, views, Reach::Beneath);
+            }
             let (downloaded, missing_bytes): (Vec<_>, Vec<_>) =
                 views.into_iter().partition(|view| is_within_reach(node, &view.image.hash));
             if let ([], [view, ..]) = (&downloaded[..], &missing_bytes[..])
