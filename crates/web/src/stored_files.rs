@@ -5,6 +5,7 @@ use std::fs::File;
 use std::ops::Range;
 
 use axum::body::Bytes;
+use codec::FilmChanges;
 use metadata::NameMask;
 
 use super::node_connection::NodeConnection;
@@ -58,15 +59,20 @@ pub(crate) struct RangeReader<'a> {
     /// What is left to read.
     range: Range<u64>,
     mask: Option<&'a NameMask>,
+    changes: Option<&'a FilmChanges>,
 }
 
 impl<'a> RangeReader<'a> {
     pub(crate) fn new(node: &'a NodeConnection, album: &'a str, hash: &'a str, range: Range<u64>) -> Self {
-        RangeReader { node, album, hash, range, mask: None }
+        RangeReader { node, album, hash, range, mask: None, changes: None }
     }
 
     pub(crate) fn through(self, mask: &'a NameMask) -> Self {
         RangeReader { mask: Some(mask), ..self }
+    }
+
+    pub(crate) fn changed_by(self, changes: Option<&'a FilmChanges>) -> Self {
+        RangeReader { changes, ..self }
     }
 
     pub(crate) async fn into_bytes(mut self) -> Result<Vec<u8>> {
@@ -95,6 +101,9 @@ impl<'a> RangeReader<'a> {
             if let Some(mut bytes) = run_blocking(read).await? {
                 if let Some(mask) = self.mask {
                     mask.apply(offset, &mut bytes);
+                }
+                if let Some(changes) = self.changes {
+                    changes.apply_to(offset, &mut bytes);
                 }
                 self.range.start += bytes.len() as u64;
                 return Ok(Some(bytes.into()));

@@ -90,6 +90,34 @@ fn a_film_loses_its_location_on_the_way_in() {
 }
 
 #[test]
+fn a_long_film_loses_its_location_on_the_way_out_in_little_memory() {
+    let world = World::new();
+    let peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    let size = BLOB_BYTES_MAX + 1_000_001;
+    write_film(&world.path("long.mov"), size);
+    alice.ok(&["add-image", "long.mov"]);
+    let tells_place = |name: &str| {
+        let mut end = [0; 18];
+        File::open(world.path(name)).unwrap().read_exact_at(&mut end, size - 18).unwrap();
+        end == *b"+46.9480+007.4474/"
+    };
+    peers[0].forget_peak();
+
+    // The stored film in the folder does not pass for the one without a place.
+    alice.ok(&["export", "out", "--shown"]);
+    assert!(tells_place("out/long.mov"));
+    assert_eq!(alice.json(&["export", "out", "--size", "400"])["written"], 1);
+    assert!(!tells_place("out/long.mov"));
+    assert_eq!(alice.json(&["export", "out", "--size", "400"])["already"], 1);
+
+    alice.ok(&["export", "--zip", "all.zip", "--size", "400"]);
+    let mut archive = zip::ZipArchive::new(File::open(world.path("all.zip")).unwrap()).unwrap();
+    assert_eq!(hash_of(archive.by_name("long.mov").unwrap()), file_hash(&world.path("out/long.mov")));
+    assert!(peers[0].memory().1 < MEMORY_BYTES_MAX, "{:?}", peers[0].memory());
+}
+
+#[test]
 fn a_film_past_the_limit_is_refused_at_once() {
     let world = World::new();
     let _peer = world.trip(&["alice"]);

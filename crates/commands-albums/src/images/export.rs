@@ -232,6 +232,9 @@ pub struct ExportReport {
     pub missing: Vec<String>,
     /// Files that are there with other bytes, and stayed.
     pub clashes: Vec<String>,
+    /// The images that cannot be made fit for their purpose, by their names. They become the command's failure.
+    #[serde(skip)]
+    pub refused: Vec<(String, Failure)>,
     /// Files of an earlier export of finished files that this one has made needless.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deleted: Vec<String>,
@@ -315,7 +318,7 @@ async fn export<W: ImageWriter>(
     }
 
     let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
-    write_images(node, progress_sender, images, open, report).await
+    write_images(node, progress_sender, images, Purpose::Archive, open, report).await
 }
 
 /// An empty archive would pass for a copy of the photos, and its name could not be used for the next try.

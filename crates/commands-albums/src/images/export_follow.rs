@@ -6,6 +6,7 @@
 use crdt::story::Undos;
 
 use crate::images::export::{Export, ExportReport, chosen_images};
+use crate::images::purpose::Purpose;
 use crate::images::watched_output::WatchedForOthers;
 use crate::images::writing::{
     Cleared, FollowedFolder, ImageToWrite, Leftover, Standing, lost_originals, recover_originals,
@@ -136,7 +137,8 @@ pub(super) async fn bring_up_to_date(
     };
     let (cleared, folder, images) = blocking(rearrange).await?;
 
-    let (mut report, hint) = write_and_fetch(node, progress_sender, images, || Ok(folder), report).await?;
+    let (mut report, hint) =
+        write_and_fetch(node, progress_sender, images, Purpose::Archive, || Ok(folder), report).await?;
     // The writer has found the moved files in their new places.
     report.already = report.already.saturating_sub(cleared.moved.len() as u64);
     Ok(RoundOutcome { report, cleared: Cleared { recovered, ..cleared }, hint })

@@ -11,6 +11,7 @@ use super::files::write_failure;
 use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, no_jpeg};
 use super::name_pattern::NamePattern;
 use super::own_picture::picture_for;
+use super::purpose::Purpose;
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, ListedFile, finished_images};
 use super::writing::{
@@ -40,8 +41,7 @@ pub(crate) struct ExportShown {
 pub(super) struct Listing {
     pub report: ExportReport,
     pub images: Vec<ListedFile>,
-    /// The photos that are not written, by their names.
-    pub refused: Vec<(String, Failure)>,
+    pub purpose: Purpose,
 }
 
 impl Command for ExportShown {
@@ -70,7 +70,7 @@ impl Command for ExportShown {
         let (album, photos_by_name, listing) = node.read_snapshot(list).await??;
 
         if is_archive {
-            if listing.images.is_empty() && listing.refused.is_empty() {
+            if listing.images.is_empty() && listing.report.refused.is_empty() {
                 return Err(nothing_to_pack(&listing.report.album));
             }
             let writer = blocking(move || ArchiveWriter::open(path)).await?;
@@ -168,9 +168,10 @@ impl ExportShown {
         let report = ExportReport {
             album: album.name().to_owned(),
             dir: self.path.display().to_string(),
+            refused,
             ..ExportReport::default()
         };
-        Ok(Listing { report, images, refused })
+        Ok(Listing { report, images, purpose: self.wishes.purpose })
     }
 }
 
@@ -181,7 +182,7 @@ pub(super) async fn write(
     listing: Listing,
     progress_sender: &ProgressSender,
 ) -> Result<ExportReport> {
-    let Listing { mut report, images, mut refused } = listing;
+    let Listing { mut report, images, purpose } = listing;
     let total = images.len() as u64;
 
     let mut as_stored = Vec::new();
@@ -190,7 +191,7 @@ pub(super) async fn write(
         match finishing {
             Ok(Some(finishing)) => to_make.push((image, finishing)),
             Ok(None) => as_stored.push(image),
-            Err(refusal) => refused.push((image.shown_name, refusal)),
+            Err(refusal) => report.refused.push((image.shown_name, refusal)),
         }
     }
 
@@ -208,7 +209,7 @@ pub(super) async fn write(
                 continue;
             }
             Err(failure) => {
-                refused.push((image.shown_name, failure));
+                report.refused.push((image.shown_name, failure));
                 continue;
             }
         };
@@ -225,8 +226,7 @@ pub(super) async fn write(
         }
     }
 
-    let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
-    with_refused(result, &refused)
+    write_images(node, progress_sender, as_stored, purpose, move || Ok(writer), report).await
 }
 
 /// Makes several files at the same time, and gives them in their order. It begins no further one once the user has stopped.
@@ -267,16 +267,4 @@ pub(super) async fn make_finished(
             Err(write_failure(&error))
         }
     }
-}
-
-/// Makes the result a partial failure that names the refused photos, and gives the reason for the first.
-fn with_refused(result: Result<ExportReport>, refused: &[(String, Failure)]) -> Result<ExportReport> {
-    let Some((_, first)) = refused.first() else { return result };
-    let names: Vec<String> = refused.iter().map(|(name, _)| name.clone()).collect();
-    let message = format!("not written: {} ({})", human::list_names(&names, 20), first.message);
-
-    Err(match result {
-        Ok(reply) => Failure::new(Code::Partial, message, first.hint.clone()).with_reply(reply),
-        Err(failure) => Failure { message: format!("{}; {message}", failure.message), ..failure },
-    })
 }

@@ -5,24 +5,23 @@
 //! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
 //! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG. If the user asks for JPEGs
 //! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large. If the user asks for files without
-//! places, the place is removed last, from a file of any type.
+//! places, the place is removed last. A video may be too long for the memory, so it is never finished ([`Purpose::changes_to`]).
 //!
 //! A picture for others ([`Purpose`]) is always written anew, with only the metadata that [`ForOthers`] lists.
 
-use codec::{FilmChanges, FilmNotes, Media, Metadata, UndecodedMedia};
+use codec::{Media, Metadata, UndecodedMedia};
 use crdt::fact::{Image, Shape};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use metadata::rewrite::{has_outdated_words, turned_jpeg, with_album_words};
+use metadata::rewrite::{turned_jpeg, with_album_words};
 use node::find::photo::Photo;
 use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts};
 
-use super::purpose::Purpose;
+use super::purpose::{KEEP_GPS_HINT, Purpose};
 use super::turning::{shrunk, turned};
 use commands_core::common::transfers;
 use commands_core::prelude::*;
 
-const KEEP_GPS_HINT: &str = "--jpeg converts a photo; --keep-gps writes the file with its location";
 /// The JPEG quality of a picture for others, unless the user has chosen one.
 const QUALITY_FOR_OTHERS: u8 = 85;
 
@@ -63,14 +62,14 @@ pub struct Finishing {
 }
 
 /// What the album says of a photo.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-struct AlbumWords {
-    caption: Option<String>,
-    tags: Vec<String>,
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct AlbumWords {
+    pub(super) caption: Option<String>,
+    pub(super) tags: Vec<String>,
 }
 
 impl AlbumWords {
-    fn of(album: &Album, photo: &Image, named: &Image) -> AlbumWords {
+    pub(super) fn of(album: &Album, photo: &Image, named: &Image) -> AlbumWords {
         let caption = album.caption(&named.hash).or_else(|| album.caption(&photo.hash));
         let tags: BTreeSet<&str> = album.tags(&named.hash).chain(album.tags(&photo.hash)).collect();
         AlbumWords {
@@ -160,7 +159,10 @@ impl Finishing {
         }
 
         let kind = picture.shape.as_ref().and_then(|shape| UndecodedMedia::from_mime(&shape.media));
-        if purpose.is_for_others() && !kind.is_some_and(UndecodedMedia::is_film) {
+        if kind.is_some_and(UndecodedMedia::is_film) {
+            return Ok(None);
+        }
+        if purpose.is_for_others() {
             return Err(no_jpeg());
         }
         if purpose.keeps_place() {
@@ -395,24 +397,10 @@ impl Finishing {
             (false, Purpose::ForOthers { .. }) => return self.finish_for_others(decoder, bytes).await,
             (false, _) => self.finish_picture(decoder, bytes, recipient).await?,
         };
-        if self.purpose.keeps_place() {
-            return Ok(file);
-        }
 
-        let notes = self.film_notes(std::io::Cursor::new(&file.bytes));
-        let bytes = blocking(move || without_place(file.bytes, notes)).await?;
+        let purpose = self.purpose;
+        let bytes = blocking(move || purpose.fit(file.bytes)).await?;
         Ok(FinishedFile { bytes, ..file })
-    }
-
-    /// What a film keeps of its notes. Nothing in it may move, so its words stay or go as a whole.
-    fn film_notes(&self, film: impl std::io::Read + std::io::Seek) -> FilmNotes {
-        match &self.words {
-            _ if self.purpose.is_for_others() => FilmNotes::None,
-            Some(words) if has_outdated_words(film, words.caption.as_deref(), &words.tags) => {
-                FilmNotes::Camera
-            }
-            _ => FilmNotes::Own,
-        }
     }
 
     /// Replaces the words that the file came with. An outsider is not told the album's tags, and gets no words.
@@ -518,27 +506,6 @@ impl Finishing {
 pub(super) fn no_jpeg() -> Failure {
     let why = "calotype cannot make a JPEG of this type of file";
     Failure::new(Code::NotAnImage, why, "\0/save writes it as it is")
-}
-
-/// Fails if a part of the file cannot be read, and so may still tell the place.
-fn without_place(mut file: Vec<u8>, notes: FilmNotes) -> Result<Vec<u8>> {
-    let has_boxes = UndecodedMedia::sniff(&file).is_some_and(|kind| kind.is_film() && !kind.is_stream());
-
-    let unread = if has_boxes {
-        let changes = FilmChanges::find(std::io::Cursor::new(&file), notes);
-        let changes = changes.map_err(|error| decoder::explain::read_failure(&error))?;
-        changes.apply_to(&mut file);
-        changes.unread.map(str::to_owned)
-    } else {
-        let stripped =
-            codec::strip_location(&file, &codec::Limits::default()).map_err(|error| error.failure())?;
-        file = stripped.bytes.unwrap_or(file);
-        stripped.unread.into_iter().next()
-    };
-
-    let Some(part) = unread else { return Ok(file) };
-    let why = format!("calotype cannot check {}, which may tell the location", clean(&part));
-    Err(Failure::new(Code::NotAnImage, why, KEEP_GPS_HINT))
 }
 
 async fn is_clip(decoder: &Decoder, bytes: &[u8]) -> Result<bool> {

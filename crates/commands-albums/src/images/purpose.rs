@@ -1,9 +1,21 @@
 //! Why a file leaves calotype. The purpose decides its bytes, and has no default: each request that hands out files names one.
 //!
-//! Links, TVs and exported pages are always for others. They take only an `OutgoingPhoto` (`commands_core::outsiders`), and encode
-//! their pictures without the original's metadata.
+//! A file leaves in one of two ways, and both take the purpose. Either it is made in memory (`finished.rs`), and [`Purpose::fit`] has
+//! the last word. Or the stored file is sent piece by piece, with the changes that [`Purpose::changes_to`] has found.
+//! Only a backup has no choice: it is a copy of the store, which checks each file against its hash.
 
+use std::fs::File;
+use std::path::Path;
+
+use codec::{FilmChanges, FilmNotes, UndecodedMedia};
+use decoder::explain::{ExplainedError as _, read_failure, read_head};
+use metadata::rewrite::has_outdated_words;
+
+use super::finished::AlbumWords;
 use commands_core::prelude::*;
+
+pub(super) const KEEP_GPS_HINT: &str =
+    "convert it to JPEG or MP4, or keep its location: without --strip-gps, or with --keep-gps";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Purpose {
@@ -39,4 +51,50 @@ impl Purpose {
     pub fn is_for_others(self) -> bool {
         matches!(self, Purpose::ForOthers { .. })
     }
+
+    /// What has to be overwritten while this stored file is sent. Only an MP4 or a MOV can lose its place in this way, so any other file
+    /// is refused if it has to. Blocks.
+    pub fn changes_to(self, stored: &Path, words: &AlbumWords) -> Result<FilmChanges> {
+        if self.keeps_place() {
+            return Ok(FilmChanges::default());
+        }
+
+        let kind = UndecodedMedia::sniff(&read_head(stored).map_err(|error| read_failure(&error))?);
+        if !kind.is_some_and(|kind| kind.is_film() && !kind.is_stream()) {
+            return Err(cannot_check("the metadata of this type of file"));
+        }
+
+        let film = File::open(stored).map_err(|error| read_failure(&error))?;
+        // Nothing in a film may move, so its words stay or go as a whole.
+        let notes = match self {
+            Purpose::ForOthers { .. } => FilmNotes::None,
+            _ if has_outdated_words(&film, words.caption.as_deref(), &words.tags) => FilmNotes::Camera,
+            _ => FilmNotes::Own,
+        };
+
+        let changes = FilmChanges::find(film, notes).map_err(|error| read_failure(&error))?;
+        match changes.unread {
+            Some(part) => Err(cannot_check(part)),
+            None => Ok(changes),
+        }
+    }
+
+    /// Removes the place from a file in memory, if it has to go. Fails if a part cannot be read, and so may still tell it.
+    pub fn fit(self, file: Vec<u8>) -> Result<Vec<u8>> {
+        if self.keeps_place() {
+            return Ok(file);
+        }
+
+        let stripped =
+            codec::strip_location(&file, &codec::Limits::default()).map_err(|error| error.failure())?;
+        match stripped.unread.first() {
+            Some(part) => Err(cannot_check(part)),
+            None => Ok(stripped.bytes.unwrap_or(file)),
+        }
+    }
+}
+
+fn cannot_check(part: &str) -> Failure {
+    let why = format!("calotype cannot check {}, which may tell the location", clean(part));
+    Failure::new(Code::NotAnImage, why, KEEP_GPS_HINT)
 }

@@ -215,7 +215,7 @@ impl Command for Save {
                 path = with_ending_for(&file.bytes, path);
                 let (destination, bytes) = (Destination::new(&path, self.force), file.bytes.clone());
                 let written = blocking(move || destination.write(&bytes)).await;
-                written.map_err(|error| save_failure(&path, error))?;
+                written.map_err(|error| io_failure(&path, error))?;
                 file.bytes.len() as u64
             }
             None => copy_stored(node, &picture.image, path.clone(), self.force, progress_sender).await?,
@@ -242,13 +242,6 @@ fn with_ending_for(file: &[u8], path: PathBuf) -> PathBuf {
     match promised.zip(codec::file_name_endings(file)) {
         Some((promised, fitting @ [usual, ..])) if !fitting.contains(&promised) => path.with_extension(usual),
         _ => path,
-    }
-}
-
-fn save_failure(path: &Path, error: std::io::Error) -> Failure {
-    match error.kind() {
-        std::io::ErrorKind::AlreadyExists => write_failure(&BlobError::Exists { path: path.to_owned() }),
-        _ => io_failure(path, error),
     }
 }
 
@@ -361,7 +354,8 @@ impl SaveImages {
         images.extend(images_to_write(album, chosen).into_iter().map(|image| (image, Ok(None))));
 
         let (album, dir) = (album.name().to_owned(), self.dir.display().to_string());
-        Ok(Listing { report: ExportReport { album, dir, ..ExportReport::default() }, images, refused })
+        let report = ExportReport { album, dir, refused, ..ExportReport::default() };
+        Ok(Listing { report, images, purpose: self.purpose })
     }
 }
 

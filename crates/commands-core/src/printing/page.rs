@@ -33,16 +33,6 @@ pub fn render_reply(reply: &Reply, paint: Paint, columns: Option<usize>) -> Page
     page
 }
 
-/// A remark about files from which the place where they were taken should have been removed, but which may still tell it
-/// in these parts.
-pub fn unremoved_place_note(paths: &[String], parts: &[String]) -> String {
-    format!(
-        "{} may still tell where it was taken: calotype cannot check {}, so it stays in the file\n",
-        human::list_names(paths, 3),
-        clean(&parts.join(", "))
-    )
-}
-
 /// Says of which files only the first frame or page was used, without a line end. `None` if there are none.
 pub fn first_frame_note(names: &[String]) -> Option<String> {
     let names = (!names.is_empty()).then(|| human::list_names(names, 5))?;

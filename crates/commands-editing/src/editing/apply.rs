@@ -86,7 +86,7 @@ pub struct ApplyReport {
     pub encoder: String,
     /// What is damaged in the source; `null` if nothing is.
     pub damaged: Option<String>,
-    /// Parts of the source that could not be read and may still tell where it was taken, if that was to be removed.
+    /// Always empty: a source whose place cannot be removed is refused.
     pub location_unsure: Vec<String>,
     /// Milliseconds of waiting for the decoder's process. It also works while earlier rows are filtered and encoded.
     pub decode_ms: f64,
@@ -108,15 +108,9 @@ pub struct ApplyReport {
 impl Show for ApplyReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let seconds = (self.decode_ms + self.filter_ms + self.encode_ms) / 1e3;
-        let damaged = match &self.damaged {
+        let mut notes = match &self.damaged {
             Some(reason) => format!("the source is damaged: {}\n", clean(reason)),
             None => String::new(),
-        };
-        let unsure = match &self.location_unsure[..] {
-            [] => String::new(),
-            parts => {
-                commands_core::printing::page::unremoved_place_note(std::slice::from_ref(&self.path), parts)
-            }
         };
         let Self { width, height, .. } = self;
         let (path, recipe, size) =
@@ -126,7 +120,6 @@ impl Show for ApplyReport {
             Some(frames) => format!(", {frames} frames"),
             None => String::new(),
         };
-        let mut notes = damaged + &unsure;
         notes.extend(self.nobody.line());
         notes.extend(
             commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),

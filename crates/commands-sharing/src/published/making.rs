@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::time::Instant;
 
+use codec::FilmChanges;
 use decoder::explain::{self, ExplainedError as _};
 use decoder::{Decoding, PictureRows, RowsPiece, Series};
 use filters::{Raster, Recipe, Samples, Shape};
@@ -17,7 +18,8 @@ use tokio::sync::Mutex;
 use super::edition::Edition;
 use super::space::WebSpace;
 use commands_albums::images::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SIDE};
-use commands_albums::images::finished::{FileRecipient, Finishing};
+use commands_albums::images::finished::{AlbumWords, FileRecipient, Finishing};
+use commands_albums::images::purpose::Purpose;
 use commands_albums::images::turning::turned;
 use commands_albums::images::watch_folder::has_run_out_of_time;
 use commands_core::common::transfers;
@@ -100,7 +102,10 @@ impl Maker {
                     Ok(mask) if edition.turn() != 0 => {
                         return Box::pin(self.send_turned(path, mask, edition.turn())).await;
                     }
-                    Ok(mask) => return self.send_file(&path, PIECE_BYTES, mask, None).await,
+                    // Whoever allows originals has asked for the files with their places.
+                    Ok(mask) => {
+                        return self.send_file(&path, Purpose::OWN_PICTURE, PIECE_BYTES, mask, None).await;
+                    }
                     Err(error) => {
                         Err(Failure::new(Code::Damaged, format!("the original may tell names: {error}"), ""))
                     }
@@ -108,9 +113,8 @@ impl Maker {
             }
             Step::Film { file, format } => match self.playing_copy(file, path, format).await {
                 Ok((copy, duration_ms)) => {
-                    return self
-                        .send_file(copy.path(), FILM_PIECE_BYTES, NameMask::default(), duration_ms)
-                        .await;
+                    let (purpose, mask) = (Purpose::ForOthers { keeps_place: false }, NameMask::default());
+                    return self.send_file(copy.path(), purpose, FILM_PIECE_BYTES, mask, duration_ms).await;
                 }
                 Err(failure) => Err(failure),
             },
@@ -118,7 +122,7 @@ impl Maker {
         let mut made = Vec::new();
         for jpeg in jpegs.as_deref().unwrap_or_default() {
             let file = Sealed::new(jpeg.len() as u64, PIECE_BYTES, &mut OsRng);
-            made.push(self.send(file, jpeg.as_slice(), NameMask::default(), None).await?);
+            made.push(self.send(file, jpeg.as_slice(), Default::default(), None).await?);
         }
         Ok(jpegs.map(|_| made))
     }
@@ -126,14 +130,21 @@ impl Maker {
     async fn send_file(
         &self,
         path: &Path,
+        purpose: Purpose,
         piece: u64,
         mask: NameMask,
         duration_ms: Option<u64>,
     ) -> Result<Result<Vec<Made>>> {
+        let stored = path.to_owned();
+        let changes = match blocking(move || purpose.changes_to(&stored, &AlbumWords::default())).await {
+            Ok(changes) => changes,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+
         let content = tokio::fs::File::open(path).await.map_err(disk_failure)?;
         let size = content.metadata().await.map_err(disk_failure)?.len();
         let file = Sealed::new(size, piece, &mut OsRng);
-        unless_too_large(self.send(file, content, mask, duration_ms).await)
+        unless_too_large(self.send(file, content, (mask, changes), duration_ms).await)
     }
 
     async fn send_turned(&self, path: PathBuf, mask: NameMask, turn: u16) -> Result<Result<Vec<Made>>> {
@@ -143,7 +154,7 @@ impl Maker {
         };
 
         let file = Sealed::new(bytes.len() as u64, PIECE_BYTES, &mut OsRng);
-        unless_too_large(self.send(file, bytes.as_slice(), NameMask::default(), None).await)
+        unless_too_large(self.send(file, bytes.as_slice(), Default::default(), None).await)
     }
 
     async fn turned_file(&self, path: PathBuf, mask: NameMask, turn: u16) -> Result<Vec<u8>> {
@@ -163,7 +174,7 @@ impl Maker {
         &self,
         file: Sealed,
         mut content: impl AsyncRead + Unpin,
-        mask: NameMask,
+        (mask, changes): (NameMask, FilmChanges),
         duration_ms: Option<u64>,
     ) -> Result<Made> {
         let unread = |error| {
@@ -173,7 +184,9 @@ impl Maker {
         for (number, piece) in file.pieces().into_iter().enumerate() {
             let mut plain = vec![0; piece.plain_bytes as usize];
             content.read_exact(&mut plain).await.map_err(unread)?;
-            mask.apply(number as u64 * file.piece, &mut plain);
+            let start = number as u64 * file.piece;
+            mask.apply(start, &mut plain);
+            changes.apply_to(start, &mut plain);
 
             if self.running.is_closed() {
                 return Err(Failure::new(Code::Busy, "stopped", ""));

@@ -26,7 +26,7 @@ mod progress;
 mod screen;
 mod tips;
 
-pub use commands_core::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
+pub use commands_core::printing::page::{Page, page_with_next, render_reply};
 pub use commands_core::printing::terminal_size::imitate_terminal;
 pub use progress::{Meter, progress_eraser};
 pub use screen::{Screen, lines_per_page, screen_columns};

@@ -1,4 +1,4 @@
-//! The files of a download that are not sent as they are stored: edits and turned photos.
+//! The files of a download that are not sent as they are stored: edits, turned photos, and files that lose their place.
 //!
 //! A download states its length first, and may have thousands of them. So each is made once to be measured, and again when it is sent.
 
@@ -6,8 +6,9 @@ use axum::body::Bytes;
 
 use super::Download;
 use crate::Gallery;
-use crate::stored_files::RangeReader;
-use commands::api::{Borrow, Code, Failure, Finishing, OriginalFile, Result};
+use crate::stored_files::{RangeReader, damaged_failure, find_in_album};
+use commands::api::{AlbumWords, Borrow, Code, Failure, Finishing, OriginalFile, Purpose, Result};
+use commands::host::run_blocking;
 
 pub(super) struct Finished {
     finishing: Finishing,
@@ -37,6 +38,25 @@ impl Download {
         let has_fitting_ending = super::ending_fits(&bytes, &file.name);
         self.finished
             .insert(file.hash, Finished { finishing, stored_size: file.size, tag, has_fitting_ending });
+        Ok(())
+    }
+
+    /// The same for a file that is not made anew, and so keeps its length.
+    pub(super) async fn find_changes(
+        &mut self,
+        gallery: &Gallery,
+        index: usize,
+        purpose: Purpose,
+        words: AlbumWords,
+        done: Option<String>,
+    ) -> Result<()> {
+        let file = self.originals.files[index].clone();
+        gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
+        let stored = find_in_album(&gallery.node, self.album_of(&file), &file.hash).await?;
+        let path = stored.path.ok_or_else(damaged_failure)?;
+
+        let changes = run_blocking(move || purpose.changes_to(path.as_ref(), &words)).await?;
+        self.changes.insert(file.hash.clone(), changes.map_err(|failure| with_name(&file, failure))?);
         Ok(())
     }
 
@@ -71,11 +91,11 @@ impl Download {
         let reader = RangeReader::new(&gallery.node, self.album_of(file), &file.hash, 0..stored_size);
         let stored = reader.through(&self.mask).into_bytes().await?;
 
-        match Box::pin(finishing.finish(decoder, stored, self.recipient)).await {
-            Ok(finished) => Ok(finished.bytes),
-            Err(failure) => {
-                Err(Failure { message: format!("{}: {}", file.name, failure.message), ..failure })
-            }
-        }
+        let finished = Box::pin(finishing.finish(decoder, stored, self.recipient)).await;
+        Ok(finished.map_err(|failure| with_name(file, failure))?.bytes)
     }
+}
+
+fn with_name(file: &OriginalFile, failure: Failure) -> Failure {
+    Failure { message: format!("{}: {}", file.name, failure.message), ..failure }
 }

@@ -16,6 +16,7 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::http::request::Parts;
+use codec::FilmChanges;
 use metadata::NameMask;
 use parking_lot::Mutex;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -60,6 +61,8 @@ struct Download {
     recipient: FileRecipient,
     /// By the hashes of the files that are not sent as they are stored.
     finished: BTreeMap<String, finished::Finished>,
+    /// By the hashes of the videos that change while they are sent.
+    changes: BTreeMap<String, FilmChanges>,
 }
 
 /// The page's request for a download.
@@ -186,7 +189,7 @@ impl Download {
         mask: NameMask,
         recipient: FileRecipient,
     ) -> Result<Arc<Download>> {
-        let FinishedList { stored: mut originals, mut finishings } =
+        let FinishedList { stored: mut originals, mut finishings, mut words } =
             wish.list_files(gallery, &album_id, &wish.images).await?;
 
         let mut other_albums = BTreeMap::new();
@@ -197,6 +200,7 @@ impl Download {
 
             for file in add_with_free_names(&mut originals.files, list.stored.files) {
                 finishings.extend(list.finishings.remove_entry(&file));
+                words.extend(list.words.remove_entry(&file));
                 other_albums.insert(file, album.clone());
             }
         }
@@ -215,13 +219,24 @@ impl Download {
 
         let hashes: Vec<String> = originals.files.iter().map(|file| file.hash.clone()).collect();
         let crcs = vec![OnceLock::new(); hashes.len()];
-        let mut download =
-            Download { album_id, other_albums, crcs, originals, mask, recipient, finished: BTreeMap::new() };
+        let mut download = Download {
+            album_id,
+            other_albums,
+            crcs,
+            originals,
+            mask,
+            recipient,
+            finished: BTreeMap::new(),
+            changes: BTreeMap::new(),
+        };
 
         let mut last_read = None;
         for (index, hash) in hashes.into_iter().enumerate() {
             if let Some(finishing) = finishings.remove(&hash) {
                 Box::pin(download.measure(gallery, index, finishing, last_read.replace(hash))).await?;
+            } else if !wish.purpose().keeps_place() {
+                let (words, done) = (words.remove(&hash).unwrap_or_default(), last_read.replace(hash));
+                Box::pin(download.find_changes(gallery, index, wish.purpose(), words, done)).await?;
             }
         }
         Ok(Arc::new(download))
@@ -258,7 +273,8 @@ impl Download {
         file: &'a OriginalFile,
         range: Range<u64>,
     ) -> RangeReader<'a> {
-        RangeReader::new(&gallery.node, self.album_of(file), &file.hash, range).through(&self.mask)
+        let stored = RangeReader::new(&gallery.node, self.album_of(file), &file.hash, range);
+        stored.through(&self.mask).changed_by(self.changes.get(&file.hash))
     }
 
     fn album_of(&self, file: &OriginalFile) -> &str {
@@ -382,7 +398,7 @@ impl DownloadRequest {
         }
 
         let stored = gallery.node.ask(originals).await?;
-        Ok(FinishedList { stored, finishings: BTreeMap::new() })
+        Ok(FinishedList { stored, finishings: BTreeMap::new(), words: BTreeMap::new() })
     }
 }
 

@@ -19,7 +19,7 @@ use super::clip_source::{Source, film_origin, open_source};
 use super::ms_since;
 use crate::doors::new_file::{finish_file, write_failure};
 use crate::doors::run_blocking;
-use commands::api::{ApplyReport, Progress, Result};
+use commands::api::{ApplyReport, Progress, Purpose, Result};
 use commands::ui::{Meter, Ui};
 use decoder::child::Memory;
 use decoder::explain::ExplainedError as _;
@@ -56,8 +56,7 @@ impl ClipKind {
 /// What to filter, and how.
 pub(crate) struct ClipOptions {
     pub from: PathBuf,
-    /// Whether the new file leaves out the location where the clip was taken.
-    pub strip_gps: bool,
+    pub purpose: Purpose,
     /// Whether the location of a video is written into the new file.
     pub adds_place: bool,
     pub to: platform::disk::Destination,
@@ -81,7 +80,7 @@ pub(crate) enum Outcome {
 pub(crate) async fn apply(options: ClipOptions, ui: Ui, stop: &CancellationToken) -> Result<Outcome> {
     let start = Instant::now();
     let source = tokio::select! {
-        source = open_source(&options.from, options.strip_gps, stop) => source?,
+        source = open_source(&options.from, options.purpose, stop) => source?,
         () = stop.cancelled() => return Ok(Outcome::Stopped),
     };
     // A video whose length is not known says that it has one frame, but it is no still picture.
@@ -102,7 +101,7 @@ fn filter(
     stop: &CancellationToken,
 ) -> Result<Outcome> {
     let ClipOptions { from, to, kind, recipe, pool, tile, adds_place, .. } = options;
-    let Source { mut frames, info, metadata, engine, media, location_unsure, sound } = source;
+    let Source { mut frames, info, metadata, engine, media, sound } = source;
     let is_video = media.is_none();
     let origin = is_video.then(|| film_origin(&from, adds_place));
     let self_test = run_self_test(&recipe, &engine, media, kind)?;
@@ -159,7 +158,7 @@ fn filter(
         pixel_engine: engine,
         encoder: kind.encoder().to_owned(),
         damaged: frames.damaged(),
-        location_unsure,
+        location_unsure: Vec::new(),
         decode_ms,
         // The frames are encoded meanwhile, so this has the time for that too.
         filter_ms: ms_since(filter_start),

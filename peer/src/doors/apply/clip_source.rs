@@ -12,7 +12,7 @@ use video::{FilmOrigin, SoundSource};
 
 use crate::doors::image_file::read_file;
 use crate::doors::run_blocking;
-use commands::api::Result;
+use commands::api::{Purpose, Result};
 use decoder::Decoder;
 use decoder::explain::{ExplainedError as _, read_head};
 
@@ -25,15 +25,12 @@ pub(crate) struct Source {
     pub engine: String,
     /// The image format, whose decoder the self-test must try; `None` for a video, which ffmpeg decodes.
     pub media: Option<Media>,
-    /// Parts of the file that may still tell the location.
-    pub location_unsure: Vec<String>,
     /// The video whose sound is taken over into a new video.
     pub sound: Option<SoundSource>,
 }
 
-/// Opens the clip in the file `from`. With `strip_gps` its metadata has no location.
-/// `stop` ends the wait for a frame of a GIF or WebP.
-pub(crate) async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken) -> Result<Source> {
+/// Opens the clip in the file `from`. `stop` ends the wait for a frame of a GIF or WebP.
+pub(crate) async fn open_source(from: &Path, purpose: Purpose, stop: &CancellationToken) -> Result<Source> {
     let head = read_head(from).unwrap_or_default();
     if let Some(format) = video::video_format(&head) {
         let path = from.to_owned();
@@ -44,20 +41,18 @@ pub(crate) async fn open_source(from: &Path, strip_gps: bool, stop: &Cancellatio
             metadata: Metadata::default(),
             engine: format!("ffmpeg/{}", filters::PIXEL_ENGINE),
             media: None,
-            location_unsure: Vec::new(),
             sound: Some(SoundSource { video: from.to_owned(), format }),
         });
     }
     let decoder = Decoder::own();
-    // With `strip_gps` the location is removed from these bytes already, so it is not in the metadata either.
-    let (bytes, location_unsure) = read_file(&decoder, from, strip_gps).await?;
+    let bytes = read_file(&decoder, from, purpose).await?;
     let clip = decoder.open_clip(&bytes).await.map_err(|error| error.failure_of(from.display()))?;
     let (info, metadata) = (clip.info, clip.metadata.clone());
     let (engine, media) = (clip.probe.pixel_engine(), Some(clip.probe.media));
     let stop = stop.clone();
     let stopped = async move || stop.cancelled().await;
     let frames = Box::new(DecodedFrames { clip, runtime: Handle::current(), stopped });
-    Ok(Source { frames, info, metadata, engine, media, location_unsure, sound: None })
+    Ok(Source { frames, info, metadata, engine, media, sound: None })
 }
 
 /// The date and the place that a new file takes over from a video.

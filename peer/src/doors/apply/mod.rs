@@ -25,7 +25,7 @@ use super::interrupt::Interrupt;
 use super::new_file::check_destination;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
 use commands::NobodyFound;
-use commands::api::{self, ApplyReport, Code, Failure, Reply, Result};
+use commands::api::{self, ApplyReport, Code, Failure, Purpose, Reply, Result};
 use commands::apply::{Apply, explain_missing_background, explain_missing_style};
 use commands::paths;
 use commands::ui::Ui;
@@ -38,8 +38,7 @@ const ENDINGS_HINT: &str = "use a name that ends in .png, .jpg, .webp, .gif or .
 /// What to do with which files.
 struct Options<'a> {
     from: PathBuf,
-    /// Whether the new file leaves out the location where the photo was taken.
-    strip_gps: bool,
+    purpose: Purpose,
     /// Whether the location of a video, a TIFF or a RAW is written into the new file. That of other files comes with their EXIF.
     adds_place: bool,
     to: Destination,
@@ -64,8 +63,8 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
     let from = paths::resolve_one_file(&flags.from, &context)?;
     let to = Destination::new(paths::make_absolute(&flags.to, &context), flags.force);
     let adds_place = !flags.strip_gps && !context.settings.strip_gps.value;
-    let options =
-        Options { from, strip_gps: flags.strip_gps, adds_place, to, recipe: &flags.recipe, tile: flags.tile };
+    let purpose = Purpose::OwnPicture { strips_place: flags.strip_gps };
+    let options = Options { from, purpose, adds_place, to, recipe: &flags.recipe, tile: flags.tile };
     // With 0 threads, rayon chooses as many as the processor has.
     let pool = rayon::ThreadPoolBuilder::new().num_threads(flags.threads.unwrap_or(0) as usize);
     let pool = pool.build().map_err(|error| {
@@ -105,8 +104,8 @@ async fn apply(
     ui: Ui,
     stop: &CancellationToken,
 ) -> Result<Option<Applied>> {
-    let Options { from, to, strip_gps, adds_place, recipe, tile } = options;
-    let (strip_gps, adds_place, tile) = (*strip_gps, *adds_place, *tile);
+    let Options { from, to, purpose, adds_place, recipe, tile } = options;
+    let (purpose, adds_place, tile) = (*purpose, *adds_place, *tile);
     let recipe = commands::apply::spell_recipe(recipe)?;
     commands::apply::refuse_looks(&recipe)?;
     let clip_kind = ClipKind::of(&to.path);
@@ -121,7 +120,7 @@ async fn apply(
     if let Some(kind) = clip_kind.filter(|kind| *kind != ClipKind::Webp || clip_source::may_be_clip(from)) {
         let (from, to, recipe) = (from.clone(), to.clone(), recipe.clone());
         let options =
-            clip::ClipOptions { from, strip_gps, adds_place, to, kind, recipe, pool: pool.clone(), tile };
+            clip::ClipOptions { from, purpose, adds_place, to, kind, recipe, pool: pool.clone(), tile };
         match clip::apply(options, ui.clone(), stop).await? {
             clip::Outcome::Done(report) => return Ok(Some(Applied { report: *report, found_nobody: false })),
             clip::Outcome::Stopped => return Ok(None),
@@ -132,7 +131,7 @@ async fn apply(
     let media = still_media.unwrap_or(Media::Webp);
     let (from, to, stop) = (from.clone(), to.clone(), stop.clone());
     let job = still::Job { from, to, media, adds_place, recipe, tile, pool, ui, stop };
-    still::apply(job, &decoder, strip_gps).await
+    still::apply(job, &decoder, purpose).await
 }
 
 /// The format of the new file if it becomes a still picture. `None` for a GIF or an MP4, which are always written as clips.
@@ -156,9 +155,8 @@ async fn complete_recipe(
     stop: &CancellationToken,
 ) -> Result<Option<Recipe>> {
     if let Some(path) = draft.background_name() {
-        let strip_gps = false;
-        let file = read_file(decoder, Path::new(path), strip_gps).await;
-        let (file, _) = file.map_err(|failure| explain_missing_background(failure, path))?;
+        let file = read_file(decoder, Path::new(path), Purpose::OWN_PICTURE).await;
+        let file = file.map_err(|failure| explain_missing_background(failure, path))?;
         let background = tokio::select! {
             picture = decoder.decode(&file) => picture.map_err(|error| error.failure_of(path))?,
             () = stop.cancelled() => return Ok(None),

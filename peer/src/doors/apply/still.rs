@@ -22,7 +22,7 @@ use super::{Applied, filter_progress, ms_since, round_ms};
 use crate::doors::image_file::read_file;
 use crate::doors::new_file::{finish_file, write_failure};
 use crate::doors::run_blocking;
-use commands::api::{ApplyReport, Result};
+use commands::api::{ApplyReport, Purpose, Result};
 use commands::apply::finds_nobody;
 use commands::ui::{Meter, Ui};
 use decoder::child::Memory;
@@ -76,19 +76,17 @@ struct SourceReport {
     found_nobody: bool,
 }
 
-/// Does the job. With `strip_gps` the new file leaves out where the photo was taken. Returns `None` if it was cancelled.
-pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Result<Option<Applied>> {
+/// Does the job. Returns `None` if it was cancelled.
+pub(super) async fn apply(job: Job, decoder: &Decoder, purpose: Purpose) -> Result<Option<Applied>> {
     let video_format = video::video_format(&read_head(&job.from).unwrap_or_default());
     let read = async {
         match video_format {
-            Some(format) => {
-                Ok((first_frame_as_png(job.from.clone(), format, job.adds_place).await?, Vec::new()))
-            }
-            None => read_file(decoder, &job.from, strip_gps).await,
+            Some(format) => first_frame_as_png(job.from.clone(), format, job.adds_place).await,
+            None => read_file(decoder, &job.from, purpose).await,
         }
     };
     let Some(read) = job.stop.run_until_cancelled(read).await else { return Ok(None) };
-    let (bytes, location_unsure) = read?;
+    let bytes = read?;
     let mut facts = SourceFacts::of_bytes(&bytes);
     facts.place.take_if(|_| !job.adds_place);
 
@@ -121,7 +119,7 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
         },
         encoder: encoder.to_owned(),
         damaged: source.damaged,
-        location_unsure,
+        location_unsure: Vec::new(),
         decode_ms: round_ms(decode_ms),
         filter_ms: round_ms(filter_ms),
         encode_ms: round_ms(encode_ms),

@@ -72,6 +72,23 @@ fn a_download_has_the_names_the_credit_and_the_quality_that_an_export_has() {
 }
 
 #[test]
+fn a_film_loses_its_place_in_a_download_as_in_an_export() {
+    let world = World::new();
+    let home = alone(&world);
+    crate::images::films::write_film(&world.path("film.mov"), 9 << 20);
+    home.ok(&["add-image", "film.mov"]);
+    home.ok(&["export", "out", "--strip-gps"]);
+    let exported = std::fs::read(world.path("out/film.mov")).unwrap();
+    assert!(!exported.ends_with(b"+007.4474/"));
+
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+    let request = json!({"images": these(&home, &["film.mov"]), "finished": true, "strip_gps": true});
+    let ready = browser.post("api/download", JSON, request.to_string().as_bytes()).json();
+    assert!(browser.get(ready["path"].as_str().unwrap()).body == exported);
+}
+
+#[test]
 fn a_heart_that_is_taken_back_gives_the_earlier_stars_back() {
     let world = World::new();
     let home = world::set_ups::album(&world);

@@ -12,7 +12,6 @@ use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use super::shown::FinishedWriter;
 use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
-use crate::images::files::write_failure;
 use commands_core::prelude::*;
 
 /// Longest file that is read whole before it is written, in bytes.
@@ -48,7 +47,7 @@ impl ArchiveWriter {
         let ArchiveWriter { path, zip, names, .. } = self;
         let zip_failure = |error: zip::result::ZipError| archive_failure(path, &error.into());
         // What is aborted stays in the archive's file unless something is written over it. So a photo is checked before.
-        let checked = match size <= CHECKED_BYTES_MAX {
+        let checked = match size <= CHECKED_BYTES_MAX && image.changes.is_empty() {
             true => blobs.read(&image.hash.0).map(Some),
             false => Ok(None),
         };
@@ -60,20 +59,17 @@ impl ArchiveWriter {
         let mut write = |piece: &[u8]| zip.write_all(piece).map_err(write_failed);
         let written = checked.and_then(|bytes| match bytes {
             Some(bytes) => write(&bytes),
-            None => blobs.read_in_pieces(&image.hash.0, &mut write),
+            None => image.read_in_pieces(blobs, &mut write),
         });
         let outcome = match written {
             Ok(()) => {
                 names.insert(name.clone());
                 return Ok(WriteOutcome::Written);
             }
-            Err(BlobError::Corrupt { .. }) => WriteOutcome::Damaged,
-            Err(BlobError::Missing { .. }) => WriteOutcome::NotDownloaded,
-            Err(error) if error.is_stop() => WriteOutcome::Stopped,
             Err(BlobError::Io { path: failed, source }) if failed == *path => {
                 return Err(archive_failure(path, &source));
             }
-            Err(error) => return Err(write_failure(&error)),
+            Err(error) => WriteOutcome::of_error(&error)?,
         };
         if is_started {
             zip.abort_file().map_err(zip_failure)?;

@@ -235,7 +235,8 @@ impl FinishedWriter for DeliveryWriter {
 
 impl ImageWriter for DeliveryWriter {
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
-        let replaced = self.delivery.announce(images.iter().map(|image| (&image.file.name, image.hash)))?;
+        let replaced =
+            self.delivery.announce(images.iter().map(|image| (&image.file.name, image.written_hash)))?;
 
         let mut outcomes = self.careful.write_group(blobs, images)?;
         for (image, outcome) in images.iter().zip(&mut outcomes) {

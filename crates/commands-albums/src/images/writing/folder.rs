@@ -5,7 +5,7 @@
 //! already. Then `Blobs`, this machine's store of image files, copies the others in one call.
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
@@ -107,9 +107,12 @@ impl ImageWriter for FolderWriter {
         let mut outcomes: Vec<WriteOutcome> = Vec::with_capacity(images.len());
         // The images to copy: their positions in the group, and what is copied where.
         let (mut positions, mut copies) = (Vec::new(), Vec::new());
+        // The positions of the videos that change on the way, and what came of them.
+        let mut changed = Vec::new();
         for (image, path) in images.iter().zip(&paths) {
             let size = blobs.size(&image.hash.0);
-            let has_content = |path: &Path| has_bytes(blobs, path, size.unwrap_or(image.size), &image.hash);
+            let has_content =
+                |path: &Path| has_bytes(blobs, path, size.unwrap_or(image.size), &image.written_hash);
             outcomes.push(if has_content(path) {
                 WriteOutcome::AlreadyThere
             } else if image.file.former_name != image.file.name
@@ -121,31 +124,39 @@ impl ImageWriter for FolderWriter {
                 WriteOutcome::NotDownloaded
             } else {
                 self.create_folder_of(path)?;
-                positions.push(outcomes.len());
-                copies.push((image.hash.0, path.as_path()));
+                if !image.changes.is_empty() {
+                    changed.push((
+                        outcomes.len(),
+                        copy_changed(blobs, image, &Destination::new(path, self.force)),
+                    ));
+                } else {
+                    positions.push(outcomes.len());
+                    copies.push((image.hash.0, path.as_path()));
+                }
                 // Replaced below if the copy fails.
                 WriteOutcome::Written
             });
         }
-        for (position, copied) in positions.into_iter().zip(blobs.export_many(&copies, self.force)) {
+        let as_stored = blobs.export_many(&copies, self.force).into_iter().map(|copied| copied.map(drop));
+        for (position, copied) in positions.into_iter().zip(as_stored).chain(changed) {
             outcomes[position] = match copied {
-                Ok(_) => {
+                Ok(()) => {
                     // Some disks keep no such time; the file is whole all the same.
                     let _ = set_time(&paths[position], &images[position].time);
                     WriteOutcome::Written
                 }
-                Err(BlobError::Corrupt { .. }) => WriteOutcome::Damaged,
-                Err(BlobError::Missing { .. }) => WriteOutcome::NotDownloaded,
                 // Two images of one group may have the same bytes, and so one file.
                 Err(BlobError::Exists { .. }) => {
-                    let (path, hash) = (&paths[position], &images[position].hash);
-                    match blobs.size(&hash.0).is_some_and(|size| has_bytes(blobs, path, size, hash)) {
+                    let (path, image) = (&paths[position], &images[position]);
+                    match blobs
+                        .size(&image.hash.0)
+                        .is_some_and(|size| has_bytes(blobs, path, size, &image.written_hash))
+                    {
                         true => WriteOutcome::AlreadyThere,
                         false => WriteOutcome::NameTaken,
                     }
                 }
-                Err(error) if error.is_stop() => WriteOutcome::Stopped,
-                Err(error) => return Err(write_failure(&error)),
+                Err(error) => WriteOutcome::of_error(&error)?,
             };
         }
         Ok(outcomes)
@@ -196,11 +207,25 @@ impl ImageWriter for FolderWriter {
     }
 }
 
+/// The file appears whole or not at all.
+fn copy_changed(blobs: &Blobs, image: &ImageToWrite, destination: &Destination) -> Result<(), BlobError> {
+    let failed = |error| disk_error(&destination.path, error);
+    let output = destination.begin().map_err(failed)?;
+
+    image.read_in_pieces(blobs, &mut |piece| output.as_file().write_all(piece).map_err(failed))?;
+    output.finish().map_err(failed)
+}
+
 pub(crate) fn io_failure(path: &Path, source: io::Error) -> Failure {
-    write_failure(&match source.kind() {
+    write_failure(&disk_error(path, source))
+}
+
+fn disk_error(path: &Path, source: io::Error) -> BlobError {
+    match source.kind() {
+        io::ErrorKind::AlreadyExists => BlobError::Exists { path: path.to_owned() },
         io::ErrorKind::StorageFull => BlobError::DiskFull { path: path.to_owned(), needed: 4096 },
         _ => BlobError::Io { path: path.to_owned(), source },
-    })
+    }
 }
 
 pub(super) fn read_sidecar(path: &Path) -> Option<Vec<u8>> {

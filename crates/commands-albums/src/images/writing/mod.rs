@@ -3,7 +3,7 @@
 //!
 //! A command lists the images with [`images_to_write`], and passes them to `write_images`, which hands them in groups to an
 //! `ImageWriter`: `writing/folder.rs` or `writing/archive.rs`. The bytes come from `Blobs`, this machine's store of image
-//! files, which checks them against their hash.
+//! files, which checks them against their hash. No writer gets an image before the [`Purpose`] has decided on its bytes.
 
 mod archive;
 mod delivery;
@@ -14,9 +14,10 @@ mod sidecars;
 
 use std::collections::VecDeque;
 
+use codec::FilmChanges;
 use node::stacks::Stacks;
 use node::storage::blobs::{discard_if_damaged, reporting_bytes};
-use store::Blobs;
+use store::{BlobError, Blobs};
 
 pub(crate) use self::archive::ArchiveWriter;
 pub use self::archive::archive_time;
@@ -29,6 +30,9 @@ pub(crate) use self::followed::{FollowedFolder, Leftover, lost_originals, recove
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::images::export::{ExportLayout, ExportReport};
 use crate::images::file_names::{FileName, file_names};
+use crate::images::files::write_failure;
+use crate::images::finished::AlbumWords;
+use crate::images::purpose::Purpose;
 use commands_core::common::holders::holders_hint;
 use commands_core::common::transfers;
 use commands_core::prelude::*;
@@ -65,9 +69,53 @@ pub struct ImageToWrite {
     added: (UserId, u64),
     /// That member's name, if it gets a sidecar.
     author: String,
+    /// A video that loses its place keeps no other words than these.
+    pub album_words: AlbumWords,
+    /// What its purpose changes in the stored file.
+    changes: FilmChanges,
+    /// The hash after these changes, by which a writer knows the file of an earlier export.
+    written_hash: BlobHash,
 }
 
 impl ImageToWrite {
+    /// Lets the purpose decide on its bytes. Returns the outcome if it cannot be written now. Blocks.
+    fn fit_to(&mut self, purpose: Purpose, blobs: &Blobs) -> Result<Option<WriteOutcome>> {
+        // The writer may find that the destination has such a file already, even if it is not here.
+        if purpose.keeps_place() {
+            return Ok(None);
+        }
+        let Some(stored) = blobs.path(&self.hash.0).filter(|_| blobs.has(&self.hash.0)) else {
+            return Ok(Some(WriteOutcome::NotDownloaded));
+        };
+        self.changes = match purpose.changes_to(&stored, &self.album_words) {
+            Ok(changes) => changes,
+            Err(refusal) => return Ok(Some(WriteOutcome::Refused(refusal))),
+        };
+
+        let mut hasher = blake3::Hasher::new();
+        let read = self.read_in_pieces(blobs, &mut |piece| {
+            hasher.update(piece);
+            Ok(())
+        });
+        self.written_hash = BlobHash(*hasher.finalize().as_bytes());
+        read.err().map(|error| WriteOutcome::of_error(&error)).transpose()
+    }
+
+    /// As [`Blobs::read_in_pieces`], for the bytes that are written.
+    fn read_in_pieces(
+        &self,
+        blobs: &Blobs,
+        on_piece: &mut dyn FnMut(&[u8]) -> Result<(), BlobError>,
+    ) -> Result<(), BlobError> {
+        let mut start = 0;
+        blobs.read_in_pieces(&self.hash.0, &mut |stored| {
+            let mut piece = stored.to_vec();
+            self.changes.apply_to(start, &mut piece);
+            start += piece.len() as u64;
+            on_piece(&piece)
+        })
+    }
+
     /// The file of the entry whose name it has. For an edit that is shown, that is its photo's.
     pub(crate) fn named_file(&self, album: &Album) -> BlobHash {
         album.image(&self.id).map_or(self.hash, |view| view.image.hash)
@@ -140,6 +188,9 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
             added: *first_added.get(&view.image.hash)?,
             author: String::new(),
             is_turned,
+            album_words: AlbumWords::default(),
+            changes: FilmChanges::default(),
+            written_hash: view.image.hash,
         })
     };
     chosen.into_iter().filter_map(image_to_write).collect()
@@ -156,6 +207,20 @@ pub(crate) enum WriteOutcome {
     Damaged,
     /// The user stopped the command while it was being written.
     Stopped,
+    /// It cannot be made fit for the purpose.
+    Refused(Failure),
+}
+
+impl WriteOutcome {
+    /// Fails if the error would happen to all other images as well.
+    fn of_error(error: &BlobError) -> Result<WriteOutcome> {
+        match error {
+            BlobError::Corrupt { .. } => Ok(WriteOutcome::Damaged),
+            BlobError::Missing { .. } => Ok(WriteOutcome::NotDownloaded),
+            _ if error.is_stop() => Ok(WriteOutcome::Stopped),
+            _ => Err(write_failure(error)),
+        }
+    }
 }
 
 /// Writes images to one destination.
@@ -184,10 +249,11 @@ pub(crate) async fn write_images<W: ImageWriter>(
     node: &Handle,
     progress_sender: &ProgressSender,
     images: Vec<ImageToWrite>,
+    purpose: Purpose,
     open_writer: impl FnOnce() -> Result<W> + Send + 'static,
     report: ExportReport,
 ) -> Result<ExportReport> {
-    let (report, hint) = write_and_fetch(node, progress_sender, images, open_writer, report).await?;
+    let (report, hint) = write_and_fetch(node, progress_sender, images, purpose, open_writer, report).await?;
     report.into_reply(hint.as_deref().unwrap_or("\0/sync fetches what online members have"))
 }
 
@@ -196,6 +262,7 @@ pub(super) async fn write_and_fetch<W: ImageWriter>(
     node: &Handle,
     progress_sender: &ProgressSender,
     images: Vec<ImageToWrite>,
+    purpose: Purpose,
     open_writer: impl FnOnce() -> Result<W> + Send + 'static,
     mut report: ExportReport,
 ) -> Result<(ExportReport, Option<String>)> {
@@ -207,7 +274,7 @@ pub(super) async fn write_and_fetch<W: ImageWriter>(
         // Writing blocks, so it runs on another thread. Writer and report move there, and come back.
         blocking(move || {
             let unwritten =
-                write_in_groups(&mut writer, &blobs, images, &mut report, total, &progress_sender)?;
+                write_in_groups(&mut writer, &blobs, images, purpose, &mut report, total, &progress_sender)?;
             Ok::<_, Failure>((writer, report, unwritten))
         })
     };
@@ -256,6 +323,7 @@ fn write_in_groups(
     writer: &mut impl ImageWriter,
     blobs: &Blobs,
     images: Vec<ImageToWrite>,
+    purpose: Purpose,
     report: &mut ExportReport,
     total: u64,
     progress_sender: &ProgressSender,
@@ -266,10 +334,19 @@ fn write_in_groups(
         if report_progress(progress_sender, "exporting", done.min(total), total, "images").is_break() {
             break;
         }
-        let group = take_group(&mut queue, GROUP_BYTES_MAX);
+        let next = take_group(&mut queue, GROUP_BYTES_MAX);
         // A film ends its group.
-        let last_name = group.last().map_or("", |image| &image.shown_name);
+        let last_name = next.last().map_or("", |image| &image.shown_name);
         let reporting = reporting_bytes(blobs, progress_sender.clone(), format!("exporting {last_name}"));
+
+        let (mut group, mut unfit) = (Vec::new(), Vec::new());
+        for mut image in next {
+            match image.fit_to(purpose, &reporting)? {
+                Some(outcome) => unfit.push((image, outcome)),
+                None => group.push(image),
+            }
+        }
+
         let outcomes = writer.write_group(&reporting, &group)?;
         let is_there =
             |outcome: &WriteOutcome| matches!(outcome, WriteOutcome::Written | WriteOutcome::AlreadyThere);
@@ -284,12 +361,13 @@ fn write_in_groups(
                 }
             }
         }
-        for (image, outcome) in group.into_iter().zip(outcomes) {
+        for (image, outcome) in group.into_iter().zip(outcomes).chain(unfit) {
             match outcome {
                 WriteOutcome::Written => report.written += 1,
                 WriteOutcome::AlreadyThere => report.already += 1,
                 WriteOutcome::NameTaken => report.clashes.push(image.file.name),
                 WriteOutcome::NotDownloaded | WriteOutcome::Damaged => unwritten.push(image),
+                WriteOutcome::Refused(refusal) => report.refused.push((image.shown_name, refusal)),
                 WriteOutcome::Stopped => {}
             }
         }
@@ -312,7 +390,20 @@ fn take_group(queue: &mut VecDeque<ImageToWrite>, bytes_max: u64) -> Vec<ImageTo
 
 impl ExportReport {
     /// The reply, or if some images were not written, a failure that carries it.
-    pub(crate) fn into_reply(self, missing_hint: &str) -> Result<ExportReport> {
+    pub(crate) fn into_reply(mut self, missing_hint: &str) -> Result<ExportReport> {
+        let refused = std::mem::take(&mut self.refused);
+        let result = self.unless_incomplete(missing_hint);
+        let Some((_, first)) = refused.first() else { return result };
+
+        let names: Vec<String> = refused.iter().map(|(name, _)| name.clone()).collect();
+        let message = format!("not written: {} ({})", human::list_names(&names, 20), first.message);
+        Err(match result {
+            Ok(reply) => Failure::new(Code::Partial, message, first.hint.clone()).with_reply(reply),
+            Err(failure) => Failure { message: format!("{}; {message}", failure.message), ..failure },
+        })
+    }
+
+    fn unless_incomplete(self, missing_hint: &str) -> Result<ExportReport> {
         let missing_text = match self.missing.len() {
             0 => None,
             1 => Some("1 image is not downloaded yet".to_owned()),

@@ -6,7 +6,7 @@ use node::stacks::Stacks;
 
 use super::{ImageToWrite, ImageWriter, WriteOutcome};
 use crate::images::file_names::file_names;
-use crate::images::finished::{FileWishes, Finishing};
+use crate::images::finished::{AlbumWords, FileWishes, Finishing};
 use commands_core::outsiders::cuts::Edits;
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
@@ -65,7 +65,15 @@ pub fn finished_images(
                 let credit = Some(node.name_of(&photo.added_by));
                 finishing = finishing.map(|finishing| finishing.map(|it| it.with_credit(credit)));
             }
-            listed.push((names.len(), picture.image.hash, picture.image.size, named.clone(), finishing));
+            let words = AlbumWords::of(album, &photo.image, &named.image);
+            listed.push((
+                names.len(),
+                picture.image.hash,
+                picture.image.size,
+                named.clone(),
+                words,
+                finishing,
+            ));
         }
         names.push((name, named.image.hash));
     };
@@ -86,7 +94,7 @@ pub fn finished_images(
 
     let files = file_names(&names, &|_| None);
     let mut images = Vec::new();
-    for (position, hash, size, named, finishing) in listed {
+    for (position, hash, size, named, album_words, finishing) in listed {
         let image = ImageToWrite {
             shown_name: named.name,
             file: files[position].clone(),
@@ -101,6 +109,9 @@ pub fn finished_images(
             words: None,
             added: (named.added_by, named.image.at),
             author: String::new(),
+            album_words,
+            changes: codec::FilmChanges::default(),
+            written_hash: hash,
         };
         images.push((image, finishing));
     }

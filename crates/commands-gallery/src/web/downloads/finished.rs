@@ -3,7 +3,9 @@
 //! Effects of `ListFinished`: none.
 
 use super::{OriginalFile, OriginalFiles, Originals};
-pub use commands_albums::images::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, JpegWish};
+pub use commands_albums::images::finished::{
+    AlbumWords, FileRecipient, FileWishes, FinishedFile, Finishing, JpegWish,
+};
 pub use commands_albums::images::name_pattern::NamePattern;
 pub use commands_albums::images::purpose::Purpose;
 use commands_albums::images::writing::shown::finished_images;
@@ -28,6 +30,9 @@ pub struct FinishedList {
     pub stored: OriginalFiles,
     /// By the hashes of those that are not sent as they are.
     pub finishings: BTreeMap<String, Finishing>,
+    /// By the hashes of the others.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub words: BTreeMap<String, AlbumWords>,
 }
 
 impl Command for ListFinished {
@@ -55,7 +60,7 @@ impl Command for ListFinished {
             Ok::<_, Failure>(finished_images(node, album, &among, &stacks, &pictures, wishes))
         };
 
-        let mut finishings = BTreeMap::new();
+        let (mut finishings, mut words) = (BTreeMap::new(), BTreeMap::new());
         for (image, finishing) in node.read_snapshot(list).await?? {
             let with_name =
                 |why: Failure| Failure { message: format!("{}: {}", image.shown_name, why.message), ..why };
@@ -68,6 +73,8 @@ impl Command for ListFinished {
                     continue;
                 }
                 finishings.insert(image.hash.hex(), finishing);
+            } else {
+                words.insert(image.hash.hex(), image.album_words);
             }
 
             let size = sizes.get(&image.hash).copied().unwrap_or(image.size);
@@ -78,7 +85,7 @@ impl Command for ListFinished {
                 time: image.time,
             });
         }
-        Ok(FinishedList { stored, finishings })
+        Ok(FinishedList { stored, finishings, words })
     }
 }
 

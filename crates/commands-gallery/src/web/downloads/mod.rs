@@ -4,7 +4,7 @@ mod finished;
 mod originals;
 
 pub use self::finished::{
-    FileRecipient, FileWishes, FinishedFile, FinishedList, Finishing, JpegWish, ListFinished, NamePattern,
-    Purpose,
+    AlbumWords, FileRecipient, FileWishes, FinishedFile, FinishedList, Finishing, JpegWish, ListFinished,
+    NamePattern, Purpose,
 };
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};

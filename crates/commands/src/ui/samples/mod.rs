@@ -559,7 +559,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 pixel_engine: "zune-jpeg-0.5.15/calotype-1".into(),
                 encoder: "jpeg-encoder-0.7.1/q92-444".into(),
                 damaged: Some(evil()),
-                location_unsure: vec!["notes of the camera (Acme)".into()],
+                location_unsure: Vec::new(),
                 decode_ms: 91.25,
                 filter_ms: 52.5,
                 encode_ms: 140.125,
@@ -671,6 +671,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                     missing: Vec::new(),
                 },
                 finishings: Default::default(),
+                words: Default::default(),
             }),
         ),
         (
