@@ -73,7 +73,9 @@ test("Share names all that a guest learns of a photo @desktop", async ({ page, o
   await album.run(alice, "guest-links", "--end", "all");
 });
 
-test("the first removal that a link cannot follow warns @desktop", async ({ page, open, alice, newAlbum }) => {
+test("the first removal that a link cannot follow warns @desktop", async ({ page, open, alice, newAlbum, consoleErrors }) => {
+  // So the viewer finds out that its photo has gone.
+  consoleErrors.allow(/status of 404 .*api\/(image|position)\//);
   const [album, folder] = [await newAlbum({ photos: [{ name: "a.jpg" }, { name: "b.jpg" }] }), newFolder()];
   const [space, away] = [join(folder, "space"), join(folder, "away")];
   // Nothing can listen on port 0.
@@ -119,8 +121,9 @@ test("a double click makes one thing, however long the node takes @desktop", asy
   const address = page.getByRole("dialog", { name: "Open this in a file manager" });
   const expectOne = async () => {
     await press(address, "Done");
-    await expect(page.getByRole("list", { name: "Connections" }).getByRole("listitem")).toHaveCount(1);
-    expect((await alice.run("connections", "--end", "all")).ended).toHaveLength(1);
+    await expect(address).toHaveCount(0);
+    expect((await alice.run("connections")).connections).toHaveLength(1);
+    await alice.run("connections", "--end", "all");
   };
 
   await button.dblclick();
@@ -146,7 +149,7 @@ test("every button that asks the node takes a double click as one @desktop", asy
     const { button } = await import(new URL("core/dom.js", location.href).href);
     window.counts = { asks: 0, turns: 0 };
     const buttons = [button({ label: "asks", onClick: async () => window.counts.asks++ }), button({ label: "turns", onClick: () => window.counts.turns++ })];
-    document.querySelector("main").append(...buttons);
+    document.querySelector(".albums-page").append(...buttons);
   });
 
   for (const name of ["asks", "turns"]) await page.getByRole("button", { name }).dblclick();
