@@ -111,8 +111,8 @@ def main(browser: str, program: str, work: str, *pictures: str) -> None:
         log_in(it, "ann")
         replaced_login(it, pictures[0])
         new_password(it, lab)
-        # The browser itself notes each refused request.
-        complaints = [text for text in it.complaints if "the server responded with a status of 401" not in text]
+        # The browser itself notes each refused request, and the icon that it has asked for at the address of the result.
+        complaints = [text for text in it.complaints if "a status of 401" not in text and not text.endswith("/favicon.ico")]
         assert not complaints, complaints
 
 

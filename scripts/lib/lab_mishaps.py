@@ -92,6 +92,7 @@ def refused_files(it: Browser, shots: str, folder: Path) -> None:
     it.reload()
     it.until("the service remembers the pictures", f"{reasons} && {ROW}.innerText.includes('0 of 2 done · 2 refused')")
     assert "notes.png: " in it.eval(f"{ROW}.innerText") and "not uploaded" not in it.eval(f"{ROW}.innerText")
+    assert "waiting" not in it.eval(f"{ROW}.innerText")
     it.click("#workloads .actions button")
     it.click("#remove")
     it.until("their workload can be removed", f"!{ROW}")

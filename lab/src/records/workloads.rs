@@ -143,13 +143,14 @@ fn describe(
     let counts = sql.query(count, &[id.into()])?;
     let count = |column| counts.first().map_or(Ok(0), |row| row.int(column));
     let (images, failed, done, unfinished) = (count(0)?, count(1)?, count(2)?, count(3)?);
+    let (frames, frames_done, missing, refused) = (count(4)?, count(5)?, count(6)?, count(7)?);
     let select_results = "SELECT id FROM image WHERE workload = $1 AND type = 'filtered' ORDER BY id";
     let results = if ids == Ids::Listed { sql.query(select_results, &[id.into()])? } else { Vec::new() };
     let status = if is_cancelled {
         WorkloadStatus::Cancelled
     } else if unfinished == 0 && images > 0 {
         WorkloadStatus::Completed
-    } else if jobs.running == 0 && done == 0 && count(4)? == 0 {
+    } else if jobs.running == 0 && done == 0 && frames == 0 {
         WorkloadStatus::Scheduling
     } else {
         WorkloadStatus::Running
@@ -157,7 +158,7 @@ fn describe(
     let mut reason = WaitReason::default();
     if jobs.waiting > 0 {
         reason = why_jobs_wait(sql, id, workers)?;
-    } else if images == 0 && !is_cancelled {
+    } else if images == 0 && refused == 0 && !is_cancelled {
         let tags = tags.iter().cloned().chain(needs::tag_for_recipe(&recipe)).collect();
         reason.waiting_for = needs::missing_worker(&queue::Needs { memory: 0, tags }, workers);
     }
@@ -174,7 +175,6 @@ fn describe(
         images,
         failed,
     };
-    let (frames, frames_done, missing, refused) = (count(4)?, count(5)?, count(6)?, count(7)?);
     Ok(WorkloadState { workload, recipe, tags, done, missing, refused, frames, frames_done, reason })
 }
 

@@ -5,6 +5,7 @@ use std::process::{Command, Output};
 use lab_client::Client;
 use messages::{Code, Secret};
 use serde_json::{Value, json};
+use tokio::task::block_in_place;
 
 use crate::classic::send_request;
 use crate::server::Server;
@@ -44,8 +45,8 @@ async fn check_new_password(service: &Service, location: &[&str]) {
 async fn a_new_password_ends_the_accounts_logins_and_no_others() {
     check_new_password(&Service::start(0, &[]), &["--data", "data"]).await;
 
-    let Some(server) = Server::start() else { return };
-    let location = ["--database", &server.database("logins")];
+    let Some(server) = block_in_place(Server::start) else { return };
+    let location = ["--database", &block_in_place(|| server.database("logins"))];
     check_new_password(&Service::start(0, &location), &location).await;
 }
 

@@ -3,6 +3,7 @@
 use lab_client::Client;
 use messages::Code;
 use serde_json::{Value, json};
+use tokio::task::block_in_place;
 
 use crate::server::Server;
 use crate::service::{Service, completed, form, json, order, png, raster};
@@ -70,8 +71,9 @@ async fn a_workload_records_what_became_of_each_file() {
     check_each_file_is_recorded(&service).await;
     assert!(service.query("SELECT name FROM missing_file").is_empty());
 
-    let Some(server) = Server::start() else { return };
-    check_each_file_is_recorded(&Service::start(1, &["--database", &server.database("missing")])).await;
+    let Some(server) = block_in_place(Server::start) else { return };
+    let url = block_in_place(|| server.database("missing"));
+    check_each_file_is_recorded(&Service::start(1, &["--database", &url])).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
