@@ -561,3 +561,18 @@ test("on a large photo lengths grow, a style brings its size, and typed words be
   await expect(editor).toHaveCount(0);
   expect((await versionsOf(album)).map((version) => version.recipe)).toEqual(["resize:1500+style:poster"]);
 });
+
+test("the note that an edit is saved leaves the tools of the next one free @phone", async ({ page, open, newAlbum }) => {
+  const { editor, tab, button } = await edit({ page, open }, await newAlbum({ photos: 1 }), "photo-1.jpg");
+  await tab("Crop");
+  await button("Square").click();
+  await button("Save").click();
+  await expect(page.getByText(/^Saved in/)).toBeVisible();
+  await page.getByRole("button", { name: "Edit", exact: true }).click();
+  await expect(editor.getByRole("tablist")).toBeVisible();
+
+  const note = await editor.locator(".toast").boundingBox();
+  const [bar, panel] = [await editor.locator(".editor-bar").boundingBox(), await editor.locator(".editor-panel").boundingBox()];
+  expect(note.y).toBeGreaterThanOrEqual(bar.y + bar.height);
+  expect(note.y + note.height).toBeLessThanOrEqual(panel.y);
+});
