@@ -117,3 +117,15 @@ test("a name may have spaces, and words that were not kept are asked for until t
   await expect(page.getByRole("heading", { name: `Photos of Zoë ${user.name}` })).toBeVisible();
   expect(await page.evaluate(async () => (await fetch("api/home")).json())).toMatchObject({ user: `Zoë-${user.name}`, asks_for_words: false });
 });
+
+test("a short password gets a remark while it is typed", async ({ page, open, newHome }) => {
+  await open(await newHome());
+  await page.getByRole("button", { name: /Join with a code/ }).click();
+  const password = page.getByLabel("Password", { exact: true });
+  const remark = page.getByText("A password this short is easy to guess.");
+
+  for (const [typed, isShort] of [["x", true], ["", false], ["seven 7", true], ["eight 88", false]]) {
+    await password.fill(typed);
+    await expect(remark).toBeVisible({ visible: isShort });
+  }
+});

@@ -2,7 +2,7 @@
 
 import { ApiError, home } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { field } from "../core/forms.js";
+import { chosenPasswordField, field } from "../core/forms.js";
 import { t } from "../core/language.js";
 
 export const EXACT = { autocapitalize: "none", autocorrect: "off", spellcheck: false };
@@ -22,7 +22,7 @@ export const wordsField = () =>
   h("label", { class: "field" }, t("Your recovery words"), h("textarea", { name: "words", required: true, rows: 4, autocomplete: "off", ...EXACT }));
 
 export const newPasswordFields = (label = t("New password")) => [
-  field(label, "fresh", { type: "password", autocomplete: "new-password" }),
+  chosenPasswordField(label, "fresh", { type: "password", autocomplete: "new-password" }),
   field(t("Password again"), "again", { type: "password", autocomplete: "new-password" }),
 ];
 

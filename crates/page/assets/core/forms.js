@@ -23,6 +23,23 @@ import { t } from "./language.js";
 export const field = (label, name, props) =>
   h("label", { class: "field" }, label, h("input", { name, required: true, autocomplete: "off", dir: "auto", ...props }));
 
+/** In characters. */
+const ADVISED_PASSWORD_LENGTH = 8;
+
+/**
+ * A `field` in which a password is chosen. A short one gets a remark.
+ * @param {Parameters<typeof field>} given
+ */
+export function chosenPasswordField(...given) {
+  const remark = h("p", { class: "muted", role: "status", hidden: true }, t("A password this short is easy to guess. Use several words."));
+  const label = field(...given);
+  label.addEventListener("input", ({ target }) => {
+    const { length } = [.../** @type {HTMLInputElement} */ (target).value];
+    remark.hidden = length === 0 || length >= ADVISED_PASSWORD_LENGTH;
+  });
+  return [label, remark];
+}
+
 /**
  * @param {FormOptions & {back: {label: string, onClick: () => unknown}, signal: AbortSignal, error?: unknown}} options
  *   `signal` stops the request. `error` is shown at first.

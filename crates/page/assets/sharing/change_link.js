@@ -3,7 +3,7 @@
 import { confirm } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { toast } from "../core/feedback.js";
-import { field, formDialog } from "../core/forms.js";
+import { chosenPasswordField, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { dateTime } from "../core/text.js";
 import { answerRights, answerTerms, withAnswersSetUp } from "./answers.js";
@@ -89,7 +89,7 @@ export async function changeLink(api, link) {
       answerRights(link.answers),
       checkedIf(originalsRight(), link.originals),
       checkedIf(namesRight(), link.names),
-      field(t("A new password (optional)"), "password", { required: false, autocapitalize: "none", spellcheck: false }),
+      chosenPasswordField(t("A new password (optional)"), "password", { required: false, autocapitalize: "none", spellcheck: false }),
       link.has_password && h("label", { class: "guest-right" }, h("input", { type: "checkbox", name: "no_password" }), t("No password")),
       h("p", { class: "muted" }, t("With another password the link gets a new address, and the old one ends.")),
     ],

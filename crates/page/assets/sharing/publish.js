@@ -2,7 +2,7 @@
 
 import { h } from "../core/dom.js";
 import { withProgress } from "../core/feedback.js";
-import { field, formDialog } from "../core/forms.js";
+import { chosenPasswordField, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { LIMIT_DEFAULT, answerRights, answerTerms, withAnswersSetUp } from "./answers.js";
 import { showLink } from "./link_rows.js";
@@ -27,7 +27,7 @@ export async function publishWithOptions({ api, me, images }, { collects = false
     fields: [
       !images && h("label", { class: "field" }, t("Which photos"), h("select", { name: "which" }, selections.map(([label], value) => h("option", { value }, label)))),
       field(t("For whom"), "label", { ...OPTIONAL, maxlength: 64 }),
-      field(t("A password for visitors (optional)"), "password", { ...OPTIONAL, autocapitalize: "none", spellcheck: false }),
+      chosenPasswordField(t("A password for visitors (optional)"), "password", { ...OPTIONAL, autocapitalize: "none", spellcheck: false }),
       lifeField({ endless: true }),
       answerRights({ up_to: collects ? LIMIT_DEFAULT : null }),
       originalsRight(),
