@@ -135,9 +135,9 @@ impl PlannedEdit {
                 ControlFlow::Break(edit) => return stored_command(edit).await,
                 ControlFlow::Continue(large) => large,
             };
-        let sign =
-            move || Ok(LargeEdit::sign(&seen, author.ok_or(EditError::NoUser)?, wish)?.with_origin(origin));
-        let command = blocking(sign).await.map_err(edit_failure)?.write(node, turn, files, check).await?;
+        let sign = move || Ok(LargeEdit::sign(&seen, author.ok_or(EditError::NoUser)?, wish)?);
+        let signed = blocking(sign).await.map_err(edit_failure)?.with_origin(origin, node);
+        let command = signed.write(node, turn, files, check).await?;
         // The edit is stored, so a node that ends just now is no failure. `log` makes a missing summary itself.
         let _ = crate::changes::summaries::summarise(node, id, command).await;
         Ok(Some(command))

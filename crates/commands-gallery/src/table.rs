@@ -14,6 +14,7 @@ pub static COMMANDS: &[Entry] = &[
     Entry::request::<web::browse::HomeAlbums>(),
     Entry::request::<web::unread::ListUnread>(),
     Entry::request::<page_command::PageCommand>(),
+    Entry::request::<page_command::InAllAlbums>(),
     Entry::request::<web::page_find::FindHits>(),
     Entry::request::<web::page_find::MapPlaces>(),
     Entry::request::<web::page_find::MapWindow>(),

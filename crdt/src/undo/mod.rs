@@ -122,7 +122,8 @@ impl Album {
         })
     }
 
-    fn check_undoable(&self, user: &UserId, command: &Command) -> Result<(), UndoError> {
+    /// Whether a user may take a command back, whatever their role is now.
+    pub fn check_undoable(&self, user: &UserId, command: &Command) -> Result<(), UndoError> {
         let mut facts = command.ops.iter().flat_map(|op| self.graph.facts_of(*op));
         let boxed = || Box::new(command.clone());
         if command.user != *user {

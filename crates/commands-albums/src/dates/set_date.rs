@@ -11,6 +11,7 @@ use node::stacks::Reach;
 use crate::notes::in_sight::InSight;
 use crate::notes::writing::{NotedImages, write_notes};
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::AllAlbumsFlag;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 use commands_core::selection::typed_dates::{first_moment, parse_date};
@@ -25,7 +26,7 @@ const DAY_LENGTH: usize = 10;
 /// one of the selected photos, and then a photo of another camera that shows the same moment.
 ///
 /// The files do not change. export --sidecars writes the dates to sidecar files.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(group = clap::ArgGroup::new("change").required(true).args(["to", "shift", "align", "clear"]))]
 #[command(after_help = "Example:
   calotype set-date --by bob --taken 2024-07 --shift -7h
@@ -50,17 +51,22 @@ pub struct SetDate {
     #[arg(long)]
     pub clear: bool,
     #[command(flatten)]
+    pub albums: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
-    /// The gallery sends this for photos whose albums disagree. Each of these albums then has what the user meant.
+    /// The photos whose albums disagree. Each of these albums then has what the user meant.
     #[arg(skip)]
     pub in_sight: InSight,
 }
 
 impl Typed for SetDate {
     arguments_are!([Many(Image)]);
-    asks_in_album!();
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(Self { album: self.albums.label(context), ..self }.into()))
+    }
 }
 
 fn parse_shift(text: &str) -> Result<Span, String> {

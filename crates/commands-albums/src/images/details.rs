@@ -8,6 +8,7 @@ use node::stacks::{self, Reach};
 use super::get_images::image_table;
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::{Shelf, own_entry};
 use commands_core::selection::select::placed_entries;
 use commands_core::selection::twins;
 
@@ -35,6 +36,19 @@ pub struct ImageDetails {
     /// The guest who has added it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guest: Option<String>,
+    /// Among all photos: what the photo's other albums know.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub elsewhere: Option<Elsewhere>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Elsewhere {
+    /// Whether the date is that of another album.
+    pub is_date: bool,
+    /// The id of the album whose place counts, if that is another one.
+    pub place_album_id: Option<String>,
+    /// The names of the other albums whose picture of it has a box.
+    pub hidden_in: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -106,16 +120,13 @@ pub fn details_of(node: &Snapshot, album: &Album, view: &ImageView) -> ImageDeta
     // The oldest first: by Lamport time, and then by id, so that every device has the same order.
     versions.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
     versions.truncate(VERSIONS_MAX);
-    let votes = album.ratings(&view.image.hash);
-    let mut ratings: Vec<UserRating> =
-        votes.map(|(user, stars)| UserRating { user: node.name_of(&user), stars }).collect();
-    ratings.sort_by(|a, b| a.user.cmp(&b.user));
     ImageDetails {
         album: album.name().to_owned(),
         image,
         source: placed_entries(node, album, Vec::from_iter(source)).pop(),
         versions: placed_entries(node, album, versions),
-        ratings,
+        ratings: by_name(node, album.ratings(&view.image.hash)),
+        elsewhere: None,
         others: placed_entries(node, album, others),
         names: album.images_of_blob(&view.image.hash).into_iter().map(|view| view.name).collect(),
         guest: album
@@ -123,6 +134,44 @@ pub fn details_of(node: &Snapshot, album: &Album, view: &ImageView) -> ImageDeta
             .map(crdt::note::Guest::signature),
         is_date_mended: album.noted(&view.image.hash, Field::Taken).is_some(),
     }
+}
+
+fn by_name(node: &Snapshot, votes: impl Iterator<Item = (UserId, u8)>) -> Vec<UserRating> {
+    let mut ratings: Vec<UserRating> =
+        votes.map(|(user, stars)| UserRating { user: node.name_of(&user), stars }).collect();
+    ratings.sort_by(|a, b| a.user.cmp(&b.user));
+    ratings
+}
+
+/// The details that a file has in its photo's own album, with what the other albums know. `None` if no album has it.
+pub fn details_among(shelf: &Shelf<'_>, file: BlobHash) -> Option<ImageDetails> {
+    let (node, top) = (shelf.node, shelf.top_of(file));
+    let of_top = own_entry(node, &shelf.albums, &top).map(|(at, _)| at);
+    let beneath_top =
+        of_top.and_then(|at| Some((at, shelf.albums[at].images_of_blob(&file).into_iter().next()?)));
+    let (at, view) = beneath_top.or_else(|| shelf.entry_of(&file))?;
+    let album = shelf.albums[at];
+
+    let own = details_of(node, album, &view);
+    let image = shelf.with_newest_facts(at, own.image);
+    let is_other = |other: &&Album| other.id() != album.id();
+    let has_box = |other: &&Album| {
+        stacks::current(node, other).shown_version(other, &top).is_some_and(|edit| edit.has_box)
+    };
+    let hiding = shelf.photo(top).holders().filter(is_other).filter(has_box);
+    let elsewhere = Elsewhere {
+        is_date: image.taken != view.image.taken,
+        place_album_id: shelf.photo(file).album_of_place().filter(is_other).map(|other| other.id().hex()),
+        hidden_in: hiding.map(|other| other.name().to_owned()).collect(),
+    };
+
+    Some(ImageDetails {
+        image,
+        source: own.source.map(|source| shelf.with_newest_facts(at, source)),
+        ratings: by_name(node, shelf.photo(file).ratings().into_iter()),
+        elsewhere: Some(elsewhere),
+        ..own
+    })
 }
 
 impl Show for ImageDetails {

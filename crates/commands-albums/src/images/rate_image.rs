@@ -3,6 +3,7 @@
 //! Effects of `rate-image`: none.
 
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::AllAlbumsFlag;
 use commands_core::selection::image_choice::{ImageChoice, means_one_image};
 use commands_core::selection::select::SelectFlags;
 
@@ -26,6 +27,8 @@ pub struct Arguments {
     /// Remove your ratings
     #[arg(long)]
     pub clear: bool,
+    #[command(flatten)]
+    pub albums: AllAlbumsFlag,
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
@@ -43,7 +46,8 @@ impl Typed for Arguments {
                     .map_err(|failure| Failure { hint, ..failure })?
             }
         };
-        let (album, which) = (context.album(), ImageChoice { names: self.words, select: self.select });
+        let (album, which) =
+            (self.albums.label(context), ImageChoice { names: self.words, select: self.select });
         Ok(DoorTask::Ask(
             RateImage { album, which: which.refuse_if_empty("\0/rateImage sunset.jpg 5")?, stars }.into(),
         ))

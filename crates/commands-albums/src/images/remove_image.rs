@@ -11,6 +11,7 @@ use node::stacks::{self, Reach, Stacks};
 use commands_core::changes::effects::RemovedEntry;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::AllAlbumsFlag;
 use commands_core::selection::image_choice::{
     ImageChoice, means_one_image, removed_image_named, view_of_removed,
 };
@@ -33,6 +34,8 @@ pub struct Arguments {
     /// Names of images, or patterns
     #[arg(id = "names", value_name = "NAME")]
     pub names: Vec<String>,
+    #[command(flatten)]
+    pub albums: AllAlbumsFlag,
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
@@ -44,7 +47,8 @@ impl Typed for Arguments {
     arguments_are!([Many(Image)].deleting());
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
+        let (album, which) =
+            (self.albums.label(context), ImageChoice { names: self.names, select: self.select });
         let (stacks, which) = (self.stacks.are_taken(), which.refuse_if_empty("\0/removeImage sunset.jpg")?);
         Ok(DoorTask::Ask(RemoveImage { album, which: which.with_stacks(stacks) }.into()))
     }
@@ -267,6 +271,12 @@ fn find_beneath(
 /// Whether the user wrote an entry, or somebody brought it from another album in the user's name.
 pub fn is_own(node: &Snapshot, album: &Album, view: &ImageView) -> bool {
     node.user().is_some_and(|me| view.user == me || album.is_carried_for(&view.id, &me))
+}
+
+/// Whether the user's role allows removing an entry.
+pub fn may_remove(node: &Snapshot, album: &Album, view: &ImageView) -> bool {
+    let needed_role = if is_own(node, album, view) { Role::Contributor } else { Role::Curator };
+    !album.is_deleted() && rights::shown_role(node, album) >= needed_role
 }
 
 /// Checks the user's right. Removing one's own entries takes a lower role than removing those of others.

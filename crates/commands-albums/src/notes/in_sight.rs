@@ -1,6 +1,7 @@
 //! The turns and dates of photos as the user saw them when they asked for a correction. An album may have others, and the
 //! correction has to start from these all the same.
 
+use node::find::photo::Photo;
 use node::stacks::Stacks;
 
 use commands_core::prelude::*;
@@ -18,6 +19,11 @@ pub(crate) struct SeenPhoto {
 }
 
 impl InSight {
+    pub fn of<'a>(photos: impl Iterator<Item = Photo<'a>>) -> Self {
+        let seen = |photo: Photo<'_>| SeenPhoto { quarters: (photo.turn() / 90) as u8, taken: photo.taken() };
+        Self(photos.map(|photo| (photo.file().hex(), seen(photo))).collect())
+    }
+
     /// The listed photo that this file is, or lies beneath.
     pub(crate) fn photo_of(&self, stacks: &Stacks, file: BlobHash) -> Option<(BlobHash, &SeenPhoto)> {
         let mut photos = [file].into_iter().chain(stacks.top_above(&file));

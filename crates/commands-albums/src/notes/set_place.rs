@@ -7,8 +7,10 @@ use crdt::note::{self, Field};
 use node::find::places::places_at;
 use node::stacks::Reach;
 
+use super::in_sight::InSight;
 use super::writing::{NotedImages, write_notes};
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::AllAlbumsFlag;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 
@@ -22,7 +24,7 @@ const NAMED_MAX: usize = 4;
 ///
 /// All members see the location, but guests do not. The files do not change. export --sidecars writes the location to
 /// sidecar files.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(group = clap::ArgGroup::new("change").required(true).args(["to", "clear"]))]
 #[command(after_help = "Example:
   calotype set-place --taken 2024-07-14 --to 'Paris, Texas'
@@ -41,14 +43,22 @@ pub struct SetPlace {
     #[arg(long)]
     pub clear: bool,
     #[command(flatten)]
+    pub albums: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
+    /// The photos whose albums disagree.
+    #[arg(skip)]
+    pub in_sight: InSight,
 }
 
 impl Typed for SetPlace {
     arguments_are!([Many(Image)]);
-    asks_in_album!();
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(Self { album: self.albums.label(context), ..self }.into()))
+    }
 }
 
 impl Command for SetPlace {
@@ -73,9 +83,14 @@ impl Command for SetPlace {
             _ => return Err(Failure::new(Code::Usage, "a place is needed", "give one, or clear it")),
         };
         write_notes(node, self.album, Field::Place, move |node, album, plan| {
+            let stacks = which.select.stacks_that_count(node, album);
             for view in which.select.add_stacked(node, album, which.find_chosen(node, album)?, Reach::Beneath)
             {
-                plan.set(album, &view, place.clone());
+                match self.in_sight.photo_of(&stacks, view.image.hash) {
+                    // It is written even if the album has that place, so that it is newer than the place of any other album.
+                    Some(_) => plan.write(&view, "", place.clone()),
+                    None => plan.set(album, &view, place.clone()),
+                }
             }
             plan.name_places(names);
             Ok(())

@@ -9,6 +9,7 @@ use node::stacks::Reach;
 use super::in_sight::InSight;
 use super::writing::{NotedImages, write_notes};
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::AllAlbumsFlag;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 
@@ -29,6 +30,8 @@ pub struct Arguments {
     #[arg(id = "words", value_names = ["NAME", "DEGREES"], num_args = 1.., required = true)]
     #[arg(allow_negative_numbers = true)]
     pub words: Vec<String>,
+    #[command(flatten)]
+    pub albums: AllAlbumsFlag,
     #[command(flatten)]
     pub select: SelectFlags,
     #[command(flatten)]
@@ -53,7 +56,7 @@ impl Typed for Arguments {
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) }
             .refuse_if_empty("\0/turn sunset.jpg 90")?;
         Ok(DoorTask::Ask(
-            Turn { album: context.album(), which, quarters, in_sight: InSight::default() }.into(),
+            Turn { album: self.albums.label(context), which, quarters, in_sight: InSight::default() }.into(),
         ))
     }
 }
@@ -75,7 +78,7 @@ pub struct Turn {
     pub which: ImageChoice,
     /// Quarter turns, clockwise.
     pub quarters: u8,
-    /// The gallery sends this for photos whose albums disagree. Each of these albums then has what the user meant.
+    /// The photos whose albums disagree. Each of these albums then has what the user meant.
     pub in_sight: InSight,
 }
 

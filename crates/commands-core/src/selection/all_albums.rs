@@ -43,7 +43,7 @@ impl AllAlbumsFlag {
 }
 
 /// The albums whose photos are the user's.
-fn library(node: &Snapshot) -> impl Iterator<Item = &Album> {
+pub fn library(node: &Snapshot) -> impl Iterator<Item = &Album> {
     let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
     entered.filter(|album| album.has_genesis() && !album.is_deleted())
 }
@@ -51,6 +51,15 @@ fn library(node: &Snapshot) -> impl Iterator<Item = &Album> {
 /// This album, which may be deleted or archived, and then the user's other albums.
 pub fn library_with<'a>(node: &'a Snapshot, album: &'a Album) -> Vec<&'a Album> {
     [album].into_iter().chain(library(node).filter(|other| other.id() != album.id())).collect()
+}
+
+/// The entry whose picture and words a photo has among these albums: the first one that lies beneath no other.
+pub fn own_entry(node: &Snapshot, albums: &[&Album], file: &BlobHash) -> Option<Shelved> {
+    let mut entries = scope::entries_of(albums, file);
+    if entries.len() > 1 {
+        entries.sort_by_key(|(at, _)| stacks::current(node, albums[*at]).is_beneath(file));
+    }
+    entries.into_iter().next()
 }
 
 /// The albums that a label meant when a command began. Another album may be entered while it runs.
@@ -195,9 +204,9 @@ impl<'a> Shelf<'a> {
         order.into_iter().filter_map(next_entry).collect()
     }
 
-    /// Gives an entry of one album the turn and the date that its photo has among all.
-    fn with_newest_facts(&self, at: usize, mut entry: ImageEntry) -> ImageEntry {
-        let may_differ = self.is_all && (entry.albums.len() > 1 || entry.stack.is_some());
+    /// Gives an entry of one album the turn, the date and the stars that its photo has among all.
+    pub fn with_newest_facts(&self, at: usize, mut entry: ImageEntry) -> ImageEntry {
+        let may_differ = self.is_all && (entry.albums.len() != 1 || entry.stack.is_some());
         let Some(file) = BlobHash::from_hex(&entry.hash).filter(|_| may_differ) else { return entry };
         let album = self.albums[at];
 
@@ -207,7 +216,17 @@ impl<'a> Shelf<'a> {
             place.shows = self.shown_version(at, top);
         }
 
-        ImageEntry { turn: self.photo(top).turn_of(album, &file), taken: self.photo(file).taken(), ..entry }
+        let ratings = self.photo(file).ratings();
+        let (count, sum) = (ratings.len() as u64, ratings.values().copied().map(f64::from).sum::<f64>());
+        let mine = self.node.user().and_then(|me| ratings.get(&me).copied());
+        let rating = Rating { mean: (count > 0).then(|| sum / count as f64), count, mine };
+
+        ImageEntry {
+            turn: self.photo(top).turn_of(album, &file),
+            taken: self.photo(file).taken(),
+            rating,
+            ..entry
+        }
     }
 
     /// What `find` finds in each album. A member or a name need be known in only one of them.

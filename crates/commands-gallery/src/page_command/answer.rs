@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
+use super::ChangedPhotos;
 use super::keys::{Detail, keys_for_browser};
 use commands_core::changes::effects::{Effect, LogEntry, effects_text, inherited_text};
 use commands_core::command::Agreed;
@@ -23,11 +24,16 @@ impl PageAnswer {
         let command = reply.as_show().undo_id();
         answer.entry("commands").or_insert(json!(Vec::from_iter(command)));
 
+        for part in reply.get::<ChangedPhotos>().iter().flat_map(|changed| &changed.replies) {
+            add_lists(&mut answer, keys_for_browser(part, detail)?);
+        }
+
         if let (Some(history), Some(Value::Array(entries))) =
             (reply.get::<History>(), answer.get_mut("entries"))
         {
             for (entry, shown) in history.entries.iter().zip(entries) {
                 shown["text"] = json!(entry_text(entry));
+                shown["may_undo"] = json!(history.undoable.contains(&entry.id));
                 shown["pictures"] = json!(pictures(entry));
 
                 // From the effects, the page would make a sentence that credits the carrier with them.
@@ -68,6 +74,17 @@ impl PageAnswer {
 impl Show for PageAnswer {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         commands_core::printing::json_line::to_line(self).into()
+    }
+}
+
+/// Adds the lists in one album's reply to those of the whole change. What several albums say alike is listed once.
+fn add_lists(whole: &mut Map<String, Value>, part: Map<String, Value>) {
+    for (key, value) in part.into_iter().filter(|(key, _)| key != "commands" && key != "failed") {
+        let Value::Array(items) = value else { continue };
+        let Value::Array(list) = whole.entry(key).or_insert(json!([])) else { continue };
+
+        let known: BTreeSet<String> = list.iter().map(Value::to_string).collect();
+        list.extend(items.into_iter().filter(|item| !known.contains(&item.to_string())));
     }
 }
 

@@ -31,7 +31,7 @@ pub(super) struct Change {
     /// What is known before the request runs.
     report: ChangeReport,
     /// For `filter`. Only its recipe tells what it uncovers, and reading that may take long.
-    filter_wish: Option<FilterWish>,
+    pub filter_wish: Option<FilterWish>,
 }
 
 impl Change {

@@ -24,7 +24,7 @@ const LISTED_MAX: usize = 10_000;
 /// The fields of a command. `Debug` shows only their names, as one may be a password.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct PageFields(Map<String, Value>);
+pub struct PageFields(pub(super) Map<String, Value>);
 
 impl std::fmt::Debug for PageFields {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -131,6 +131,11 @@ impl<'a> Input<'a> {
 
     pub(crate) fn required<T: DeserializeOwned>(&mut self, name: &str) -> Result<T> {
         self.get::<Option<T>>(name)?.ok_or_else(|| refusal(format!("the field {name} is needed")))
+    }
+
+    /// All fields that are not read yet.
+    pub(crate) fn take_fields(&mut self) -> PageFields {
+        std::mem::take(&mut self.fields)
     }
 
     /// The fields within a field.

@@ -16,7 +16,7 @@ use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::SelectFlags;
 use commands_sharing::guests::guest_link::MakeGuestLink;
 
-/// Turns the chosen photos. The page adds `in_sight` for those whose albums disagree.
+/// Turns the chosen photos. `in_sight` has those whose albums disagree.
 pub(super) fn turn(page: &mut Input<'_>) -> Result<Turn> {
     let (album, which) = (page.album()?, page.stacks()?);
     Ok(Turn { album, which, quarters: page.get("quarters")?, in_sight: page.get("in_sight")? })
@@ -31,17 +31,7 @@ pub(super) fn set_date(page: &mut Input<'_>) -> Result<SetDate> {
     }
 
     let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
-    Ok(SetDate {
-        album,
-        names: Vec::new(),
-        to,
-        shift,
-        align: Vec::new(),
-        clear,
-        select,
-        stacks: Default::default(),
-        in_sight,
-    })
+    Ok(SetDate { album, to, shift, clear, select, in_sight, ..SetDate::default() })
 }
 
 /// The chosen photos, or with `only_here` those that are in no other album.

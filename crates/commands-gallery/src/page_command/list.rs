@@ -162,14 +162,8 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
         "set-date" => at_home(library::set_date),
         "set-place" => at_home(|page| {
             let (to, clear) = (page.get("to")?, page.get("clear")?);
-            Ok(SetPlace {
-                album: page.album()?,
-                names: Vec::new(),
-                to,
-                clear,
-                select: page.select()?,
-                stacks: Default::default(),
-            })
+            let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
+            Ok(SetPlace { album, to, clear, select, in_sight, ..SetPlace::default() })
         }),
         "rename-image" => at_home(|page| {
             Ok(RenameImage { album: page.album()?, which: page.stacks()?, new_name: page.get("new_name")? })

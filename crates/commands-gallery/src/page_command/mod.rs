@@ -2,7 +2,7 @@
 //!
 //! `list` says which commands there are, and makes an ordinary request of each. `input` reads their fields and images. On the way
 //! back, `visitors` takes out the paths of this computer for the least trusted phones, `keys` leaves only what a browser may know, and
-//! `answer` adds what only a page needs.
+//! `answer` adds what only a page needs. `photos` gives a command that names no album in each album of its photos.
 //!
 //! Effects of `PageCommand`: part of `gallery`.
 
@@ -12,6 +12,7 @@ mod input;
 mod keys;
 mod library;
 mod list;
+mod photos;
 mod rule;
 mod uncovering;
 mod undoing;
@@ -24,9 +25,12 @@ use self::input::Input;
 pub use self::input::PageFields;
 pub use self::keys::{Detail, keys_for_browser};
 use self::list::rule_for;
+pub use self::photos::{ChangedInAlbum, ChangedPhotos, InAllAlbums};
+use self::photos::{PhotoChange, Reach};
 use self::rule::Work;
 use commands_core::command::Agreed;
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::ALL_ALBUMS;
 use commands_core::selection::page_image::PageImage;
 use commands_members::account::approve_device::Approval;
 use commands_members::keep::storage::Storage;
@@ -163,6 +167,7 @@ impl PageCommand {
         match runner.node.read_snapshot(move |node| self.read_work(node)).await?? {
             Work::Request(request) => Box::pin(run_request(request, sender, runner)).await,
             Work::Change(change) => Box::pin(change.run(runner)).await,
+            Work::Photos(change) => Box::pin(change.run(runner)).await,
             Work::Undo(undoing) => Box::pin(undoing.run(runner)).await,
         }
     }
@@ -182,8 +187,12 @@ impl PageCommand {
             _ => album,
         };
 
+        let reach = Reach::of(&command).filter(|_| album.as_deref() == Some(ALL_ALBUMS));
         let mut page = Input::new(node, album, fields, images, uploads).sent_by(sender);
-        let work = rule.read_work(&mut page)?;
+        let work = match reach {
+            Some(reach) => PhotoChange::read(&mut page, &command, reach)?,
+            None => rule.read_work(&mut page)?,
+        };
         sender.require(work.access())?;
         page.finish()?;
         Ok(work)

@@ -2,6 +2,7 @@
 
 use super::change::Change;
 use super::input::Input;
+use super::photos::PhotoChange;
 use super::undoing::Undoing;
 use commands_core::prelude::*;
 
@@ -10,6 +11,7 @@ pub(super) enum Work {
     /// Carries out a request, and passes its reply on.
     Request(Request),
     Change(Box<Change>),
+    Photos(Box<PhotoChange>),
     Undo(Undoing),
 }
 
@@ -24,6 +26,7 @@ impl Work {
     pub(crate) fn access(&self) -> Access {
         match self {
             Work::Request(request) => request.access(),
+            Work::Photos(change) => change.access(),
             // Some of their requests are for the terminal, since they take any path or any command. Here they take only images and
             // uploads, and `Undoing` checks each command.
             Work::Change(_) | Work::Undo(_) => Access::Visitor,

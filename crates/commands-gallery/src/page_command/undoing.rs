@@ -1,4 +1,4 @@
-//! The page's Undo. One click may have written several commands, and in several albums, so it takes back a list of them.
+//! The page's Undo. An upload is written in several commands, so it takes back a list of them.
 
 use crdt::note::Field;
 
@@ -19,13 +19,22 @@ pub(super) struct Undoing {
 
 pub(super) fn undo(page: &mut Input<'_>) -> Result<Work> {
     let commands: Vec<String> = page.required("commands")?;
-    let usual_album = page.album_itself()?.id();
+    let (node, label) = (page.node, page.album()?);
 
-    let undo_of = |command: String| {
-        let album = album_with_command(page.node, usual_album, &command);
-        Undo { album: Some(album.hex()), command: Some(command) }
-    };
-    Ok(Work::Undo(Undoing { undos: commands.into_iter().map(undo_of).collect(), sender: page.sender() }))
+    // A command is usually of the page's album. But a copy is of the album that it went to, and Photos is no album.
+    let albums: Vec<&Album> = page.album_itself().into_iter().chain(node.engine.albums()).collect();
+    let (mut undos, mut changes) = (Vec::new(), BTreeSet::new());
+    for command in commands {
+        let album = albums.iter().find(|album| !album.ops_named(&command).is_empty()).map(|album| album.id());
+
+        // One part of a change stands for all.
+        let change =
+            album.zip(CommandId::from_hex(&command)).and_then(|(album, id)| node.change_of(album, id));
+        if change.is_none_or(|change| changes.insert(change)) {
+            undos.push(Undo { album: album.map(|id| id.hex()).or(label.clone()), command: Some(command) });
+        }
+    }
+    Ok(Work::Undo(Undoing { undos, sender: page.sender() }))
 }
 
 impl Undoing {
@@ -38,7 +47,7 @@ impl Undoing {
             let undos = self.undos.clone();
             runner
                 .node
-                .read_snapshot(move |node| require_consent(&request, uncovered_by(undos, node)))
+                .read_snapshot(move |node| require_consent(&request, uncovered_by_undos(&undos, node)?))
                 .await??;
         }
 
@@ -80,15 +89,6 @@ impl Undoing {
     }
 }
 
-/// What would be uncovered after the last of the undos.
-fn uncovered_by(undos: Vec<Undo>, node: &Snapshot) -> Vec<UncoveredPhoto> {
-    let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
-    for undo in undos {
-        by_album.entry(undo.album.clone()).or_default().push(undo);
-    }
-    by_album.values().flat_map(|undos| uncovered_by_undos(undos, node).unwrap_or_default()).collect()
-}
-
 async fn undo_one(runner: &Runner<'_>, undo: Undo, sender: Access, is_agreed: bool) -> Result<Reply> {
     // What an undo does depends on those before it, so this is checked just before each.
     if sender < Access::Paired {
@@ -113,12 +113,6 @@ fn access_to_undo(node: &Snapshot, undo: &Undo) -> Result<Access> {
     };
     let facts = plan.revision.again.iter().chain(&plan.revision.removes);
     Ok(facts.map(access_to).max().unwrap_or(Access::Visitor))
-}
-
-/// The album that has a command: usually the page's, but a copy is a command of the album that it went to.
-fn album_with_command(node: &Snapshot, usual: AlbumId, command: &str) -> AlbumId {
-    let has_it = |album: &&Album| !album.ops_named(command).is_empty();
-    node.engine.album(&usual).into_iter().chain(node.engine.albums()).find(has_it).map_or(usual, Album::id)
 }
 
 /// How many images a command added, removed, restored or rated by this effect.

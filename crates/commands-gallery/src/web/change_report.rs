@@ -32,6 +32,9 @@ pub struct ChangeReport {
     /// After an undo or a new edit: the links that showed an edit, and now show what has replaced it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replacement_seen_by: Vec<Publication>,
+    /// Those that were restored, but of which no copy is known.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_copy: Vec<ImageEntry>,
     /// After an undo: the later work that it has touched.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_work: Vec<TouchedWork>,
@@ -98,7 +101,11 @@ impl ChangeReport {
                 self.failed.extend(reply.left.into_iter().map(left));
                 reply.removed.len()
             }
-            Changed::Restored(reply) => reply.restored.len(),
+            Changed::Restored(reply) => {
+                self.without_copy =
+                    reply.restored.iter().filter(|image| image.lacks_copy()).cloned().collect();
+                reply.restored.len()
+            }
             Changed::Filtered(reply) => {
                 let new = reply.made.iter().map(|it| (&it.hash, &it.name));
                 self.images = page_images(new.chain(reply.already.iter().map(|it| (&it.hash, &it.name))));

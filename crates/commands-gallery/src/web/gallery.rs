@@ -4,12 +4,13 @@
 //! Effects of `gallery`: adds a right.
 //! Effects of `Details`: none.
 
-use commands_albums::images::details::details_of;
+use commands_albums::images::details::{details_among, details_of};
 use commands_core::arguments::when;
 use commands_core::command::LinkWish;
 use commands_core::entrances::PAIRING_LIFE;
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::{ALL_ALBUMS, Meant, Shelf};
 use commands_core::settings::Settings;
 use commands_editing::viewing::picture_of::image_with_hash;
 use commands_sharing::browsers::PhonePage;
@@ -149,6 +150,16 @@ impl Command for Details {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if self.guest.is_none() && self.album.as_deref() == Some(ALL_ALBUMS) {
+            let read = move |shelf: &Shelf<'_>| {
+                let details = BlobHash::from_hex(&self.hash).and_then(|file| details_among(shelf, file));
+                details.ok_or_else(|| {
+                    Failure::new(Code::NotFound, "no album has this image", "it may be in the trash")
+                })
+            };
+            return Meant::by(node, self.album).await?.read(node, read).await;
+        }
+
         let read_details = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_with_hash(album, &self.hash)?;

@@ -1,15 +1,21 @@
 //! What the gallery's Trash shows of albums: the removed photos of all of them, and the deleted albums. `set_aside.rs` has the rest.
 //!
+//! It lists photos, and not entries. A photo counts once, in however many trashes it is and however many files went with it. It is shown
+//! with its last removal, and Restore takes back only that: whoever has removed it from a shared album, and later from a private one,
+//! does not want it shared again.
+//!
 //! Effects of `WholeTrash`: none.
 
 use crdt::id::HeaderHash;
 use crdt::story::GoneView;
+use node::stacks::Stacks;
 
 use commands_albums::copying::undoing::removals_by_moves;
 use commands_core::changes::arrivals::arrival_times;
 use commands_core::changes::overruled::OverruledWork;
 use commands_core::changes::removers::Removers;
 use commands_core::prelude::*;
+use commands_core::selection::image_choice::view_of_removed;
 use commands_upkeep::history::undo::Undo;
 
 /// How far a chain of edits is followed to find its photo. A member could write one without an end.
@@ -32,6 +38,9 @@ pub(crate) struct WholeTrash {
 pub struct TrashContents {
     /// The wanted part of the list, the last removed first.
     pub photos: Vec<TrashedPhoto>,
+    /// How many deleted photos the wanted albums have together, and how many moved ones.
+    pub removed: u64,
+    pub moved: u64,
     /// All albums here, by name.
     pub albums: Vec<TrashOfAlbum>,
 }
@@ -54,7 +63,10 @@ pub struct TrashOfAlbum {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TrashedPhoto {
-    pub album_id: String,
+    /// The ids of the albums that it has left by its last removal. The other keys tell of the first.
+    pub album_ids: Vec<String>,
+    /// The ids of its removals, the last one first. `restore` and `purge` take them.
+    pub removals: Vec<String>,
     pub hash: String,
     pub name: String,
     pub is_edit: bool,
@@ -89,42 +101,74 @@ impl WholeTrash {
         let trashes: Vec<AlbumTrash<'_>> =
             albums.iter().map(|album| AlbumTrash::read(node, album, &albums)).collect();
 
-        let mut lines = Vec::new();
-        for (trash_number, trash) in trashes.iter().enumerate() {
-            let is_wanted = match &self.only {
-                Some(id) => *id == trash.album.id().hex(),
-                // The photos of a deleted album come back only with the album.
-                None => !trash.album.is_deleted(),
-            };
-            if is_wanted {
-                lines.extend(trash.lines(node, trash_number, self.moved));
-            }
-        }
+        let is_wanted = |trash: &&AlbumTrash<'_>| match &self.only {
+            Some(id) => *id == trash.album.id().hex(),
+            // The photos of a deleted album come back only with the album.
+            None => !trash.album.is_deleted(),
+        };
+        let wanted: Vec<&AlbumTrash<'_>> = trashes.iter().filter(is_wanted).collect();
+
+        let mut lines: Vec<Line<'_>> =
+            wanted.iter().flat_map(|trash| trash.lines(node, self.moved)).collect();
         // The sort is stable, so photos that were removed together stay in their album's order.
         lines.sort_by(|one, other| other.removed.cmp(&one.removed));
 
         // Describing a photo takes further passes over its album, so only the wanted part is described.
-        let mut by_trash: BTreeMap<usize, Vec<(usize, Line<'_>)>> = BTreeMap::new();
-        for (position, line) in lines.into_iter().enumerate().skip(self.offset).take(self.limit) {
-            by_trash.entry(line.trash_number).or_default().push((position, line));
+        let mut by_album: BTreeMap<AlbumId, Vec<(usize, Vec<Line<'_>>)>> = BTreeMap::new();
+        for (position, lines) in by_photo(lines).into_iter().enumerate().skip(self.offset).take(self.limit) {
+            by_album.entry(lines[0].album).or_default().push((position, lines));
         }
         let mut photos = BTreeMap::new();
-        for (trash_number, lines) in by_trash {
-            photos.extend(trashes[trash_number].describe(node, &albums, lines));
+        for trash in &wanted {
+            if let Some(listed) = by_album.remove(&trash.album.id()) {
+                photos.extend(trash.describe(node, &albums, listed));
+            }
         }
 
         TrashContents {
             photos: photos.into_values().collect(),
+            removed: photo_count(wanted.iter().flat_map(|trash| &trash.removed)),
+            moved: photo_count(wanted.iter().flat_map(|trash| &trash.moved)),
             albums: trashes.iter().map(|trash| trash.summary(node)).collect(),
         }
     }
 }
 
-/// One photo of the list, as far as it is needed for sorting.
+/// One entry of a trash, as far as it is needed for sorting.
 struct Line<'a> {
-    trash_number: usize,
+    album: AlbumId,
     view: &'a GoneView,
+    removal: String,
     removed: Option<String>,
+}
+
+/// The lines of each photo. The photos keep the order of their first lines.
+fn by_photo(lines: Vec<Line<'_>>) -> Vec<Vec<Line<'_>>> {
+    let mut positions = BTreeMap::new();
+    let mut photos: Vec<Vec<Line<'_>>> = Vec::new();
+    for line in lines {
+        let position = *positions.entry(line.view.image.hash).or_insert(photos.len());
+        match photos.get_mut(position) {
+            Some(lines) => lines.push(line),
+            None => photos.push(vec![line]),
+        }
+    }
+    photos
+}
+
+fn photo_count<'a>(views: impl IntoIterator<Item = &'a GoneView>) -> u64 {
+    BTreeSet::from_iter(views.into_iter().map(|view| view.image.hash)).len() as u64
+}
+
+/// For each op that has removed one of these entries, the id of its removal: that of the change, if several albums have a part in it,
+/// and else that of the command.
+pub(crate) fn removal_ids(node: &Snapshot, album: &Album, gone: &[GoneView]) -> BTreeMap<HeaderHash, String> {
+    let id_of = |op: HeaderHash| {
+        let command = album.command_of(&op).unwrap_or(op);
+        node.change_of(album.id(), command).map_or_else(|| command.hex(), |change| change.hex())
+    };
+    let ops: BTreeSet<HeaderHash> = gone.iter().map(|view| view.removal).collect();
+    ops.into_iter().map(|op| (op, id_of(op))).collect()
 }
 
 /// The trash of one album.
@@ -132,6 +176,7 @@ struct AlbumTrash<'a> {
     album: &'a Album,
     removed: Vec<GoneView>,
     moved: Vec<GoneView>,
+    removal_ids: BTreeMap<HeaderHash, String>,
     earlier_edit_count: usize,
 }
 
@@ -139,6 +184,16 @@ impl<'a> AlbumTrash<'a> {
     fn read(node: &Snapshot, album: &'a Album, albums: &[&Album]) -> Self {
         let mut gone = album.gone();
         let earlier_edit_count = gone.extract_if(.., |view| album.is_earlier_edit(&view.image)).count();
+
+        // What went together with the top of its stack belongs to that photo.
+        let removal_ids = removal_ids(node, album, &gone);
+        let stacks = Stacks::within(album, gone.iter().map(view_of_removed));
+        let removed_files: BTreeSet<_> =
+            gone.iter().map(|view| (view.image.hash, &removal_ids[&view.removal])).collect();
+        gone.retain(|view| {
+            let top = stacks.top_above(&view.image.hash);
+            !top.is_some_and(|top| removed_files.contains(&(top, &removal_ids[&view.removal])))
+        });
 
         let moves = if gone.is_empty() { BTreeSet::new() } else { removals_by_moves(node, album.id()) };
 
@@ -153,17 +208,19 @@ impl<'a> AlbumTrash<'a> {
             moving_ops.contains(&view.removal) && other_album_with(albums, album, &view.image.hash).is_some()
         };
         let (moved, removed) = gone.into_iter().partition(is_moved);
-        AlbumTrash { album, removed, moved, earlier_edit_count }
+        AlbumTrash { album, removed, moved, removal_ids, earlier_edit_count }
     }
 
-    fn lines(&self, node: &Snapshot, trash_number: usize, wants_moved: bool) -> Vec<Line<'_>> {
+    fn lines(&self, node: &Snapshot, wants_moved: bool) -> Vec<Line<'_>> {
         let views = if wants_moved { &self.moved } else { &self.removed };
         let removals: BTreeSet<HeaderHash> = views.iter().map(|view| view.removal).collect();
         let times = arrival_times(node.db(), self.album.id(), removals.iter().map(|op| op.hex()).collect());
 
         let mut lines = Vec::new();
         for view in views {
-            lines.push(Line { trash_number, view, removed: times.get(&view.removal.hex()).cloned() });
+            let (removal, removed) =
+                (self.removal_ids[&view.removal].clone(), times.get(&view.removal.hex()).cloned());
+            lines.push(Line { album: self.album.id(), view, removal, removed });
         }
         lines
     }
@@ -173,7 +230,7 @@ impl<'a> AlbumTrash<'a> {
         &self,
         node: &Snapshot,
         albums: &[&Album],
-        lines: Vec<(usize, Line<'_>)>,
+        listed: Vec<(usize, Vec<Line<'_>>)>,
     ) -> Vec<(usize, TrashedPhoto)> {
         let album = self.album;
         let removers = Removers::new(node, album);
@@ -181,20 +238,26 @@ impl<'a> AlbumTrash<'a> {
         let in_trash: BTreeMap<BlobHash, &GoneView> =
             self.removed.iter().chain(&self.moved).map(|view| (view.image.hash, view)).collect();
 
-        let hashes: Vec<String> = lines.iter().map(|(_, line)| line.view.image.hash.hex()).collect();
+        let hashes: Vec<String> = listed.iter().map(|(_, lines)| lines[0].view.image.hash.hex()).collect();
         let wanted: BTreeSet<&str> = hashes.iter().map(String::as_str).collect();
         let overruled = OverruledWork::in_trash(node, album, &wanted);
 
         let mut photos = Vec::new();
-        for ((position, Line { view, removed, .. }), hash) in lines.into_iter().zip(hashes) {
+        for ((position, lines), hash) in listed.into_iter().zip(hashes) {
+            let Line { view, removal, removed, .. } = &lines[0];
+            let together = lines.iter().filter(|line| line.removal == *removal);
+            let mut album_ids: Vec<String> = together.map(|line| line.album.hex()).collect();
+            album_ids.dedup();
+
             let source = view.image.version.as_ref().map(|version| version.source);
             let photo = TrashedPhoto {
-                album_id: album.id().hex(),
+                album_ids,
+                removals: lines.iter().map(|line| line.removal.clone()).collect(),
                 name: commands_core::selection::image_choice::shown_name_of_removed(album, view),
                 is_edit: source.is_some(),
                 edit_of: source.and_then(|source| name_of_original(album, &in_trash, source)),
                 removed_by: removers.name(view),
-                removed,
+                removed: removed.clone(),
                 shown_in: other_album_with(albums, album, &view.image.hash),
                 work_by: overruled.iter().find(|work| work.hash == hash).map(|work| work.user.clone()),
                 may_restore: may_write && rights::may_restore(node, album, view),
@@ -210,8 +273,8 @@ impl<'a> AlbumTrash<'a> {
         TrashOfAlbum {
             id: album.id().hex(),
             name: album.name().to_owned(),
-            removed: self.removed.len() as u64,
-            moved: self.moved.len() as u64,
+            removed: photo_count(&self.removed),
+            moved: photo_count(&self.moved),
             earlier_edits: self.earlier_edit_count as u64,
             expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
             last_purge: album.purges().iter().map(|purge| purge.at).max().map(rfc3339),

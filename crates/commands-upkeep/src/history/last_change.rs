@@ -5,9 +5,11 @@
 //! Effects of `LastChange`: none.
 
 use crdt::history;
+use crdt::note::Field;
 use node::albums::confirms_quit;
 
 use super::undo::makes_guest_link;
+use commands_core::changes::effects::{Effect, LogEntry};
 use commands_core::prelude::*;
 
 /// How many of an album's newest commands [`LastChange`] looks at. It is asked often, and only about what was just written.
@@ -28,6 +30,31 @@ pub(super) fn first_by_person(
         .filter(|command| command.undoes.is_none() && command.undone_by.is_none() && !command.is_held())
         .find(|command| !is_passed_over(album, command) && origin_of(command.id) == Origin::Person)
         .map(|command| command.id)
+}
+
+/// A function that tells whether the user can take a command back now. What has a way back of its own, such as a purge or a link, is
+/// not counted.
+pub(super) fn undoable_by_user<'a>(
+    node: &'a Snapshot,
+    album: &'a Album,
+) -> impl Fn(&history::Command, &LogEntry) -> bool + 'a {
+    let [may_rate, may_edit] = [Role::Viewer, Role::Contributor]
+        .map(|role| rights::require_role_even_if_deleted(node, album, role).is_ok());
+    let is_allowed = move |effect: &Effect| match effect {
+        Effect::Noted(notes) if notes.field == Field::Deleted => may_edit,
+        _ if album.is_deleted() => false,
+        Effect::Rated { .. } => may_rate,
+        Effect::Noted(notes) | Effect::Unnoted(notes) if notes.field == Field::Comment => may_rate,
+        Effect::Noted(_) | Effect::Unnoted(_) | Effect::Renamed { .. } => may_edit,
+        Effect::Added(_) | Effect::Restored(_) | Effect::Removed(_) => may_edit,
+        _ => false,
+    };
+
+    move |command, entry| {
+        !entry.did.is_empty()
+            && entry.did.iter().all(is_allowed)
+            && node.user().is_some_and(|user| album.check_undoable(&user, command).is_ok())
+    }
 }
 
 /// Whether the facts of a command show that it is not meant. A new background job needs no entry here, as it states its [`Origin`].

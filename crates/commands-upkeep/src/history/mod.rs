@@ -7,5 +7,6 @@ pub mod log;
 pub mod missed_news;
 pub mod seen;
 pub mod undo;
+mod undo_change;
 mod undo_move;
 pub mod why;

@@ -14,6 +14,7 @@ use crdt::{FactId, Revision};
 use node::stacks::{self, Stacks};
 
 use crate::history::last_change::first_by_person;
+use crate::history::undo_change::{undo_whole_change, undos_of_change};
 use crate::purge::call_back::require_right_and_time;
 use commands_core::changes::effects::{Effect, LogEntry, effects_text};
 use commands_core::changes::history_reader::HistoryReader;
@@ -79,7 +80,7 @@ pub struct UndoReport {
     pub did: Vec<Effect>,
     /// The images that were left as they are.
     pub left: Vec<LeftEntry>,
-    /// If the command was half of a move: the undo of the other half, in the other album.
+    /// If the command was half of a move, or part of a change in several albums: the undo of the next part.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub also: Option<Box<UndoReport>>,
     /// The links that showed an edit, and now show what has replaced it.
@@ -136,8 +137,19 @@ pub struct LeftEntry {
 }
 
 /// An undo may take back an edit, or the choice of the picture that is shown.
-/// These undos are of one album and are carried out together, so only what it shows after the last one counts.
+/// These undos are carried out together, so only what each album shows after the last one counts.
 pub fn uncovered_by_undos(undos: &[Undo], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+    let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
+    for undo in undos {
+        let parts = undos_of_change(node, undo);
+        for part in if parts.is_empty() { vec![undo.clone()] } else { parts } {
+            by_album.entry(part.album.clone()).or_default().push(part);
+        }
+    }
+    Ok(by_album.values().flat_map(|undos| uncovered_in_album(undos, node).unwrap_or_default()).collect())
+}
+
+fn uncovered_in_album(undos: &[Undo], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
     let plans: Vec<_> = undos.iter().filter_map(|undo| undo.plan(node).ok()).collect();
     let Some(&(album, _)) = plans.first() else { return Ok(Vec::new()) };
     let revisions: Vec<&Revision> = plans.iter().map(|(_, plan)| &plan.revision).collect();
@@ -205,7 +217,7 @@ impl Command for Undo {
     type Reply = UndoReport;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let report = crate::history::undo_move::undo_with_other_half(node, self).await?;
+        let report = undo_whole_change(node, self).await?;
         node.read_snapshot(move |node| with_outcome(node, report)).await
     }
 }
@@ -218,7 +230,8 @@ fn with_outcome(node: &Snapshot, mut report: UndoReport) -> UndoReport {
         Some((album, album.history().find(|command| command.id == id)?))
     };
 
-    let undos: Vec<_> = std::iter::once(&report).chain(report.also.as_deref()).filter_map(find).collect();
+    let undos: Vec<_> =
+        std::iter::successors(Some(&report), |part| part.also.as_deref()).filter_map(find).collect();
     for (album, undo) in undos {
         let outcome = album.undo_outcome(&undo);
         let shows_the_same = outcome.shows_the_same || Removals::of(album).undoes_only_twins(&undo);
@@ -277,6 +290,13 @@ impl Undo {
         Ok(report)
     }
 
+    /// The command that is meant. `None` if none is named, and none is left.
+    pub(super) fn command_in(&self, node: &Snapshot, album: &Album) -> Result<Option<CommandId>> {
+        let Some(digits) = &self.command else { return Ok(first_by_person(node, album, album.history())) };
+        let op = find_command(album, digits)?;
+        Ok(album.command_of(&op).or(Some(op)))
+    }
+
     /// Finds the command, and what takes it back.
     pub fn plan<'a>(&self, node: &'a Snapshot) -> Result<(&'a Album, crdt::undo::Undo)> {
         let album = node.album(self.album.as_deref())?;
@@ -284,10 +304,7 @@ impl Undo {
         let (user, device) = (me.author.user(), me.author.device.public());
         rights::require_role_even_if_deleted(node, album, Role::Viewer)?;
 
-        let command_id = match &self.command {
-            Some(digits) => Some(find_command(album, digits)?),
-            None => first_by_person(node, album, album.history()),
-        };
+        let command_id = self.command_in(node, album)?;
         let undo = command_id.ok_or(UndoError::Nothing).and_then(|id| album.undo(&user, &device, Some(&id)));
 
         if !undo.as_ref().is_ok_and(|undo| takes_back_deletion(album, &undo.revision)) {

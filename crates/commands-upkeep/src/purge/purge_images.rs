@@ -82,6 +82,9 @@ pub struct PurgeQuestion {
     pub images: Vec<PurgedImage>,
     /// How many of the files no other machine is known to have.
     pub last_copies: u64,
+    /// Which these are. The gallery counts each once for all albums.
+    #[serde(skip)]
+    pub last_files: Vec<BlobHash>,
     /// This machine's `purge_delay`, in seconds.
     pub delay: u64,
     /// A hash of the entries that would go.
@@ -176,7 +179,7 @@ impl Purge {
             .map(|plan| plan.file)
             .collect();
         let last_copies = last_files.len() as u64;
-        remarks.recoverable = Recoverable::find(node, last_files);
+        remarks.recoverable = Recoverable::find(node, last_files.clone());
 
         let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
         let overruled = OverruledWork::in_trash(node, album, &hashes.collect());
@@ -185,7 +188,8 @@ impl Purge {
         match self.consent {
             Consent::Ask if !plans.is_empty() => {
                 let remarks = PurgeRemarks { overruled, ..remarks };
-                let question = PurgeQuestion { album, images, last_copies, delay, fingerprint, remarks };
+                let question =
+                    PurgeQuestion { album, images, last_copies, last_files, delay, fingerprint, remarks };
                 return Ok((Planned::Question(question), id, Wish::draft(Vec::new(), Vec::new())));
             }
             consent if !plans.is_empty() && !consent.covers(&Consent::Listed(fingerprint.clone())) => {

@@ -24,7 +24,7 @@ use commands_core::selection::select::TieReport;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
 use commands_editing::editing::filter::merging;
-use commands_gallery::page_command::PageCommand;
+use commands_gallery::page_command::{InAllAlbums, PageCommand};
 use commands_members::people::invite::Invite;
 use commands_sharing::published::change_link::ChangeLink;
 use commands_sharing::published::list_published::PublishedList;
@@ -173,7 +173,13 @@ async fn check_and_run(
     let heirs_before = if changes { Some(WarningsBefore::read(node).await?) } else { None };
 
     // 4. Run it. A failure may carry a reply about the part that was done.
-    let (mut reply, failure) = match with_edit_guard(guard, request.run(node, progress_sender)).await {
+    let result = match request.get::<InAllAlbums>().cloned() {
+        Some(change) => {
+            Box::pin(change.run_with(request.agreed, carry_out_for_page, node, progress_sender)).await
+        }
+        None => with_edit_guard(guard, request.run(node, progress_sender)).await,
+    };
+    let (mut reply, failure) = match result {
         Ok(reply) => (reply, None),
         Err(failure) => {
             let failure = with_offline_hint(with_privacy_hint(failure), node);

@@ -21,6 +21,7 @@ use commands_core::arguments::context::Context;
 use commands_core::command::{
     DoorTask, Entry, Request, RequestEntry, Result, SentRequest, TypedEntry, Words,
 };
+use commands_gallery::page_command::InAllAlbums;
 
 /// Within a group, the help lists the commands in this order.
 static TABLES: &[&[Entry]] = &[
@@ -108,6 +109,11 @@ impl CommonCommand {
             && let Some((_, select)) = request.selection()
         {
             select.twins = true;
+        }
+        if let DoorTask::Ask(request) = &mut task
+            && let Some(change) = InAllAlbums::instead_of(request)?
+        {
+            *request = change.into();
         }
         Ok(task)
     }

@@ -26,11 +26,12 @@ const SPACE: &str = "quit";
 /// The space for `AlbumStates::offered`.
 const OFFERED: &str = "quit-offered";
 /// The spaces whose keys begin with the id of the album that they are about.
-const SPACES_BY_ALBUM: [&str; 11] = [
+const SPACES_BY_ALBUM: [&str; 12] = [
     OFFERED,
     crate::run::past::ARRIVALS_SPACE,
     crate::run::past::MEMBERS_HAVE_SPACE,
     crate::run::BACKGROUND_SPACE,
+    crate::run::CHANGES_SPACE,
     crate::overruled::SPACE,
     crate::carried::SPACE,
     "seen",

@@ -1,10 +1,12 @@
-//! What is known about a photo itself, from all albums that have it: its turn, its date and the user's heart.
+//! What is known about a photo itself, from all albums that have it: its turn, its date, its place and its stars.
 //!
 //! Each album has its own notes about a file, and a member may correct a photo in an album that the user's other albums know
-//! nothing of. So the album in which a turn or a date was corrected last speaks for it. A value that a copy has carried over is
+//! nothing of. So the album in which a turn, a date or a place was corrected last speaks for it. A value that a copy has carried over is
 //! no new correction: its note keeps the time of the correction that it stems from.
 //!
-//! Words about a photo are not asked here: a caption, a comment, a person or a place is meant for the members of one album.
+//! Words about a photo are not asked here: a caption, a comment or a person is meant for the members of one album.
+
+use std::collections::BTreeMap;
 
 use crdt::Album;
 use crdt::id::{BlobHash, UserId};
@@ -40,6 +42,21 @@ impl<'a> Photo<'a> {
     pub(crate) fn album_of_date(self) -> Option<&'a Album> {
         let first_album = || entries_of(self.albums, &self.file).first().map(|(at, _)| self.albums[*at]);
         self.noted_last_in(Field::Taken).or_else(first_album)
+    }
+
+    /// The album whose place counts. `None` if no album has corrected the file's.
+    pub fn album_of_place(self) -> Option<&'a Album> {
+        self.noted_last_in(Field::Place)
+    }
+
+    /// Each member's stars. Of those that somebody has given in several albums the most count, as a heart does.
+    pub fn ratings(self) -> BTreeMap<UserId, u8> {
+        let mut by_user = BTreeMap::new();
+        for (user, stars) in self.holders().flat_map(|album| album.ratings(&self.file)) {
+            let most = by_user.entry(user).or_insert(stars);
+            *most = stars.max(*most);
+        }
+        by_user
     }
 
     /// When it was taken.

@@ -17,6 +17,7 @@ use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::Kept;
+use super::photo::Photo;
 use super::scope::{Marks, Scope, marks, newest_first};
 use crate::common::blocking;
 use crate::run::{Handle, Snapshot};
@@ -117,7 +118,18 @@ pub struct NotedPlaces(HashMap<BlobHash, (f64, f64)>);
 
 impl NotedPlaces {
     fn of(albums: &[&Album]) -> Self {
-        Self(albums.iter().flat_map(|album| album.places()).collect())
+        // A photo that is only in trashes has no album that speaks for it.
+        let counts = |album: &Album, file: BlobHash| {
+            let photo = Photo::among(albums, file);
+            albums.len() == 1
+                || photo.holders().next().is_none()
+                || photo.album_of_place().is_some_and(|newest| newest.id() == album.id())
+        };
+        let mut places = HashMap::new();
+        for album in albums {
+            places.extend(album.places().filter(|(file, _)| counts(album, *file)));
+        }
+        Self(places)
     }
 
     /// Only those of these files.

@@ -49,6 +49,8 @@ pub struct Handle {
     pub(crate) loading: crate::common::Loading,
     pub(crate) successions: crate::succession::Successions,
     pub edit_turns: Arc<super::EditTurns>,
+    /// The change that the commands belong to which are written through this handle.
+    pub(super) change: Option<super::ChangeId>,
     /// How this node serves its control socket, for [`Handle::start_another`].
     pub(crate) serve: Option<crate::startup::Serve>,
 }
@@ -70,7 +72,12 @@ impl Handle {
         closure: Box<dyn FnOnce(&mut Node) -> AnyResult + Send>,
     ) -> Result<AnyResult, Failure> {
         let (sender, result) = oneshot::channel();
-        self.enqueue(move |node| drop(sender.send(closure(node))));
+        let change = self.change;
+        self.enqueue(move |node| {
+            node.current_change = change;
+            drop(sender.send(closure(node)));
+            node.current_change = None;
+        });
 
         // A loop that has ended drops the closure, and that closes the channel.
         result.await.map_err(|_| Failure::shutting_down("start it again"))

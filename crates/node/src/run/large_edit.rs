@@ -139,8 +139,8 @@ impl LargeEdit {
     }
 
     /// Stores the command's origin together with its ops.
-    pub fn with_origin(mut self, origin: Origin) -> Self {
-        self.writes.extend(origin.mark(self.album, self.command));
+    pub fn with_origin(mut self, origin: Origin, handle: &Handle) -> Self {
+        self.writes.extend(origin.mark(handle.change, self.album, self.command));
         self
     }
 

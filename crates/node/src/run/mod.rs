@@ -13,6 +13,7 @@
 
 pub mod activity;
 mod beat;
+mod change;
 mod clock;
 #[cfg(test)]
 pub(crate) mod disk_failure_tests;
@@ -44,6 +45,8 @@ use crate::{albums, news, storage::blobs, storage::disk_room, swarm, verify::ver
 
 pub(crate) use beat::BEAT;
 pub use beat::sleep_to_beat;
+pub(crate) use change::CHANGES_SPACE;
+pub use change::ChangeId;
 pub use clock::{clock_ms, rfc3339, started_ms};
 pub use handle::{Handle, Input};
 pub(crate) use holding_back::Awaited;

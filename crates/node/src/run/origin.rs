@@ -9,7 +9,7 @@ use crdt::id::{AlbumId, HeaderHash};
 use crdt::{Draft, Revision};
 use engine::{EditError, Written};
 
-use super::{Node, Snapshot};
+use super::{ChangeId, Node, Snapshot};
 
 /// The database's space for the marks. A key is the id of an album and that of a command in it.
 pub(crate) const BACKGROUND_SPACE: &str = "background-commands";
@@ -23,7 +23,7 @@ pub enum Origin {
     Background,
 }
 
-fn key_of(album: AlbumId, command: HeaderHash) -> Vec<u8> {
+pub(super) fn key_of(album: AlbumId, command: HeaderHash) -> Vec<u8> {
     [album.0, command.0].concat()
 }
 
@@ -75,17 +75,22 @@ impl Node {
 
     /// The ops are queued for the disk later, by `carry_out`. So a crash cannot leave them there without their mark.
     fn note_origin(&self, origin: Origin, album: AlbumId, command: HeaderHash) {
-        if let Some(mark) = origin.mark(album, command) {
-            self.write_later("note a background command", vec![mark]);
+        if let Some(mark) = origin.mark(self.current_change, album, command) {
+            self.write_later("note the origin of a command", vec![mark]);
         }
     }
 }
 
 impl Origin {
     /// What has to be stored for a command of this origin.
-    pub(super) fn mark(self, album: AlbumId, command: HeaderHash) -> Option<store::Write> {
+    pub(super) fn mark(
+        self,
+        change: Option<ChangeId>,
+        album: AlbumId,
+        command: HeaderHash,
+    ) -> Option<store::Write> {
         match self {
-            Origin::Person => None,
+            Origin::Person => change.map(|change| change.mark(album, command)),
             Origin::Background => Some(store::Write::Put {
                 space: BACKGROUND_SPACE,
                 key: key_of(album, command),

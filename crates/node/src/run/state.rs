@@ -129,6 +129,8 @@ pub struct Node {
     /// Dereferencing borrows the whole node. Name this field to borrow one of its fields beside another one.
     pub(crate) readable: Snapshot,
     pub(super) is_incarnation_on_disk: bool,
+    /// That of the handle whose closure is running.
+    pub(super) current_change: Option<super::ChangeId>,
     /// Has all connections with peers; `None` while nobody is logged in.
     pub net: Option<Net>,
     pub(crate) rate_limits: net::RateLimits,
@@ -252,6 +254,7 @@ impl Node {
             offline: crate::access::offline::OfflineSwitch::load(&db),
             successions: Default::default(),
             edit_turns: Arc::default(),
+            change: None,
             serve: None,
             loading: Loading::default(),
         };
@@ -305,6 +308,7 @@ impl Node {
         Self {
             readable,
             is_incarnation_on_disk: true,
+            current_change: None,
             holding_back: HoldingBack::default(),
             shut_out_partners: Default::default(),
             access_changes: Arc::default(),

@@ -5,7 +5,6 @@ import { showError, undo } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
-import { isAtLeast } from "../core/rights.js";
 import { ago } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { runsOf } from "./runs.js";
@@ -16,12 +15,10 @@ const LINES_AT_ONCE = 30;
 const ENTRIES_MAX = 10_000;
 const PICTURES_MAX = 6;
 const MINUTE_MS = 60_000;
-/** The effects that `undo` can take back. */
-const UNDOABLE = ["added", "restored", "removed", "rated", "noted", "unnoted", "renamed"];
 
 /** @param {import("../core/types.js").ViewContext} context */
 export async function history(context) {
-  const { api, me, signal } = context;
+  const { api, signal } = context;
   let [lines, limit] = [LINES_AT_ONCE, 2 * LINES_AT_ONCE];
   const list = h("ol", { class: "list" });
   const reload = () => load().catch(showError);
@@ -37,7 +34,6 @@ export async function history(context) {
     const [did, commands] = [run.flatMap((entry) => entry.did), run.map((entry) => entry.id)];
     const pictures = run.flatMap((entry) => entry.pictures).slice(0, PICTURES_MAX);
     const has = (/** @type {string} */ kind) => did.some((effect) => effect.kind === kind);
-    const isUndoable = did.length > 0 && did.every(({ kind }) => UNDOABLE.includes(kind)) && !undone_by && !held;
     const picture = (/** @type {import("../core/types.js").ImageId} */ image) =>
       h("a", { href: `#/album/${api.id}/${has("removed") ? "trash" : `photo/${image.hash}`}`, "aria-label": image.name }, thumbnail(api, image));
     const isOverruled = run.some((entry) => "isOverruled" in entry);
@@ -54,7 +50,7 @@ export async function history(context) {
         h("small", { class: "muted", title: held }, time ? h("time", { datetime: time }, ago(time)) : t("Earlier"), remarks),
         pictures.length > 0 && !has("purged") && h("div", { class: "event-pictures" }, pictures.map(picture)),
       ),
-      isUndoable && user === me.user && isAtLeast(me, "viewer") && button({ label: t("Undo"), kind: "plain", onClick: () => undo({ api, commands }).then(reload) }),
+      run.every((entry) => entry.may_undo) && button({ label: t("Undo"), kind: "plain", onClick: () => undo({ api, commands }).then(reload) }),
     );
   }
 

@@ -1,17 +1,17 @@
-// A photo may be in several albums, which are its audiences. This file finds them, and makes one change in several of them.
+// A photo may be in several albums, which are its audiences. The page only names photos: the node finds the albums to change.
 
-import { albumApi, allAlbums, home } from "../core/api.js";
+import { albumApi, allAlbums } from "../core/api.js";
+import { t } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
+import { listed } from "../core/text.js";
 import { tilesOf } from "../timeline/tiles.js";
 
-/** @import { Api, ImageId, Me, Tile } from "../core/types.js" */
+/** @import { Api, ChangedPhotos, ImageId, Me, Tile } from "../core/types.js" */
 /** @typedef {{api: Api, me: Me}} Shown The list in sight: an album, or all photos. */
 /** @typedef {{api: Api, album: string, role?: string}} Holder An album that has a photo, with the user's role in it. */
 
 /** As `TILES_MAX` of the node. */
 const TILES_MAX = 500;
-/** The keys of an answer that say what people without an account see after the change. */
-const AUDIENCE_KEYS = ["still_shown", "links_of_others", "replacement_seen_by"];
 
 /** The address of a timeline. @param {Api} api */
 export const timelineAddress = (api) => (api.isAll ? "#/all" : `#/album/${api.id}`);
@@ -23,7 +23,7 @@ export const mapAddress = (api) => (api.isAll ? "#/map" : `#/album/${api.id}/map
  * A deleted album allows nothing.
  * @type {(me: Pick<Me, "cards" | "user">, id: string) => Holder}
  */
-function holderWithId({ cards = [], user }, id) {
+export function holderWithId({ cards = [], user }, id) {
   const card = cards.find((album) => album.id === id);
   return { api: albumApi(id), album: card?.name ?? "", role: user && card && !card.deleted ? card.role : "none" };
 }
@@ -44,24 +44,6 @@ export function inAlbumOf(shown, tile = {}) {
 }
 
 /**
- * Sorts photos by albums.
- * @template Image
- * @template {{api: Api}} Album
- * @param {Image[]} images @param {(image: Image) => Album[]} albumsOf
- */
-export function byAlbum(images, albumsOf) {
-  /** @type {Map<string | null, Album & {images: Image[]}>} */
-  const groups = new Map();
-  for (const image of images) {
-    for (const album of albumsOf(image)) {
-      if (!groups.has(album.api.id)) groups.set(album.api.id, { ...album, images: [] });
-      groups.get(album.api.id)?.images.push(image);
-    }
-  }
-  return [...groups.values()];
-}
-
-/**
  * The tiles that an album, or all photos, has of these photos now.
  * @type {(api: Api, images: {hash: string}[]) => Promise<Tile[]>}
  */
@@ -74,53 +56,32 @@ export async function loadTiles(api, images) {
   return tiles;
 }
 
-/**
- * Asks which of the user's albums have these photos, whichever list is in sight. Each album comes with its own tiles, because it may
- * show a photo turned or edited in its own way.
- * @param {ImageId[]} images
- * @returns {Promise<(Holder & {images: Tile[]})[]>}
- */
-export async function findInLibrary(images) {
-  const [{ albums: cards, user }, tiles] = await Promise.all([home.get("api/home"), loadTiles(allAlbums, images)]);
-  const groups = byAlbum(tiles, (tile) => (tile.album_ids ?? []).map((id) => holderWithId({ cards, user }, id)));
-
-  return Promise.all(groups.map(async (group) => ({ ...group, images: await loadTiles(group.api, group.images) })));
-}
-
 /** @type {(holder: Holder) => boolean} */
 export const mayEditIn = (holder) => isAtLeast(holder, "contributor");
 
 /**
- * Makes a change in several albums, and answers as if it were one. If a part fails or is stopped, the rest can still be undone. It
- * fails only if all parts do.
- * @template {{api: Api, images: {name: string}[]}} Group
- * @template {{commands: string[], failed?: unknown[], done?: number}} Answer
- * @param {Group[]} groups @param {(group: Group) => Promise<Answer>} run
+ * Makes one change to photos of a list. With the field `dry_run` the answer only says which albums would get it.
+ * @param {{api: Api, images: (ImageId & {album_ids?: string[]})[]}} chosen In the viewer, `api` is that of the photo's own album.
+ * @param {keyof import("../core/types.js").Commands} command @param {object} [fields] @param {import("../core/api.js").PostOptions} [options]
+ * @returns {Promise<ChangedPhotos>}
  */
-export async function inEach(groups, run) {
-  /** @type {{commands: string[], failed: unknown[], done: number, answers: Answer[], succeeded: Group[]}} */
-  const whole = { commands: [], failed: [], done: 0, answers: [], succeeded: [] };
-  const errors = [];
+export function changePhotos({ api, images }, command, fields, options) {
+  const list = api.isAll || images[0]?.album_ids ? undefined : api.id;
+  return /** @type {Promise<any>} */ (allAlbums.run(command, { ...fields, list }, images, options));
+}
 
-  for (const group of groups) {
-    try {
-      const answer = await run(group);
-      whole.commands.unshift(...answer.commands);
-      whole.failed.push(...(answer.failed ?? []));
-      whole.done += answer.done ?? group.images.length;
-      whole.answers.push(answer);
-      whole.succeeded.push(group);
-    } catch (error) {
-      errors.push(error);
-      const { code, message, reason } = /** @type {import("../core/api.js").ApiError} */ (error);
-      whole.failed.push(...group.images.map(({ name }) => ({ name, code, message, reason })));
-    }
-  }
-  if (errors.length > 0 && whole.answers.length === 0) throw errors[0];
+/** The albums in which photos were changed. @param {ChangedPhotos} answer */
+export const changedAlbums = ({ albums }) => listed(albums.filter(({ photos }) => photos > 0).map(({ name }) => name));
 
-  for (const key of AUDIENCE_KEYS) {
-    const links = whole.answers.flatMap((answer) => Reflect.get(answer, key) ?? []);
-    if (links.length > 0) Object.assign(whole, { [key]: links });
-  }
-  return whole;
+/**
+ * Adds which albums got a change, and which did not, unless there is only one.
+ * @param {string} text @param {ChangedPhotos} answer
+ */
+export function withAlbums(text, answer) {
+  const readOnly = answer.albums.filter((album) => album.is_read_only).map(({ name }) => name);
+  const remarks = [
+    answer.albums.length > 1 && answer.done > 0 && t("This counts in {albums}", { albums: changedAlbums(answer) }),
+    readOnly.length > 0 && t("Unchanged in {albums}, where you can only look", { albums: listed(readOnly) }),
+  ];
+  return [text, ...remarks].filter(Boolean).join(" · ");
 }

@@ -2,6 +2,7 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { t } from "../core/language.js";
+import { listed } from "../core/text.js";
 import { membersText } from "../sharing/audience.js";
 import { commentSection } from "../viewer/talk.js";
 import { holdersOf } from "./albums.js";
@@ -17,11 +18,13 @@ export function albumSection(subject) {
   /** @param {import("./albums.js").Holder} holder */
   const link = (holder) => h("a", { class: "chip", href: `#/album/${holder.api.id}/photo/${image().hash}` }, icon("albums"), h("bdi", null, holder.album));
   const aboutEdit = h("div", { class: "photo-edit-offer" });
+  const aboutBoxes = h("p", { hidden: true });
   const element = h(
     "section",
     { class: "photo-albums", hidden: holders.length === 0 },
     holders.length > 0 && [h("h3", null, t("Albums")), h("div", { class: "row" }, holders.map(link))],
-    holders.length > 1 && h("small", { class: "muted" }, t("The caption, tags, names and place above are those of {album}, and are changed only there.", { album: me.album })),
+    holders.length > 1 && h("small", { class: "muted" }, t("The caption, tags and names above are those of {album}, and are changed only there.", { album: me.album })),
+    aboutBoxes,
     aboutEdit,
   );
 
@@ -31,8 +34,17 @@ export function albumSection(subject) {
     element.hidden = holders.length === 0 && !offer;
   }
 
-  // Inside an album the tile does not tell whether other albums have the photo, so each edited one is looked up.
-  return { element, show: ({ image: { stack } }) => (stack?.shows && !me.guest ? showOffer().catch(() => {}) : fill(aboutEdit)) };
+  /** @type {Section["show"]} */
+  function show({ image: { stack }, elsewhere }) {
+    const hiding = elsewhere?.hidden_in ?? [];
+    aboutBoxes.hidden = hiding.length === 0;
+    fill(aboutBoxes, hiding.length > 0 && t("A part of this photo is hidden in {albums}.", { albums: listed(hiding) }));
+
+    // Inside an album the tile does not tell whether other albums have the photo, so each edited one is looked up.
+    if (stack?.shows && !me.guest) showOffer().catch(() => {});
+    else fill(aboutEdit);
+  }
+  return { element, show };
 }
 
 /**

@@ -79,7 +79,7 @@
  *   "set-aside": Rust.SetAsideList,
  *   "restore-set-aside": Rust.ChangeReport,
  *   "delete-set-aside": Rust.DeletedSetAside,
- *   "log": Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
+ *   "log": Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[], may_undo: boolean})[]},
  * }
  * & Record<"add" | "rate" | "take-heart-back" | "remove" | "restore" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
@@ -92,6 +92,13 @@
  * & Record<"set-role" | "remove-user", Rust.Membership>
  * & Record<"remove-vault" | "trust-vault", Rust.DoneMessage>
  * } Commands
+ */
+
+/**
+ * The reply to a command that names photos and no album. It also has the lists in the replies of all its albums.
+ * @typedef {Rust.ChangedPhotos & Partial<Pick<Rust.NotedImages, "undated" | "places" | "unchanged">
+ *   & Pick<Rust.ChangeReport, "images" | "already" | "without_copy">
+ *   & Pick<Rust.PurgeQuestion, "overruled" | "set_aside_by" | "also_in" | "former_vaults" | "successions">>} ChangedPhotos
  */
 
 /**

@@ -1,6 +1,7 @@
 // Edits one photo, and saves the result as the version that the album shows of it.
 
-import { adoptFact, filterAsSeen, turnEverywhere } from "../all/corrections.js";
+import { changePhotos, withAlbums } from "../all/albums.js";
+import { adoptFact, filterAsSeen } from "../all/corrections.js";
 import { offerEdit } from "../all/edits.js";
 import { requirePicture } from "../core/api.js";
 import { change, progress, toast } from "../core/feedback.js";
@@ -50,8 +51,8 @@ export async function openEditor({ image, ...place }) {
  * @returns {Promise<Saved | null>}
  */
 async function turn(album, { photo: { hash, name, album_ids }, recipe }) {
-  const answer = await turnEverywhere({ ...album, images: [{ hash, name, album_ids }] }, Number(QUARTER_TURN.exec(recipe)?.[1]) / 90);
-  return { answer, text: [t("Turned {name}", { name }), ...answer.remarks].join(" · "), isOtherPicture: false };
+  const answer = await changePhotos({ ...album, images: [{ hash, name, album_ids }] }, "turn", { quarters: Number(QUARTER_TURN.exec(recipe)?.[1]) / 90 });
+  return { answer, text: withAlbums(t("Turned {name}", { name }), answer), isOtherPicture: false };
 }
 
 /**

@@ -1,6 +1,6 @@
 // Lists of photos besides the timeline's own: files that are named one by one, as the hits of a search, and the album in another order.
 
-import { tileOf } from "../viewer/image.js";
+import { loadTiles } from "../all/albums.js";
 import { tilesOf } from "../timeline/tiles.js";
 
 /**
@@ -55,7 +55,7 @@ export async function listInOrder(api, order, name) {
     const images = [];
     for (let done = 0; done < limit; done += IMAGES_MAX) images.push(...(await list(offset + done, Math.min(IMAGES_MAX, limit - done))).images);
     images.forEach(({ hash }, index) => positions.set(hash, offset + index));
-    return images.map(tileOfImage);
+    return loadTiles(api, images);
   }
   return {
     total: (await list(0, 1)).total,
@@ -66,10 +66,4 @@ export async function listInOrder(api, order, name) {
       return positions.get(hash) ?? null;
     },
   };
-}
-
-/** @param {import("../../replies.js").ImageEntry} image @returns {Tile} */
-function tileOfImage(image) {
-  const { rating, stack, author } = image;
-  return { ...tileOf(image), beneath: stack ? stack.raws + stack.films + stack.versions : 0, stars: rating.mean ?? undefined, author };
 }

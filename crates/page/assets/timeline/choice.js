@@ -54,6 +54,12 @@ export class Choice {
     this.#set(this.images, true);
   }
 
+  /** Chooses nothing, but goes on choosing. */
+  clear() {
+    this.#range = null;
+    this.#set([], this.#isActive);
+  }
+
   end() {
     this.#range = null;
     this.#set([], false);

@@ -1,13 +1,12 @@
-// Adds photos to another album, or moves them there, and decides whose comments go along.
+// Adds photos to another album, or moves them there.
 
 import { chooseAlbum } from "../albums/choose.js";
-import { inEach, loadTiles } from "../all/albums.js";
-import { albumApi, home } from "../core/api.js";
+import { changePhotos } from "../all/albums.js";
 import { h } from "../core/dom.js";
-import { change, toast, withProgress } from "../core/feedback.js";
+import { change, withProgress } from "../core/feedback.js";
 import { tickBox } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { byOwnAlbum, named } from "./actions.js";
+import { named } from "./actions.js";
 
 /** @typedef {import("./actions.js").Targets} Targets */
 
@@ -37,44 +36,16 @@ export function whatGoesAlong(images) {
   ];
 }
 
-/**
- * The field `comments` of a copy or a move. What the user has written in a private album was meant for nobody else.
- * @type {(source: import("../core/api.js").Api, withAllComments: boolean) => Promise<string>}
- */
-async function whoseComments(source, withAllComments) {
-  if (withAllComments) return "all";
-
-  const { albums } = await home.get("api/home");
-  return albums.some(({ id, members }) => id === source.id && members.length > 1) ? "own" : "none";
-}
-
 /** @param {Targets} targets */
 export async function copy(targets) {
   const wish = await askDestination(targets, t("Add to an album"));
   return wish && addToAlbum(targets, wish.album, wish.withAllComments);
 }
 
-/**
- * A photo that the album has already is left alone, since a copy would bring its words there.
- * @param {Targets} targets @param {{id: string, name: string}} album
- */
-export function addToAlbum(targets, album, withAllComments = false) {
-  const work = withProgress(t("Working…"), async (options) => {
-    const present = new Set((await loadTiles(albumApi(album.id), targets.images)).map(({ hash }) => hash));
-    const lacking = targets.images.filter(({ hash }) => !present.has(hash));
-
-    return inEach(byOwnAlbum({ ...targets, images: lacking }), async ({ api, images }) => {
-      const answer = await api.run("copy-image", { to: album.id, comments: await whoseComments(api, withAllComments) }, images, options);
-
-      // The answer also names the files beneath the photos.
-      const copied = new Set(answer.copied.map(({ hash }) => hash));
-      return { ...answer, done: images.filter(({ hash }) => copied.has(hash)).length };
-    });
-  });
-  return change(albumApi(album.id), work, ({ done }) => {
-    if (!done) return t("{album} has them already", { album: album.name });
-    return tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album: album.name });
-  });
+/** @param {Targets} targets @param {{id: string, name: string}} album */
+export function addToAlbum(targets, { id, name: album }, withAllComments = false) {
+  const work = withProgress(t("Working…"), (options) => changePhotos(targets, "copy-image", { to: id, all_comments: withAllComments }, options));
+  return change(targets.api, work, ({ done }) => (done ? tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album }) : t("{album} has them already", { album })));
 }
 
 /** @param {Targets} targets */
@@ -82,12 +53,8 @@ export async function move(targets) {
   const wish = await askDestination(targets, t("Move to another album"));
   if (!wish) return;
 
-  const { album, withAllComments } = wish;
-  const groups = byOwnAlbum(targets).filter(({ api }) => api.id !== album.id);
-  if (groups.length === 0) return toast(t("{album} has them already", { album: album.name }));
-
-  const work = withProgress(t("Working…"), (options) =>
-    inEach(groups, async ({ api, images }) => api.run("move-image", { to: album.id, comments: await whoseComments(api, withAllComments) }, images, options)),
-  );
-  return change(groups[0].api, work, ({ done }) => tn(done, "Moved {n} photo to {album}", "Moved {n} photos to {album}", { album: album.name }));
+  const { album: { id, name: album }, withAllComments } = wish;
+  const work = withProgress(t("Working…"), (options) => changePhotos(targets, "move-image", { to: id, all_comments: withAllComments }, options));
+  const answer = await change(targets.api, work, ({ done }) => (done ? tn(done, "Moved {n} photo to {album}", "Moved {n} photos to {album}", { album }) : t("{album} has them already", { album })));
+  return answer?.done ? answer : null;
 }

@@ -54,7 +54,12 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     grid.startAt(0);
     return tiles.reload().catch(showError);
   };
-  const filter = new Filter({ api, me, base, favourites, person, tag, signal }, tiles, listAnew);
+  // An action must not reach photos that are chosen, but no longer listed.
+  const listOthers = () => {
+    choice?.clear();
+    return listAnew();
+  };
+  const filter = new Filter({ api, me, base, favourites, person, tag, signal }, tiles, listOthers);
   if (!me.guest) filter.chips.append(onlyHereNote(tiles, root, signal));
   await filter.follow(parts);
 
@@ -162,7 +167,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   }).catch(() => {});
   const navigate = async (/** @type {string[]} */ parts) => {
     listAddress = listInAddress(base);
-    if (await filter.follow(parts).catch(showError)) await listAnew();
+    if (await filter.follow(parts).catch(showError)) await listOthers();
     address.navigate(addressParts());
   };
 

@@ -1,7 +1,7 @@
 // The bar that restores the chosen photos of the trash, or deletes them for good.
 
-import { byAlbum, inEach } from "../all/albums.js";
-import { albumApi } from "../core/api.js";
+import { changePhotos } from "../all/albums.js";
+import { allAlbums } from "../core/api.js";
 import { button, fill, h, isTyping } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { number, t, tn, tParts } from "../core/language.js";
@@ -10,39 +10,33 @@ import { deleteForGood, withoutCopyText } from "./purges.js";
 
 /** @typedef {import("./photos.js").Photo} Photo */
 
-/** @param {Photo[]} photos */
-const groupsOf = (photos) => byAlbum(photos, (photo) => [{ api: albumApi(photo.album_id) }]);
-
-/** A photo counts once, in however many trashes it is. @param {Photo[]} photos */
-const countOf = (photos) => new Set(photos.map(({ hash }) => hash)).size;
-
 /**
- * Puts each photo back into the album that it came from. One Undo takes all back.
- * @param {Photo[]} photos
+ * The field `removals` of a command. It names what the page has listed, so that a list that is out of date changes nothing else.
+ * @param {Photo[]} photos @param {number} count How many of each photo's last removals are meant.
  */
-function restore(photos) {
-  const groups = groupsOf(photos);
-  /** @type {{name: string, copies: number, lost?: boolean}[]} */
-  const restored = [];
-
-  const work = inEach(groups, async ({ api, images }) => {
-    const report = await api.run("restore", { stacks: true }, images);
-    const held = await api.run("holders", {}, images).catch(() => ({ images: [] }));
-    restored.push(...held.images);
-    return report;
-  });
-  return change(groups[0].api, work, ({ failed, done }) => {
-    const count = failed.length > 0 ? done : countOf(photos);
-    return withoutCopyText(restored) || tn(count, "Restored {n} photo", "Restored {n} photos");
-  });
+function removalsOf(photos, count) {
+  /** @type {Record<string, string[]>} */
+  const byHash = {};
+  for (const { hash, removals } of photos) (byHash[hash] ??= []).push(...removals.slice(0, count));
+  return byHash;
 }
 
 /**
+ * Puts each photo back into the albums that it has left last.
+ * @param {import("../core/types.js").Api} api @param {Photo[]} images
+ */
+function restore(api, images) {
+  const work = changePhotos({ api, images }, "restore", { stacks: true, removals: removalsOf(images, 1) });
+  return change(allAlbums, work, ({ done, without_copy: lacking = [] }) => withoutCopyText(lacking) || tn(done, "Restored {n} photo", "Restored {n} photos"));
+}
+
+/**
+ * @param {import("../core/types.js").Api} api That of the album whose trash is shown, or of all.
  * @param {import("./photos.js").PhotoGrid[]} grids "Choose all" means the first.
  * @param {() => unknown} reload
  * @param {AbortSignal} signal
  */
-export function choiceBar(grids, reload, signal) {
+export function choiceBar(api, grids, reload, signal) {
   const chosen = () => grids.flatMap((grid) => grid.chosen());
   const labels = () => new Map(grids.flatMap((grid) => [...grid.labels()]));
 
@@ -55,12 +49,12 @@ export function choiceBar(grids, reload, signal) {
     { class: "trash-bar", role: "group", "aria-label": t("Chosen photos") },
     button({ label: t("End the choice"), icon: "close", iconOnly: true, kind: "plain", onClick: end }),
     count,
-    button({ label: t("Restore"), kind: "primary", onClick: () => restore(chosen()).then(reload) }),
-    button({ label: t("Delete permanently"), kind: "danger", onClick: () => deleteForGood(groupsOf(chosen()), labels()).then(reload) }),
+    button({ label: t("Restore"), kind: "primary", onClick: () => restore(api, chosen()).then(reload) }),
+    button({ label: t("Delete permanently"), kind: "danger", onClick: () => deleteForGood({ list: api.isAll ? undefined : api.id, removals: removalsOf(chosen(), Infinity) }, chosen(), labels()).then(reload) }),
   );
 
   function update() {
-    const length = countOf(chosen());
+    const length = chosen().length;
     element.hidden = !length;
     setChoosing(length > 0 && !signal.aborted);
     fill(count, tParts("{count} chosen", { count: h("b", null, number(length)) }).map((part) => (part instanceof Node ? part : h("span", null, part))));

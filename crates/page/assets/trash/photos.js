@@ -15,34 +15,6 @@ import { byText } from "./purges.js";
 const PHOTOS_AT_ONCE = 120;
 /** As `LISTED_MAX` of the node. */
 const LISTED_MAX = 10_000;
-/** A photo that somebody has removed from several albums within this time was removed from them together. */
-const TOGETHER_MS = 60_000;
-
-/**
- * Each photo with its entries in the trashes from which it is restored together. Whoever removes it from a shared album one day, and
- * from a private one later, does not want it back in both.
- * @param {Photo[]} photos
- * @returns {Photo[][]}
- */
-function removedTogether(photos) {
-  /** @type {Photo[][]} */
-  const groups = [];
-  /** @type {Map<string, Photo[]>} */
-  const latest = new Map();
-
-  for (const photo of photos) {
-    const key = `${photo.hash} ${photo.removed_by} ${photo.may_restore}`;
-    const group = latest.get(key);
-
-    if (group && Math.abs(Date.parse(group[0].removed ?? "") - Date.parse(photo.removed ?? "")) <= TOGETHER_MS) {
-      group.push(photo);
-    } else {
-      groups.push([photo]);
-      latest.set(key, groups[groups.length - 1]);
-    }
-  }
-  return groups;
-}
 
 /**
  * The file name of an edit is made of its recipe, which means nothing to most people.
@@ -58,11 +30,12 @@ function labelOf({ name, is_edit: isEdit, edit_of: original }) {
  * @param {Photo} photo
  */
 function enlarge(photo) {
-  const api = albumApi(photo.album_id);
-  const picture = h("img", { class: "trash-large", src: api.picture("large", photo), alt: labelOf(photo) });
+  const api = albumApi(photo.album_ids[0]);
+  const { hash } = photo;
+  const picture = h("img", { class: "trash-large", src: api.picture("large", { hash }), alt: labelOf(photo) });
 
   // Without its original on this computer, a photo still has its preview.
-  picture.addEventListener("error", () => (picture.src = api.picture("small", photo)), { once: true });
+  picture.addEventListener("error", () => (picture.src = api.picture("small", { hash })), { once: true });
   dialog({ title: labelOf(photo), body: picture });
 }
 
@@ -75,7 +48,7 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
   let wantedCount = PHOTOS_AT_ONCE;
   /** @type {Photo[]} */
   let loaded = [];
-  /** @type {Photo[][]} */
+  /** @type {Photo[]} */
   let drawn = [];
 
   const showMore = () => {
@@ -91,7 +64,7 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
     const where = moved ? t("Now in {album}", { album: shownIn ?? "" }) : shownIn && t("Still in {album}", { album: shownIn });
     const content = [
       photo.may_restore && h("input", { type: "checkbox" }),
-      thumbnail(albumApi(photo.album_id), photo),
+      thumbnail(albumApi(photo.album_ids[0]), { hash: photo.hash }),
       h("bdi", null, labelOf(photo)),
       album && h("small", { class: "muted", dir: "auto" }, t("From {album}", { album })),
       h("small", { class: "muted" }, byText(photo.removed_by, me), photo.removed && `, ${ago(photo.removed)}`),
@@ -113,7 +86,7 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
 
       if (part.photos.length < limit || photos.length >= wantedCount) {
         loaded = photos;
-        return part.albums;
+        return part;
       }
     }
   }
@@ -121,10 +94,10 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
   /** @type {(total: number, albums: {id: string, name: string}[]) => void} */
   function draw(total, albums) {
     const names = new Map(only ? [] : albums.map(({ id, name }) => [id, name]));
-    const albumsOf = (/** @type {Photo[]} */ group) => listed(group.flatMap((photo) => names.get(photo.album_id) ?? []));
+    const albumsOf = (/** @type {Photo} */ photo) => listed(photo.album_ids.flatMap((id) => names.get(id) ?? []).sort());
 
-    drawn = removedTogether(loaded);
-    fillList(grid, drawn.map((group) => ({ ...group[0], album: albumsOf(group) })), tile);
+    drawn = loaded;
+    fillList(grid, drawn.map((photo) => ({ ...photo, album: albumsOf(photo) })), tile);
     more.hidden = loaded.length >= total;
   }
 
@@ -135,12 +108,10 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
     element: h("div", { class: "column trash-photos" }, grid, more),
     load,
     draw,
-    /** How many of the loaded entries are shown by the tile of another one. */
-    foldedCount: () => loaded.length - removedTogether(loaded).length,
     clear: () => void (loaded = []),
     chosen: () => boxes().flatMap((box, index) => (box?.checked ? drawn[index] : [])),
     chooseAll: (/** @type {boolean} */ checked) => boxes().forEach((box) => box && (box.checked = checked)),
     /** What the page calls each photo, by its hash. */
-    labels: () => new Map(drawn.map(([photo]) => [photo.hash, labelOf(photo)])),
+    labels: () => new Map(drawn.map((photo) => [photo.hash, labelOf(photo)])),
   };
 }

@@ -1,6 +1,6 @@
 // Deleting for good, and the list of such deletions with how far each has come.
 
-import { albumApi } from "../core/api.js";
+import { albumApi, allAlbums } from "../core/api.js";
 import { confirm } from "../core/dialogs.js";
 import { button, fillList, h } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
@@ -12,7 +12,6 @@ import { ago, listed } from "../core/text.js";
 
 /** @typedef {{user: string, label: string | null, state: string}} Device */
 /** @typedef {import("./view.js").TrashedAlbum} TrashedAlbum */
-/** @typedef {{api: import("../core/api.js").Api, images: import("../core/types.js").ImageId[] | null}} Group Null stands for all of an album's trash. */
 
 const NAMES_SHOWN = 3;
 const IN_ALBUM_SHOWN = 20;
@@ -45,72 +44,30 @@ function outOfReachTexts({ former_vaults: vaults = [], successions = [] }) {
 /** @param {string} text */
 const problemLine = (text) => h("p", { class: "problem" }, text);
 
-/**
- * Asks each album what it would delete, and puts the answers together as if there were one album.
- * @param {Group[]} groups
- */
-async function loadQuestion(groups) {
-  const parts = [];
-  for (const group of groups) {
-    const answer = await group.api.run("purge", {}, group.images);
-    if (answer.fingerprint) parts.push({ ...group, answer });
-  }
-
-  const answers = parts.map(({ answer }) => answer);
-  const question = {
-    images: answers.flatMap((answer) => answer.images),
-    last_copies: answers.reduce((sum, answer) => sum + answer.last_copies, 0),
-    overruled: answers.flatMap((answer) => answer.overruled ?? []),
-    set_aside_by: answers.flatMap((answer) => answer.set_aside_by ?? []),
-    also_in: answers.flatMap((answer) => answer.also_in ?? []),
-    former_vaults: answers.flatMap((answer) => answer.former_vaults ?? []),
-    successions: answers.flatMap((answer) => answer.successions ?? []),
-  };
-  return { parts, question };
-}
-
-/**
- * Deletes what one question has listed for each album. If an album fails, the others are still done.
- * @param {(Group & {answer: {fingerprint: string, album: string}})[]} parts
- */
-async function purgeEach(parts) {
-  /** @type {{left: number, done: number, commands: string[], failed: object[], still_shown: unknown[]}} */
-  const whole = { left: 0, done: 0, commands: [], failed: [], still_shown: [] };
-
-  for (const { api, images, answer } of parts) {
-    try {
-      const reply = await api.run("purge", { consent: { listed: answer.fingerprint } }, images);
-      whole.done += reply.purged.length;
-      whole.left += reply.left;
-      whole.commands.unshift(...reply.commands);
-      whole.still_shown.push(...(reply.still_shown ?? []));
-    } catch (error) {
-      if (parts.length === 1) throw error;
-      const { code, message } = /** @type {import("../core/api.js").ApiError} */ (error);
-      whole.failed.push({ name: answer.album, code, message });
-    }
-  }
-  return whole;
-}
-
 /** @type {(albums: TrashedAlbum[], labels: Map<string, string>) => Promise<unknown>} */
 export function emptyTrash(albums, labels) {
-  const groups = albums.map(({ id }) => ({ api: albumApi(id), images: null }));
   const hasMoved = albums.some(({ moved }) => moved > 0);
-  return deleteForGood(groups, labels, hasMoved ? t("That includes the traces of moved photos. They stay in the albums that they were moved to.") : "");
+  const remark = hasMoved ? t("That includes the traces of moved photos. They stay in the albums that they were moved to.") : "";
+  return deleteForGood({ albums: albums.map(({ id }) => id) }, null, labels, remark);
 }
 
 /**
  * Asks, then deletes exactly the files that the question has listed.
- * @param {Group[]} groups
+ * @param {object} fields They say in which trashes.
+ * @param {import("../core/types.js").ImageId[] | null} photos Null stands for all that is in these.
  * @param {Map<string, string>} labels What the page calls the photos, by their hashes.
  * @param {string} [remark] A further line of the question.
  */
-export async function deleteForGood(groups, labels, remark) {
-  const loaded = await loadQuestion(groups).catch(showError);
-  if (!loaded) return;
-  const { parts, question } = loaded;
-  if (!parts.length) return toast(t("Nothing here can be deleted by you: others added it, or the album still needs it"));
+export async function deleteForGood(fields, photos, labels, remark) {
+  /** @type {(more?: object) => Promise<import("../core/types.js").ChangedPhotos>} */
+  const purge = (more) => /** @type {Promise<any>} */ (allAlbums.run("purge", { ...fields, ...more }, photos));
+  const facts = await purge().catch(showError);
+  if (!facts) return;
+
+  const asked = facts.albums.filter((album) => album.fingerprint);
+  if (!asked.length) return toast(t("Nothing here can be deleted by you: others added it, or the album still needs it"));
+  const files = /** @type {import("../../replies.js").PurgedImage[]} */ (/** @type {unknown} */ (facts.images));
+  const question = { overruled: [], set_aside_by: [], also_in: [], last_copies: 0, ...facts, images: [...new Map([...files].sort((one, other) => Number(one.in_album) - Number(other.in_album)).map((file) => [file.hash, file])).values()] };
 
   // What is still in the album keeps the name under which the user finds it there.
   for (const image of question.images.filter(({ in_album: inAlbum }) => !inAlbum)) {
@@ -154,10 +111,12 @@ export async function deleteForGood(groups, labels, remark) {
   ];
   const title = tn(question.images.length, "Delete {n} photo permanently?", "Delete {n} photos permanently?");
   if (!(await confirm({ title, text, yes: t("Delete permanently"), danger: true }))) return;
-  const doneText = (/** @type {{done: number, left: number}} */ { done, left }) =>
-    tn(done, "Deleted {n} photo permanently", "Deleted {n} photos permanently") +
-    (left ? ` · ${t("{n} left: others added them, or the album still needs them", { n: left })}` : "");
-  await change(parts[0].api, purgeEach(parts), doneText);
+
+  // An album that has refused the question is asked again, so that the message says what is not deleted.
+  const consents = Object.fromEntries(asked.map(({ id, fingerprint }) => [id, fingerprint]));
+  await change(allAlbums, purge({ listed: consents }), ({ done, left_in_trash: left }) =>
+    tn(done, "Deleted {n} photo permanently", "Deleted {n} photos permanently") + (left ? ` · ${t("{n} left: others added them, or the album still needs them", { n: left })}` : ""),
+  );
 }
 
 /**

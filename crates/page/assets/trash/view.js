@@ -1,7 +1,7 @@
 // The trash: deleted albums, files that are set aside, and the removed photos of all albums, each with Restore.
 // At `#/trash/ID`, and at `#/album/ID/trash`, it shows only what belongs to that album.
 
-import { home } from "../core/api.js";
+import { albumApi, allAlbums, home } from "../core/api.js";
 import { button, emptyState, fill, h, useStyle } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
 import { number, t, tn } from "../core/language.js";
@@ -43,7 +43,7 @@ export async function show(root, { api, me, parts, signal }) {
   const reload = () => load().catch(showError);
   const photos = photoGrid({ only, moved: false, label: t("Removed photos"), me, signal }, reload);
   const moved = photoGrid({ only, moved: true, label: t("Moved photos"), me, signal }, reload);
-  const bar = choiceBar([photos, moved], reload, signal);
+  const bar = choiceBar(only ? albumApi(only) : allAlbums, [photos, moved], reload, signal);
   const albums = deletedAlbums(reload);
   const setAside = setAsideFiles(reload, signal);
   const purges = purgeList(me, reload, signal);
@@ -79,12 +79,12 @@ export async function show(root, { api, me, parts, signal }) {
     filter.hidden = !only && offered.length < 2;
   }
 
-  function drawPhotos() {
+  /** @param {import("../../replies.js").TrashContents} contents */
+  function drawPhotos({ removed: total, moved: movedTotal }) {
     const filled = shown.filter(isFilled);
-    const total = filled.reduce((sum, album) => sum + album.removed, 0);
     const isChangeable = filled.some(mayChange);
     const rights = isChangeable ? "" : t("Only members who can add and edit can restore them.");
-    fill(summary, total > 0 && `${tn(total - photos.foldedCount(), "{n} photo", "{n} photos")} · ${howLongText(filled)} ${rights}`);
+    fill(summary, total > 0 && `${tn(total, "{n} photo", "{n} photos")} · ${howLongText(filled)} ${rights}`);
     const editCount = filled.reduce((sum, album) => sum + album.earlier_edits, 0);
     fill(editsLine, editCount > 0 && tn(editCount, "{n} earlier edit", "{n} earlier edits"));
     editsLine.hidden = !editCount;
@@ -92,7 +92,6 @@ export async function show(root, { api, me, parts, signal }) {
     forAll.hidden = !isChangeable;
     photos.draw(total, shown);
 
-    const movedTotal = shown.reduce((sum, album) => sum + album.moved, 0);
     fill(movedCount, tn(movedTotal, "{n} photo was moved to another album", "{n} photos were moved to other albums"));
     movedSection.hidden = !movedTotal;
     moved.draw(movedTotal, shown);
@@ -103,11 +102,11 @@ export async function show(root, { api, me, parts, signal }) {
 
   async function load() {
     const thisLoad = ++lastLoad;
-    const [trashes, known] = await Promise.all([photos.load(), home.get("api/home", {}, signal), movedSection.open ? moved.load() : moved.clear()]);
+    const [contents, known] = await Promise.all([photos.load(), home.get("api/home", {}, signal), movedSection.open ? moved.load() : moved.clear()]);
     if (thisLoad !== lastLoad) return;
 
     const cards = new Map(known.albums.map((card) => [card.id, card]));
-    const all = trashes.flatMap((album) => {
+    const all = contents.albums.flatMap((album) => {
       const card = cards.get(album.id);
       return card ? [{ ...album, card }] : [];
     });
@@ -115,7 +114,7 @@ export async function show(root, { api, me, parts, signal }) {
     shown = wanted.filter((album) => only || !album.card.deleted);
 
     drawFilter(all);
-    drawPhotos();
+    drawPhotos(contents);
     albums.draw(wanted.filter((album) => album.card.deleted));
     isEmptyOfAlbums = photosSection.hidden && albums.element.hidden;
 

@@ -127,8 +127,7 @@ export function makeBars(actions) {
     comments.hidden = stars.element.hidden && !(tile && me.may_comment);
     comments.ariaLabel = comments.title = said ? tn(said, "{n} comment", "{n} comments") : t("Comment");
     fill(comments, icon("comment"), said || null);
-    // Among all photos the heart may have been given in another album than that of the details.
-    stars.show(tile?.is_favourite ? FAVOURITE : (image?.rating?.mine ?? null));
+    stars.show(image?.rating ? image.rating.mine : tile?.is_favourite ? FAVOURITE : null);
   }
 
   return { element, player, draw };

@@ -1,5 +1,6 @@
 // What is known about an image: when, where and with what it was taken, its file, who added it, and where it is safe.
 
+import { albumApi } from "../core/api.js";
 import { ask } from "../core/dialogs.js";
 import { button, h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
@@ -102,13 +103,18 @@ export function factSection(subject, signal, onOverruled) {
   const redraw = redrawer(list);
   /** @type {Camera | null} */
   let camera = null;
+  /** What the album says whose place counts. @type {Camera | null} */
+  let placed = null;
   /** @type {import("./holders.js").Holders | null} */
   let holders = null;
   /** @type {import("./image.js").Details} */
   let details;
 
+  const albumOfPlace = () => (details.elsewhere?.place_album_id ? albumApi(details.elsewhere.place_album_id) : api);
+
   function rows() {
-    const { image, is_date_mended: isMended, isDateFromElsewhere } = details;
+    const { image, is_date_mended: isMended } = details;
+    const isDateFromElsewhere = details.elsewhere?.is_date;
     const dateSource = camera && !isDateFromElsewhere ? sourceText(camera.taken_from) : (isMended || isDateFromElsewhere) && t("set by a member");
     const { width, height } = tileOf(image);
     const pixels = width && height && `${width} × ${height}`;
@@ -119,7 +125,7 @@ export function factSection(subject, signal, onOverruled) {
     const restored = image.restored_by && t("Restored by {who}", { who: nameOf(image.restored_by) });
     return [
       fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), dateSource)]),
-      camera?.place && placeFact(api, camera.place, sourceText(camera.place_from)),
+      placed?.place && placeFact(albumOfPlace(), placed.place, sourceText(placed.place_from)),
       camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? t("Camera"), [camera.lens, exposure]),
       fact("photo", image.name, [file, turned, image.damaged && t("The file is damaged")], isMember(me, "contributor") && renameButton),
       image.author && fact("invite", t("Added by {who}", { who: details.guest ?? nameOf(image.author) }), [image.added && ago(image.added), restored]),
@@ -128,12 +134,13 @@ export function factSection(subject, signal, onOverruled) {
     ];
   }
 
-  const draw = () => redraw([details, camera, holders?.local, holders?.lost, holders?.verdict, holders?.vaults, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
+  const draw = () => redraw([details, camera, placed, holders?.local, holders?.lost, holders?.verdict, holders?.vaults, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
 
   async function loadMore() {
     const { image } = details;
     const info = api.run("info", {}, [image], { signal });
-    [camera, holders] = await Promise.all([info, loadHolders(api, image, signal)]);
+    const place = albumOfPlace() === api ? info : albumOfPlace().run("info", {}, [image], { signal });
+    [camera, placed, holders] = await Promise.all([info, place, loadHolders(api, image, signal)]);
     onOverruled((await info).overruled ?? []);
     draw();
   }

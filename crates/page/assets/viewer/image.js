@@ -14,7 +14,7 @@ import { isAtLeast } from "../core/rights.js";
  * @typedef {Pick<ImageEntry, "hash" | "name" | "width" | "height" | "taken"> & Partial<ImageEntry>} Entry
  */
 
-/** @typedef {{image: Entry} & Partial<Omit<ImageDetails, "image">> & {isDateFromElsewhere?: boolean}} Details The answer of `api/image/HASH`. */
+/** @typedef {{image: Entry} & Partial<Omit<ImageDetails, "image">>} Details The answer of `api/image/HASH`. */
 
 /**
  * The tile of a file that has none in the timeline, because it lies beneath the top of its stack.
@@ -45,21 +45,6 @@ export function shownTileOf(entry) {
  */
 export function pictureUrl(api, size, tile, query) {
   return api.url(`${size}/${(tile.shows ?? tile).hash}`, { turn: turnInAddress(tile), ...query });
-}
-
-/**
- * Details come from one album. Among all photos, this gives them the turn and the date that the file's tile has there.
- * @param {Details} details
- * @param {Tile | null | undefined} tile
- * @returns {Details}
- */
-export function withFactsOf(details, tile) {
-  if (!tile?.album_ids) return details;
-
-  const { turn, taken, album_ids: albumIds } = tile;
-  const further = 360 + turn - (details.image.turn ?? 0);
-  const source = details.source && { ...details.source, turn: ((details.source.turn ?? 0) + further) % 360, album_ids: albumIds };
-  return { ...details, image: { ...details.image, turn, taken }, source, isDateFromElsewhere: taken !== details.image.taken };
 }
 
 /** Differs between two tiles if their pictures do. @param {Tile} tile */

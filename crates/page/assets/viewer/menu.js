@@ -25,6 +25,12 @@ const UNFOLDED_MAX = 7;
 export const mayEdit = (me, { kind }) => isMember(me, "contributor") && (kind === "photo" || kind === "clip");
 
 /**
+ * For a file beneath the top of its stack, which has no tile of the node.
+ * @type {(me: import("./image.js").Me, image: import("./image.js").Entry) => boolean}
+ */
+const isProtected = (me, { author, restored_by: restorer }) => !isMember(me, "curator") && (restorer ?? author) !== me.user;
+
+/**
  * The timeline's actions, and those that only make sense for one image.
  * @param {import("./talk.js").Subject} subject
  * @param {import("./image.js").Tile} tile
@@ -33,7 +39,7 @@ export const mayEdit = (me, { kind }) => isMember(me, "contributor") && (kind ==
  */
 export function imageActions(subject, tile, details) {
   const { api, me } = subject;
-  const image = { ...tile, ...subject.image(), ...(details && { author: details.image.author, restored_by: details.image.restored_by }) };
+  const image = { ...tile, ...subject.image(), ...(details && !tile.author && { is_protected: isProtected(me, details.image) }) };
   // The editor does all that the filter does.
   const shared = actionsFor({ api, me, images: [image] }).filter(({ id }) => id !== "filter");
   if (me.guest) return shared;

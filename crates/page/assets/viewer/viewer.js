@@ -1,17 +1,17 @@
 // The viewer: one image of the timeline on the whole screen.
 
-import { inAlbumOf, loadTiles } from "../all/albums.js";
+import { inAlbumOf } from "../all/albums.js";
 import { ApiError, allAlbums } from "../core/api.js";
 import { fill, h, icon, useStyle } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent, onNews, onReconnect } from "../core/news.js";
-import { FAVOURITE, rate, setHeart } from "../timeline/actions.js";
+import { rate, setHeart } from "../timeline/actions.js";
 import { fading, makeBars } from "./bars.js";
 import { compareSlider, useCompareStyle } from "./compare.js";
 import { followGestures } from "./gestures.js";
-import { isMember, pictureKey, shownTileOf, tileOf, withFactsOf } from "./image.js";
+import { isMember, pictureKey, shownTileOf, tileOf } from "./image.js";
 import { followKeys } from "./keys.js";
 import { imageActions, mayEdit, shortMenu } from "./menu.js";
 import { Panel } from "./panel.js";
@@ -257,15 +257,14 @@ class Viewer {
       const peeks = hash === this.#peeked;
       const isListed = top?.hash === hash && !peeks;
       const { api, me } = inAlbumOf(this.#options, top);
-      const beneath = isListed ? null : await api.get(`api/image/${hash}`).catch(nullIfNotFound);
-      const [inLibrary] = beneath && top?.album_ids ? await loadTiles(allAlbums, [beneath.image]) : [];
+      const beneath = isListed ? null : await (top?.album_ids ? allAlbums : api).get(`api/image/${hash}`).catch(nullIfNotFound);
       // The user went on meanwhile, by the places of the list as it was.
       if (move !== this.#moves || hash !== this.#hash) return void (this.#life.signal.aborted || this.#locate());
       this.#offset = offset ?? Math.ceil(this.#offset) - 0.5;
       this.#options = { ...this.#options, api, me };
       this.#top = top?.hash ?? hash;
-      const unlisted = beneath && (peeks ? tileOf : shownTileOf)(withFactsOf(beneath, inLibrary).image);
-      const tile = isListed ? top : unlisted && { ...unlisted, album_ids: (top ?? this.#tile)?.album_ids, is_favourite: inLibrary?.is_favourite };
+      const unlisted = beneath && (peeks ? tileOf : shownTileOf)(beneath.image);
+      const tile = isListed ? top : unlisted && { ...unlisted, album_ids: (top ?? this.#tile)?.album_ids };
       if (tile) this.#update(tile);
       else this.#showGone();
     } catch (error) {
@@ -351,9 +350,10 @@ class Viewer {
   async #loadDetails() {
     const [hash, load] = [this.#tile?.hash, ++this.#detailLoads];
     if (!hash || hash === this.#leaving) return;
-    const details = await this.#options.api.get(`api/image/${hash}`).catch(nullIfNotFound);
+    const details = await (this.#tile?.album_ids ? allAlbums : this.#options.api).get(`api/image/${hash}`).catch(nullIfNotFound);
     if (!details || load !== this.#detailLoads || hash !== this.#tile?.hash) return;
-    this.#details = withFactsOf(details, this.#tile);
+    // A picture's address says whether it is seen among all photos.
+    this.#details = { ...details, source: details.source && Object.assign(details.source, { album_ids: this.#tile?.album_ids }) };
     this.#panel.show(this.#details);
     this.#drawComparison();
     this.#drawBars();
@@ -455,11 +455,7 @@ class Viewer {
     const [{ api, me }, tile] = [this.#options, this.#tile];
     if (!tile || !isMember(me, "viewer")) return;
     const { image, reload } = this.#subject(tile);
-    if (this.#details?.image.rating) this.#details.image.rating.mine = stars;
-    tile.is_favourite = stars === FAVOURITE;
-    this.#drawBars();
-    await rate({ api, me, images: [{ ...tile, ...image() }] }, stars);
-    await reload();
+    if (await rate({ api, me, images: [{ ...tile, ...image() }] }, stars)) await reload();
   }
 
   /** @param {boolean} isOn */
@@ -468,8 +464,7 @@ class Viewer {
     if (!tile) return;
 
     const { image, reload } = this.#subject(tile);
-    if (await setHeart({ api, me, images: [{ ...tile, ...image() }] }, isOn)) tile.is_favourite = isOn;
-    await reload();
+    if (await setHeart({ api, me, images: [{ ...tile, ...image() }] }, isOn)) await reload();
   }
 
   #share() {

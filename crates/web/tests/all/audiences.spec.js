@@ -306,7 +306,7 @@ test("a new photo that is made of another one asks about what another album hide
 });
 
 test("a photo that was removed from two albums together is one photo in the trash", async ({ library: { user, camera, family }, page, open }) => {
-  for (const album of [camera, family]) await album.run(user, "remove-image", "a.jpg");
+  await user.run("remove-image", "a.jpg", "--all-albums");
   await open(user, "#/trash");
   await page.getByRole("checkbox", { name: /^a\.jpg/ }).check();
   await expect(page.getByText(/From (Camera and Family|Family and Camera)/)).toBeVisible();

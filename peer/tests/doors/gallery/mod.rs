@@ -27,6 +27,7 @@ mod library;
 mod moving;
 mod page_commands;
 mod pairing;
+mod photos;
 mod pictures;
 mod service;
 mod stacks;

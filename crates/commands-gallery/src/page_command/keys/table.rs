@@ -1,6 +1,7 @@
 //! The keys that browsers get of each type of reply. A key or a type that is not listed here stays on this computer.
 
 use super::{GivenKeys, question, reply};
+use crate::page_command::ChangedPhotos;
 use crate::web::browse::{MonthCounts, TilePage};
 use crate::web::change_report::ChangeReport;
 use crate::web::page_find::{HitList, MapMarks, PlaceOverview};
@@ -88,9 +89,10 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     )
     .visitor_details("overruled carried_by")
     .full_details("recoverable"),
-    reply::<ImageDetails>("album image source versions ratings others names is_date_mended guest"),
+    reply::<ImageDetails>("album image source versions ratings others names is_date_mended guest elsewhere"),
+    reply::<ChangedPhotos>("done first_name albums commands failed last_copies left_in_trash"),
     reply::<ChangeReport>(
-        "album done did commands already failed images replacement_seen_by effect lacks_originals",
+        "album done did commands already failed images replacement_seen_by effect lacks_originals without_copy",
     )
     .visitor_details(
         "later_work nobody_found same_file_as edited links_of_others public_links unchanged hint",
@@ -225,7 +227,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     // The trash.
     reply::<TrashList>("album images offset total expires_after")
         .full_details("overruled inherited earlier_edits"),
-    reply::<TrashContents>("photos albums"),
+    reply::<TrashContents>("photos removed moved albums"),
     reply::<RestoredImages>("album restored"),
     question::<PurgeQuestion>("album images last_copies delay fingerprint")
         .visitor_details("successions former_vaults overruled")

@@ -9,10 +9,11 @@ use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
 
 use super::TimelineView;
+use commands_albums::images::remove_image::may_remove;
 use commands_core::common::recoverable::Recoverable;
 use commands_core::outsiders::{OutgoingPhoto, Outside};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::{Meant, Shelf};
+use commands_core::selection::all_albums::{Meant, Shelf, own_entry};
 
 /// How long a page may read the lengths of its films. Those that are left are read for a later page.
 const FILM_READING_TIME: Duration = Duration::from_millis(100);
@@ -90,6 +91,9 @@ pub struct Tile {
     pub lost: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_new: bool,
+    /// Whether the user may remove it from none of its albums. Guests are not told.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_protected: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -167,11 +171,7 @@ impl Tiles {
 
     fn tiles(&self, shelf: &Shelf<'_>, files: &mut dyn Iterator<Item = BlobHash>) -> Vec<Tile> {
         let (albums, timelines, new_files) = (&shelf.albums, shelf.timelines(), self.view.new_files(shelf));
-        // A tile is of the first album in which its file lies beneath no other.
-        let entry_of = |file: BlobHash| {
-            let entries = node::find::scope::entries_of(albums, &file).into_iter();
-            entries.min_by_key(|(at, _)| timelines[*at].stacks().is_beneath(&file))
-        };
+        let entry_of = |file: BlobHash| own_entry(shelf.node, albums, &file);
         let shelved: Vec<_> = files.take(self.limit).filter_map(entry_of).collect();
         let places: Vec<_> = shelved.iter().map(|(at, view)| (*at, view.image.hash)).collect();
         let mut custodies = BTreeMap::new();
@@ -194,7 +194,13 @@ impl Tiles {
             // Among all photos a tile counts the comments of every album that has its photo.
             let comments: usize = shelf.photo(file).holders().map(|album| album.comments(&file).len()).sum();
 
+            let is_removable_from = |album: &Album| {
+                album.images_of_blob(&file).iter().any(|view| may_remove(shelf.node, album, view))
+            };
+
             let tile = Tile {
+                is_protected: self.view.guest.is_none()
+                    && !shelf.photo(file).holders().any(is_removable_from),
                 comments: (comments > 0).then_some(comments as u32),
                 is_new: new_files.contains(&file),
                 copies,

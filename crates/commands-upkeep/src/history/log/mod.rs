@@ -9,6 +9,7 @@ mod graph;
 use crdt::history;
 
 use self::graph::{CausalGraph, NodeLabel};
+use crate::history::last_change::undoable_by_user;
 use commands_core::changes::arrivals::{fill_arrival_times, time_text};
 use commands_core::changes::effects::{LogEntry, effects_text, inherited_text, merge_text};
 use commands_core::changes::history_reader::{HistoryReader, find_past_image};
@@ -90,6 +91,9 @@ pub struct History {
     /// The ids of the entries by which a computer has merged edits.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub merges: BTreeSet<String>,
+    /// For the gallery: the ids of the entries at which it offers Undo.
+    #[serde(skip)]
+    pub undoable: BTreeSet<String>,
     /// With `--graph`: how the entries build on each other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub graph: Option<CausalGraph>,
@@ -199,6 +203,11 @@ impl Log {
             commands.iter().zip(&entries).filter(|(command, entry)| reader.is_inherited(command, entry));
         let inherited: BTreeSet<String> = carrying.map(|(_, entry)| entry.id.clone()).collect();
 
+        let may_undo = undoable_by_user(node, album);
+        let undoable = commands.iter().zip(&entries).filter(|(command, entry)| may_undo(command, entry));
+        let undoable =
+            undoable.map(|(_, entry)| entry.id.clone()).filter(|id| !inherited.contains(id)).collect();
+
         let merging = commands.iter().filter(|command| album.is_merge(&command.id));
         let merges = merging.map(|command| command.id.hex()).collect();
 
@@ -224,6 +233,7 @@ impl Log {
             without_original,
             inherited,
             merges,
+            undoable,
             graph,
         };
         Ok(ReadHistory { album: album.id(), history, skipped, new_summaries: reader.take_new_summaries() })

@@ -56,7 +56,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         newest_comments: Vec::new(),
     };
     let photo = TrashedPhoto {
-        album_id: HASH.into(),
+        album_ids: vec![HASH.into()],
+        removals: vec![HASH.into()],
         hash: HASH.into(),
         name: "sea.sepia.jpg".into(),
         is_edit: true,
@@ -75,8 +76,25 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         in_albums: 0,
         kept_for: vec!["bob".into()],
     };
+    let changed = ChangedPhotos {
+        done: 2,
+        first_name: "sea.jpg".into(),
+        undo_in: Some("trip".into()),
+        albums: vec![ChangedInAlbum {
+            id: HASH.into(),
+            name: "trip".into(),
+            photos: 2,
+            ..ChangedInAlbum::default()
+        }],
+        commands: vec![HASH.into()],
+        ..ChangedPhotos::default()
+    };
     vec![
-        ("whole-trash", Reply::new(TrashContents { photos: vec![photo], albums: Vec::new() })),
+        ("changed-photos", Reply::new(changed)),
+        (
+            "whole-trash",
+            Reply::new(TrashContents { photos: vec![photo], removed: 1, moved: 0, albums: Vec::new() }),
+        ),
         ("set-aside-list", Reply::new(SetAsideList { folders: vec![set_aside] })),
         ("contact-sheet", Reply::new(sheet)),
         ("album-cards", Reply::new(cards)),

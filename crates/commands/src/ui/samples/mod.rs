@@ -597,6 +597,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "details",
             Reply::new(ImageDetails {
                 guest: None,
+                elsewhere: None,
                 album: album(),
                 image: images().remove(1),
                 source: images().into_iter().next(),

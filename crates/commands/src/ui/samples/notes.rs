@@ -40,6 +40,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let details = ImageDetails {
         guest: None,
+        elsewhere: None,
         album: "trip".into(),
         image: described,
         others: vec![],

@@ -46,6 +46,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         album: album(),
         images: images(),
         last_copies: 1,
+        last_files: Vec::new(),
         delay,
         fingerprint: HASH.into(),
         remarks: Default::default(),

@@ -168,10 +168,8 @@ fn remarks(names: &[String]) -> Vec<(usize, Request)> {
     for (position, photos) in PLACES {
         let names = photos.iter().map(|photo| names[*photo].clone()).collect();
         let to = Some(position.to_owned());
-        requests.push((
-            ALICE,
-            SetPlace { album: None, names, to, clear: false, select: select(), stacks }.into(),
-        ));
+        requests
+            .push((ALICE, SetPlace { names, to, select: select(), stacks, ..SetPlace::default() }.into()));
     }
     for (member, photo, recipe) in VERSIONS {
         let (name, recipe) = (names[photo].clone(), recipe.into());

@@ -1,0 +1,101 @@
+//! A command that names photos, and no album. The node finds the photos' albums (`parts`), gives the command in each of them, and
+//! answers once (`report`). What it writes is one change, which any undo takes back as a whole.
+//!
+//! The page sends such a command to `albums/all/`. `typed` makes one of a line with `--all-albums`.
+
+mod parts;
+mod report;
+mod typed;
+
+use super::rule::Work;
+use super::uncovering::by_editor;
+use super::{Runner, keys};
+use commands_core::command::Agreed;
+use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
+use commands_core::prelude::*;
+use commands_core::selection::page_image::PageImage;
+
+pub(super) use self::parts::Reach;
+pub use self::report::{ChangedInAlbum, ChangedPhotos};
+pub use self::typed::InAllAlbums;
+
+pub(super) struct PhotoChange {
+    parts: Vec<Part>,
+    /// What is known before the parts run.
+    report: ChangedPhotos,
+}
+
+/// What one album gets of the change.
+struct Part {
+    album: AlbumId,
+    /// The photos that count as changed by it.
+    photos: Vec<PageImage>,
+    work: Work,
+    /// Whether it runs only so that the album says why it refuses.
+    is_refused: bool,
+}
+
+impl Part {
+    fn request(&self) -> Option<&Request> {
+        match &self.work {
+            Work::Request(request) => Some(request),
+            Work::Change(change) => Some(&change.request),
+            _ => None,
+        }
+    }
+
+    async fn uncovered(&self, node: &Handle) -> Result<Vec<UncoveredPhoto>> {
+        if let Work::Change(change) = &self.work
+            && let Some(wish) = change.filter_wish.clone()
+        {
+            return by_editor(node, Some(self.album.hex()), wish).await;
+        }
+        let Some(request) = self.request().cloned() else { return Ok(Vec::new()) };
+        node.read_snapshot(move |node| uncovered_by_request(&request, node)).await
+    }
+}
+
+impl PhotoChange {
+    pub(super) fn access(&self) -> Access {
+        self.parts.iter().map(|part| part.work.access()).max().unwrap_or(Access::Visitor)
+    }
+
+    /// An album that refuses does not stop the others. It fails only if all do.
+    pub(super) async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
+        let Self { parts, mut report } = self;
+
+        // One question about all albums comes before any of them is changed.
+        let mut uncovered = Vec::new();
+        for part in &parts {
+            uncovered.push(part.uncovered(runner.node).await?);
+        }
+        if let Some(request) = parts.iter().find_map(Part::request) {
+            require_consent(&runner.with_consent(request.clone()), uncovered.concat())?;
+        }
+
+        let node = if parts.len() > 1 { runner.node.for_one_change() } else { runner.node.clone() };
+        let mut first_failure = None;
+        for (Part { album, photos, work, .. }, uncovered) in parts.into_iter().zip(uncovered) {
+            let agreed = Agreed { uncovering: Consent::to(&uncovered), ..runner.agreed.clone() };
+            let runner = Runner { node: &node, agreed, ..*runner };
+            let result = match work {
+                Work::Change(change) => Box::pin(change.run(&runner)).await,
+                Work::Request(request) => runner.carry_out(request).await,
+                _ => continue,
+            };
+
+            match result.or_else(|failure| keys::facts_for_page(&failure).ok_or(failure)) {
+                Ok(reply) => report.add(album, &photos, reply),
+                Err(failure) => {
+                    report.add_failure(album, &photos, &failure);
+                    first_failure.get_or_insert(failure);
+                }
+            }
+        }
+
+        match first_failure {
+            Some(failure) if report.replies.is_empty() => Err(failure),
+            _ => Ok(Reply::new(report)),
+        }
+    }
+}
