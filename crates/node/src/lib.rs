@@ -144,7 +144,7 @@ fn explain_home_error(error: &HomeError) -> Failure {
 }
 
 /// The failure if the home's database cannot be read.
-fn explain_read_error(error: store::ReadError) -> Failure {
+pub fn explain_read_error(error: store::ReadError) -> Failure {
     Failure::new(Code::Damaged, error.to_string(), "`calotype fsck` repairs it, and keeps the damaged one")
 }
 

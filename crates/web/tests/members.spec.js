@@ -66,6 +66,37 @@ test("photos that only a member has are named and fetched before the removal", a
   expect(await bobs()).toMatchObject([{ local: true }]);
 });
 
+test("a member whose removal has come without its history is shown as paused", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 0, members: { bob: "contributor", carol: "viewer" } });
+  await album.sync();
+  await bob.stop();
+  await album.run(alice, "say", "this keeps the removal out of his copy");
+  await album.run(alice, "remove-user", "carol", "--yes");
+  await alice.stop();
+  await bob.start();
+
+  await expect.poll(async () => (await album.run(bob, "members")).paused).toEqual(["carol"]);
+  await open(bob, `#/album/${album.id}/members`);
+  await expect(page.getByText("is paused, and gets nothing")).toContainText("carol");
+  await checkAccessible(page);
+
+  await alice.start();
+  await expect(page.getByText("is paused, and gets nothing")).toHaveCount(0);
+});
+
+test("who leaves an album is told which of their own photos go", async ({ page, open, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "contributor" } });
+  await album.run(bob, "add-image", ...(await makePhotos([{ name: "mine.jpg" }])));
+  await album.sync();
+
+  await open(bob, "#/albums");
+  await page.getByRole("button", { name: `More for ${album.name}` }).click();
+  await page.getByRole("menuitem", { name: "Leave the album" }).click();
+  await expect(page.getByText("You added these yourself")).toHaveText(/back: \W*mine\.jpg\W*$/);
+  await page.getByRole("button", { name: "Leave the album" }).click();
+  await expect(page.getByText("You have left")).toBeVisible();
+});
+
 test("members are shown by the names that they choose, and nobody passes for another", async ({ page, open, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: 1, members: { bob: "viewer" } });
   const names = page.getByRole("list", { name: "Members" }).locator("strong");

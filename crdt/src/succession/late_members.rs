@@ -14,14 +14,18 @@ use crate::member_ops::RoleChange;
 impl Album {
     /// The removals that keep somebody out of this album. It reads the whole history.
     pub fn standing_removals(&self) -> Vec<RoleChange> {
-        let is_valid = |change: &RoleChange| self.is_valid(&change.op) == Some(true);
-        let is_undone = |removal: &RoleChange| {
-            self.grants_to(removal.user).any(|grant| is_valid(&grant) && self.sees(&grant.op, &removal.op))
-        };
-
         let removals =
             self.role_changes().filter(|it| it.is_removal() && self.role_of(&it.user) == Role::None);
-        removals.filter(|it| is_valid(it) && !is_undone(it) && !self.follows_quit(it)).collect()
+        removals
+            .filter(|it| self.is_valid(&it.op) == Some(true) && self.grants_after(it).next().is_none())
+            .collect()
+    }
+
+    /// The valid grants to a removal's user whose authors knew of it.
+    pub fn grants_after(&self, removal: &RoleChange) -> impl Iterator<Item = RoleChange> {
+        let is_later =
+            |grant: &RoleChange| self.is_valid(&grant.op) == Some(true) && self.sees(&grant.op, &removal.op);
+        self.grants_to(removal.user).filter(is_later)
     }
 
     /// Whether a user is out because they have quit, and nobody has lowered their role for another reason.
@@ -43,7 +47,8 @@ impl Album {
         let was_known_to_heir = |removal: &RoleChange| {
             offer.is_some_and(|offer| old.sees(&offer, &removal.op)) && !self.was_brought_along(removal.user)
         };
-        removals.retain(|removal| self.owner() != Some(removal.user) && !was_known_to_heir(removal));
+        removals
+            .retain(|it| self.owner() != Some(it.user) && !old.follows_quit(it) && !was_known_to_heir(it));
 
         let concerned: BTreeSet<UserId> = removals.iter().map(|removal| removal.user).collect();
         for answer in self.role_changes().filter(|it| concerned.contains(&it.user) && it.by != it.user) {

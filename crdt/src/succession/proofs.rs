@@ -5,7 +5,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Roster;
 use super::records::{GENESIS, Record, Statement, continued_album, hand_over_bytes, intro_of};
 use crate::album::Album;
 use crate::fact::{Fact, Role};
@@ -70,29 +69,26 @@ fn with_proofs(grant: &Fact, proofs: &[HandOverProof]) -> Option<String> {
     (joined.len() <= FACT_BYTES_MAX).then_some(joined)
 }
 
-impl Album {
-    /// The part of [`Album::inherit_members`] that a device needs in order to judge this successor's removals: the curators, and
-    /// the proofs. It is an op of its own, so that it is short enough to travel alone. It is empty without proofs.
-    pub fn inherit_curators(
-        &self,
-        old: &Album,
-        roster: &Roster,
-        proofs: &[HandOverProof],
-        at: u64,
-    ) -> Statement {
-        let grants = self.inherit_members(old, roster, at).facts.into_iter();
-        let grants = grants.filter(|fact| matches!(fact, Fact::Grant { .. }));
+impl Statement {
+    /// Takes out of [`Album::inherit_members`] what a device needs in order to judge the successor's removals: the curators, with
+    /// the proofs. That is an op of its own, so that it is short enough to travel alone. It is empty without proofs.
+    pub fn take_curators(&mut self, proofs: &[HandOverProof]) -> Statement {
+        let grants = self.facts.iter().filter(|fact| matches!(fact, Fact::Grant { .. })).cloned();
         let (mut facts, mut others): (Vec<Fact>, Vec<Fact>) =
             grants.partition(|fact| matches!(fact, Fact::Grant { role: Role::Curator, .. }));
 
         // The oldest proofs are left out if there is not room for all.
         let Some(last) = facts.pop().or_else(|| others.pop()) else { return Statement::default() };
-        let Some(last) = (0..proofs.len()).find_map(|first| with_proofs(&last, &proofs[first..])) else {
+        let Some(proved) = (0..proofs.len()).find_map(|first| with_proofs(&last, &proofs[first..])) else {
             return Statement::default();
         };
-        Statement { facts, records: vec![last], removes: Vec::new() }
-    }
 
+        self.facts.retain(|fact| *fact != last && !facts.contains(fact));
+        Statement { facts, records: vec![proved], removes: Vec::new() }
+    }
+}
+
+impl Album {
     /// `None` unless the owner's word stands that the owner of `successor` shall continue this album.
     pub fn prove_hand_over(&self, successor: &Album) -> Option<HandOverProof> {
         let heir = self.heir().filter(|heir| successor.owner() == Some(*heir))?;

@@ -325,6 +325,30 @@ fn a_computer_that_was_off_hears_whom_the_heir_has_left_out() {
 }
 
 #[test]
+fn whom_an_unfinished_run_was_to_leave_out_stays_out_when_the_bare_command_follows() {
+    let world = World::new();
+    let [_, bob, ..] = named(&world);
+
+    // It stops at a slip, before it has written anything to an album.
+    let stopped = bob.run(&["continue-album", "--without", "dave", "--without", "nobody"], "");
+    assert!(stopped.err.contains("no member"), "{stopped:?}");
+
+    assert_eq!(bob.json(&["continue-album"])["albums"][0]["left_out"], json!(["dave"]));
+    assert_that_carol_hears_of_dave(&world);
+}
+
+#[test]
+fn a_curator_is_told_if_her_removal_from_the_old_album_does_not_count_in_the_successor() {
+    let world = World::new();
+    let [_, bob, carol, _] = continued(&world);
+    carol.ok(&["remove-user", "dave"]);
+    bob.ok(&["set-role", "carol", "viewer"]);
+
+    let _peers = start(&world, &["bob", "carol"]);
+    wait_for_status(&carol, "your removal of dave from trip does not count");
+}
+
+#[test]
 fn a_computer_that_was_off_hears_of_a_removal_by_an_heir_whom_it_never_knew() {
     let world = World::new();
     trip_with_curator(&world, &USERS, "carol");

@@ -331,6 +331,41 @@ fn a_member_whose_removal_is_void_shows_that_to_one_who_has_missed_everything() 
 }
 
 #[test]
+fn a_curator_is_told_that_his_removal_is_void() {
+    let world = World::new();
+    trip_with_curator(&world, &["alice", "bob", "carol"], "bob");
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+
+    let alices_peer = alice.up(&[]);
+    alice.ok(&["offline"]);
+    add_photo(&world, &alice, "lake.bmp", 1);
+    alice.ok(&["set-role", "bob", "viewer"]);
+    bob.ok(&["remove-user", "carol"]);
+    end_all(vec![alices_peer]);
+
+    // The central server gets the demotion, but not its past.
+    alice.run(&["sync", "--timeout", "2s"], "");
+    let _bob = bob.up(&[]);
+    wait_for_status(&bob, "your removal of carol from trip may not count");
+
+    let _alice = alice.up(&[]);
+    let warning = "your removal of carol from trip does not count, so they still get its photos";
+    wait_for_status(&bob, warning);
+    for command in ["members", "sync"] {
+        let run = bob.run(&[command], "");
+        assert!(run.err.contains(warning), "{run:?}");
+    }
+    assert_eq!(access_of(&bob)["receipts"], json!([]));
+
+    alice.ok(&["remove-user", "carol"]);
+    wait_for("the warning to end", || access_of(&bob)["void_removals"].is_null().then_some(()));
+
+    // Nobody is warned of a removal that they have undone.
+    alice.ok(&["add-user", "carol"]);
+    assert!(!status_of(&alice).contains("your removal"));
+}
+
+#[test]
 fn two_newcomers_who_have_missed_each_others_invitation_exchange_photos() {
     let world = World::new();
     trip_with_curator(&world, &["alice", "bob"], "bob");

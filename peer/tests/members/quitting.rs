@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::world::set_ups::{files_in, refused};
+use crate::world::terminal::Person;
 use crate::world::{Home, Up, World, bmp, wait_for};
 
 /// The album `trip` with `lake.bmp` on the machines of all users.
@@ -144,4 +145,31 @@ fn a_quit_that_nobody_has_heard_is_left_out_of_backup_and_status() {
     bob.ok(&["backup", "stick"]);
     let status = bob.json(&["status"]);
     assert_eq!((&status["unsafe_images"], &status["set_aside"]), (&json!(0), &json!(1)));
+}
+
+#[test]
+fn the_question_names_the_users_own_originals_and_a_yes_covers_no_others() {
+    let world = World::new();
+    let _peers = lake_for_all(&world, &["alice", "bob"]);
+    let bob = world.home("bob");
+    assert!(!refused(&bob, &["quit-album"], "usage").contains("your own"));
+
+    let mut person = Person::sit(&world, "bob");
+    person.line("");
+    person.types("/quitAlbum\r");
+    person.until("the question", |screen| screen.text(screen.row).ends_with("Type yes:"));
+
+    world.image("hill.bmp", 2);
+    bob.ok(&["add-image", "hill.bmp"]);
+    wait_for("the question to name it", || {
+        refused(&bob, &["quit-album"], "usage")
+            .contains("leaves your own 1 image (hill.bmp) to")
+            .then_some(())
+    });
+    person.does("yes", "more last copies or originals of yours");
+
+    person.types("/quitAlbum\r");
+    person.above("Your own: you added 1 image (hill.bmp)");
+    person.until("the question", |screen| screen.text(screen.row).ends_with("Type yes:"));
+    person.does("yes", "quit trip and freed");
 }

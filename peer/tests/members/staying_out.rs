@@ -86,6 +86,7 @@ fn a_member_who_was_off_sends_nothing_to_the_removed_one_until_she_is_added_agai
         json!([{"user": "carol", "album": "trip", "by": "alice", "owner": "alice"}])
     );
     assert!(!bob.ok(&["members"]).contains("carol"));
+    assert_eq!(bob.json(&["members"])["paused"], json!(["carol"]));
     let synced = bob.run(&["sync", "--timeout", "2s"], "");
     assert!(!synced.out.contains("carol"), "{synced:?}");
 

@@ -52,8 +52,8 @@ pub enum Consent {
     Ask,
     /// What the question with this fingerprint has listed.
     Listed(String),
-    /// That at most this many last copies leave the album.
-    LastCopies(u64),
+    /// That a quit takes at most this many last copies out of the album, and leaves so many of the user's originals to others.
+    Quit { last_copies: usize, own_originals: usize },
     /// Whatever it comes to.
     All,
 }
@@ -68,7 +68,10 @@ impl Consent {
         match (self, needed) {
             (Consent::All, _) => true,
             (Consent::Listed(given), Consent::Listed(needed)) => given == needed,
-            (Consent::LastCopies(given), Consent::LastCopies(needed)) => given >= needed,
+            (
+                Consent::Quit { last_copies, own_originals },
+                Consent::Quit { last_copies: last, own_originals: own },
+            ) => last_copies >= last && own_originals >= own,
             _ => false,
         }
     }

@@ -1,5 +1,6 @@
 //! The receipt of a removal or a revocation: on how many of the members' computers it has taken effect, and which have not heard.
 
+use engine::RemovalEffect;
 use node::access::shut_out::{Progress, Subject};
 use node::albums::{Gap, Inventory};
 use tokio::time::{Instant, sleep};
@@ -121,6 +122,43 @@ impl ShutOutReceipt {
     pub fn add_to(&self, page: &mut Page) {
         page.out += &format!("{}\n", self.line());
         page.notes.extend(self.advice().map(|advice| format!("{advice}; \0/status shows who has heard\n")));
+    }
+}
+
+/// What stands in place of the receipt if a removal does not count, or may not.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct VoidRemoval {
+    pub who: String,
+    pub album: String,
+    /// False while the history that decides it has not arrived.
+    pub is_certain: bool,
+}
+
+impl VoidRemoval {
+    /// Those that `is_meant` chooses by the album in use and the member.
+    pub fn find(node: &Snapshot, is_meant: impl Fn(AlbumId, UserId) -> bool) -> Vec<Self> {
+        let describe = |(album, user, effect)| {
+            let album = node.engine.album(&node.followed(album)).filter(|it| is_meant(it.id(), user))?;
+            let is_certain = effect == RemovalEffect::Void;
+            Some(VoidRemoval { who: node.name_of(&user), album: album.name().to_owned(), is_certain })
+        };
+        node.void_removals().filter_map(describe).collect()
+    }
+
+    /// What has happened, and what to do about it.
+    pub fn text_and_advice(&self) -> (String, String) {
+        let [who, album] = [&self.who, &self.album].map(|name| shorten(name, USER_NAME_COLUMNS));
+        let outcome = match self.is_certain {
+            true => "does not count, so they still get its photos",
+            false => "may not count, so others may still send them photos",
+        };
+        let advice = "roles were changed meanwhile; ask the album's owner to remove them";
+        (format!("your removal of {who} from {album} {outcome}"), advice.to_owned())
+    }
+
+    pub fn line(&self) -> String {
+        let (text, advice) = self.text_and_advice();
+        format!("warning: {text}; {advice}\n")
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Effects of `members`: none.
 
+use commands_core::common::shut_out_receipt::VoidRemoval;
 use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::announcements::Publication;
 use commands_core::prelude::*;
@@ -28,6 +29,11 @@ pub struct MemberList {
     pub owner: String,
     /// The owner first, then in the order in which they were let in.
     pub members: Vec<Member>,
+    /// The names of those who get nothing from this computer although the album here has them. They are not among `members`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paused: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub void_removals: Vec<VoidRemoval>,
     /// Where people who are no members see the album.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub published: Vec<Publication>,
@@ -97,7 +103,10 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
         })
         .collect();
     members.sort_by(|(a_rank, _), (b_rank, _)| a_rank.cmp(b_rank));
+    let paused = node.paused_members().into_iter().filter(|paused| paused.album == album.id());
     Ok(MemberList {
+        paused: paused.map(|paused| node.name_of(&paused.user)).collect(),
+        void_removals: VoidRemoval::find(node, |id, _| id == album.id()),
         album: album.name().to_owned(),
         owner: owner.map(|owner| node.name_of(&owner)).unwrap_or_default(),
         members: members.into_iter().map(|(_, entry)| entry).collect(),
@@ -127,9 +136,16 @@ impl Show for MemberList {
                 left(admission.trim_end()).paint(|t| paint.dim(t)),
             ]
         };
+
+        let mut notes: String = self.void_removals.iter().map(VoidRemoval::line).collect();
+        if !self.paused.is_empty() {
+            let names = human::list_names(&self.paused, 10);
+            notes += &format!("paused, so this computer sends them nothing: {names}; \0/status says why\n");
+        }
+        notes.extend(self.published.iter().map(|it| it.text() + "\n"));
         Page {
             out: lay_out_rows("", &self.members.iter().map(row).collect::<Vec<_>>()),
-            notes: self.published.iter().map(|it| it.text() + "\n").collect(),
+            notes,
             next: (self.members.len() == 1).then(|| "\0/addUser NAME".to_owned()),
         }
     }

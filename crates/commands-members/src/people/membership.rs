@@ -13,7 +13,7 @@ use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::people::remove_user::OtherAlbums;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 use commands_core::common::named::find_member;
-use commands_core::common::shut_out_receipt::ShutOutReceipt;
+use commands_core::common::shut_out_receipt::{ShutOutReceipt, VoidRemoval};
 use commands_core::entrances::announcements::end_links_of;
 use commands_core::prelude::*;
 
@@ -59,6 +59,8 @@ pub struct Membership {
     pub unread_vaults: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shut_out: Option<ShutOutReceipt>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub void_removal: Option<VoidRemoval>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub other_albums: Option<OtherAlbums>,
     /// Whether the member gets nothing from this computer although they were let in.
@@ -163,6 +165,7 @@ impl RoleChange {
                 .collect(),
             unread_vaults: Vec::new(),
             shut_out: None,
+            void_removal: None,
             other_albums: None,
             still_paused: false,
         };
@@ -228,7 +231,13 @@ pub(super) async fn change_role_of(
     // Peers are told only now, since nobody may learn of an op before it is on the disk.
     let subject = Subject::Member(id, user);
     node.with(move |node| node.begin_receipt(subject)).await?;
-    Ok((membership, ShutOutReceipt::await_answers(node, subject).await?))
+    let receipt = ShutOutReceipt::await_answers(node, subject).await?;
+
+    // An answer may have told that the user had lost the right to do it.
+    let find_void =
+        move |node: &mut Node| VoidRemoval::find(node, |album, who| (album, who) == (id, user)).pop();
+    membership.void_removal = node.with(find_void).await?;
+    Ok((membership, receipt))
 }
 
 impl Show for Membership {
@@ -239,7 +248,8 @@ impl Show for Membership {
             last_copies_warning(&self.user, self.last_copies.as_deref().unwrap_or_default(), way_back);
         let unread =
             unread_vaults_warning(&self.unread_vaults, &self.user).map(|text| format!("warning: {text}"));
-        last_copies.into_iter().chain(unread).reduce(|first, second| first + &second)
+        let void = self.void_removal.as_ref().map(VoidRemoval::line);
+        void.into_iter().chain(last_copies).chain(unread).reduce(|first, second| first + &second)
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
@@ -268,6 +278,9 @@ impl Membership {
             return page_with_next(format!("{user} is {role} of {album} already"), "\0/members");
         }
         let mut page = match (&*was, &*role) {
+            _ if self.void_removal.is_some() => {
+                page_with_next(format!("{user} may still be a member of {album}"), "\0/status")
+            }
             (_, "none") => page_with_next(format!("{user} is no longer a member of {album}"), "\0/members"),
             ("none", _) => {
                 let next = format!(

@@ -65,7 +65,9 @@ pub struct QuitQuestion {
     pub last_copies: Vec<String>,
     /// So would these: other machines had them, but too few of those can prove it now.
     pub unconfirmed: Vec<String>,
-    /// Those of both kinds that stay here, in another album.
+    /// The originals that the user has added, and that are deleted if others prove them. One other person may be enough.
+    pub own_originals: Vec<String>,
+    /// Last and unconfirmed copies that stay here, in another album.
     pub unsent: Vec<String>,
     /// The vaults that have originals of which no machine is known to have a copy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -122,7 +124,7 @@ impl Command for QuitAlbum {
         }
 
         let (id, is_shared) = find_album(node, self.album).await?;
-        if is_shared && !matches!(self.consent, Consent::LastCopies(_)) {
+        if is_shared && !matches!(self.consent, Consent::Quit { .. }) {
             let sync = Sync { album: Some(id.hex()), timeout_ms: SYNC_MS, quiet: true, one_copy: false };
             Box::pin(sync.run(node, progress_sender)).await?;
         }
@@ -135,8 +137,8 @@ impl Command for QuitAlbum {
                 let only_here = OnlyHere::read(node, id).await?;
                 return Err(QuitQuestion { only_here, ..question }.into_failure());
             }
-            consent if !consent.covers(&Consent::LastCopies(question.last_copies.len() as u64)) => {
-                let message = "more last copies have come while you were asked; nothing was changed";
+            consent if !consent.covers(&question.consent()) => {
+                let message = "more last copies or originals of yours are at stake than you were asked about; nothing was changed";
                 return Err(Failure::new(Code::Busy, message, "type the command again"));
             }
             _ => {}
@@ -224,14 +226,22 @@ impl QuitQuestion {
         let (custody, provers) = (Custody::of(node, album), BTreeSet::from_iter(engine.provers_for_quit(id)));
         let (needed, me) = (usize::from(node::keep::limits(node).copies), node.user());
         for original in plan.originals().filter(|original| engine.is_here(&original.blob)) {
+            let at_others = custody
+                .verdict_of(&original.blob, |place| place.holder().is_some_and(|home| Some(home.user) != me));
+            let other_use = plan.other_use(engine, &original.blob);
+            if at_others.exists()
+                && other_use != OtherUse::Shown
+                && engine.is_own_original(album, &original.blob)
+            {
+                question.own_originals.push(original.name.clone());
+            }
+
             let holders = custody.holders(&original.blob).filter(|holder| !holder.contact.is_cut_off);
             if holders.filter(|holder| provers.contains(&holder.device)).count() >= needed {
                 continue;
             }
             freed.remove(&original.blob);
-            let at_others = custody
-                .verdict_of(&original.blob, |place| place.holder().is_some_and(|home| Some(home.user) != me));
-            let names = match plan.other_use(engine, &original.blob) {
+            let names = match other_use {
                 OtherUse::Shown => &mut question.unsent,
                 _ if !at_others.exists() => &mut question.last_copies,
                 _ => &mut question.unconfirmed,
@@ -249,7 +259,10 @@ impl QuitQuestion {
         if !has_other_members(node, album) {
             question.unsent.clear();
         }
-        for names in [&mut question.last_copies, &mut question.unconfirmed, &mut question.unsent] {
+        for names in [
+            &mut question.last_copies, &mut question.unconfirmed, &mut question.own_originals,
+            &mut question.unsent,
+        ] {
             names.sort();
         }
         Self { bytes: freed.into_values().fold(0, u64::saturating_add), ..question }
@@ -272,6 +285,9 @@ impl QuitQuestion {
             let at_others = custody.verdict_of(&original.blob, |place| {
                 place.holder().is_some_and(|home| Some(home.user) != node.user())
             });
+            if at_others.exists() && engine.is_own_original(archive, &original.blob) {
+                self.own_originals.push(original.name.clone());
+            }
             let names = if at_others.exists() { &mut self.unconfirmed } else { &mut self.last_copies };
             names.push(original.name.clone());
         }
@@ -292,14 +308,18 @@ impl QuitQuestion {
         }
     }
 
+    /// What a yes to this question agrees to.
+    fn consent(&self) -> Consent {
+        Consent::Quit { last_copies: self.last_copies.len(), own_originals: self.own_originals.len() }
+    }
+
     /// The question for a person, with the failure for everybody else.
     fn into_failure(self) -> Failure {
         let mut failure = self.unasked_failure();
         let offer = self.only_here.offer(&self.album);
         failure.hint.extend(offer.lines().map(|line| format!("; {line}")));
 
-        let consent = Consent::LastCopies(self.last_copies.len() as u64);
-        let confirmed = QuitAlbum { album: Some(self.album_id.clone()), consent };
+        let confirmed = QuitAlbum { album: Some(self.album_id.clone()), consent: self.consent() };
         let otherwise = Otherwise::Stop("nothing was changed".to_owned());
         Question::about(self, "Quit the album?", confirmed, otherwise).attached_to(failure)
     }
@@ -311,6 +331,9 @@ impl QuitQuestion {
         }
         if !self.unconfirmed.is_empty() {
             message += &format!(", leaves other copies of {} unconfirmed", images_text(&self.unconfirmed));
+        }
+        if !self.own_originals.is_empty() {
+            message += &format!(", leaves your own {} to other members", images_text(&self.own_originals));
         }
         message += ", and nobody can be asked here whether you are sure";
         Failure::new(Code::Usage, message, "say so with --yes")
@@ -357,6 +380,13 @@ impl Show for QuitQuestion {
         }
         if !self.last_copies.is_empty() || !self.unconfirmed.is_empty() {
             out += "These are set aside, and kept until you delete them.\n";
+        }
+        if !self.own_originals.is_empty() {
+            out += &format!(
+                "Your own: you added {}. One other member's proof can be enough to delete them here, and you cannot get them back \
+                 then. \0/export saves them.\n",
+                images_text(&self.own_originals)
+            );
         }
         if !self.unsent.is_empty() {
             out += &format!(

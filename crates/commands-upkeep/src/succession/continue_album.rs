@@ -20,6 +20,8 @@ use node::access::shut_out::Subject;
 
 /// How long the members who are online get to follow a hand-over, before a node that runs for this command alone may end.
 const FOLLOW_WAIT: Duration = Duration::from_secs(3);
+/// The database's space for the names after `--without`, by old album, until the command has finished.
+const WITHOUT_SPACE: &str = "succession-without";
 
 /// Take over an album after a handover, or if its owner is gone
 ///
@@ -85,15 +87,24 @@ impl Command for ContinueAlbum {
     type Reply = ContinuedAlbums;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        // A hand-over, a removal or the last photos may be waiting at a member or in a vault.
         let request = self.clone();
         let candidates = node.with(move |node| request.candidates(node)).await??;
+
+        // This is on the disk before any wait, since the user may type the command again without the flag.
+        for id in candidates.iter().copied().filter(|_| !self.without.is_empty()) {
+            let mut names = node.with(move |node| unfinished_without(node, id)).await??;
+            names.extend(self.without.iter().cloned());
+            node.keep_json(WITHOUT_SPACE, &id.0, &names).await?;
+        }
+
+        // A hand-over, a removal or the last photos may be waiting at a member or in a vault.
         for id in &candidates {
             Box::pin(read_vaults(node, Some(*id))).await?;
         }
         Box::pin(exchange::hear_about(node, candidates.clone())).await?;
 
-        let (albums, without) = node.with(move |node| self.choose(node, candidates)).await??;
+        let to_choose_from = candidates.clone();
+        let (albums, without) = node.with(move |node| self.choose(node, to_choose_from)).await??;
         let total = albums.len() as u64;
         let mut reply = ContinuedAlbums::default();
 
@@ -105,6 +116,10 @@ impl Command for ContinueAlbum {
                 Err(failure) if total == 1 => return Err(failure),
                 Err(failure) => reply.failed.push(super::failure_text(&name, &failure)),
             }
+        }
+
+        if reply.failed.is_empty() {
+            node.with(move |node| candidates.iter().for_each(|id| node.delete(WITHOUT_SPACE, &id.0))).await?;
         }
 
         let deadline = Instant::now() + FOLLOW_WAIT;
@@ -205,6 +220,7 @@ async fn continue_one(node: &Handle, old: AlbumId, without: BTreeSet<UserId>) ->
     wait_until_stored(durable).await?;
     let created = node.with(move |node| node.followed(old) != new).await?;
 
+    let without = node.with(move |node| with_unfinished(node, old, new, without)).await??;
     let left_out = without.clone();
     wait_until_stored(node.with(move |node| write_members(node, old, new, &left_out)).await??).await?;
     let carried = carrying::carry(node, old, new, Scope::Everything).await?;
@@ -287,22 +303,33 @@ fn write_members(
         return Err(Failure::new(Code::Exists, message, hint));
     }
 
-    let roster = node.engine.roster_to_inherit(album_here(node, old)?, without);
-
     // All grants state one time, by which version 0.1.3 tells a newcomer's later grant from them.
-    let (at, proofs) = (clock_ms(), node.engine.hand_over_proofs(new));
-    let curators = successor.inherit_curators(album_here(node, old)?, &roster, &proofs, at);
-    let curators_stored = succession::write(node, new, &curators).map_err(edit_failure)?;
+    let mut last_write = None;
+    for statement in node.engine.founding_members(album_here(node, old)?, successor, without, clock_ms()) {
+        last_write = succession::write(node, new, &statement).map_err(edit_failure)?.or(last_write);
+    }
+    Ok(last_write)
+}
 
-    let others = album_here(node, new)?.inherit_members(album_here(node, old)?, &roster, at);
-    let others_stored = succession::write(node, new, &others).map_err(edit_failure)?;
+/// The names after `--without` of the runs that have not finished with this album.
+fn unfinished_without(node: &Snapshot, old: AlbumId) -> Result<BTreeSet<String>> {
+    let stored = node.db().get(WITHOUT_SPACE, &old.0).map_err(node::explain_read_error)?;
+    Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
+}
 
-    // Without a proof nobody hears of them, and whoever is left out may be a rival heir to whom members want to change.
-    let without = if proofs.is_empty() { &BTreeSet::new() } else { without };
-    let removals = album_here(node, new)?.leave_out(album_here(node, old)?, without, at);
-    let removals_stored = succession::write(node, new, &removals).map_err(edit_failure)?;
-
-    Ok(removals_stored.or(others_stored).or(curators_stored))
+/// Adds the members whom such a run was to leave out. A name that means no other member is skipped, or a slip would fail for ever.
+fn with_unfinished(
+    node: &Snapshot,
+    old: AlbumId,
+    new: AlbumId,
+    mut without: BTreeSet<UserId>,
+) -> Result<BTreeSet<UserId>> {
+    if !album_here(node, new)?.is_ready() {
+        let (album, names) = (album_here(node, old)?, unfinished_without(node, old)?);
+        let members = names.iter().filter_map(|name| find_member(node, album, name).ok());
+        without.extend(members.map(|member| member.user).filter(|user| Some(*user) != node.user()));
+    }
+    Ok(without)
 }
 
 /// Offers the successor again if a curator has removed the offer, or its computer was revoked.

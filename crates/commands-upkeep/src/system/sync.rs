@@ -22,6 +22,7 @@ use commands_core::common::absent_albums::{self, AbsentAlbum};
 use commands_core::common::holders::lost_hint_of;
 use commands_core::common::only_here::count_copied_only_here;
 use commands_core::common::recoverable::Recoverable;
+use commands_core::common::shut_out_receipt::VoidRemoval;
 use commands_core::common::transfers::{Amount, Transfers, has_other_members, is_pending};
 use commands_core::prelude::*;
 use commands_editing::editing::filter::merging::finish_sync;
@@ -109,6 +110,8 @@ pub struct SyncReport {
     /// The user's albums that this computer lacks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_albums: Vec<AbsentAlbum>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub void_removals: Vec<VoidRemoval>,
 }
 
 reply_forms! {
@@ -215,6 +218,7 @@ impl Command for Sync {
         let failure = if quiet { failure } else { failure.or_else(|| attention_failure(&report.jobs)) };
         if !quiet {
             report.missing_albums = AbsentAlbum::read_without_connecting(node).await?;
+            report.void_removals = node.with(|node| VoidRemoval::find(node, |_, _| true)).await?;
         }
         match failure {
             Some(failure) => Err(failure.with_reply(report)),
@@ -557,19 +561,14 @@ fn read_state(node: &Snapshot, id: AlbumId) -> SyncState {
     let own_files =
         album.entry_refs().filter(|entry| Some(entry.user()) == node.user()).map(|entry| entry.file());
     let report = SyncReport {
-        jobs: Vec::new(),
         only_on_this_computer: count_copied_only_here(node, album, own_files),
-        stale_links: Vec::new(),
         album: album.name().to_owned(),
         synced: all_equal && obtainable_count == 0,
         digest: album.digest().hex(),
         compared: names_of_users(true),
         awaited: names_of_users(false),
         pending_images,
-        behind: Vec::new(),
-        to_send: None,
-        vaults: Vec::new(),
-        missing_albums: Vec::new(),
+        ..SyncReport::default()
     };
     let is_anybody_online = !standing.is_empty();
     let has_address = node.known_devices.values().any(|known| !known.addresses_to_try().is_empty());
@@ -626,6 +625,7 @@ impl Show for SyncReport {
         let mut notes: String =
             jobs::needing_attention(&self.jobs).iter().map(|group| group.line() + "\n").collect();
         notes += &absent_albums::notes(&self.missing_albums);
+        notes.extend(self.void_removals.iter().map(VoidRemoval::line));
         Page { out, notes, next: None }
     }
 

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crdt::fact::{Fact, OWNERS_QUIT_LINE, QUIT_LINE, Role};
+use crdt::history::Deed;
 use crdt::id::{ActorId, AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use crdt::op::Op;
-use crdt::{Album, ChatLine};
+use crdt::{Album, ChatLine, Draft};
 
 use crate::Engine;
 
@@ -20,6 +21,31 @@ pub fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {
         Role::Owner => line.text == OWNERS_QUIT_LINE && album.is_deleted(),
         _ => line.text == QUIT_LINE,
     })
+}
+
+/// The quit lines that a member with this role may confirm.
+pub fn quits_to_confirm(album: &Album, own_role: Role) -> Vec<ChatLine> {
+    quit_lines(album)
+        .filter(|line| own_role >= Role::Curator && album.role_of(&line.user) < own_role)
+        .collect()
+}
+
+/// Ends the memberships and removes the lines in one op, which tells it from any other removal.
+pub fn confirm_quits(album: &Album, lines: &[ChatLine], at: u64) -> Draft {
+    // Only each member's newest line is held against the history: one may have written any number.
+    let newest: BTreeMap<UserId, &ChatLine> = lines.iter().map(|line| (line.user, line)).collect();
+    let quitters = newest.into_values().filter(|line| !is_outdated(album, line)).map(|line| line.user);
+
+    let facts = quitters.map(|user| Fact::Role { user, role: Role::None, at });
+    Draft { facts: facts.collect(), removes: lines.iter().map(|line| line.id).collect() }
+}
+
+/// Whether the line's author was removed by hand since, and so is a member by a new invitation.
+fn is_outdated(album: &Album, line: &ChatLine) -> bool {
+    let later_commands = album.history().take_while(|command| command.lamport > line.lamport);
+    let mut deeds =
+        later_commands.filter(|command| !command.is_held()).flat_map(|it| album.deeds_in_brief(&it));
+    deeds.any(|deed| deed == Deed::Limited { user: line.user, role: Role::None })
 }
 
 fn is_quit_text(text: &str) -> bool {

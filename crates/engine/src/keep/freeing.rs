@@ -135,15 +135,19 @@ impl Engine {
         Freeing { copies: rule.copies.max(1), guarded, proofs, asked: BTreeSet::new() }
     }
 
-    /// Whether the user has added a file that cannot be made again, and the rule does not leave those to one other person.
+    /// Whether a file must not be left to one other person.
     fn is_guarded(&self, blob: &BlobHash, rule: ProofRule) -> bool {
+        !rule.trusts_one_person && self.albums().any(|album| self.is_own_original(album, blob))
+    }
+
+    /// Whether the user has added a file to an album, and it cannot be made again.
+    pub fn is_own_original(&self, album: &Album, blob: &BlobHash) -> bool {
         // The pixel engine of a recipe is `DECODER/FILTERS`. A version from another program names no such pair.
         let has_recipe =
             |image: &Image| image.version.as_ref().is_some_and(|it| it.pixel_engine.contains('/'));
 
         let me = self.me().map(|me| me.author.user());
-        let mut entries = self.albums().flat_map(|album| album.images_of_blob(blob));
-        !rule.trusts_one_person && entries.any(|view| Some(view.added_by) == me && !has_recipe(&view.image))
+        album.images_of_blob(blob).iter().any(|view| Some(view.added_by) == me && !has_recipe(&view.image))
     }
 
     /// `None` if the device is not linked.

@@ -22,7 +22,7 @@ use crate::transfer::passes::Job;
 use crate::transfer::{blobs_of_album, blobs_with_hash};
 pub use crdt::fact::{OWNERS_QUIT_LINE, QUIT_LINE};
 pub(crate) use departures::Quitters;
-pub use departures::quit_lines;
+pub use departures::{confirm_quits, quit_lines, quits_to_confirm};
 pub use freeing::{Freeing, ProofRule, Question};
 pub use permit::Permit;
 pub use quitting::{Original, OtherUse, Quitting, Unproven};

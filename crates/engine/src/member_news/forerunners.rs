@@ -6,6 +6,7 @@
 //! | change | effect in the successor |
 //! |---|---|
 //! | a removal | It pauses its member. The computer of whoever typed it repeats it, as far as their role there allows. |
+//! | a quit | None, since nobody has shut that member out. If they quit the successor, their own removals go on pausing. |
 //! | a grant | None, since only the successor's curators let people in. The heir is told the name. |
 
 use std::collections::BTreeSet;
@@ -14,13 +15,36 @@ use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::member_ops::RoleChange;
-use crdt::succession::Roster;
+use crdt::succession::{Roster, Statement};
 
 use crate::{Engine, Shelf};
 
 impl Engine {
-    /// The members whom a successor of `old` gets now. Those who are paused, or in `without`, are left out.
-    pub fn roster_to_inherit(&self, old: &Album, without: &BTreeSet<UserId>) -> Roster {
+    /// What the heir writes about the members of a successor, in this order. Those who are paused, or in `without`, are left out.
+    pub fn founding_members(
+        &self,
+        old: &Album,
+        successor: &Album,
+        without: &BTreeSet<UserId>,
+        at: u64,
+    ) -> Vec<Statement> {
+        let mut roster = self.roster_with_news(old);
+        for (_, (role, _)) in roster.iter_mut().filter(|(user, _)| without.contains(user)) {
+            *role = Role::None;
+        }
+
+        let proofs = self.hand_over_proofs(successor.id());
+        let mut others = successor.inherit_members(old, &roster, at);
+        let curators = others.take_curators(&proofs);
+
+        // Without a proof nobody hears of removals, and whoever is left out may be a rival heir to whom members want to change.
+        if proofs.is_empty() {
+            return vec![others];
+        }
+        vec![curators, others, successor.leave_out(old, without, at)]
+    }
+
+    fn roster_with_news(&self, old: &Album) -> Roster {
         let mut roster = old.roster();
 
         if let Some(verdict) = self.verdict(&old.id()) {
@@ -34,10 +58,6 @@ impl Engine {
                 let is_paused = verdict.paused.contains_key(user);
                 *role = if is_paused { Role::None } else { verdict.role_left(old, user, *role) };
             }
-        }
-
-        for (_, (role, _)) in roster.iter_mut().filter(|(user, _)| without.contains(user)) {
-            *role = Role::None;
         }
         roster
     }

@@ -9,6 +9,7 @@
 
 mod forerunners;
 mod hand_overs;
+mod own_removals;
 mod rule;
 mod telling;
 
@@ -23,6 +24,7 @@ use crdt::op::Op;
 use crdt::succession::HandOver;
 use serde::{Deserialize, Serialize};
 
+pub use self::own_removals::RemovalEffect;
 pub(crate) use self::rule::Verdict;
 pub use self::rule::{Pause, PauseCause};
 pub use self::telling::MemberOpIds;

@@ -4,13 +4,11 @@
 //! a chat line with a fixed text. A device that may remove that member then *confirms* it by itself: one op ends the membership
 //! and removes the line.
 
-use std::collections::BTreeMap;
-
 use crdt::fact::{Fact, Role};
-use crdt::history::{Command, Deed};
+use crdt::history::Command;
 use crdt::id::{AlbumId, UserId};
-use crdt::{Album, Change, ChatLine};
-use engine::{QUIT_LINE, Standing, quit_lines};
+use crdt::{Album, Change};
+use engine::{QUIT_LINE, Standing, confirm_quits, quits_to_confirm};
 
 use crate::news;
 use crate::run::{Node, Origin, clock_ms};
@@ -75,12 +73,7 @@ fn confirm_in(node: &mut Node, id: AlbumId, since: u64) -> bool {
     let Some(album) = node.engine.album(&id).filter(|_| !super::has_quit(node, &id)) else {
         return true;
     };
-    let (own_role, now) = (node.my_role(album), node.now());
-    if own_role < Role::Curator {
-        return true;
-    }
-    let lines = quit_lines(album).filter(|line| album.role_of(&line.user) < own_role);
-    let lines: Vec<ChatLine> = lines.collect();
+    let (lines, now) = (quits_to_confirm(album, node.my_role(album)), node.now());
     if lines.is_empty() {
         return true;
     }
@@ -91,21 +84,9 @@ fn confirm_in(node: &mut Node, id: AlbumId, since: u64) -> bool {
     if now < since + GRACE_MS && (is_linked || !is_up_to_date) {
         return false;
     }
-    // Only each member's newest line is held against the history: one may have written any number.
-    let newest: BTreeMap<UserId, &ChatLine> = lines.iter().map(|line| (line.user, line)).collect();
-    let quitters = newest.into_values().filter(|line| !is_outdated(album, line)).map(|line| line.user);
-    let facts = quitters.map(|user| Fact::Role { user, role: Role::None, at: clock_ms() });
-    let (facts, removes) = (facts.collect(), lines.iter().map(|line| line.id).collect());
-    if let Err(error) = node.write_draft(Origin::Background, id, &crdt::Draft { facts, removes }) {
+    let confirmation = confirm_quits(album, &lines, clock_ms());
+    if let Err(error) = node.write_draft(Origin::Background, id, &confirmation) {
         tracing::info!(%error, "a member who has quit is not removed");
     }
     true
-}
-
-/// Whether the line's author was removed by hand since, and so is a member by a new invitation.
-fn is_outdated(album: &Album, line: &ChatLine) -> bool {
-    let later_commands = album.history().take_while(|command| command.lamport > line.lamport);
-    let mut deeds =
-        later_commands.filter(|command| !command.is_held()).flat_map(|it| album.deeds_in_brief(&it));
-    deeds.any(|deed| deed == Deed::Limited { user: line.user, role: Role::None })
 }

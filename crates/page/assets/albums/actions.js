@@ -143,11 +143,13 @@ export async function quit({ api, me }) {
   const lost = question.last_copies;
   /** @type {string[]} */
   const unconfirmed = question.unconfirmed;
+  const own = question.own_originals;
   const vaults = question.only_in_vaults ?? [];
   const text = [
     h("p", null, t("You are no member any more, and its photos leave this computer."), question.bytes > 0 && ` ${t("That frees about {size}.", { size: bytes(question.bytes) })}`),
     lost.length > 0 && h("p", { class: "problem" }, tn(lost.length, "No other computer has {n} photo: {names}", "No other computer has {n} photos: {names}", { names: firstNames(lost) })),
     unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
+    own.length > 0 && h("p", { class: "problem" }, t("You added these yourself. They may be left to one other member, and you cannot get them back: {names}", { names: firstNames(own) })),
     vaults.length > 0 && h("p", { class: "problem" }, onlyInVaultsText(vaults)),
     h("p", null, t("Photos of which no member proves a copy now are set aside on this computer until you delete them."), " ", t("You find them in the trash.")),
     keeping.offer,
@@ -159,7 +161,8 @@ export async function quit({ api, me }) {
 
   const work = progress(t("Checking the other copies"));
   const onProgress = (/** @type {{done: number, total: number}} */ { done, total }) => work.set(done, total);
-  const report = await api.run("quit-album", { consent: { "last-copies": lost.length } }, null, { onProgress }).catch(showError);
+  const consent = { quit: { last_copies: lost.length, own_originals: own.length } };
+  const report = await api.run("quit-album", { consent }, null, { onProgress }).catch(showError);
   work.end();
   if (!report) return;
   /** @type {{name: string}[]} */

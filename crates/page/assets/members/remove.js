@@ -6,7 +6,7 @@ import { toast, withAudience, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { bytes } from "../core/text.js";
-import { receiptText } from "../safety/access_texts.js";
+import { receiptText, voidRemovalText } from "../safety/access_texts.js";
 import { otherAlbumsWarning, someNames, unreadVaultsText, unreadVaultsWarning } from "../storage/vault_texts.js";
 import { loadVaults } from "../storage/vaults.js";
 
@@ -59,10 +59,10 @@ export async function removeMember(api, user) {
   }
   if (!choice) return;
   const answer = await api.run("remove-user", { user });
-  const { last_copies: names = [], unread_vaults: unread = [], shut_out: receipt } = answer;
-  const removed = withAudience(t("{who} is no longer a member", { who: nameOf(user) }), answer);
+  const { last_copies: names = [], unread_vaults: unread = [], shut_out: receipt, void_removal: voidRemoval } = answer;
+  const removed = withAudience(voidRemoval ? voidRemovalText(voidRemoval) : t("{who} is no longer a member", { who: nameOf(user) }), answer);
   const done = receipt ? `${removed} · ${receiptText(receipt)}` : removed;
   const warnings = [names.length > 0 && onlyAt(user, names), unread.length > 0 && unreadVaultsText(unread)].filter(Boolean);
   if (warnings.length) toast(`${done} · ${warnings.join(" ")}`, { kind: "error" });
-  else toast(done, receipt?.not_heard.length ? { kind: "error" } : {});
+  else toast(done, voidRemoval || receipt?.not_heard.length ? { kind: "error" } : {});
 }

@@ -8,6 +8,7 @@ import { nameOf } from "../core/names.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
 import { nodeText } from "../core/wording.js";
+import { voidRemovalText } from "../safety/access_texts.js";
 import { publicationLine } from "../sharing/link_rows.js";
 import { successionNotes } from "../succession/notes.js";
 import { followSuccessions } from "../succession/splits.js";
@@ -56,6 +57,7 @@ export async function show(root, context) {
   const { api, me, signal } = context;
   const summary = h("p", { class: "muted" });
   const members = h("ul", { class: "card list members", "aria-label": t("Members") });
+  const warnings = h("div");
   const published = h("div");
   const codes = h("ul", { class: "card list members" });
   const codesSection = h("section", { class: "column" }, h("h2", null, t("Open codes")), codes);
@@ -95,6 +97,9 @@ export async function show(root, context) {
       return { user, name: nameOf(user), role, online: online && !isApart, images, machines: labels, isChangeable: changeable.includes(role), isApart };
     });
     fillList(members, rows, (row) => memberRow(row, context, reload));
+    const paused = (list.paused ?? []).map((user) => t("{who} is paused, and gets nothing from this computer. Safety, under Settings, says why.", { who: nameOf(user) }));
+    const problems = [...(list.void_removals ?? []).map(voidRemovalText), ...paused].map((text) => h("p", { class: "problem" }, text));
+    fill(warnings, problems);
     fill(published, list.published?.map(publicationLine));
     const here = rows.filter(({ online }) => online).length;
     fill(summary, h("bdi", null, me.album), " · ", tn(rows.length, "{n} member, {here} here now", "{n} members, {here} here now", { here }));
@@ -116,6 +121,7 @@ export async function show(root, context) {
       me.why && h("p", { class: "problem" }, isEnglish ? nodeText(me.why) : t("You can no longer change this album.")),
       owning.splitSlot,
       successionNotes({ albumId: api.id, isAbovePhotos: false, namesApart: false, signal }),
+      warnings,
       members,
       published,
       codesSection,

@@ -3,7 +3,7 @@
 import { t, tn } from "../core/language.js";
 import { listed } from "../core/text.js";
 
-/** @import { AccessReport, ShutOutReceipt, UnrevokedPerson } from "../../replies.js" */
+/** @import { AccessReport, ShutOutReceipt, UnrevokedPerson, VoidRemoval } from "../../replies.js" */
 /** @import { Finding } from "./verdict.js" */
 
 /** On how many computers somebody is shut out. @param {ShutOutReceipt} receipt */
@@ -29,6 +29,12 @@ export function receiptWarnings(receipt) {
 /** The whole receipt, for the message after a removal or a revocation. @param {ShutOutReceipt} receipt */
 export const receiptText = (receipt) => [receiptTitle(receipt), ...receiptWarnings(receipt)].join(" · ");
 
+/** @param {VoidRemoval} removal */
+export function voidRemovalText({ who, album, is_certain: isCertain }) {
+  if (isCertain) return t("Your removal of {who} from {album} does not count. Ask the owner to remove them.", { who, album });
+  return t("Your removal of {who} from {album} may not count. Ask the owner to remove them.", { who, album });
+}
+
 /**
  * @param {UnrevokedPerson} person
  * @returns {[string, string]} A heading, and what that person has to do.
@@ -43,13 +49,14 @@ export function unrevokedTexts({ name, is_certain: isCertain }) {
  * @param {AccessReport} report
  * @returns {Finding[]}
  */
-export function accessFindings({ receipts, not_revoked: notRevoked, paused, waiting, unlisted, unrecorded, by_backup: byBackup }) {
+export function accessFindings({ receipts, void_removals: voidRemovals = [], not_revoked: notRevoked, paused, waiting, unlisted, unrecorded, by_backup: byBackup }) {
   /** @type {Finding[]} */
   const findings = [];
   /** @type {(level: Finding["level"], title: string, details?: string) => unknown} */
   const add = (level, title, details) => findings.push({ level, title, details });
 
   for (const person of notRevoked) add("unsafe", ...unrevokedTexts(person));
+  for (const removal of voidRemovals) add("warning", voidRemovalText(removal));
 
   for (const { users, album, by } of unlisted) {
     const title = t("{by} may have removed {who} from {album}", { by, who: listed(users), album });

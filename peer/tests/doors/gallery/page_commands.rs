@@ -188,7 +188,8 @@ fn albums_are_made_filled_and_kept_in_order() {
     // The other album has purged what the two had in common.
     let last_copies = question["last_copies"].as_array().unwrap().len();
     assert!(question["deleted"] == true && last_copies > 0, "{question}");
-    browser.command_in(&in_best, "quit-album", json!({"consent": {"last-copies": last_copies}}), None);
+    let consent = json!({"quit": {"last_copies": last_copies, "own_originals": 0}});
+    browser.command_in(&in_best, "quit-album", json!({"consent": consent}), None);
     assert_eq!(browser.get("api/home").json()["albums"][0]["name"], "trip");
 }
 

@@ -125,7 +125,9 @@ impl Family {
                 Way::Links => {}
                 Way::Vault => self.world.visit_vault(at, self.album, &mut self.vaults),
             },
-            Step::HandOver { .. } | Step::Continue(_) => unreachable!("`heirs` plays hand-overs"),
+            Step::HandOver { .. } | Step::Continue { .. } | Step::Quit(_) => {
+                unreachable!("`heirs` plays hand-overs")
+            }
             Step::Photo(at) => drop(self.add_photo(at, self.album)),
             Step::Revoke => {
                 let laptop = self.world.peers[LAPTOP].key();

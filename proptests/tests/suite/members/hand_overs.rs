@@ -55,11 +55,12 @@ impl Scene {
         let (mut album, _) = Album::create_successor(&author, AlbumSeed([1; 16]), old, "heir", 2).unwrap();
 
         let proofs: Vec<_> = earlier.iter().cloned().chain(old.prove_hand_over(&album)).collect();
-        let curators = album.inherit_curators(old, &old.roster(), &proofs, 2);
+        let mut others = album.inherit_members(old, &old.roster(), 2);
+        let curators = others.take_curators(&proofs);
         if !curators.is_empty() {
             album.author_statement(&author, &curators).unwrap();
         }
-        album.author_statement(&author, &album.inherit_members(old, &old.roster(), 2)).unwrap();
+        album.author_statement(&author, &others).unwrap();
         album
     }
 

@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::fact::Role;
+use crdt::fact::{Fact, QUIT_LINE, Role};
 use crdt::id::{AlbumId, HeaderHash, Incarnation, UserId};
+use crdt::member_ops::RoleChange;
 use crdt::succession::{self, Following, Statement};
 use engine::{Config, Engine, Shelf, Strategy};
 use proptests::world::member_news::{Central, Telling, Vaults};
@@ -23,6 +24,8 @@ pub(crate) struct Typed {
     pub by: UserId,
     pub user: UserId,
     pub role: Role,
+    /// Whether it only confirms that the user has quit.
+    pub is_quit: bool,
     /// The places in [`Line::typed`] of the changes that its computer had heard of, or that the heir had at the founding.
     pub knew: BTreeSet<usize>,
 }
@@ -37,6 +40,8 @@ pub(crate) struct Founded {
     pub knew: BTreeSet<usize>,
     /// The members that it began with.
     pub inherited: BTreeMap<UserId, Role>,
+    /// The member after `--without`.
+    pub without: Option<UserId>,
 }
 
 /// An album and its successors, on six computers.
@@ -49,6 +54,8 @@ pub(crate) struct Line {
     pub meeting: Vec<PeerIndex>,
     /// For each computer: the successors whose proof the central has given it.
     pub proofs_heard: Vec<BTreeSet<AlbumId>>,
+    /// The users who have quit. Their computers go on syncing, as until the quit is heard, but do nothing else.
+    pub quitters: BTreeSet<UserId>,
     /// For each computer: what the node stores about hidden albums.
     shelves: Vec<BTreeMap<AlbumId, Shelf>>,
     way: Way,
@@ -92,7 +99,8 @@ impl Line {
 
         let (owner, inherited) = (world.peers[LAPTOP].user(), world.album(LAPTOP, id).roles());
         Line {
-            albums: vec![Founded { id, owner, at: LAPTOP, knew: BTreeSet::new(), inherited }],
+            albums: vec![Founded { id, owner, at: LAPTOP, knew: BTreeSet::new(), inherited, without: None }],
+            quitters: BTreeSet::new(),
             typed: Vec::new(),
             meeting: Vec::new(),
             proofs_heard: vec![BTreeSet::new(); world.peers.len()],
@@ -115,6 +123,9 @@ impl Line {
 
     /// The place of the newest album that a computer shows.
     pub(crate) fn in_use(&self, at: PeerIndex) -> Option<usize> {
+        if self.quitters.contains(&self.user(at)) {
+            return None;
+        }
         let is_shown = |place: &usize| !self.shelves[at].contains_key(&self.albums[*place].id);
         (0..self.albums.len()).filter(is_shown).rfind(|place| self.copy(at, *place).is_some())
     }
@@ -143,7 +154,8 @@ impl Line {
                 self.shelves[at].clone().into_iter().for_each(|(id, shelf)| self.shelve(at, id, Some(shelf)));
             }
             Step::HandOver { at, heir } => self.hand_over(at, heir),
-            Step::Continue(at) => self.continue_album(at)?,
+            Step::Continue { at, without } => self.continue_album(at, without)?,
+            Step::Quit(at) => self.quit(at),
             _ => unreachable!("`family` plays {step}"),
         }
 
@@ -192,9 +204,40 @@ impl Line {
             let knew = self.heard_by(at);
             let user_at = (LAPTOP..=EVE).find(|it| self.user(*it) == user).unwrap();
             let op = type_change(&mut self.world, id, at, user_at, Role::None).expect("the role allows it");
-            self.note(Typed { op, place, by: self.user(at), user, role: Role::None, knew });
+            self.note(Typed { op, place, by: self.user(at), user, role: Role::None, is_quit: false, knew });
         }
-        has_work
+        has_work || self.confirm_quits(at, place)
+    }
+
+    fn quit(&mut self, at: PeerIndex) {
+        let Some(place) = self.in_use(at).filter(|place| self.albums[*place].owner != self.user(at)) else {
+            return;
+        };
+
+        let line = Fact::Chat { text: QUIT_LINE.to_owned(), at: self.world.clock(at) };
+        if self.world.edit(at, self.albums[place].id, vec![line], Vec::new()).is_ok() {
+            self.quitters.insert(self.user(at));
+        }
+    }
+
+    /// Returns whether it has written anything.
+    fn confirm_quits(&mut self, at: PeerIndex, place: usize) -> bool {
+        let id = self.albums[place].id;
+        let album = self.world.album(at, id);
+        let lines = engine::quits_to_confirm(album, album.role_of(&self.user(at)));
+        if lines.is_empty() {
+            return false;
+        }
+
+        let draft = engine::confirm_quits(album, &lines, self.world.clock(at));
+        let (known_count, knew) = (album.role_changes().count(), self.heard_by(at));
+        let is_written = self.world.with_engine(at, |engine, now| engine.write(now, id, &draft)).is_ok();
+
+        let changes: Vec<_> = self.world.album(at, id).role_changes().skip(known_count).collect();
+        for RoleChange { op, by, user, role, .. } in changes {
+            self.note(Typed { op, place, by, user, role, is_quit: true, knew: knew.clone() });
+        }
+        is_written
     }
 
     /// Changes a role in the album that the computer uses. Somebody who has no album yet enters that one.
@@ -206,7 +249,7 @@ impl Line {
 
         if let Some(op) = type_change(&mut self.world, id, at, user_at, role) {
             let role = if role > Role::Viewer { role.max(was) } else { role };
-            self.note(Typed { op, place, by, user, role, knew });
+            self.note(Typed { op, place, by, user, role, is_quit: false, knew });
 
             if self.world.engine(user_at).all_albums().next().is_none() {
                 self.world.open(user_at, id);
@@ -263,7 +306,7 @@ impl Line {
         self.state(at, id, &statement);
     }
 
-    fn continue_album(&mut self, at: PeerIndex) -> Checked {
+    fn continue_album(&mut self, at: PeerIndex, without: Option<PeerIndex>) -> Checked {
         let (owner, time, knew) = (self.user(at), self.world.clock(at), self.heard_by(at));
         let Some(old) = self.last_album(at).filter(|it| it.heir() == Some(owner)).map(Album::id) else {
             return Ok(());
@@ -275,16 +318,23 @@ impl Line {
         let (id, _) = self.world.with_engine(at, |engine, _| engine.create_successor(old, time)).unwrap();
         self.fetch(at, old, id);
 
-        let roster = self.world.engine(at).roster_to_inherit(self.world.album(at, old), &BTreeSet::new());
-        let proofs = self.world.engine(at).hand_over_proofs(id);
-        let curators =
-            self.world.album(at, id).inherit_curators(self.world.album(at, old), &roster, &proofs, time);
-        self.state(at, id, &curators);
-        let others = self.world.album(at, id).inherit_members(self.world.album(at, old), &roster, time);
-        self.state(at, id, &others);
+        // The command takes only the name of another member.
+        let (old_copy, successor) = (self.world.album(at, old), self.world.album(at, id));
+        let without =
+            without.map(|it| self.user(it)).filter(|it| *it != owner && old_copy.may(it, Role::Viewer));
+        let left_out = without.into_iter().collect();
+        for statement in self.world.engine(at).founding_members(old_copy, successor, &left_out, time) {
+            self.state(at, id, &statement);
+        }
 
-        let inherited = self.world.album(at, id).roles();
-        self.albums.push(Founded { id, owner, at, knew, inherited });
+        let (place, inherited) = (self.albums.len(), self.world.album(at, id).roles());
+        self.albums.push(Founded { id, owner, at, knew, inherited, without });
+
+        let removals: Vec<_> =
+            self.world.album(at, id).role_changes().filter(RoleChange::is_removal).collect();
+        for RoleChange { op, by, user, role, .. } in removals {
+            self.note(Typed { op, place, by, user, role, is_quit: false, knew: BTreeSet::new() });
+        }
         self.choose(at, old, id);
         self.check_founding()
     }

@@ -1,9 +1,11 @@
 //! The promises about members across hand-overs. They are checked against the list of what was typed, and of who knew what then.
 //!
 //! * OUT: a computer that has heard of a removal sends that person nothing, in the album and in its successors.
+//!   Somebody whom the heir leaves out gets nothing of the successor, nor from a computer that is about to follow it.
 //! * STAYS: a member from before a hand-over is one of the successor, or the heir is told their name.
 //! * MEET: a computer that has the proof of a hand-over follows with any member of the successor.
-//! * IN and HEALED: only a removal by somebody whom the heir still trusts pauses, and the owner's answer ends that.
+//! * IN and HEALED: only a removal by somebody whom the heir still trusts pauses, and the owner's answer ends that. A quit
+//!   is no such removal, and does not end the heir's trust either.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +16,7 @@ use engine::limits::ROUND_MS;
 use proptests::world::PeerIndex;
 
 use super::checks::{Checked, require};
-use super::heirs::{Line, Typed};
+use super::heirs::{Founded, Line, Typed};
 use super::history::{BOB, COMPUTERS, EVE, LAPTOP, Step};
 use super::pairs;
 
@@ -34,7 +36,7 @@ impl Line {
     /// Whether a removal holds in the album at `place`, because none of the `heard` changes speaks against it.
     fn surely_holds(&self, number: usize, place: usize, heard: &BTreeSet<usize>) -> bool {
         let removal = &self.typed[number];
-        if removal.role != Role::None || removal.place > place {
+        if removal.role != Role::None || removal.place > place || (removal.is_quit && removal.place < place) {
             return false;
         }
         let (about_user, later_albums) =
@@ -53,7 +55,8 @@ impl Line {
             .iter()
             .any(|it| it.role == Role::Curator && (it.place != removal.place || !is_by_owner(it.place)));
 
-        let has_lost_say = self.about(heard, removal.by).iter().any(|it| it.role < Role::Curator)
+        let ends_say = |it: &&Typed| it.role < Role::Curator && !(it.is_quit && it.place > removal.place);
+        let has_lost_say = self.about(heard, removal.by).iter().any(ends_say)
             || later_albums.iter().any(|album| !album.inherited.contains_key(&removal.by));
         let is_heir_out = later_albums.iter().any(|album| self.is_ever_removed(album.owner));
 
@@ -90,11 +93,15 @@ impl Line {
             format!("OUT: {sender} sends album {place} to {receiver}")
         })?;
 
-        let may_be_replaced = self
-            .albums
-            .get(place + 1)
-            .is_some_and(|it| self.proofs_heard[from].contains(&it.id) && !self.is_ever_removed(it.owner));
-        require(!(shows_history && may_be_replaced), || {
+        let is_proved =
+            |it: &&Founded| self.proofs_heard[from].contains(&it.id) && !self.is_ever_removed(it.owner);
+        let Some(successor) = self.albums.get(place + 1).filter(is_proved) else { return Ok(()) };
+
+        let is_left_out = successor.without == Some(user) && self.in_use(from) == Some(place);
+        require(!(is_left_out && self.sends(place, from, to)), || {
+            format!("OUT: {sender} is about to follow, and sends to {receiver}, whom the heir has left out")
+        })?;
+        require(!shows_history, || {
             format!("OUT: {sender} shows {receiver} the history of album {place}, which has a successor")
         })
     }
@@ -103,8 +110,14 @@ impl Line {
         let pauses = self.world.engine(at).pauses(&self.albums[place].id);
 
         for (user, pause) in pauses.filter(|(_, pause)| pause.cause == PauseCause::Forerunner) {
-            let is_cause = |it: &&Typed| it.op == pause.op && it.role == Role::None && it.place < place;
-            let has_say = self.copy(at, place).is_some_and(|copy| copy.role_of(&pause.by) > Role::Viewer);
+            // Only its past tells the confirmation of a quit from a removal.
+            let is_known_quit =
+                |it: &Typed| it.is_quit && self.copy(at, it.place).is_some_and(|copy| copy.knows(&it.op));
+            let is_cause = |it: &&Typed| {
+                it.op == pause.op && it.role == Role::None && it.place < place && !is_known_quit(it)
+            };
+            let has_say = self.copy(at, place).is_some_and(|copy| copy.role_of(&pause.by) > Role::Viewer)
+                || self.about(heard, pause.by).iter().any(|it| it.is_quit && it.place == place);
 
             require(self.about(heard, user).iter().any(is_cause) && has_say, || {
                 format!("IN: {} pauses somebody in album {place} without a reason", COMPUTERS[at])
@@ -125,7 +138,13 @@ impl Line {
         let place = self.albums.len() - 1;
         let (founded, old) = (&self.albums[place], &self.albums[place - 1]);
 
-        for at in (BOB..=EVE).filter(|at| self.user(*at) != founded.owner) {
+        require(founded.without.is_none_or(|user| !founded.inherited.contains_key(&user)), || {
+            "OUT: the successor has the member whom the heir has left out".to_owned()
+        })?;
+
+        for at in
+            (BOB..=EVE).filter(|at| ![Some(founded.owner), founded.without].contains(&Some(self.user(*at))))
+        {
             let (user, name) = (self.user(at), COMPUTERS[at]);
             let role = founded.inherited.get(&user).copied().unwrap_or(Role::None);
 
@@ -233,8 +252,8 @@ impl Line {
         let last = self.albums.len() - 1;
         let id = self.albums[last].id;
         let roles = self.world.album(self.albums[last].at, id).roles();
-        let members: Vec<PeerIndex> =
-            (LAPTOP..=EVE).filter(|at| roles.contains_key(&self.user(*at))).collect();
+        let is_member = |user: UserId| roles.contains_key(&user) && !self.quitters.contains(&user);
+        let members: Vec<PeerIndex> = (LAPTOP..=EVE).filter(|at| is_member(self.user(*at))).collect();
 
         for at in &members {
             if self.world.engine(*at).album(&id).is_none() {

@@ -61,7 +61,12 @@ pub(crate) enum Step {
         heir: PeerIndex,
     },
     /// `continue-album`, if the user is the heir.
-    Continue(PeerIndex),
+    Continue {
+        at: PeerIndex,
+        without: Option<PeerIndex>,
+    },
+    /// `quit-album`, unless the user is the owner.
+    Quit(PeerIndex),
 }
 
 /// How news travels in a history, until all computers meet in the end.
@@ -113,7 +118,11 @@ impl fmt::Display for Step {
             Step::BackupCentral => write!(f, "central backup"),
             Step::RestoreCentral => write!(f, "central restore"),
             Step::HandOver { at, heir } => write!(f, "{} names {}", name(at), name(heir)),
-            Step::Continue(at) => write!(f, "{} continues", name(at)),
+            Step::Continue { at, without: None } => write!(f, "{} continues", name(at)),
+            Step::Continue { at, without: Some(user) } => {
+                write!(f, "{} continues without {}", name(at), name(user))
+            }
+            Step::Quit(at) => write!(f, "{} quits", name(at)),
         }
     }
 }
@@ -137,7 +146,11 @@ pub(crate) fn parse(text: &str) -> Vec<Step> {
         [at, "crashes"] => Step::Crash(computer(at)),
         [at, "backup"] => Step::Backup(computer(at)),
         [at, "restore"] => Step::Restore(computer(at)),
-        [at, "continues"] => Step::Continue(computer(at)),
+        [at, "continues"] => Step::Continue { at: computer(at), without: None },
+        [at, "continues", "without", user] => {
+            Step::Continue { at: computer(at), without: Some(computer(user)) }
+        }
+        [at, "quits"] => Step::Quit(computer(at)),
         [at, "names", heir] => Step::HandOver { at: computer(at), heir: computer(heir) },
         [at, "hears", number] => Step::Replay { at: computer(at), number: number.parse().unwrap() },
         [at, verb, user] => Step::Change { at: computer(at), user: computer(user), role: role(verb) },
@@ -205,7 +218,8 @@ pub(crate) fn generate_with_hand_overs(seed: u64) -> Vec<Step> {
             Step::Meet(Vec::new()),
         ]);
         steps.extend(steps_beside_hand_overs(rng, &users));
-        steps.extend([Step::Visit(heir), Step::Continue(heir), Step::Visit(heir)]);
+        let without = rng.gen_ratio(1, 3).then(|| rng.gen_range(DESKTOP..=EVE));
+        steps.extend([Step::Visit(heir), Step::Continue { at: heir, without }, Step::Visit(heir)]);
         steps.extend(steps_beside_hand_overs(rng, &users));
     }
     Way::of(seed).adapt(steps)
@@ -219,11 +233,12 @@ fn steps_beside_hand_overs(rng: &mut ChaCha12Rng, users: &[PeerIndex]) -> Vec<St
             [Role::Contributor, Role::Contributor, Role::None, Role::None, Role::Curator, Role::Viewer];
         let change = Step::Change { at, user, role: *roles.choose(rng).unwrap() };
 
-        match rng.gen_range(0..20) {
+        match rng.gen_range(0..21) {
             0..4 => steps.push(change),
             4..10 => steps.extend([Step::Meet(Vec::new()), Step::Photo(at), change, Step::Visit(at)]),
             10..16 => steps.push(Step::Meet((LAPTOP..=EVE).choose_multiple(rng, 2))),
             16..19 => steps.push(Step::Visit(at)),
+            19 => steps.extend([Step::Quit(at), Step::Meet(vec![at, user])]),
             _ => steps.push(Step::Crash(at)),
         }
     }

@@ -162,7 +162,7 @@ fn the_promises_about_members_hold_in_stories_and_generated_histories() {
 }
 
 /// Each needs one clause of the rule about forerunners.
-const HAND_OVER_STORIES: [&str; 11] = [
+const HAND_OVER_STORIES: [&str; 14] = [
     // A removal beside the hand-over holds for whoever has typed it, or has heard of it.
     "laptop names bob; meet laptop bob; meet; bob continues; carol removes dave; meet bob carol",
     "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol visits; bob visits",
@@ -183,6 +183,12 @@ const HAND_OVER_STORIES: [&str; 11] = [
     "laptop names bob; meet laptop bob; meet; bob continues; bob adds eve; meet bob eve; meet; bob visits; carol visits; meet carol eve",
     // The old album's history is not shown to somebody whom the heir has removed.
     "laptop names bob; meet laptop bob; meet; laptop photo; laptop adds eve; laptop visits; bob visits; bob continues; bob removes eve; bob visits; carol visits",
+    // Carol has missed the hand-over, and hears whom the heir has left out.
+    "laptop names bob; meet laptop bob; meet; bob continues without dave; bob visits; carol visits",
+    // Dave has only quit the old album, which pauses nobody.
+    "laptop names bob; meet laptop bob; meet; bob continues; dave quits; meet dave carol; meet carol laptop; meet laptop bob",
+    // The former owner cannot repeat her removal of a curator. It holds after she has quit.
+    "laptop names bob; meet laptop bob; meet; bob continues; laptop removes carol; meet laptop bob; laptop quits",
 ];
 
 #[test]

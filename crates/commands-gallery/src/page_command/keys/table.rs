@@ -166,7 +166,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     reply::<EnteredAlbum>("album album_id owner role members images distinct created deleted"),
     reply::<ChangedAlbum>("album album_id id changed was description cover cover_hash deleted"),
     question::<QuitQuestion>(
-        "album album_id here deleted bytes last_copies unconfirmed unsent only_in_vaults",
+        "album album_id here deleted bytes last_copies unconfirmed own_originals unsent only_in_vaults",
     ),
     reply::<QuitReport>(
         "album album_id bytes last_copies set_aside unsent only_in_vaults pending still_member",
@@ -179,9 +179,9 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     reply::<InviteCode>("code number album role expires central network uses central_away back"),
     reply::<InviteList>("invites"),
     reply::<MadeLink>("link number album role uses expires vault needs_place"),
-    reply::<MemberList>("album owner members published"),
+    reply::<MemberList>("album owner members paused void_removals published"),
     reply::<Membership>("album user role was announced last_copies vaults unread_vaults")
-        .visitor_details("shut_out")
+        .visitor_details("shut_out void_removal")
         .full_details("other_albums still_paused"),
     reply::<LastCopyList>("holder last_copies in_trash within_reach bytes unread_vaults"),
     // Browsers, phones, televisions and links.

@@ -9,7 +9,7 @@ use super::jobs::album_flag;
 use crate::backup::restore::recipients_text;
 use commands_core::common::held_work::LostInvitation;
 use commands_core::common::holders::device_name;
-use commands_core::common::shut_out_receipt::ShutOutReceipt;
+use commands_core::common::shut_out_receipt::{ShutOutReceipt, VoidRemoval};
 use commands_core::common::transfers::has_other_members;
 use commands_core::prelude::*;
 use commands_members::account::revoking_household::{UnrevokedPerson, people_still_to_revoke};
@@ -22,6 +22,9 @@ const ALBUMS_NAMED: usize = 3;
 pub struct AccessReport {
     /// The removals and revocations that were typed here in the last 30 days.
     pub(crate) receipts: Vec<ShutOutReceipt>,
+    /// Those of the removals that do not count, or may not. They have no receipt.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) void_removals: Vec<VoidRemoval>,
     /// The other accounts on those revoked computers, as far as they are not revoked.
     pub(crate) not_revoked: Vec<UnrevokedPerson>,
     /// The invitations by revoked computers that have not arrived, while a revocation has a receipt.
@@ -120,6 +123,7 @@ impl AccessReport {
                 .extend(node.engine.albums().flat_map(|album| LostInvitation::all_in(node, album)));
         }
 
+        report.void_removals = VoidRemoval::find(node, |_, _| true);
         report.too_old = node.too_old_computers();
         report.older_central = node.central.is_too_old();
 
@@ -197,7 +201,10 @@ impl AccessReport {
             );
         }
 
-        for (text, advice) in self.lost_invitations.iter().map(LostInvitation::text_and_advice) {
+        let void_removals = self.void_removals.iter().map(VoidRemoval::text_and_advice);
+        for (text, advice) in
+            void_removals.chain(self.lost_invitations.iter().map(LostInvitation::text_and_advice))
+        {
             add("warning", text, advice);
         }
 

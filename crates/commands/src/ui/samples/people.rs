@@ -18,6 +18,7 @@ fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
         shut_out: None,
         other_albums: None,
         still_paused: false,
+        void_removal: None,
     })
 }
 
@@ -137,6 +138,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "members",
             Reply::new(MemberList {
                 published: Vec::new(),
+                paused: Vec::new(),
+                void_removals: Vec::new(),
                 album: "trip".into(),
                 owner: "alice".into(),
                 members: vec![

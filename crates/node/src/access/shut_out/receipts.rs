@@ -11,7 +11,7 @@ use std::sync::Arc;
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
-use engine::Standing;
+use engine::{RemovalEffect, Standing};
 use serde::{Deserialize, Serialize};
 use store::Db;
 
@@ -127,15 +127,19 @@ impl Snapshot {
 
     /// One entry for each removal and revocation that was typed here lately, and still holds.
     pub fn shut_out_progress(&self) -> Vec<Progress> {
-        // History that has not arrived may have undone a removal, or made it void.
-        let is_in_doubt = |subject: Subject| matches!(subject, Subject::Member(id, user) if self.engine.is_carrier(&id, &user));
+        let receipts = self.shut_out.receipts.iter();
+        let holding =
+            receipts.filter(|(it, receipt)| self.effect_of(**it, receipt) == Some(RemovalEffect::Holds));
+        holding.map(|(subject, receipt)| self.progress_of(*subject, receipt)).collect()
+    }
 
-        let current = self
-            .shut_out
-            .receipts
-            .iter()
-            .filter(|(it, receipt)| !self.is_over(**it, receipt) && !is_in_doubt(**it));
-        current.map(|(subject, receipt)| self.progress_of(*subject, receipt)).collect()
+    /// The other removals that were typed here lately, and that nobody has undone.
+    pub fn void_removals(&self) -> impl Iterator<Item = (AlbumId, UserId, RemovalEffect)> {
+        self.shut_out.receipts.iter().filter_map(|(subject, receipt)| {
+            let Subject::Member(album, user) = *subject else { return None };
+            let effect = self.effect_of(*subject, receipt)?;
+            (effect != RemovalEffect::Holds).then_some((album, user, effect))
+        })
     }
 
     fn progress_of(&self, subject: Subject, receipt: &Receipt) -> Progress {
@@ -162,20 +166,15 @@ impl Snapshot {
         Progress { subject, heard_count: heard.len() + 1, unheard, unseen_members, indirect_count }
     }
 
-    fn is_over(&self, subject: Subject, receipt: &Receipt) -> bool {
-        let is_undone = match subject {
-            Subject::Device(..) => false,
-            Subject::Member(id, _) if self.left_out.contains(&id) => false,
-            Subject::Member(id, user) => {
-                // A successor has answered it, by a removal with a receipt of its own, or by keeping the member.
-                let successor = self.engine.album(&self.followed(id)).filter(|album| album.id() != id);
-                let is_answered =
-                    successor.is_some_and(|it| it.was_named(&user) && !self.is_paused(it.id(), user));
-
-                is_answered || !self.engine.album(&id).is_some_and(|album| subject.is_recorded_in(album))
+    /// `None` if the receipt is no longer needed.
+    fn effect_of(&self, subject: Subject, receipt: &Receipt) -> Option<RemovalEffect> {
+        match subject {
+            _ if clock_ms().saturating_sub(receipt.at_ms) > KEPT_MS => None,
+            Subject::Member(id, user) if !self.left_out.contains(&id) => {
+                self.engine.effect_of_own_removal(id, user)
             }
-        };
-        is_undone || clock_ms().saturating_sub(receipt.at_ms) > KEPT_MS
+            _ => Some(RemovalEffect::Holds),
+        }
     }
 }
 
@@ -215,7 +214,7 @@ impl Node {
     /// Stores what only the present links show, before one of them ends.
     pub(crate) fn note_what_links_show(&mut self) {
         for (subject, receipt) in self.shut_out.receipts.clone().iter() {
-            if self.is_over(*subject, receipt) {
+            if self.effect_of(*subject, receipt).is_none() {
                 self.delete(SPACE, &key_of(subject));
                 Arc::make_mut(&mut self.shut_out.receipts).remove(subject);
                 continue;
