@@ -1,7 +1,7 @@
 //! What an heir writes into a successor, in this order: its genesis, its members, the content (which is not planned here), and
 //! the heir's own choice. Each plan has only what is still missing, so a run that was killed can be repeated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::records::{Record, Statement, intro_of};
 use crate::album::Album;
@@ -59,11 +59,11 @@ impl Album {
         statement
     }
 
-    /// Removes the members of `old` whom the heir leaves out, although this successor has never let them in. A device that has missed
-    /// the hand-over can hear of a removal without the album, but not of a grant that is missing.
-    pub fn leave_out(&self, old: &Album, without: &BTreeSet<UserId>, at: u64) -> Statement {
-        let is_due = |user: &&UserId| old.may(user, Role::Viewer) && self.lowered(user).is_none();
-        let facts = without.iter().filter(is_due).map(|&user| Fact::Role { user, role: Role::None, at });
+    /// Removes the members whom the heir leaves out, although this successor has never let them in. A device that has missed the
+    /// hand-over can hear of a removal without the album, but not of a grant that is missing.
+    pub fn leave_out(&self, members: impl Iterator<Item = UserId>, at: u64) -> Statement {
+        let due = members.filter(|user| self.lowered(user).is_none());
+        let facts = due.map(|user| Fact::Role { user, role: Role::None, at });
         Statement { facts: facts.collect(), ..Statement::default() }
     }
 

@@ -106,6 +106,16 @@ fn a_member_of_whom_the_heir_has_only_heard_stays_a_member() {
 }
 
 #[test]
+fn the_heir_can_leave_out_a_member_of_whom_he_has_only_heard() {
+    let world = World::new();
+    let [_, bob, ..] = named(&world);
+    let_in_alone(&world, "alice", "erin", 1);
+
+    assert_eq!(bob.json(&["continue-album", "--without", "erin"])["albums"][0]["left_out"], json!(["erin"]));
+    assert_eq!(role_of(&bob, "erin"), Value::Null);
+}
+
+#[test]
 fn a_computer_that_was_off_follows_with_a_newcomer() {
     let world = World::new();
     let [_, _, carol, _] = continued(&world);

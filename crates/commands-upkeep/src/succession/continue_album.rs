@@ -170,12 +170,11 @@ impl ContinueAlbum {
 
         let mut without = BTreeSet::new();
         for name in &self.without {
-            let found: Vec<_> =
-                albums.iter().filter_map(|album| find_member(node, album, name).ok()).collect();
+            let found: Vec<_> = albums.iter().filter_map(|album| find_user(node, album, name).ok()).collect();
             if found.is_empty() {
-                find_member(node, first, name)?;
+                find_user(node, first, name)?;
             }
-            without.extend(found.into_iter().map(|member| member.user));
+            without.extend(found);
         }
         if node.user().is_some_and(|me| without.contains(&me)) {
             return Err(Failure::new(Code::Usage, "you cannot leave yourself out", "name another member"));
@@ -200,6 +199,13 @@ impl ContinueAlbum {
         }
         Ok(())
     }
+}
+
+/// A member, or somebody of whose invitation this computer has only heard. The successor would inherit both.
+fn find_user(node: &Snapshot, album: &Album, name: &str) -> Result<UserId> {
+    let mut heard_of = node.engine.pending_changes(&album.id()).iter().map(|change| change.user);
+    let member = find_member(node, album, name).map(|member| member.user);
+    member.or_else(|failure| heard_of.find(|user| node.name_of(user) == name).ok_or(failure))
 }
 
 /// The album to continue if the user names this one. In their own successor the command is a repetition.
@@ -326,8 +332,8 @@ fn with_unfinished(
 ) -> Result<BTreeSet<UserId>> {
     if !album_here(node, new)?.is_ready() {
         let (album, names) = (album_here(node, old)?, unfinished_without(node, old)?);
-        let members = names.iter().filter_map(|name| find_member(node, album, name).ok());
-        without.extend(members.map(|member| member.user).filter(|user| Some(*user) != node.user()));
+        let members = names.iter().filter_map(|name| find_user(node, album, name).ok());
+        without.extend(members.filter(|user| Some(*user) != node.user()));
     }
     Ok(without)
 }

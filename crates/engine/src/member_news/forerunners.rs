@@ -41,7 +41,8 @@ impl Engine {
         if proofs.is_empty() {
             return vec![others];
         }
-        vec![curators, others, successor.leave_out(old, without, at)]
+        let may_be_member = |user: &UserId| old.may(user, Role::Viewer) || self.is_awaited(&old.id(), user);
+        vec![curators, others, successor.leave_out(without.iter().copied().filter(may_be_member), at)]
     }
 
     fn roster_with_news(&self, old: &Album) -> Roster {

@@ -318,10 +318,11 @@ impl Line {
         let (id, _) = self.world.with_engine(at, |engine, _| engine.create_successor(old, time)).unwrap();
         self.fetch(at, old, id);
 
-        // The command takes only the name of another member.
+        // The command takes only the name of another member, or of somebody whose invitation is detached.
         let (old_copy, successor) = (self.world.album(at, old), self.world.album(at, id));
-        let without =
-            without.map(|it| self.user(it)).filter(|it| *it != owner && old_copy.may(it, Role::Viewer));
+        let is_member =
+            |it: &UserId| old_copy.may(it, Role::Viewer) || self.world.engine(at).is_awaited(&old, it);
+        let without = without.map(|it| self.user(it)).filter(|it| *it != owner && is_member(it));
         let left_out = without.into_iter().collect();
         for statement in self.world.engine(at).founding_members(old_copy, successor, &left_out, time) {
             self.state(at, id, &statement);
