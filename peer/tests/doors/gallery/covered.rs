@@ -47,7 +47,8 @@ works  info kid.png
 works  show kid.png --width 8
 fails  open kid.png
 works  verify edit.png
-works  compare kid.png whole.png --width 8
+works  compare kid.png edit.png --width 8
+fails  compare kid.png whole.png --width 8
 works  why kid.png
 works  get-or-set kid.png
 fails  browse kid.png

@@ -34,6 +34,21 @@ pub(super) fn is_box(step: &str) -> bool {
     step.starts_with("hide")
 }
 
+fn numbers_of_box(step: &str) -> [usize; 4] {
+    let numbers: Vec<usize> = step.split([':', ',']).filter_map(|part| part.parse().ok()).collect();
+    numbers.try_into().unwrap()
+}
+
+/// Whether one of these steps covers all that a box does.
+pub(super) fn covers(steps: &[String], hidden: &str) -> bool {
+    let [x, y, width, height] = numbers_of_box(hidden);
+    let mut boxes = steps.iter().filter(|step| is_box(step)).map(|step| numbers_of_box(step));
+
+    boxes.any(|[left, top, across, down]| {
+        left <= x && top <= y && left + across >= x + width && top + down >= y + height
+    })
+}
+
 pub(super) fn is_move(step: &str) -> bool {
     ["crop", "rotate", "straighten"].iter().any(|filter| step.starts_with(filter))
 }
@@ -93,28 +108,19 @@ pub(super) fn changed(earlier: &[String], change: Change, number: u32) -> Vec<St
     let new_steps =
         if is_small { new_steps.trim_start_matches(STYLE_SIZE).trim_start_matches('+') } else { &new_steps };
     let edit = Edit::read((WIDTH, HEIGHT), &earlier.join("+")).unwrap();
-    let mut later = steps_of(&edit.changed(&new_steps.parse().unwrap(), Replacing::SameKinds));
-    if change == Change::Hide
-        && std::env::var("BREAK").is_ok_and(|it| earlier.iter().any(|step| step.starts_with(&it)))
-    {
-        // BREAK
-        later = [vec![new_steps.to_owned()], earlier.to_vec()].concat(); // BREAK
-        later = steps_of(&Edit::read((WIDTH, HEIGHT), &later.join("+")).unwrap()); // BREAK
-    } // BREAK
+    let later = steps_of(&edit.changed(&new_steps.parse().unwrap(), Replacing::SameKinds));
 
-    if change == Change::Hide {
-        check_with_marks(new_steps, earlier, &later);
-    }
+    let is_right = change != Change::Hide || is_covered(new_steps, earlier, &later);
+    assert!(is_right, "{later:?} shows what {new_steps} covers on {earlier:?}");
     later
 }
 
-/// Checks that the boxes of `later` cover what the member saw where they drew a box on the picture of `earlier`. It marks the pixels
+/// Whether the boxes of `later` cover what the member saw where they drew a box on the picture of `earlier`. It marks the pixels
 /// of the original that are in no box, and lets the filters move them. So it does not rely on the conversion of boxes.
-fn check_with_marks(drawn: &str, earlier: &[String], later: &[String]) {
+fn is_covered(drawn: &str, earlier: &[String], later: &[String]) -> bool {
     let mut marks = vec![u8::MAX; (WIDTH * HEIGHT) as usize];
     for step in later.iter().take_while(|step| is_box(step)) {
-        let numbers: Vec<usize> = step.split([':', ',']).filter_map(|part| part.parse().ok()).collect();
-        let [x, y, width, height] = numbers[..] else { panic!("{step} is no box") };
+        let [x, y, width, height] = numbers_of_box(step);
         assert!(width.max(height) <= CONVERTED_SIDE_MAX, "{drawn} on {earlier:?} has grown to {step}");
 
         for row in marks.chunks_mut(WIDTH as usize).skip(y).take(height) {
@@ -128,8 +134,15 @@ fn check_with_marks(drawn: &str, earlier: &[String], later: &[String]) {
     let recipe: Recipe = steps.join("+").parse().unwrap();
     let under_box = recipe.apply(&original, &mut |_| ControlFlow::Continue(())).unwrap();
 
-    let is_covered = matches!(&under_box.samples, Samples::U8(marks) if marks.iter().all(|mark| *mark == 0));
-    assert!(is_covered, "{later:?} shows what {drawn} covers on {earlier:?}");
+    matches!(&under_box.samples, Samples::U8(marks) if marks.iter().all(|mark| *mark == 0))
+}
+
+#[test]
+fn the_marks_show_a_box_that_was_not_converted() {
+    let drawn = "hide:40,200,9,9";
+    for moves in ["rotate:90", "crop:1,0,1800,540", "straighten:1.11", STYLE_SIZE] {
+        assert!(!is_covered(drawn, &steps_of(&moves), &steps_of(&format!("{drawn}+{moves}"))), "{moves}");
+    }
 }
 
 /// The steps that `later` has gained.

@@ -26,7 +26,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
 
-use self::changes::{Change, STYLE_SIZE, changed, cuts_of, gained, is_box, is_move, shape, steps_of};
+use self::changes::{Change, STYLE_SIZE, changed, covers, cuts_of, gained, is_box, is_move, shape, steps_of};
 
 const PHOTO: BlobHash = BlobHash([7; 32]);
 const OWNER: usize = 0;
@@ -181,7 +181,7 @@ impl Group {
 
         for step in deeds.iter().flat_map(|deed| &deed.steps).filter(|step| is_box(step)) {
             assert!(
-                shown.contains(step) || dropped.contains(step),
+                covers(&shown, step) || dropped.contains(step),
                 "member {who} sees under {step}: {shown:?}"
             );
         }

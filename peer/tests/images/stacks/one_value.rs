@@ -220,12 +220,12 @@ fn a_version_has_the_boxes_of_its_photo_and_an_earlier_one_is_not_drawn() {
     assert_eq!(recipe_after("filter a.bmp invert+flip:h"), "hide:0,0,2,2+invert+flip:h");
     assert_eq!(recipe_after("filter a.bmp gamma:2 --together"), "hide:0,0,2,2+gamma:2");
 
-    let made = run(&home, "filter --all posterize:4")["made"].take();
+    let made = run(&home, "filter --all lightness:40")["made"].take();
     let mut recipes: Vec<&str> =
         made.as_array().unwrap().iter().filter_map(|it| it["recipe"].as_str()).collect();
     recipes.sort_unstable();
-    assert_eq!(recipes, ["hide:0,0,2,2+posterize:4", "posterize:4", "posterize:4"]);
-    assert_eq!(run(&home, "filter --all posterize:4")["already"].as_array().unwrap().len(), 3);
+    assert_eq!(recipes, ["hide:0,0,2,2+lightness:40", "lightness:40", "lightness:40"]);
+    assert_eq!(run(&home, "filter --all lightness:40")["already"].as_array().unwrap().len(), 3);
 
     for line in [
         "show early.png",
