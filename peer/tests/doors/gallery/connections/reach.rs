@@ -25,7 +25,7 @@ fn a_connection_reaches_only_its_own_tree_and_never_a_shared_album_by_default() 
     let _ups = world.trip(&["alice", "bob"]);
     let alice = world.home("alice");
     alice.ok(&["rename-album", "camera"]);
-    let [one, other] = [&[][..], &["-a", "camera"]].map(|more| Phone::connect(&world, &alice, more));
+    let [one, other] = [&[][..], &["-a", "camera", "--yes"]].map(|more| Phone::connect(&world, &alice, more));
     assert_eq!([&one, &other].map(|it| text(&it.told["connection"], "album")), ["camera 2", "camera"]);
     one.ask(201, "PUT F/a.txt", b"one");
     other.ask(404, "GET F/a.txt", b"");
