@@ -148,7 +148,7 @@ pub fn short_name(text: &str) -> String {
 
 /// What a command did, in words, without who did it.
 pub fn effects_text(effects: &[Effect]) -> String {
-    if let Some(text) = edit_text("edited", effects).or_else(|| undone_edit_text(effects)) {
+    if let Some(text) = edit_text("edited", effects) {
         return text;
     }
 
@@ -174,51 +174,35 @@ pub fn merge_text(effects: &[Effect]) -> Option<String> {
     edit_text("merged the edits of", effects)
 }
 
-/// `edited a.jpg: golden, cropped`. `None` unless the command has brought new pictures of photos, and shows them.
+/// `edited a.jpg: golden, cropped`. `None` unless the command has only brought pictures to show for photos, or taken such back.
 fn edit_text(verb: &str, effects: &[Effect]) -> Option<String> {
-    let choices = effects.iter().find_map(|effect| match effect {
-        Effect::Noted(notes) if is_only_about_choices(effects, notes) => Some(notes),
-        _ => None,
-    })?;
-    let pictures = effects.iter().find_map(|effect| match effect {
-        Effect::Added(names) | Effect::Restored(names) if names.count <= choices.count => Some(names),
-        _ => None,
-    })?;
+    let are_versions = |names: &ImageNames| names.images.iter().all(|image| image.version_of.is_some());
+    let (mut pictures, mut removed, mut chosen, mut taken_back) = (None, None, None, None);
+
+    for effect in effects {
+        match effect {
+            Effect::Added(names) | Effect::Restored(names) if are_versions(names) => pictures = Some(names),
+            Effect::Removed(names) if are_versions(names) => removed = Some(names),
+            Effect::Noted(notes) if notes.field == Field::Top => chosen = Some(notes),
+            Effect::Unnoted(notes) if notes.field == Field::Top => taken_back = Some(notes),
+            // An edit is turned like its photo.
+            Effect::Noted(notes) | Effect::Unnoted(notes) if notes.field == Field::Turn => {}
+            _ => return None,
+        }
+    }
+    let Some((pictures, chosen)) = pictures.zip(chosen) else {
+        return removed.and(taken_back).map(|notes| format!("took back the edit of {}", notes.photos()));
+    };
 
     // A picture from another program has no steps that could be summed up.
-    let summary_of = |image: &NamedImage| {
-        let recipe = image.recipe.as_deref().filter(|recipe| recipe.parse::<filters::Recipe>().is_ok());
-        recipe.map(filters::edit::summary)
-    };
-    let summaries: BTreeSet<Option<String>> = pictures.images.iter().map(summary_of).collect();
-    let common =
-        summaries.first().filter(|_| summaries.len() == 1 && pictures.images.len() as u64 == choices.count);
+    let recipes = pictures.images.iter().filter_map(|image| image.recipe.as_deref());
+    let known = recipes.filter(|recipe| recipe.parse::<filters::Recipe>().is_ok());
+    let summaries: Vec<String> = known.map(filters::edit::summary).collect();
 
-    let summary = common.cloned().flatten().map(|summary| format!(": {summary}"));
-    Some(format!("{verb} {}{}", choices.photos(), summary.unwrap_or_default()))
-}
-
-/// `None` unless the command has taken such an edit back, and all files of the earlier pictures are still there.
-fn undone_edit_text(effects: &[Effect]) -> Option<String> {
-    let removes_pictures = effects.iter().any(|effect| matches!(effect, Effect::Removed(_)));
-    effects.iter().find_map(|effect| match effect {
-        Effect::Unnoted(notes) if removes_pictures && is_only_about_choices(effects, notes) => {
-            Some(format!("took back the edit of {}", notes.photos()))
-        }
-        _ => None,
-    })
-}
-
-/// Whether these notes choose pictures, and the command has touched nothing else than versions and their turns.
-fn is_only_about_choices(effects: &[Effect], choices: &Notes) -> bool {
-    let is_part = |effect: &Effect| match effect {
-        Effect::Added(names) | Effect::Restored(names) | Effect::Removed(names) => {
-            names.images.iter().all(|image| image.version_of.is_some())
-        }
-        Effect::Noted(notes) | Effect::Unnoted(notes) => matches!(notes.field, Field::Top | Field::Turn),
-        _ => false,
-    };
-    choices.field == Field::Top && effects.iter().all(is_part)
+    let is_of_all =
+        |first: &&String| summaries.iter().filter(|other| other == first).count() as u64 == chosen.count;
+    let summary = summaries.first().filter(is_of_all).map(|summary| format!(": {summary}"));
+    Some(format!("{verb} {}{}", chosen.photos(), summary.unwrap_or_default()))
 }
 
 fn effect_text(effect: &Effect) -> String {

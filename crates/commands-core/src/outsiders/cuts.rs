@@ -212,22 +212,14 @@ impl<'a> Edits<'a> {
     /// photo. `None` if no picture has all boxes.
     pub fn with_boxes(&self, stacks: &Stacks, file: BlobHash) -> Option<BlobHash> {
         let covered = self.choices_with_boxes(stacks, file);
-        let has_all = |file: &BlobHash| {
-            covered
-                .iter()
-                .all(|choice| file == choice || self.has_boxes_of(self.lineage(*file).as_ref(), *choice))
-        };
-        std::iter::once(file).chain(covered.iter().copied()).find(has_all)
+        let mut candidates = std::iter::once(file).chain(covered.iter().copied());
+        candidates.find(|candidate| self.first_uncovered(&covered, *candidate, "").is_none())
     }
 
     /// Fails if an image, after these further steps, shows what a box of its photo covers.
     pub fn require_boxes(&self, stacks: &Stacks, image: &Image, steps: &str) -> Result<()> {
-        let picture = self.lineage(image.hash).map(|lineage| lineage.followed_by(steps));
-        let is_lacking =
-            |choice: &BlobHash| *choice != image.hash && !self.has_boxes_of(picture.as_ref(), *choice);
-        let Some(edit) = self.choices_with_boxes(stacks, image.hash).into_iter().find(is_lacking) else {
-            return Ok(());
-        };
+        let covered = self.choices_with_boxes(stacks, image.hash);
+        let Some(edit) = self.first_uncovered(&covered, image.hash, steps) else { return Ok(()) };
 
         let edit =
             self.album.images_of_blob(&edit).pop().map_or("a removed edit".to_owned(), |view| view.name);
@@ -262,9 +254,13 @@ impl<'a> Edits<'a> {
         choices
     }
 
-    fn has_boxes_of(&self, picture: Option<&Lineage>, edit: BlobHash) -> bool {
-        let values = self.lineage(edit).and_then(|edit| self.values_of_both(picture?, &edit));
-        values.is_some_and(|(picture, edit)| picture.has_boxes_of(&edit))
+    /// The first of these edits that has a box which a file lacks after further steps.
+    fn first_uncovered(&self, edits: &[BlobHash], file: BlobHash, steps: &str) -> Option<BlobHash> {
+        let has_boxes_of = |edit: BlobHash| {
+            let values = self.values_of_both(&self.lineage(file)?.followed_by(steps), &self.lineage(edit)?);
+            values.map(|(picture, edit)| picture.has_boxes_of(&edit))
+        };
+        edits.iter().copied().find(|edit| *edit != file && has_boxes_of(*edit) != Some(true))
     }
 
     /// `None` unless both are of the same original.

@@ -28,7 +28,7 @@ export function winnerPicture({ api, catalog, photo, signal }) {
   let drawStrips = null;
 
   /** @param {string} recipe */
-  const original = (recipe) => h("img", { src: api.picture("large", photo), alt: "", class: recipe ? "pale" : null });
+  const original = (recipe) => h("img", { src: api.picture("large", photo, { covered: true }), alt: "", class: recipe ? "pale" : null });
 
   /**
    * Shows the recipe on a smaller copy, until the whole is made.

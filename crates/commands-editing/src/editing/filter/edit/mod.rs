@@ -24,7 +24,7 @@ pub use self::catching_up::Overruling;
 use self::catching_up::catch_up;
 use self::job::Job;
 pub(super) use self::job::Jobs;
-use self::plan::Planner;
+use self::plan::{EditWish, Planner};
 use self::recipe::replacing_for;
 
 use super::making::{NamedImages, VersionMaker, filter_images};
@@ -208,6 +208,7 @@ impl EditPhotos {
         let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
         let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
         let replacing = replacing_for(&recipe, replaces)?;
+        let wish = EditWish { steps, kind, replacing, attention, wording };
 
         let make_plan = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -216,9 +217,7 @@ impl EditPhotos {
             } else {
                 images_to_filter(node, album, &which)?
             };
-            Ok::<_, Failure>(
-                Planner::new(node, album, steps, kind, replacing, attention, wording).plan(views),
-            )
+            Ok::<_, Failure>(Planner::new(node, album, wish).plan(views))
         };
         let (report, mut jobs, hint) = node.read_snapshot(make_plan).await??;
         if let (Some(picture), [job]) = (began_from, &mut jobs[..]) {

@@ -28,46 +28,33 @@ use commands_core::outsiders::left_out::undecoded_kind;
 use commands_core::outsiders::{Grant, Outside, Withheld};
 use commands_core::prelude::*;
 
+/// What a command is to do with each of its photos.
+pub(super) struct EditWish {
+    /// What the user has typed.
+    pub steps: OpenRecipe,
+    pub kind: EditKind,
+    pub replacing: Replacing,
+    pub attention: Attention,
+    pub wording: Wording,
+}
+
 pub(super) struct Planner<'a> {
     node: &'a Snapshot,
     album: &'a Album,
     stacks: Arc<Stacks>,
     edits: Edits<'a>,
-    /// What the user has typed.
-    steps: OpenRecipe,
-    kind: EditKind,
-    replacing: Replacing,
-    attention: Attention,
-    wording: Wording,
+    wish: EditWish,
 }
 
 impl<'a> Planner<'a> {
-    pub(crate) fn new(
-        node: &'a Snapshot,
-        album: &'a Album,
-        steps: OpenRecipe,
-        kind: EditKind,
-        replacing: Replacing,
-        attention: Attention,
-        wording: Wording,
-    ) -> Self {
-        Planner {
-            node,
-            album,
-            stacks: stacks::current(node, album),
-            edits: Edits::of(album),
-            steps,
-            kind,
-            replacing,
-            attention,
-            wording,
-        }
+    pub(super) fn new(node: &'a Snapshot, album: &'a Album, wish: EditWish) -> Self {
+        Planner { node, album, stacks: stacks::current(node, album), edits: Edits::of(album), wish }
     }
 
     /// The report has the photos that get no job. The hint offers a better recipe, if this one will hardly show.
     pub(crate) fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>, Option<String>) {
         let mut report = FilteredImages { album: self.album.name().to_owned(), ..FilteredImages::default() };
-        let is_of_many = self.attention == Attention::Many;
+        let is_of_many = self.wish.attention == Attention::Many;
         let mut seen = BTreeSet::new();
         let mut jobs = Vec::new();
         let mut bases = Vec::new();
@@ -79,16 +66,16 @@ impl<'a> Planner<'a> {
 
             let is_film = undecoded_kind(&photo).is_some_and(UndecodedMedia::is_film);
             // Whoever hides something has to learn that a video still shows it.
-            let hides = has_hide(&self.steps.to_string());
+            let hides = has_hide(&self.wish.steps.to_string());
             if !seen.insert(base.image.hash) || (is_film && is_of_many && !hides) {
                 continue;
             }
             report.total += 1;
             bases.push(base.clone());
 
-            if is_film && self.kind == EditKind::Show {
+            if is_film && self.wish.kind == EditKind::Show {
                 report.failed.push(FailedVersion::new(photo.name.clone(), video_refusal(&photo.name, hides)));
-            } else if is_of_many && self.kind == EditKind::Show && self.has_steps(&base) {
+            } else if is_of_many && self.wish.kind == EditKind::Show && self.has_steps(&base) {
                 report.already.push(KnownVersion {
                     source: photo.name,
                     name: base.name,
@@ -102,18 +89,20 @@ impl<'a> Planner<'a> {
             }
         }
 
-        report.recipe = text_for_report(self.album, bases.iter().map(|base| &base.image), &self.steps);
-        let hint =
-            jobs.first().filter(|_| self.wording == Wording::Typed).and_then(|job| self.hint(job, &bases));
+        report.recipe = text_for_report(self.album, bases.iter().map(|base| &base.image), &self.wish.steps);
+        let hint = jobs
+            .first()
+            .filter(|_| self.wish.wording == Wording::Typed)
+            .and_then(|job| self.hint(job, &bases));
         (report, jobs, hint)
     }
 
     fn hint(&self, first_job: &Job, bases: &[ImageView]) -> Option<String> {
-        let text = self.steps.to_string();
+        let text = self.wish.steps.to_string();
         let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image);
 
         let [base] = bases else { return advise_stronger(&text, bases.iter().map(size_of_base)) };
-        let (command, name, flag) = match self.kind {
+        let (command, name, flag) = match self.wish.kind {
             EditKind::Show => ("\0/undo and then \0/filter", &first_job.name, "--show"),
             EditKind::Separate => ("\0/filter", &base.name, "--separate"),
         };
@@ -127,10 +116,10 @@ impl<'a> Planner<'a> {
     /// The picture to which the steps are added.
     fn base_of(&self, chosen: ImageView, photo: &ImageView) -> ImageView {
         let is_version_beneath = chosen.image.version.is_some() && chosen.image.hash != photo.image.hash;
-        let is_one = self.attention != Attention::Many;
-        let is_meant_itself = match self.kind {
+        let is_one = self.wish.attention != Attention::Many;
+        let is_meant_itself = match self.wish.kind {
             // The editor sends the whole recipe, and the file that it runs on.
-            EditKind::Show if self.attention == Attention::Previewed => true,
+            EditKind::Show if self.wish.attention == Attention::Previewed => true,
             EditKind::Show => is_one && is_version_beneath,
             EditKind::Separate => is_one || is_version_beneath,
         };
@@ -149,12 +138,12 @@ impl<'a> Planner<'a> {
         is_edited
             && edit
                 .zip(self.steps_for(base).ok())
-                .is_some_and(|(edit, steps)| edit.has_had(&steps, self.replacing))
+                .is_some_and(|(edit, steps)| edit.has_had(&steps, self.wish.replacing))
     }
 
     fn steps_for(&self, base: &ImageView) -> Result<Recipe> {
-        let steps = recipe_for(self.album, &base.image, &self.steps)?;
-        upright(self.album, &base.image.hash, &steps, self.wording)
+        let steps = recipe_for(self.album, &base.image, &self.wish.steps)?;
+        upright(self.album, &base.image.hash, &steps, self.wish.wording)
     }
 
     /// A job that shows its picture has yet to catch up (`catching_up.rs`), which also checks that it uncovers nothing.
@@ -162,18 +151,21 @@ impl<'a> Planner<'a> {
         let (photo_file, base_file) = (photo.image.hash, base.image.hash);
         let base_pixels = base.image.version.as_ref().map(|version| version.pixels.0);
         let steps = self.steps_for(&base)?;
-        let (source, recipe) = match (self.kind, self.attention) {
-            (_, Attention::Previewed) => one_recipe(self.album, base, &steps, self.replacing, None),
-            (EditKind::Show, _) => one_recipe(self.album, base, &steps, self.replacing, Some(photo_file)),
+        let (source, recipe) = match (self.wish.kind, self.wish.attention) {
+            (_, Attention::Previewed) => one_recipe(self.album, base, &steps, self.wish.replacing, None),
+            (EditKind::Show, _) => {
+                one_recipe(self.album, base, &steps, self.wish.replacing, Some(photo_file))
+            }
             // A typed recipe keeps its order.
             (EditKind::Separate, _) => (base, None),
         };
         let source = source.image;
 
-        let shows_original = self.kind == EditKind::Show && recipe.is_none() && source.hash == photo_file;
+        let shows_original =
+            self.wish.kind == EditKind::Show && recipe.is_none() && source.hash == photo_file;
         let recipe = recipe.unwrap_or(steps);
         let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe.to_string()));
-        if self.kind == EditKind::Separate {
+        if self.wish.kind == EditKind::Separate {
             let undone = self.edits.undone_by(&self.stacks, photo_file, lineage.as_ref());
             self.check_separate(photo, undone, &recipe)?;
             self.check_other_albums(source.hash, lineage.as_ref())?;
@@ -189,7 +181,7 @@ impl<'a> Planner<'a> {
             began_from: self.stacks.shown(self.album, &photo_file).map_or(photo_file, |edit| edit.image.hash),
             known_choices: choices_of(&self.edits, photo_file),
             base_pixels: base_pixels.filter(|_| source.hash != base_file),
-            hides: has_hide(&self.steps.to_string()),
+            hides: has_hide(&self.wish.steps.to_string()),
             shows_original,
             source,
             recipe,
@@ -206,7 +198,7 @@ impl<'a> Planner<'a> {
         }
 
         let Some(edit) = undone else { return Ok(()) };
-        let is_intended = match self.attention {
+        let is_intended = match self.wish.attention {
             Attention::Previewed => true,
             // Whoever crops the next print out of a scan wants another part of it.
             Attention::One => !self.edits.hides(edit) && recipe.steps().iter().any(is_new_frame),
@@ -226,7 +218,7 @@ impl<'a> Planner<'a> {
 
     /// The gallery's editor has asked the user about what other albums hide.
     fn check_other_albums(&self, source: BlobHash, picture: Option<&Lineage>) -> Result<()> {
-        if self.attention == Attention::Previewed {
+        if self.wish.attention == Attention::Previewed {
             return Ok(());
         }
 

@@ -5,8 +5,8 @@ use crdt::fact::Image;
 use filters::Recipe;
 use filters::edit::Replacing;
 
-use super::plan::Planner;
 pub(crate) use super::plan::video_refusal;
+use super::plan::{EditWish, Planner};
 use super::{Attention, EditKind, Editing, Overruling, reply_for_one};
 use crate::editing::filter::{FilteredImage, FilteredImages};
 use crate::editing::versions::upright::Wording;
@@ -44,6 +44,8 @@ impl Winner {
         let Winner { picture, recipe, new_name, overruling, made_before } = self;
         let (kind, attention) = (EditKind::Show, Attention::One);
         let report = FilteredImages { recipe: recipe.to_string(), total: 1, ..FilteredImages::default() };
+        let replacing = Replacing::SameKinds;
+        let wish = EditWish { steps: recipe.into(), kind, replacing, attention, wording: Wording::Final };
 
         let make_job = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -64,16 +66,7 @@ impl Winner {
             let was_shown =
                 picture == photo.image.hash || album.was_made_to_show(&photo.image.hash, &base.image);
 
-            let planner = Planner::new(
-                node,
-                album,
-                recipe.into(),
-                kind,
-                Replacing::SameKinds,
-                attention,
-                Wording::Final,
-            );
-            let mut job = planner.job(&photo, base)?;
+            let mut job = Planner::new(node, album, wish).job(&photo, base)?;
             if was_shown {
                 (job.began_from, job.known_choices) = (picture, vec![picture]);
             }

@@ -89,14 +89,13 @@ pub async fn finish_sync(node: &Handle, progress_sender: &ProgressSender) -> Res
 pub async fn finish_undo(node: &Handle, id: AlbumId, undone: Vec<FactId>) -> Result<Vec<String>> {
     let make_plan = move |node: &Snapshot| {
         let album = album_here(node, id)?;
-        let taken_out = plan_of(node, album, due_after_undo(album, &undone)).merges;
+        let mut merges = plan_of(node, album, due_after_undo(album, &undone)).merges;
         let names: BTreeMap<BlobHash, String> =
-            taken_out.iter().map(|merge| (merge.due.photo, merge.name.clone())).collect();
+            merges.iter().map(|merge| (merge.due.photo, merge.name.clone())).collect();
 
         let mut without_file = rule::edits_without_file(album, &undone, |file| !is_within_reach(node, file));
         without_file.retain(|due| !names.contains_key(&due.photo));
-        let merges: Vec<PlannedMerge> =
-            taken_out.into_iter().chain(plan_of(node, album, without_file).merges).collect();
+        merges.extend(plan_of(node, album, without_file).merges);
         Ok::<_, Failure>((merges, names))
     };
     let (merges, mut names) = node.read_snapshot(make_plan).await??;
