@@ -1,9 +1,10 @@
 //! Invites: real processes, and between the people nothing but a code.
 
 use std::io::{BufRead as _, BufReader};
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use crate::world::central::Central;
+use crate::world::namespace::is_in_namespace;
 use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
 use crate::world::{Home, Run, World, wait_for};
@@ -228,6 +229,34 @@ fn the_first_code_lets_the_local_network_in() {
         long.err.contains("it works on this computer only") && long.err.contains("wrong guess"),
         "{long:?}"
     );
+}
+
+/// Eve asks for Bob's name while his code is open. A central trusts the loopback address, so the test needs a network of its own.
+#[test]
+fn a_stranger_takes_no_name_at_the_built_in_central() {
+    const ADDRESS: &str = "10.9.9.1";
+    if !is_in_namespace(&["--map-root-user", "--net"]) {
+        return;
+    }
+    for words in [&["link", "set", "lo", "up"][..], &["address", "add", ADDRESS, "dev", "lo"]] {
+        assert!(Command::new("ip").args(words).status().unwrap().success());
+    }
+
+    let (host, guests) = (World::new(), World::new());
+    let alice = host.home("alice").in_lan();
+    let session = ["--user", "alice", "--password-file", "pw", "--register"];
+    let _alice_up = alice.up_with(&session, &[("CALOTYPE_TEST_LAN", ADDRESS)]);
+    alice.ok(&["create-album", "trip"]);
+    let invite = alice.json(&["invite"]);
+    let central = format!("{ADDRESS}:{}", invite["network"]["ports"][0]);
+
+    let eve = guests.home("eve").in_lan();
+    let refused = eve.run(&["register", "bob", "--central", &central, "--password-file", "pw"], "");
+    assert!(refused.code != 0 && refused.err.contains("only people with an invitation code"), "{refused:?}");
+
+    let code = format!("{}@{central}", invite["code"].as_str().unwrap());
+    guests.home("bob").in_lan().ok(&["join", &code, "--user", "bob", "--password-file", "pw"]);
+    assert_eq!(members(&alice), ["alice owner", "bob contributor"]);
 }
 
 /// Bob had registered on his own before he got a code: his account goes along to the central of the code, with his password.

@@ -55,9 +55,11 @@ impl Typed for Register {
 impl Register {
     /// Makes the account. If the user stops the command (`progress_sender` is closed) before the central can know of the
     /// account, the work stops. After that it goes on to the end, since the answer carries the recovery words.
+    /// `has_code` says that the user goes on to join an album.
     pub(crate) async fn make_account(
         self,
         node: &Handle,
+        has_code: bool,
         progress_sender: &ProgressSender,
     ) -> Result<Session> {
         let user = names::new_name(&self.user).map_err(|error| {
@@ -93,6 +95,12 @@ impl Register {
         node.with(move |node| node::begin_account(node, stored_account)).await??;
         let registered = client.register(&user, &password.0, &account.certificate, &account.device()).await;
         match registered {
+            // The built-in central of another computer keeps the account only once a code is proved, and lists no device until then.
+            Ok(()) if !has_code && client.devices().await.is_ok_and(|list| list.devices.is_empty()) => {
+                node.with(node::forget_account).await??;
+                let message = "this is the built-in central server of another computer, which takes only people with an invitation code";
+                Err(Failure::new(Code::Denied, message, "ask for a code, and type \0/join CODE"))
+            }
             Ok(()) => keep_confirmed_account(node, account, password).await,
             Err(error) => Err(handle_failed_registration(node, &user, error).await?),
         }
@@ -152,7 +160,8 @@ impl Command for Register {
     type Reply = Session;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        self.make_account(node, progress_sender).await
+        let has_code = false;
+        self.make_account(node, has_code, progress_sender).await
     }
 }
 

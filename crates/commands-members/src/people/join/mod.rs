@@ -380,7 +380,10 @@ async fn sign_in(
     };
     let (has_account, signed_in) = node.with(read_account).await?;
     match account.filter(|_| !has_account) {
-        Some(account) => account.make_account(node, progress_sender).await.map(Some),
+        Some(account) => {
+            let has_code = true;
+            account.make_account(node, has_code, progress_sender).await.map(Some)
+        }
         None if has_account && signed_in => Ok(None),
         None => Err(edit_failure(EditError::NoUser)),
     }
