@@ -126,7 +126,6 @@ visitor rename-album {"name":"tour"}
 visitor describe-album
 visitor set-cover
 visitor set-top*
-away    uncovers*
 away    storage
 away    holders
 away    health

@@ -93,7 +93,7 @@ works  move-image kid.png --to other
 works  move-image kid.png --to trip --album other
 ";
 
-/// The same for the page's commands, each with its image and its fields. For `asks`, the command `uncovers` must name the photo.
+/// The same for the page's commands, each with its image and its fields. For `asks`, the question must name the photo.
 const OF_PAGE: &str = r#"
 asks   set-top       kid.png    {}
 asks   set-top       whole.png  {}

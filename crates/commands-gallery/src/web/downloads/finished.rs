@@ -24,7 +24,7 @@ pub struct ListFinished {
     pub among_all: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FinishedList {
     /// Hashes and sizes are those of the stored files.
     pub stored: OriginalFiles,

@@ -22,7 +22,7 @@ pub struct Originals {
     pub stacks: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct OriginalFiles {
     pub album: String,
     /// Each file once, even if two of the images have the same bytes and name.

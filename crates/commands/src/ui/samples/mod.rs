@@ -671,8 +671,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                     }],
                     missing: Vec::new(),
                 },
-                finishings: Default::default(),
-                words: Default::default(),
+                ..Default::default()
             }),
         ),
         (
