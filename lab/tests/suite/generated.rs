@@ -55,6 +55,11 @@ async fn mistakes_and_failures_are_explained() {
     ] {
         says(&album, &service, &format!("filter 0.png '{recipe}'"), expected);
     }
+
+    // Nobody could add a box to what an algorithm makes.
+    album.done(&["filter", "0.png", "hide:1,1,9,9"]);
+    says(&album, &service, "filter 0.png dream:castle", "0.png shows what");
+    says(&album, &service, "filter 0.png background:dream:sea", "0.png shows what");
 }
 
 #[tokio::test(flavor = "multi_thread")]
