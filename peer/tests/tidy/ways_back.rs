@@ -74,9 +74,11 @@ fn complaint_about(columns: &[&str]) -> Option<&'static str> {
             is_sent.then_some("is sent by the page")
         }
         [_, "undo", effect] => {
-            let history = read("crates/page/assets/activity/history.js");
-            let undoable = history.lines().find(|line| line.starts_with("const UNDOABLE")).unwrap();
-            (!undoable.contains(&quoted(effect))).then_some("has no Undo in Activity")
+            let code = read("crates/commands-upkeep/src/history/last_change.rs").to_lowercase();
+            let (_, rule) = code.split_once("fn undoable_by_user").unwrap();
+            let mut allowing = rule.lines().filter(|line| line.contains("=> may_"));
+            let is_offered = allowing.any(|line| line.contains(&format!("effect::{effect}")));
+            (!is_offered).then_some("has no Undo in Activity")
         }
         [_, "back", folder, label] => {
             (!page_code(folder).contains(&quoted(label))).then_some("names a way back that the page lacks")
