@@ -35,7 +35,7 @@ works  set-top --filter brightness
 works  set-top kid*.png
 fails  filter whole.png invert --show
 fails  filter kid.png contrast:9 --separate
-works  filter kid.png contrast:5
+works  filter kid.png contrast:5 --as later.png
 works  filter kid.png contrast:6 --show
 works  filter --all contrast:7 --show
 works  filter kid*.png contrast:8 --separate
@@ -47,7 +47,7 @@ works  info kid.png
 works  show kid.png --width 8
 fails  open kid.png
 works  verify edit.png
-works  compare kid.png edit.png --width 8
+works  compare kid.png later.png --width 8
 fails  compare kid.png whole.png --width 8
 works  why kid.png
 works  get-or-set kid.png
