@@ -7,11 +7,12 @@ use crdt::note::Field;
 use jiff::Span;
 use jiff::civil::DateTime;
 use node::stacks::Reach;
+use serde_json::json;
 
 use crate::notes::in_sight::InSight;
 use crate::notes::writing::{NotedImages, write_notes};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::AllAlbumsFlag;
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 use commands_core::selection::typed_dates::{first_moment, parse_date};
@@ -46,6 +47,7 @@ pub struct SetDate {
     pub shift: Option<String>,
     /// Shift the dates so that the first of these images gets the time of the second
     #[arg(long, value_names = ["IMAGE", "IMAGE"], num_args = 2, action = clap::ArgAction::Set)]
+    #[arg(conflicts_with = "all_albums")]
     pub align: Vec<String>,
     /// Use the dates that are stored in the files again
     #[arg(long)]
@@ -91,6 +93,12 @@ impl Command for SetDate {
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         Some(TypedNames::new(&self.album, self.names.iter_mut().chain(&mut self.align)))
+    }
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        let which = ImageChoice { names: self.names.clone(), select: self.stacks.apply(self.select.clone()) };
+        let fields = json!({"to": self.to, "shift": self.shift, "clear": self.clear});
+        Some(ForPhotos { command: "set-date", fields, which })
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

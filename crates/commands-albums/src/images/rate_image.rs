@@ -2,8 +2,10 @@
 //!
 //! Effects of `rate-image`: none.
 
+use serde_json::json;
+
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::AllAlbumsFlag;
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use commands_core::selection::image_choice::{ImageChoice, means_one_image};
 use commands_core::selection::select::SelectFlags;
 
@@ -138,6 +140,11 @@ impl Command for RateImage {
     changes_album!();
 
     type Reply = RateReply;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        let which = self.which.clone().with_stacks(true);
+        Some(ForPhotos { command: "rate", fields: json!({"stars": self.stars}), which })
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_single_name = match super::only_name(&self.which) {

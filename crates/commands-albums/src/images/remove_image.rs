@@ -7,11 +7,12 @@ use crdt::story::GoneView;
 use crdt::{Found, ImageView};
 use messages::ELSEWHERE;
 use node::stacks::{self, Reach, Stacks};
+use serde_json::json;
 
 use commands_core::changes::effects::RemovedEntry;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::AllAlbumsFlag;
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use commands_core::selection::image_choice::{
     ImageChoice, means_one_image, removed_image_named, view_of_removed,
 };
@@ -104,6 +105,10 @@ impl Command for RemoveImage {
     changes_album!();
 
     type Reply = RemoveReply;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        Some(ForPhotos { command: "remove", fields: json!({"stacks": true}), which: self.which.clone() })
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_single_name = match super::only_name(&self.which) {

@@ -6,11 +6,12 @@ use ::find::places::{Gazetteer, Position};
 use crdt::note::{self, Field};
 use node::find::places::places_at;
 use node::stacks::Reach;
+use serde_json::json;
 
 use super::in_sight::InSight;
 use super::writing::{NotedImages, write_notes};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::AllAlbumsFlag;
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 
@@ -71,6 +72,11 @@ impl Command for SetPlace {
     changes_album!();
 
     type Reply = NotedImages;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        let which = ImageChoice { names: self.names.clone(), select: self.stacks.apply(self.select.clone()) };
+        Some(ForPhotos { command: "set-place", fields: json!({"to": self.to, "clear": self.clear}), which })
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };

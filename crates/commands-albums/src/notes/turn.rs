@@ -5,11 +5,12 @@
 use crdt::note::Field;
 use node::find::photo::turn_with_photo;
 use node::stacks::Reach;
+use serde_json::json;
 
 use super::in_sight::InSight;
 use super::writing::{NotedImages, write_notes};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::AllAlbumsFlag;
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 
@@ -92,6 +93,14 @@ impl Command for Turn {
     changes_album!();
 
     type Reply = NotedImages;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        Some(ForPhotos {
+            command: "turn",
+            fields: json!({"quarters": self.quarters}),
+            which: self.which.clone(),
+        })
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, which, quarters, in_sight } = self;

@@ -40,6 +40,7 @@ pub use self::table::{asks_as_typed, asks_in_album};
 pub use self::warnings::{EndingLink, StillShown, Warnings, WrongExtension};
 use crate::arguments::context::Layout;
 use crate::reveals::Reveals;
+use crate::selection::all_albums::ForPhotos;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
 
@@ -142,6 +143,11 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
 
     /// The album in which the request selects images, and the flags by which it does. `selects_by!` writes this method.
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
+        None
+    }
+
+    /// What a change means with `--all-albums`. `None` if it needs an album.
+    fn for_photos(&self) -> Option<ForPhotos> {
         None
     }
 

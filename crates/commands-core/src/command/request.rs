@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::{Access, Command, Consent, Form, Reply, ReplyType, Result, TypedFile};
 use crate::arguments::context::Layout;
 use crate::reveals::Revealed;
+use crate::selection::all_albums::ForPhotos;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
 
@@ -162,6 +163,7 @@ pub trait AnyCommand: Any + Debug + Send + Sync {
     fn changes(&self) -> bool;
     fn album(&self) -> Option<&str>;
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)>;
+    fn for_photos(&self) -> Option<ForPhotos>;
     fn bears_mistyped_selection(&self) -> bool;
     fn next_page(&self, reply: &Reply) -> Option<Request>;
     fn set_password(&mut self, password: Secret);
@@ -236,6 +238,10 @@ impl<C: Command> AnyCommand for C {
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Command::selection(self)
+    }
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        Command::for_photos(self)
     }
 
     fn bears_mistyped_selection(&self) -> bool {

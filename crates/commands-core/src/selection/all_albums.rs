@@ -13,6 +13,7 @@ use node::stacks::{self, ShownVersion};
 use node::timeline::{self, Timeline};
 
 use crate::prelude::*;
+use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::placed_entries;
 
 /// The label that stands for all albums. No album can have this name, so a command that does not know it refuses.
@@ -40,6 +41,14 @@ impl AllAlbumsFlag {
     pub fn for_hint(album: &str) -> &'static str {
         if album == NAME { " --all-albums" } else { "" }
     }
+}
+
+/// A change as the gallery's Photos would ask for it.
+pub struct ForPhotos {
+    /// The page's name for the command, and its fields.
+    pub command: &'static str,
+    pub fields: serde_json::Value,
+    pub which: ImageChoice,
 }
 
 /// The albums whose photos are the user's.

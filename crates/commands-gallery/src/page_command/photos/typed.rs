@@ -2,22 +2,15 @@
 //!
 //! Effects of `InAllAlbums`: part of `remove-image`.
 
-use serde_json::json;
-
 use super::ChangedPhotos;
 use crate::page_command::{CarryOut, PageCommand, PageFields, PageSender, Runner};
-use commands_albums::dates::set_date::SetDate;
-use commands_albums::images::rate_image::RateImage;
-use commands_albums::images::remove_image::RemoveImage;
-use commands_albums::notes::set_place::SetPlace;
-use commands_albums::notes::turn::Turn;
 use commands_core::command::Agreed;
 use commands_core::outsiders::uncovering::require_consent;
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::{ALL_ALBUMS, Meant, Shelf};
+use commands_core::selection::all_albums::{ALL_ALBUMS, ForPhotos, Meant, Shelf};
 use commands_core::selection::image_choice::{ImageChoice, looks_like_pattern};
 use commands_core::selection::page_image::PageImage;
-use commands_core::selection::select::{NoStacksFlag, SelectFlags};
+use commands_core::selection::select::SelectFlags;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InAllAlbums {
@@ -33,33 +26,7 @@ impl InAllAlbums {
         if request.album() != Some(ALL_ALBUMS) {
             return Ok(None);
         }
-        let choice = |names: &[String], select: &SelectFlags, stacks: NoStacksFlag| ImageChoice {
-            names: names.to_vec(),
-            select: stacks.apply(select.clone()),
-        };
-
-        let (command, fields, which) = if let Some(rate) = request.get::<RateImage>() {
-            ("rate", json!({"stars": rate.stars}), rate.which.clone().with_stacks(true))
-        } else if let Some(remove) = request.get::<RemoveImage>() {
-            ("remove", json!({"stacks": true}), remove.which.clone())
-        } else if let Some(turn) = request.get::<Turn>() {
-            ("turn", json!({"quarters": turn.quarters}), turn.which.clone())
-        } else if let Some(place) = request.get::<SetPlace>() {
-            let fields = json!({"to": place.to, "clear": place.clear});
-            ("set-place", fields, choice(&place.names, &place.select, place.stacks))
-        } else if let Some(date) = request.get::<SetDate>() {
-            if !date.align.is_empty() {
-                return Err(Failure::new(
-                    Code::Usage,
-                    "--align compares the images of one album",
-                    "give --shift",
-                ));
-            }
-            let fields = json!({"to": date.to, "shift": date.shift, "clear": date.clear});
-            ("set-date", fields, choice(&date.names, &date.select, date.stacks))
-        } else {
-            return Ok(None);
-        };
+        let Some(ForPhotos { command, fields, which }) = request.for_photos() else { return Ok(None) };
 
         if !which.select.stacks {
             return Err(Failure::new(

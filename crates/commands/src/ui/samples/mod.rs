@@ -634,14 +634,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         (
             "acted",
             Reply::new(ChangeReport {
-                replacement_seen_by: Vec::new(),
                 album: album(),
                 done: 1,
                 did: format!("removed {HOSTILE_TEXT}"),
                 commands: vec![HASH.into()],
                 already: Vec::new(),
                 failed: vec![FailedImage { name: evil(), message: evil(), hint: evil() }],
-                images: Vec::new(),
                 ..ChangeReport::default()
             }),
         ),
