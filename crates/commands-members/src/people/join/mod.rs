@@ -200,7 +200,8 @@ impl Command for Begin {
             () = progress_sender.closed() => return Err(stopped_before_account()),
             found = find_code(node, code.number, self.host, deadline, progress_sender) => found?,
         };
-        let reply = self.account.run(node, progress_sender).await?;
+        let has_code = true;
+        let reply = self.account.make_account(node, has_code, progress_sender).await?;
         trial.hand_on(code.number).await?;
         // Kept for the join that follows: asking the central for a code's number counts against a limit.
         node.with(move |node| node.codes.note_located(code.number, inviter_host)).await?;
