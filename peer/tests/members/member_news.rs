@@ -341,6 +341,7 @@ fn a_curator_is_told_that_his_removal_is_void() {
     add_photo(&world, &alice, "lake.bmp", 1);
     alice.ok(&["set-role", "bob", "viewer"]);
     bob.ok(&["remove-user", "carol"]);
+    alice.ok(&["online"]);
     end_all(vec![alices_peer]);
 
     // The central server gets the demotion, but not its past.

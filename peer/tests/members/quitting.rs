@@ -150,19 +150,19 @@ fn a_quit_that_nobody_has_heard_is_left_out_of_backup_and_status() {
 #[test]
 fn the_question_names_the_users_own_originals_and_a_yes_covers_no_others() {
     let world = World::new();
-    let _peers = lake_for_all(&world, &["alice", "bob"]);
-    let bob = world.home("bob");
-    assert!(!refused(&bob, &["quit-album"], "usage").contains("your own"));
+    let _peers = lake_for_all(&world, &["bob", "alice"]);
+    let alice = world.home("alice");
+    assert!(!refused(&alice, &["quit-album"], "usage").contains("your own"));
 
-    let mut person = Person::sit(&world, "bob");
+    let mut person = Person::sit(&world, "alice");
     person.line("");
     person.types("/quitAlbum\r");
     person.until("the question", |screen| screen.text(screen.row).ends_with("Type yes:"));
 
     world.image("hill.bmp", 2);
-    bob.ok(&["add-image", "hill.bmp"]);
+    alice.ok(&["add-image", "hill.bmp"]);
     wait_for("the question to name it", || {
-        refused(&bob, &["quit-album"], "usage")
+        refused(&alice, &["quit-album"], "usage")
             .contains("leaves your own 1 image (hill.bmp) to")
             .then_some(())
     });
@@ -171,5 +171,6 @@ fn the_question_names_the_users_own_originals_and_a_yes_covers_no_others() {
     person.types("/quitAlbum\r");
     person.above("Your own: you added 1 image (hill.bmp)");
     person.until("the question", |screen| screen.text(screen.row).ends_with("Type yes:"));
-    person.does("yes", "quit trip and freed");
+    person.types("yes\r");
+    person.above("quit trip and freed");
 }
