@@ -6,8 +6,8 @@ use std::cell::LazyCell;
 use crdt::note::{Field, Note};
 use node::news::is_note_of_edit;
 
-use crate::outsiders::cuts::photo_of_edit;
 use crate::prelude::*;
+use crate::selection::twins::photo_of_edit;
 
 /// Most members who get a line. One further line counts the others.
 const MEMBERS_MAX: usize = 4;

@@ -54,12 +54,6 @@ impl Lineage {
     }
 }
 
-/// The photo in whose place an image was made to be shown. `None` for an original, and for a version that somebody made to keep.
-pub fn photo_of_edit(album: &Album, image: &Image) -> Option<BlobHash> {
-    let photo = image.version.as_ref()?.source;
-    album.was_made_to_show(&photo, image).then_some(photo)
-}
-
 /// The edits of an album.
 pub struct Edits<'a> {
     pub(super) album: &'a Album,

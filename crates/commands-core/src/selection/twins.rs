@@ -5,7 +5,6 @@ use crdt::fact::Image;
 use crdt::note::Field;
 use crdt::{FactId, ImageView};
 
-use crate::outsiders::cuts::photo_of_edit;
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 
@@ -49,6 +48,12 @@ pub fn glances_once(album: &Album) -> impl Iterator<Item = crdt::Glance<'_>> {
         }
         names.insert(name).then_some(glance)
     })
+}
+
+/// The photo in whose place an image was made to be shown. `None` for an original, and for a version that somebody made to keep.
+pub fn photo_of_edit(album: &Album, image: &Image) -> Option<BlobHash> {
+    let photo = image.version.as_ref()?.source;
+    album.was_made_to_show(&photo, image).then_some(photo)
 }
 
 /// How many images people see, if that is less than the number of entries. An edit is a part of its photo.

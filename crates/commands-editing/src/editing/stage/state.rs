@@ -10,9 +10,9 @@ use crate::editing::filter::FilterRemarks;
 use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
-use commands_core::outsiders::cuts::photo_of_edit;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
+use commands_core::selection::twins::photo_of_edit;
 
 /// How many of those who wait for the right to propose are named.
 const NAMED_IN_QUEUE_MAX: usize = 5;

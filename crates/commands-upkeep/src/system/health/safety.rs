@@ -12,8 +12,8 @@ use super::jobs::{album_flag, sync_command};
 use commands_core::common::further_copies::{FurtherPlace, FurtherReport};
 use commands_core::common::recoverable::Recoverable;
 use commands_core::common::safety::{Risk, RiskKind, Safety};
-use commands_core::outsiders::cuts::photo_of_edit;
 use commands_core::prelude::*;
+use commands_core::selection::twins::photo_of_edit;
 
 const ADD_VAULT: &str = "\0/addVault PLACE --all-albums";
 

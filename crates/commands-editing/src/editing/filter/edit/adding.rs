@@ -17,9 +17,10 @@ use commands_albums::images::adding::{
 use commands_albums::images::replaced_edits::{self, choices_in};
 use commands_albums::notes::set_top::notes_to_show;
 use commands_core::entrances::announcements::{HideWarning, Publication};
-use commands_core::outsiders::cuts::{Edits, Lineage, has_hide, photo_of_edit};
+use commands_core::outsiders::cuts::{Edits, Lineage, has_hide};
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
+use commands_core::selection::twins::photo_of_edit;
 
 pub(super) async fn add(
     node: &Handle,
