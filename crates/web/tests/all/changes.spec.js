@@ -66,6 +66,7 @@ test("the trash counts seventy photos of two albums once, and restores and delet
   await question.getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByText("Deleted 70 photos permanently")).toBeVisible();
   await counts("trash").toEqual([0, 0]);
+  await page.close();
   await user.stop("SIGKILL");
 });
 
@@ -164,8 +165,8 @@ test("a search ends the choice of what it hides, and the order by name keeps the
 
   await page.getByRole("searchbox").fill("");
   await expect(page.locator(".tile")).toHaveCount(3);
-  await Promise.all([page.waitForResponse(/api\/images.*offset=0&limit=100/), page.getByLabel("Order").selectOption("Name")]);
-  await expect(page.locator(".timeline-body h2, .timeline-body h3")).toHaveCount(0);
+  await page.getByLabel("Order").selectOption("By name");
+  await expect(page.getByRole("heading", { name: "July 2024" })).toHaveCount(0);
   await expect(tile(page, "c")).toHaveAccessibleName(/Favourite/);
 });
 

@@ -83,7 +83,7 @@ test("all photos adds to the album that is chosen, and removes from those that a
     await press(page, "Move to the trash");
   };
   await remove("ab");
-  await expect(page.getByText(`Moved 2 photos to the trash of Lake and ${MARKUP}`)).toBeVisible();
+  await expect(page.getByText(`Moved 2 photos to the trash of ${MARKUP} and Lake`)).toBeVisible();
   await shown(page).toBe("cd");
   await press(page, "Undo");
   await shown(page).toBe("abcd");
@@ -113,7 +113,7 @@ test("the viewer goes from album to album, and a heart makes a favourite @deskto
   await page.keyboard.press("ArrowRight");
   await expect(albums).toHaveText(["Lake", MARKUP]);
   await press(page, "Favourite");
-  await expect(page.getByText("c.jpg is a favourite · This counts in Lake and")).toBeVisible();
+  await expect(page.getByText(`c.jpg is a favourite · This counts in ${MARKUP} and Lake`)).toBeVisible();
   for (const album of [lake, town]) expect((await album.run(user, "info", "c.jpg")).image.rating.mine).toBe(5);
   await shot(page, "all-viewer");
   await albums.last().click();
