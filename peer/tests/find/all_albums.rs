@@ -75,7 +75,7 @@ fn lists_have_each_file_once_with_its_albums() {
     assert_eq!(json!([counts["total"], counts["undated"], counts["years"][0]["year"]]), json!([3, 2, 2001]));
     assert_eq!(over_all(&home, "places")["places"][0]["images"], 2);
     assert_eq!(home.run(&["get-images", "--all-albums", "--by", "carol"], "").code, 4);
-    assert_eq!(home.run(&["remove-image", "2.bmp", "--all-albums"], "").code, 2);
+    assert_eq!(home.run(&["tag", "sea", "2.bmp", "--all-albums"], "").code, 2);
 
     home.ok(&["delete-album", "best"]);
     assert_eq!(names(&over_all(&home, "search bmp --sort name")["images"]), ["1.bmp", "2.bmp"]);
