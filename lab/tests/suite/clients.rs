@@ -112,7 +112,7 @@ async fn commands_get_their_results_after_a_restart_and_an_expired_login() {
     let service = serve(0);
     store_login(folder);
     let (filter_log, equalize_log) = (folder.join("filter.log"), folder.join("equalize.log"));
-    let filter = album.command(&["--json", "filter", "--all", "look:sepia", "--lab", &address]);
+    let filter = album.command(&["--json", "filter", "--all", "sepia", "--lab", &address]);
     let mut filter = start_logged(filter, &filter_log);
     let mut equalize = start_logged(equalize(folder, &address), &equalize_log);
     until_it_says(&equalize_log, "the job service is waiting for a worker\n").await;
@@ -128,7 +128,7 @@ async fn commands_get_their_results_after_a_restart_and_an_expired_login() {
     assert!(decoded(&equalized) == filtered(&raster(64, 48, 3), "equalize"));
 
     assert_eq!(exit_code(&mut filter).await, Some(0), "{}", read(&filter_log));
-    let again = album.done(&["filter", "--all", "look:sepia"]);
+    let again = album.done(&["filter", "--all", "sepia"]);
     assert_eq!(again["already"].as_array().unwrap().len(), 5, "{again}");
     assert_eq!(count(&data, "image"), 2, "only the equalised picture and its result stay");
 }

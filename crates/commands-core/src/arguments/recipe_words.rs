@@ -25,8 +25,7 @@ pub fn spell_out(words: &mut Vec<OsString>, parser: impl FnOnce() -> &'static cl
     }
 
     let has_lab = texts.iter().any(|text| text == "--lab" || text.starts_with("--lab="));
-    // A job service has its own meaning for a length that is left out.
-    let lengths = if has_lab { Lengths::Fixed } else { Lengths::Growing };
+    let lengths = if has_lab { Lengths::FixedInTypedLine } else { Lengths::Growing };
 
     // Building the parser takes longer than most commands, so first see whether there can be anything to do.
     let is_file_or_flag =
@@ -64,7 +63,7 @@ fn gentle_reading(typed_words: &[&str], lengths: Lengths) -> Option<String> {
         let last_name = word.rsplit(['+', ':']).next().and_then(filter_named);
         last_name.is_some_and(|filter| matches!(filter.name, "brightness" | "contrast"))
     };
-    if lengths != Lengths::Growing || !typed_words.iter().any(ends_with_clipping_filter) {
+    if !typed_words.iter().any(ends_with_clipping_filter) {
         return None;
     }
 

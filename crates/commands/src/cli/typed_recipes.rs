@@ -30,6 +30,7 @@ fn values_are_joined_and_defaults_filled_in() {
             "stage propose blur:3 style:starry look:sepia style:ink",
         ),
         ("stage vote sharpen 2", "stage vote sharpen:2,auto"),
+        ("filter a.jpg sepia+blur --lab here", "filter a.jpg look:sepia+blur:2 --lab here"),
         ("filter a.jpg greyscale", "filter a.jpg grayscale"),
         (
             "stage propose black and white sepia + vignette rotate left more contrast",

@@ -49,6 +49,8 @@ pub enum Lengths {
     LeftOut,
     /// It is that of the filter's example. This is how the job service reads a recipe, and how a stored one is read again.
     Fixed,
+    /// The same for a line that is typed for a job service, which takes one recipe for all photos. `sepia` is the look, as in any line.
+    FixedInTypedLine,
     /// It is `auto`, which grows with the photo.
     Growing,
 }

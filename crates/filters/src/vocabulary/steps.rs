@@ -45,8 +45,8 @@ impl StepWording {
                 step.trim_start_matches("style:").to_owned()
             }
             (Lengths::LeftOut, None) => step.to_owned(),
-            (Lengths::Fixed, _) => with_default(step),
-            (Lengths::Growing, Some(gentle)) => with_default(gentle),
+            (Lengths::Fixed, _) | (Lengths::FixedInTypedLine, None) => with_default(step),
+            (Lengths::Growing | Lengths::FixedInTypedLine, Some(gentle)) => with_default(gentle),
             (Lengths::Growing, None) => lengths::with_auto(step).unwrap_or_else(|| with_default(step)),
         };
         format!("{prefix}{step}")
