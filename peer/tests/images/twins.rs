@@ -39,7 +39,8 @@ fn people_see_twins_once_with_what_both_wrote() {
     }
     let page = alice.run(&["get-images", "--offset", "1", "-n", "1"], "");
     assert!(page.out.starts_with("y.bmp") && page.err.contains("2 to 2 of 2"), "{page:?}");
-    for line in ["list", "enter-album trip", "get-metadata"] {
+    assert!(says("list").contains("2 photos"));
+    for line in ["enter-album trip", "get-metadata"] {
         assert!(says(line).contains("2 images"), "{line}: {}", says(line));
     }
     assert!(says("timeline").ends_with("none    2\n"));
