@@ -11,6 +11,7 @@
 
 use codec::{Media, Metadata, UndecodedMedia};
 use crdt::fact::{Image, Shape};
+use crdt::note::{Field, Source};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use metadata::rewrite::{turned_jpeg, with_album_words};
@@ -35,7 +36,7 @@ pub struct Finishing {
     media: String,
     changes_format: bool,
     dots_per_inch: Option<u16>,
-    /// The date that the album shows.
+    /// The date that the album shows, with its zone if a sidecar has stated one.
     #[serde(default)]
     taken: Option<String>,
     /// The place that the album shows. Before [`Finishing::prepare`] it is only one that a member has set.
@@ -243,12 +244,19 @@ impl Finishing {
             Photo::among(among, *file).corrected_date().is_some() || album.place(file).is_some()
         };
         let is_writable = matches!(media_of(picture), Some(Media::Jpeg | Media::Png | Media::Webp));
-        let needs_corrections = is_writable && (is_corrected(&named.hash) || is_corrected(&photo.hash));
+        // A file that loses its place is no exact copy, so it also gets a date that only its name or a sidecar has told.
+        let taken = named.taken.as_deref().or(photo.taken.as_deref());
+        let lacks_date = !purpose.keeps_place()
+            && taken.is_some_and(|taken| album.source(&photo.hash, Field::Taken, taken) != Source::File);
+        let needs_corrections =
+            is_writable && (lacks_date || is_corrected(&named.hash) || is_corrected(&photo.hash));
         if turn == 0 && picture.version.is_none() && conversion.is_none() && !needs_corrections {
             return None;
         }
 
-        let taken = named.taken.clone().or_else(|| photo.taken.clone());
+        // A zone tells roughly where a photo was taken, so others do not get it.
+        let with_zone = taken.and_then(|taken| album.with_noted_zone(&photo.hash, taken));
+        let taken = with_zone.filter(|_| !purpose.is_for_others()).or(taken).map(str::to_owned);
         let place = album.place(&named.hash).or_else(|| album.place(&photo.hash));
 
         // A clip cannot be turned, so it can only gain these two.

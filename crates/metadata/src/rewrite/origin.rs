@@ -36,7 +36,7 @@ const IPTC_TIMES: [[u8; 2]; 2] = [[2, 60], [2, 63]];
 /// When and where a picture was taken. What is `None` stays as the file has it.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Origin {
-    /// `YYYY-MM-DDTHH:MM:SS`, by the camera's clock.
+    /// `YYYY-MM-DDTHH:MM:SS`, by the camera's clock. Its time zone may follow, as in `+08:00`.
     pub taken: Option<String>,
     /// Latitude and longitude. North and east are positive.
     pub place: Option<(f64, f64)>,
@@ -88,17 +88,23 @@ impl Origin {
 
     /// The date as EXIF spells it: `1974:08:17 15:00:00`.
     fn exif_date(&self) -> Option<String> {
-        Some(self.taken.as_ref()?.replace('-', ":").replace('T', " "))
+        Some(self.clock_and_zone()?.0.replace('-', ":").replace('T', " "))
+    }
+
+    fn clock_and_zone(&self) -> Option<(&str, Option<&str>)> {
+        let (clock, rest) = self.taken.as_ref()?.split_at_checked("YYYY-MM-DDTHH:MM:SS".len())?;
+        Some((clock, rest.starts_with(['+', '-']).then_some(rest)))
     }
 
     fn added_to(&self, mut block: ExifBlock) -> Option<ExifBlock> {
         if let Some(date) = self.exif_date() {
-            // Some programs sort by the second date. The time zones were those of the old dates.
+            // Some programs sort by the second date. The file's time zones were those of the old dates.
+            let zone = || self.clock_and_zone().and_then(|(_, zone)| zone).map_or(Value::Absent, Value::Text);
             let mut fields = vec![
                 (TAKEN, Value::Text(&date)),
                 (DIGITIZED, Value::Text(&date)),
-                (ZONE_OF_TAKEN, Value::Absent),
-                (ZONE_OF_DIGITIZED, Value::Absent),
+                (ZONE_OF_TAKEN, zone()),
+                (ZONE_OF_DIGITIZED, zone()),
             ];
             if !block.has(Directory::Main) {
                 fields.push((EXIF_VERSION, Value::Encoded { kind: UNDEFINED, count: 4, bytes: b"0232" }));
@@ -139,7 +145,7 @@ impl Origin {
     /// Overwrites the dates in the IPTC of a JPEG, and blanks the names of the old place. Nothing moves.
     fn correct_iptc(&self, file: &mut [u8]) -> Option<()> {
         let digits: Vec<u8> =
-            self.taken.iter().flat_map(|it| it.bytes()).filter(u8::is_ascii_digit).collect();
+            self.exif_date().unwrap_or_default().bytes().filter(u8::is_ascii_digit).collect();
         let (day, time) = digits.split_at_checked("19740817".len()).unwrap_or_default();
         let sets = iptc_in_jpeg(file)?;
 

@@ -217,6 +217,10 @@ fn the_zone_of_a_sidecar_survives_until_the_date_is_corrected() {
     };
     check_export("first", "trip");
 
+    home.ok(&["export", "stripped", "--strip-gps"]);
+    let in_file = read(&world, "stripped/undated.jpg", &["DateTimeOriginal", "OffsetTimeOriginal"]);
+    assert_eq!(in_file, json!(["2019:03:10 12:00:00", "+05:45"]));
+
     home.ok(&["create-album", "copied"]);
     home.ok(&[&["copy-image", "--album", "trip", "--to", "copied"], &names[..]].concat());
     check_export("second", "copied");
