@@ -111,7 +111,9 @@ pub(crate) async fn send_small_picture(
     turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
-    or_failure(send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), true, &headers).await)
+    or_failure(
+        send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), Covering::ByEdit, &headers).await,
+    )
 }
 
 #[derive(Deserialize)]
@@ -126,6 +128,20 @@ pub(crate) struct LargeQuery {
     /// Whether it is only a sharper small picture, as for a face. Otherwise the user has asked for this very file.
     #[serde(default)]
     covered: bool,
+    /// Whether the page needs this very picture although the user has not asked for it, as beside a version.
+    #[serde(default)]
+    with_boxes: bool,
+}
+
+/// What is sent for an original of which a box covers a part.
+#[derive(Clone, Copy, PartialEq)]
+enum Covering {
+    /// The edit that has the box.
+    ByEdit,
+    /// The original with its boxes, and no other step.
+    ByBoxes,
+    /// The original as it is.
+    None,
 }
 
 pub(crate) async fn send_large_picture(
@@ -136,10 +152,14 @@ pub(crate) async fn send_large_picture(
     turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Answer {
-    let (is_zoomed, keeps_boxes) =
-        query.map_or((false, false), |query| (query.side > PICTURE_SIDE_MAX, query.covered));
+    let is_zoomed = query.as_ref().is_ok_and(|query| query.side > PICTURE_SIDE_MAX);
+    let covering = match query {
+        Ok(query) if query.covered => Covering::ByEdit,
+        Ok(query) if query.with_boxes => Covering::ByBoxes,
+        _ => Covering::None,
+    };
     let size = if is_zoomed { Size::Zoomed } else { Size::Large };
-    or_failure(send_picture(&gallery, &album, &hash, size, turn.ok(), keeps_boxes, &headers).await)
+    or_failure(send_picture(&gallery, &album, &hash, size, turn.ok(), covering, &headers).await)
 }
 
 async fn send_picture(
@@ -148,18 +168,18 @@ async fn send_picture(
     hash: &str,
     size: Size,
     turn: Option<Query<TurnQuery>>,
-    keeps_boxes: bool,
+    covering: Covering,
     headers: &HeaderMap,
 ) -> Result<Answer> {
     let Gallery { node, pictures, clips, .. } = gallery;
-    let image = match keeps_boxes {
-        true => pictures.find_with_boxes(node, album, hash).await?,
-        false => pictures.find(node, album, hash).await?,
+    let image = match covering {
+        Covering::ByEdit => pictures.find_with_boxes(node, album, hash).await?,
+        Covering::ByBoxes | Covering::None => pictures.find(node, album, hash).await?,
     };
     let image = turned(image, turn.map(|query| query.turn));
 
     // Only an original is sent uncovered. A version from before a box is made again, with that box.
-    if image.lacks_box {
+    if image.lacks_box && (image.is_version || covering == Covering::ByBoxes) {
         let steps = TriedSteps { recipe: "rotate:0".to_owned(), own_boxes: false };
         return Box::pin(send_filtered(gallery, album, &image, steps, Some(PICTURE_SIDE_MAX), headers)).await;
     }

@@ -76,14 +76,18 @@ impl OnePicture {
 
 /// The name of a photo means the edit that is shown for it. The name of a version, a RAW or a video beneath it means that file.
 ///
-/// Fails if the photo's crop or box was removed or overruled, and nobody has chosen to show the whole photo.
+/// Fails if the photo's crop or box was removed or overruled, and nobody has chosen to show the whole photo. A version from
+/// before a box is refused too.
 pub(super) fn picture_for(album: &Album, stacks: &Stacks, named: &ImageView) -> Result<ImageView> {
     let photo = named.image.hash;
+    let edits = Edits::of(album);
     if stacks.is_beneath(&photo) {
+        if named.image.version.is_some() {
+            edits.require_boxes(stacks, &named.image, "")?;
+        }
         return Ok(named.clone());
     }
 
-    let edits = Edits::of(album);
     let picture = stacks.shown(album, &photo).unwrap_or_else(|| named.clone());
     match edits.undone_by(stacks, photo, edits.lineage(picture.image.hash).as_ref()) {
         Some(edit) => {

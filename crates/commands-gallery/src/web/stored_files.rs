@@ -48,7 +48,9 @@ pub struct StoredFile {
     /// The upright width and height that the album states.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sides: Option<(u32, u32)>,
-    /// Whether it is a version that shows what a box of its photo covers.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_version: bool,
+    /// Whether it shows what a box of its photo covers.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_box: bool,
     /// Degrees by which it is shown turned.
@@ -101,7 +103,8 @@ impl Command for FindFiles {
                     size: image.size,
                     sides: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
                     media: image.shape.map(|shape| shape.media),
-                    lacks_box: image.version.is_some() && with_boxes(image.hash) != Some(image.hash),
+                    is_version: image.version.is_some(),
+                    lacks_box: with_boxes(image.hash) != Some(image.hash),
                     turn: album.turn(&image.hash),
                     has_preview: image.preview.is_some(),
                     is_removed: index >= live_count,

@@ -134,7 +134,7 @@ export class Preview {
       URL.revokeObjectURL(this.#before.url);
       this.#before = { recipe, url };
     }
-    const before = (recipe && this.#before.url) || api.picture("large", draft.photo);
+    const before = (recipe && this.#before.url) || api.picture("large", draft.photo, { with_boxes: true });
     const { width, height } = resultSize(draft.photo, draft.steps);
     this.element.style.setProperty("--ratio", String(width / height));
     if (this.#isComparing) this.element.replaceChildren(compareSlider(before, this.#picture.src));

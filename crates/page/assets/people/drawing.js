@@ -48,7 +48,7 @@ export async function nameWithBox({ api, image, album_ids, reload }, turn) {
   const [{ people }] = await Promise.all([api.run("people-in", {}, [{ hash, name }]), peopleStyle()]);
   const known = people.map(({ name, face }) => face.box && place(h("span", { class: "face-box" }, h("bdi", null, clean(name))), turned(face.box, turn)));
   const drawn = h("span", { class: "face-box drawn", hidden: true });
-  const picture = h("img", { alt: name, src: api.picture("large", { hash, turn, album_ids }) });
+  const picture = h("img", { alt: name, src: api.picture("large", { hash, turn, album_ids }, { with_boxes: true }) });
   // A phone's keyboard would cover the photo, so it comes only once the box is drawn. WebKit gives no click if the drag ends outside.
   const click = () => frame.closest("form")?.querySelector("input")?.focus();
   /** @type {HTMLElement} */

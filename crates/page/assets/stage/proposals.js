@@ -23,7 +23,7 @@ export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
 
   /** @type {(recipe: string, version: Entry | undefined) => HTMLElement} */
   const pictureOf = (recipe, version) => {
-    if (recipe === AS_IT_IS) return h("img", { alt: "", src: api.picture("large", photo) });
+    if (recipe === AS_IT_IS) return h("img", { alt: "", src: api.picture("large", photo, { with_boxes: true }) });
     if (version) return h("img", { alt: "", src: api.picture(version.local ? "large" : "small", version) });
     if (isAlgorithm(recipe)) return h("span", { class: "stage-unseen" }, icon("sparkle"), h("span", null, t("The picture has not reached this computer yet.")));
 

@@ -32,7 +32,7 @@ function labelOf({ name, is_edit: isEdit, edit_of: original }) {
 function enlarge(photo) {
   const api = albumApi(photo.album_ids[0]);
   const { hash } = photo;
-  const picture = h("img", { class: "trash-large", src: api.picture("large", { hash }), alt: labelOf(photo) });
+  const picture = h("img", { class: "trash-large", src: api.picture("large", { hash }, { with_boxes: true }), alt: labelOf(photo) });
 
   // Without its original on this computer, a photo still has its preview.
   picture.addEventListener("error", () => (picture.src = api.picture("small", { hash })), { once: true });

@@ -576,13 +576,13 @@ class Viewer {
 }
 
 /**
- * The slider between a version and its original. Their small pictures stand in until the large ones are there.
+ * The slider between a version and its original, which keeps its boxes. Their small pictures stand in until the large ones are there.
  * @param {import("./image.js").Api} api
  * @param {import("./image.js").Entry} source
  * @param {Tile} version
  */
 function comparison(api, source, version) {
-  const slider = compareSlider(api.picture("large", source), api.picture("large", version));
+  const slider = compareSlider(api.picture("large", source, { with_boxes: true }), api.picture("large", version));
   for (const picture of slider.querySelectorAll("img")) {
     picture.style.backgroundImage = `url("${api.picture("small", picture.matches(".compare-before") ? source : version)}")`;
   }

@@ -22,7 +22,7 @@ test("the details tell of camera, copies, stars and versions", async ({ page, op
   // The node also verifies by itself, when it has time.
   await control("Check now").evaluateAll((buttons) => buttons[0]?.click());
   await expect(details.getByText("Checked", { exact: true })).toBeVisible();
-  await expect(slide.getByRole("img", { name: "Before" })).toHaveAttribute("src", new RegExp(hashes["lake.jpg"]));
+  await expect(slide.getByRole("img", { name: "Before" })).toHaveAttribute("src", new RegExp(`${hashes["lake.jpg"]}.*with_boxes=true`));
   await checkAccessible(page);
   await shot(page, "viewer-version");
   const slider = slide.getByRole("slider", { name: "Before and after" });

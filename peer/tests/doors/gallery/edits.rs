@@ -76,6 +76,8 @@ fn only_an_explicit_request_gets_what_a_box_covers() {
     assert_eq!(picture(format!("small/{photo}")), picture(format!("small/{edit}")));
     assert_eq!(picture(format!("large/{photo}?covered=true")), picture(format!("large/{edit}")));
     assert_eq!(picture(format!("large/{photo}")), uncovered);
+    let boxes_alone = picture(format!("large/{photo}?with_boxes=true"));
+    assert!(boxes_alone != uncovered && boxes_alone != picture(format!("large/{edit}")));
     assert_eq!(live_count(), 0);
 
     // A version from before the box gets it, and so does each try, unless the editor takes it away.

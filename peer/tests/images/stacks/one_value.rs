@@ -234,10 +234,12 @@ fn a_version_has_the_boxes_of_its_photo_and_an_earlier_one_is_not_drawn() {
         "filter early.png invert",
         "filter b.bmp background:early.png",
         "stage open early.png",
+        "save early.png out.png",
     ] {
         refuses(&home, line, "early.png shows what");
     }
 
+    run(&home, "save early.png stored.png --original");
     run(&home, "set-top a.bmp --yes");
     run(&home, "show early.png");
     assert_eq!(recipe_after("filter a.bmp invert"), "invert");

@@ -7,6 +7,7 @@ use node::stacks::Stacks;
 use super::{ImageToWrite, ImageWriter, WriteOutcome};
 use crate::images::file_names::file_names;
 use crate::images::finished::{AlbumWords, FileWishes, Finishing};
+use crate::images::purpose::Purpose;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
@@ -57,6 +58,8 @@ pub fn finished_images(
         if is_wanted {
             if wishes.purpose.is_for_others() {
                 finishing = check_for_others(picture.image.hash, photo).and(finishing);
+            } else if wishes.purpose != Purpose::Archive && named.image.version.is_some() {
+                finishing = edits.require_boxes(stacks, &picture.image, "").and(finishing);
             }
             // What a member has taken in for a guest is not that member's work.
             if wishes.credits
