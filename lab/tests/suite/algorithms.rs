@@ -92,7 +92,10 @@ async fn the_stage_votes_on_an_algorithm_and_its_result_is_not_verifiable() {
     assert!(String::from_utf8_lossy(&typo.stderr).contains("algorithms are swirl"), "{typo:?}");
     let stage =
         album.done(&["stage", "propose", "sepia", "Swirl:-90", "swirl:45", "--lab", &service.address]);
-    assert_eq!(stage["round"]["proposed"], json!(["look:sepia", "algorithm:swirl:-90", "algorithm:swirl:45"]));
+    assert_eq!(
+        stage["round"]["proposed"],
+        json!(["look:sepia", "algorithm:swirl:-90", "algorithm:swirl:45"])
+    );
     assert!(!stage.to_string().contains(&service.address), "members are not told the address");
 
     // The pictures are there before anybody votes, and nothing needs the lab after that.
