@@ -54,3 +54,15 @@ test("the chat is live, and one's own deeds can be undone", async ({ page, open,
   await expect(events.getByRole("listitem").filter({ hasText: "carol rated photo-1.jpg" })).toContainText("Undone");
   expect((await album.run(carol, "get-images")).images.map(({ rating }) => rating.count)).toEqual([0, 1]);
 });
+
+test("undoing an edit brings no photo back @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1 });
+  await album.run(alice, "filter", "photo-1.jpg", "sepia", "--show");
+  await album.run(alice, "filter", "photo-1.jpg", "brighter", "--show");
+  await album.run(alice, "undo");
+
+  await open(alice, `#/album/${album.id}/activity`);
+  const events = page.getByRole("group", { name: "Events" });
+  await expect(events).toContainText("alice took back the edit of photo-1.jpg");
+  await expect(events).not.toContainText("brought back");
+});

@@ -77,10 +77,18 @@ function ofOthers(who, { text, undoes }) {
   return undoes ? [tParts("{who} took a change back", { who })] : [tParts("{who} changed something", { who }), withoutRecipes(text)];
 }
 
+/** Undoing an edit removes one version and restores another, but no photo comes or goes. @param {Entry} entry */
+function withoutSwappedEdits({ did, undoes }) {
+  const movesVersions = (/** @type {Effect} */ effect) =>
+    (effect.kind === "removed" || effect.kind === "restored") && effect.images.every((image) => image.version_of);
+
+  return undoes ? did.filter((effect) => !movesVersions(effect)) : did;
+}
+
 /** @param {Entry[]} run */
 export function sentenceOf(run) {
   const who = h("strong", null, h("bdi", null, run[0].guest ?? nameOf(run[0].user)));
-  const effects = run.flatMap((entry) => entry.did);
+  const effects = run.flatMap(withoutSwappedEdits);
   const kind = LEADING.find((leading) => effects.some((it) => it.kind === leading)) ?? effects[0]?.kind;
   const [words, detail] = ofEffects(who, effects.filter((it) => it.kind === kind)) ?? ofOthers(who, run[0]);
   const shown = detail && [...detail].slice(0, DETAIL_MAX).join("");
