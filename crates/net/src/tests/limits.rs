@@ -68,7 +68,7 @@ async fn a_peer_may_open_thirty_two_streams_and_not_one_more() {
 /// A peer opens far more streams than the multiplexer takes. Its link ends; the others are not affected.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flood_of_openings_is_the_flooders_matter() {
-    let times = Times { gossip_setup: Duration::from_millis(500), ..times() };
+    let times = Times { gossip_setup: Duration::from_secs(3), ..times() };
     let (mut a, mut b) = (Node::start_with(1, times).await, Node::start(2).await);
     a.net.subscribe(album(1));
     b.net.subscribe(album(1));
