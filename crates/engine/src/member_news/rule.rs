@@ -8,7 +8,8 @@
 //! 2. A detached op counts if its signer is the owner or a curator, by the copy or by a detached appointment. A curator cannot
 //!    pause a curator, unless the owner's demotion of the latter is detached.
 //! 3. A signer is *doubted* while the revocation of their device, or the owner's demotion or removal of them, is detached. Their
-//!    ops that enter the copy meanwhile are late. A member has to be one both with and without the late ops.
+//!    ops that enter the copy meanwhile are late. A member has to be one both with and without the late ops. Some of them may
+//!    count and others not, so also if only those count that end a curator's rights.
 //! 4. The owner overrules detached ops by listing them in a grant or a limit. Otherwise a removal whose past is lost would pause
 //!    for ever.
 //! 5. A removal by a revoked device pauses, although the album has it on hold. That ends when the owner, knowing of the
@@ -258,9 +259,10 @@ impl Verdict {
         }
 
         // A member can also depend on a late op that is about somebody else, such as the appointment of whoever let them in.
+        let with_late_demotions = copy.with_only_late_demotions();
         let first_late = copy.in_copy.iter().find(|change| copy.late.contains(&change.op));
         for grant in copy.in_copy.iter().rev().filter(|change| !change.is_removal()) {
-            if copy.lower_role(&grant.user) == Role::None {
+            if copy.lower_role(&grant.user).min(with_late_demotions.role_of(&grant.user)) == Role::None {
                 let cause = if copy.late.contains(&grant.op) { grant } else { first_late.unwrap_or(grant) };
                 pause(grant.user, PauseCause::LateGrant, cause);
             }
@@ -363,6 +365,17 @@ impl Judged<'_> {
 
     fn lower_role(&self, user: &UserId) -> Role {
         self.album.role_of(user).min(self.without_late.role_of(user))
+    }
+
+    /// The roles if a late demotion or removal of a curator counts, and the late grants after it do not.
+    fn with_only_late_demotions(&self) -> RolesWithout<'_> {
+        let demotes_curator = |change: &&RoleChange| {
+            change.is_limit
+                && change.role < Role::Curator
+                && self.without_late.role_of(&change.user) == Role::Curator
+        };
+        let demotions = self.in_copy.iter().filter(demotes_curator).map(|change| change.op).collect();
+        self.album.roles_without(&(&self.late - &demotions))
     }
 
     /// The changes of a user's role that count both with and without the late ops.
