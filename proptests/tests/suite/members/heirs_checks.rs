@@ -116,7 +116,12 @@ impl Line {
             let is_cause = |it: &&Typed| {
                 it.op == pause.op && it.role == Role::None && it.place < place && !is_known_quit(it)
             };
-            let has_say = self.copy(at, place).is_some_and(|copy| copy.role_of(&pause.by) > Role::Viewer)
+            // A viewer whom the heir has inherited as such was demoted in the old album. That may have come after his removal of another.
+            let least_role = match self.albums[place].inherited.get(&pause.by) {
+                Some(Role::Viewer) => Role::Viewer,
+                _ => Role::Contributor,
+            };
+            let has_say = self.copy(at, place).is_some_and(|copy| copy.role_of(&pause.by) >= least_role)
                 || self.about(heard, pause.by).iter().any(|it| it.is_quit && it.place == place);
 
             require(self.about(heard, user).iter().any(is_cause) && has_say, || {

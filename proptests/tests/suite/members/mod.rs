@@ -66,7 +66,7 @@ fn run_or_shrink<T>(seed: u64, mut steps: Vec<Step>, run: impl Fn(&[Step]) -> Re
 }
 
 /// Histories that each need one clause of the rule. The owner has to answer only in those that are marked.
-const STORIES: [(&str, bool); 22] = [
+const STORIES: [(&str, bool); 23] = [
     // A removal reaches a computer that was off through the central, also if it was uploaded by somebody else.
     ("laptop removes dave; laptop visits; bob visits; bob crashes; meet bob dave; bob photo", false),
     (
@@ -94,6 +94,11 @@ const STORIES: [(&str, bool); 22] = [
     ("laptop demotes carol; meet laptop bob; meet; bob removes carol; bob visits; dave visits", false),
     (
         "bob removes dave; laptop appoints dave; meet laptop carol; meet carol bob; meet; laptop demotes dave; laptop visits; bob visits",
+        false,
+    ),
+    // Of the late ops, the removal of a curator may count, and the grants after it not.
+    (
+        "laptop removes dave; laptop removes carol; meet dave laptop desktop; meet; laptop appoints carol; desktop revokes; laptop adds eve withheld; carol adds eve",
         false,
     ),
     // Late ops wait, also after a crash, and a late removal counts.
@@ -162,7 +167,7 @@ fn the_promises_about_members_hold_in_stories_and_generated_histories() {
 }
 
 /// Each needs one clause of the rule about forerunners.
-const HAND_OVER_STORIES: [&str; 14] = [
+const HAND_OVER_STORIES: [&str; 15] = [
     // A removal beside the hand-over holds for whoever has typed it, or has heard of it.
     "laptop names bob; meet laptop bob; meet; bob continues; carol removes dave; meet bob carol",
     "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol visits; bob visits",
@@ -179,6 +184,8 @@ const HAND_OVER_STORIES: [&str; 14] = [
     "laptop names bob; meet laptop bob; meet; laptop photo; laptop adds eve; laptop demotes carol; laptop visits; bob visits; bob continues",
     // The heir cannot tell whether Dave is in, and is told his name.
     "laptop removes dave; laptop names bob; meet laptop bob; meet; laptop photo; laptop adds dave; laptop visits; bob visits; bob continues",
+    // Bob is inherited as a viewer, and nobody can tell yet whether his removal came before his demotion.
+    "laptop names carol; meet laptop carol; desktop demotes bob; desktop visits; bob removes dave; carol visits; carol continues; meet carol bob",
     // Carol has missed the hand-over, and meets only a newcomer.
     "laptop names bob; meet laptop bob; meet; bob continues; bob adds eve; meet bob eve; meet; bob visits; carol visits; meet carol eve",
     // The old album's history is not shown to somebody whom the heir has removed.
