@@ -208,3 +208,15 @@ test("a photo whose edits each lack a box says so, and is not downloaded @deskto
   await page.getByRole("menuitem", { name: "Download", exact: true }).click();
   await expect(page.getByText(/^photo-1.jpg: No edit of this photo/)).toBeVisible();
 });
+
+test("a version from before a box is not downloaded @desktop", async ({ page, open, alice, newAlbum, consoleErrors }) => {
+  consoleErrors.allow(/status of 4\d\d .*api\/download/);
+  const album = await newAlbum({ photos: 1 });
+  await album.run(alice, "filter", "photo-1.jpg", "invert", "--as", "early.jpg");
+  await album.run(alice, "filter", "photo-1.jpg", "hide:10,10,9,9");
+
+  await open(alice, photoAt(album, (await album.hashes())["early.jpg"]));
+  await page.locator("dialog.viewer").getByRole("button", { name: "More", exact: true }).press("Enter");
+  await page.getByRole("menuitem", { name: "Download", exact: true }).click();
+  await expect(page.getByText(/early.jpg shows what/)).toBeVisible();
+});
