@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use std::io::{Read, Seek};
 
 use containers::blocks::{Block, Container, Reach};
+use containers::boxes::{boxes_in, make_box, unpack_brotli};
 use containers::tiff::Tiff;
-use containers::{Budget, Pieces, in_memory, photoshop, png, xmp};
+use containers::{Budget, Pieces, in_memory, jpeg, photoshop, png, xmp};
 
 use super::exif_block::{Directory, ExifBlock, Value};
-use super::exif_fields::{with_exif, with_xmp};
+use super::exif_fields::{JPEG_PREFIX, with_exif, with_xmp};
 use super::origin::iptc_in_jpeg;
 use crate::xmp::with_words;
 use crate::{Words, read_embedded};
@@ -48,8 +49,10 @@ pub fn with_album_words(file: &[u8], caption: Option<&str>, tags: &[String]) -> 
     if outdated.is_empty() {
         return None;
     }
-    if !matches!(container, Container::Jpeg(0) | Container::Png | Container::Webp) {
-        return overwritten(file, container, &outdated);
+    match container {
+        Container::Jpeg(0) | Container::Png | Container::Webp => {}
+        Container::JpegXl => return overwritten(&with_unpacked_boxes(file), container, &outdated),
+        _ => return overwritten(file, container, &outdated),
     }
 
     let mut old_packet = None;
@@ -100,7 +103,56 @@ fn overwritten(file: &[u8], container: Container, outdated: &[Fields]) -> Option
             overwrite_in_block(block, bytes, outdated);
         }
     });
+    overwrite_in_previews(&mut out, outdated);
     Some(out)
+}
+
+/// The JPEG previews in a RAW can repeat its metadata. Each maker lists them in another way, so their segments are found by their heads.
+fn overwrite_in_previews(file: &mut [u8], outdated: &[Fields]) {
+    let kinds = [
+        (jpeg::APP1, JPEG_PREFIX, Block::Exif),
+        (jpeg::APP1, jpeg::XMP_HEAD, Block::Xmp),
+        (jpeg::APP13, jpeg::PHOTOSHOP_HEAD, Block::Resources),
+    ];
+    for (marker, head, block) in kinds {
+        let mut position = 0;
+        while let Some(distance) = memchr::memmem::find(&file[position..], &[0xff, marker]) {
+            let start = position + distance;
+            position = start + 2;
+
+            let body = jpeg::segment_at(&*file, start as u64).map(|segment| in_memory(&segment.body));
+            if let Some(body) = body.filter(|body| file[body.clone()].starts_with(head)) {
+                overwrite_in_block(block, &mut file[body.start + head.len()..body.end], outdated);
+                position = body.end;
+            }
+        }
+    }
+}
+
+/// A JPEG XL whose EXIF and XMP are no longer packed with Brotli, so that they can be overwritten. No box points to another, so all
+/// may move. One that cannot be unpacked is left out.
+fn with_unpacked_boxes(file: &[u8]) -> Vec<u8> {
+    let (mut out, mut end) = (Vec::new(), 0);
+    let mut bytes_left = Reach::Whole.unpacked_bytes_max();
+    for part in boxes_in(file, 0..file.len() as u64) {
+        let body = in_memory(&part.body);
+        match (&part.kind, file[body.clone()].split_first_chunk()) {
+            (b"brob", Some((kind @ (b"Exif" | b"xml "), packed))) => {
+                match unpack_brotli(packed, bytes_left) {
+                    Ok(content) => {
+                        bytes_left -= content.len();
+                        out.extend(make_box(kind, &content));
+                    }
+                    // Each failure may have cost the whole budget.
+                    Err(_) => bytes_left = 0,
+                }
+            }
+            _ => out.extend(&file[end..body.end]),
+        }
+        end = body.end;
+    }
+    out.extend(&file[end..]);
+    out
 }
 
 fn overwrite_in_block(block: Block, bytes: &mut [u8], outdated: &[Fields]) -> Option<()> {

@@ -9,7 +9,7 @@ use super::{PNG_HEADER_END, png_chunk, with_png_chunk};
 use crate::Orientation;
 
 const IMAGE_ID: u16 = 0x800d;
-const JPEG_PREFIX: &[u8] = b"Exif\0\0";
+pub(super) const JPEG_PREFIX: &[u8] = b"Exif\0\0";
 const JPEG_APP0: u8 = 0xe0;
 /// Flags in a WebP's chunk `VP8X` (RFC 9649, §2.7).
 const WEBP_HAS_XMP: u8 = 0x04;

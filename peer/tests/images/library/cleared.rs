@@ -183,6 +183,58 @@ fn files_that_cannot_be_written_anew_lose_outdated_words_with_their_place() {
     }
 }
 
+/// A box of JPEG XL with this content in Brotli. The stream has one block that is stored as it is (RFC 7932, §9.2), so it can be searched.
+fn packed_box(kind: &[u8; 4], content: &[u8]) -> Vec<u8> {
+    let head = (((content.len() as u32 - 1) << 4) | (1 << 20)).to_le_bytes();
+    containers::boxes::make_box(b"brob", &[&kind[..], &head[..3], content, &[3]].concat())
+}
+
+#[test]
+fn outdated_words_leave_the_packed_boxes_of_a_jpeg_xl_and_the_preview_of_a_raw() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    let words = [&OLD_WORDS[..], &["-EXIF:Artist=Ann"]].concat();
+    picture(&world, &home, "preview.jpg", 1, &words);
+
+    put(&world, "plain.jxl", sample("small.jxl"));
+    exiftool(
+        &world,
+        &["-m", "-q", "-overwrite_original", "-TagsFromFile", "preview.jpg", "-all:all", "plain.jxl"],
+    );
+    let plain = std::fs::read(world.path("plain.jxl")).unwrap();
+    let pack = |part: containers::boxes::IsoBox<'_>| match &part.kind {
+        b"Exif" | b"xml " => packed_box(&part.kind, part.body),
+        _ => containers::boxes::make_box(&part.kind, part.body),
+    };
+    put(&world, "in/a.jxl", containers::boxes::boxes(&plain).flat_map(pack).collect::<Vec<u8>>());
+
+    put(&world, "in/b.nef", sample("like-a.nef"));
+    exiftool(&world, &[&["-m", "-q", "-overwrite_original", "in/b.nef"], &words[..]].concat());
+    let bytes = |name: &str| std::fs::read(world.path(name)).unwrap();
+    let raw = bytes("in/b.nef");
+    put(&world, "in/b.nef", [&raw[..], &bytes("preview.jpg")].concat());
+
+    home.ok(&["add-image", "in"]);
+    let at_first = json!(["at the clinic", ["diagnosis"]]);
+    assert_eq!(json!(known(&home, &["caption", "tags"])), json!({ "a.jxl": at_first, "b.nef": at_first }));
+    for name in ["a.jxl", "b.nef"] {
+        home.ok(&["caption", name, "--clear"]);
+        home.ok(&["untag", "diagnosis", name]);
+    }
+    home.ok(&["export", "out", "--strip-gps"]);
+
+    put(&world, "out/preview.jpg", &bytes("out/b.nef")[raw.len()..]);
+    for path in ["out/a.jxl", "out/b.nef", "out/preview.jpg"] {
+        let text = String::from_utf8_lossy(&bytes(path)).into_owned();
+        assert!(!text.contains("clinic") && !text.contains("diagnosis"), "{path}");
+        assert_eq!(read(&world, path, &["Artist", "Error"]), json!(["Ann", null]), "{path}");
+    }
+    home.ok(&["apply", "out/preview.jpg", "decoded.png", "invert"]);
+}
+
 #[test]
 fn the_zone_of_a_sidecar_survives_until_the_date_is_corrected() {
     if !are_installed(&["exiftool"]) {
