@@ -313,5 +313,5 @@ fn the_copy_of_a_member_who_has_quit_does_not_count() {
     alice.ok(&["quit-album", "--yes"]);
     wait_until_heard(&alice);
     let run = bob.run(&["quit-album"], "");
-    assert!(run.err.contains("with the last known copy of 1 image"), "{run:?}");
+    assert!(run.err.contains("sets aside the last known copy of 1 image"), "{run:?}");
 }

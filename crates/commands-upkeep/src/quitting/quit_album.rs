@@ -327,7 +327,7 @@ impl QuitQuestion {
     fn unasked_failure(&self) -> Failure {
         let mut message = format!("this deletes {} on this computer", self.album);
         if !self.last_copies.is_empty() {
-            message += &format!(" with the last known copy of {}", images_text(&self.last_copies));
+            message += &format!(", sets aside the last known copy of {}", images_text(&self.last_copies));
         }
         if !self.unconfirmed.is_empty() {
             message += &format!(", leaves other copies of {} unconfirmed", images_text(&self.unconfirmed));
