@@ -17,8 +17,6 @@ mod contract {
     #[cfg(unix)]
     mod readme;
     #[cfg(unix)]
-    mod redact;
-    #[cfg(unix)]
     mod tour;
     #[cfg(unix)]
     mod walk;

@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::contract::redact::Redact;
+use crate::world::redact::Redact;
 use crate::world::terminal::Person;
 use crate::world::{Run, World, bitmap, wait_for};
 

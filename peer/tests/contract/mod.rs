@@ -7,4 +7,5 @@ mod extensions;
 mod offers;
 mod papers;
 mod promises;
+mod samples;
 mod wording;

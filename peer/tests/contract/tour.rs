@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
+use crate::world::redact::is_code;
 use crate::world::terminal::Person;
 use crate::world::{World, copy};
 
@@ -44,13 +45,6 @@ fn step(line: &str) -> Step {
         }
         None => Step::Sees(line.to_owned()),
     }
-}
-
-/// `7-carpet-monkey-lamp`.
-pub(crate) fn is_code(word: &str) -> bool {
-    let parts: Vec<&str> = word.split('-').collect();
-    let letters = |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_lowercase());
-    parts.len() == 4 && parts[0].bytes().all(|byte| byte.is_ascii_digit()) && parts[1..].iter().all(letters)
 }
 
 /// What is the same in every run: no numbers, sizes, ids, folders, and one space between words.

@@ -11,8 +11,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::contract::calls::{CALLS, Call, Good, LINES};
-use crate::contract::redact::Redact;
 use crate::world::output::Capture as _;
+use crate::world::redact::Redact;
 use crate::world::{Home, Run, World, wait_for};
 
 /// Where the golden texts are, beside this file.
@@ -206,4 +206,16 @@ fn one_object(line: &str) -> Option<Value> {
     assert!(line.starts_with("{\"schema\":1") && line.ends_with("}\n"), "{line}");
     assert_eq!(line.matches('\n').count(), 1, "{line}");
     Some(serde_json::from_str(line).unwrap())
+}
+
+#[test]
+fn what_varies_is_gone_and_the_rest_is_kept() {
+    let mut redact = Redact::new(Path::new("/tmp/x"));
+    let (hex, actor) = ("ab".repeat(32), "q83vEjRWeJCrze8SNFZ4kA");
+    let text = format!(
+        "{hex} {actor} {hex} abababab /tmp/x/a 127.0.0.1:4711 process 12 2026-11-21T08:30:00Z a-b 12"
+    );
+    assert_eq!(redact.text(&text), "ID1 ID2 ID1 ID1… WORLD/a 127.0.0.1:PORT process PID TIME a-b 12");
+    let json = serde_json::json!({"pid": 7, "list": [{"pid": 8, "n": 1}]});
+    assert_eq!(redact.json(json).replace([' ', '\n'], ""), r#"{"list":[{"n":1,"pid":"…"}],"pid":"…"}"#);
 }

@@ -24,7 +24,7 @@ mod open_pipe;
 mod prompt_news;
 mod same_request;
 mod seen;
-mod service;
+pub(crate) mod service;
 mod slips;
 mod sockets;
 mod starting_over;

@@ -25,7 +25,7 @@ esac
 "#;
 
 /// Ends the service of a home, also if the test fails.
-pub(super) struct Removes<'a>(pub &'a Home<'a>);
+pub(crate) struct Removes<'a>(pub &'a Home<'a>);
 
 impl Drop for Removes<'_> {
     fn drop(&mut self) {
@@ -33,7 +33,7 @@ impl Drop for Removes<'_> {
     }
 }
 
-pub(super) fn world_with_systemd() -> World {
+pub(crate) fn world_with_systemd() -> World {
     let world = World::new();
     std::fs::create_dir_all(world.path("system/run/systemd/system")).unwrap();
     std::fs::create_dir_all(world.path("system/bin")).unwrap();

@@ -21,6 +21,7 @@ pub(crate) mod central;
 pub(crate) mod namespace;
 pub(crate) mod output;
 mod pty;
+pub(crate) mod redact;
 pub(crate) mod set_ups;
 pub(crate) mod share;
 pub(crate) mod socket;

@@ -4,8 +4,6 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::contract::tour::is_code;
-
 /// Keys whose values no two runs share; `at` as well where it is a number, of milliseconds.
 const VARYING: [&str; 31] = [
     "pid", "words", "decode_ms", "filter_ms", "encode_ms", "peak_bytes", "rtt_ms", "lag", "bytes_in",
@@ -83,6 +81,13 @@ impl Redact {
     }
 }
 
+/// `7-carpet-monkey-lamp`.
+pub(crate) fn is_code(word: &str) -> bool {
+    let parts: Vec<&str> = word.split('-').collect();
+    let letters = |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_lowercase());
+    parts.len() == 4 && parts[0].bytes().all(|byte| byte.is_ascii_digit()) && parts[1..].iter().all(letters)
+}
+
 fn is_word(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '_' | '-')
 }
@@ -132,16 +137,4 @@ fn times(text: &str) -> String {
         rest = after[zone..].strip_prefix('Z').unwrap_or(&after[zone..]);
     }
     out + rest
-}
-
-#[test]
-fn what_varies_is_gone_and_the_rest_is_kept() {
-    let mut redact = Redact::new(Path::new("/tmp/x"));
-    let (hex, actor) = ("ab".repeat(32), "q83vEjRWeJCrze8SNFZ4kA");
-    let text = format!(
-        "{hex} {actor} {hex} abababab /tmp/x/a 127.0.0.1:4711 process 12 2026-11-21T08:30:00Z a-b 12"
-    );
-    assert_eq!(redact.text(&text), "ID1 ID2 ID1 ID1… WORLD/a 127.0.0.1:PORT process PID TIME a-b 12");
-    let json = serde_json::json!({"pid": 7, "list": [{"pid": 8, "n": 1}]});
-    assert_eq!(redact.json(json).replace([' ', '\n'], ""), r#"{"list":[{"n":1,"pid":"…"}],"pid":"…"}"#);
 }
