@@ -82,6 +82,43 @@ fn lists_have_each_file_once_with_its_albums() {
 }
 
 #[test]
+fn a_photo_is_sorted_and_selected_by_the_stars_of_all_its_albums() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let home = world.home("alice");
+    (1..=4).for_each(|seed| world.image(&format!("{seed}.bmp"), seed));
+    run_lines(
+        &home,
+        &[
+            "add-image 1.bmp 2.bmp 3.bmp 4.bmp",
+            "create-album best",
+            "copy-image *.bmp --album trip --to best",
+            "rate-image 1.bmp 5 --album best",
+            "rate-image 2.bmp 4 --album best",
+            "rate-image 3.bmp 2 --album trip",
+        ],
+    );
+    world.sync(&["alice", "bob"]);
+    world.home("bob").ok(&["rate-image", "1.bmp", "1"]);
+    world.home("alice").ok(&["enter-album", "trip"]);
+    world.sync(&["alice", "bob"]);
+
+    // No album has the mean of 1.bmp, which is 3.
+    for (line, expected) in [
+        ("get-images --sort rating", "2.bmp 1.bmp 3.bmp 4.bmp"),
+        ("get-images --min-rating 4", "2.bmp"),
+        ("get-images --rating 3", "1.bmp"),
+        ("get-images --rating ..2", "3.bmp"),
+        ("get-images --rating none", "4.bmp"),
+        ("search bmp --sort rating --limit 2", "2.bmp 1.bmp"),
+        ("search 4 stars", "2.bmp"),
+        ("search unrated", "4.bmp"),
+    ] {
+        assert_eq!(names(&over_all(&home, line)["images"]).join(" "), expected, "{line}");
+    }
+}
+
+#[test]
 fn the_newest_turn_and_date_count_and_a_copy_brings_no_older_ones_back() {
     let world = World::new();
     let _peer = world.trip(&["alice"]);

@@ -6,7 +6,7 @@
 //!
 //! Words about a photo are not asked here: a caption, a comment or a person is meant for the members of one album.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use crdt::Album;
 use crdt::id::{BlobHash, UserId};
@@ -49,13 +49,12 @@ impl<'a> Photo<'a> {
         self.noted_last_in(Field::Place)
     }
 
-    /// Each member's stars. Of those that somebody has given in several albums the most count, as a heart does.
+    /// Each member's stars.
     pub fn ratings(self) -> BTreeMap<UserId, u8> {
         let mut by_user = BTreeMap::new();
-        for (user, stars) in self.holders().flat_map(|album| album.ratings(&self.file)) {
-            let most = by_user.entry(user).or_insert(stars);
-            *most = stars.max(*most);
-        }
+        self.holders()
+            .flat_map(|album| album.ratings(&self.file))
+            .for_each(|rating| add_rating(&mut by_user, rating));
         by_user
     }
 
@@ -106,6 +105,28 @@ impl<'a> Photo<'a> {
         let came_with_file = album.images_of_blob(&self.file).iter().any(|view| view.image.at == at);
         (!came_with_file).then_some(at)
     }
+}
+
+/// [`Photo::ratings`] for all files at once. It takes one pass over each album, while asking for each file takes one over all albums.
+#[derive(Debug, PartialEq)]
+pub struct MergedRatings(pub(super) HashMap<BlobHash, BTreeMap<UserId, u8>>);
+
+impl MergedRatings {
+    pub fn of(albums: &[&Album]) -> Self {
+        let mut by_file = HashMap::new();
+        for album in albums {
+            for file in album.files() {
+                album.ratings(&file).for_each(|rating| add_rating(by_file.entry(file).or_default(), rating));
+            }
+        }
+        MergedRatings(by_file)
+    }
+}
+
+/// Of the stars that somebody has given in several albums the most count, as a heart does.
+fn add_rating(by_user: &mut BTreeMap<UserId, u8>, (user, stars): (UserId, u8)) {
+    let most = by_user.entry(user).or_insert(stars);
+    *most = stars.max(*most);
 }
 
 /// The turn that a file of a photo's stack has once the photo is turned to `photo_turn`, whatever the album says of the photo.

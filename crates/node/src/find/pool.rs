@@ -13,6 +13,7 @@ use crdt::fact::Image;
 use crdt::id::{BlobHash, UserId};
 use crdt::{Album, ImageView, RatingView};
 
+use super::photo::MergedRatings;
 use crate::run::Snapshot;
 use crate::stacks::{self, PhotoPeople, Stacks};
 
@@ -21,17 +22,23 @@ pub struct Pool<'a> {
     pub(super) album: &'a Album,
     /// `None` stands for the entries that are in the album.
     pub(super) removed: Option<&'a [ImageView]>,
+    merged: Option<&'a MergedRatings>,
     stacks: OnceCell<Arc<Stacks>>,
 }
 
 impl<'a> Pool<'a> {
     pub fn of_album(node: &'a Snapshot, album: &'a Album) -> Self {
-        Pool { node, album, removed: None, stacks: OnceCell::new() }
+        Pool { node, album, removed: None, merged: None, stacks: OnceCell::new() }
     }
 
     /// Removed entries have stacks of their own.
     pub fn of_removed(node: &'a Snapshot, album: &'a Album, removed: &'a [ImageView]) -> Self {
         Pool { removed: Some(removed), ..Self::of_album(node, album) }
+    }
+
+    /// Among all photos, a file has the stars of all its albums.
+    pub fn with_ratings(self, merged: Option<&'a MergedRatings>) -> Self {
+        Pool { merged, ..self }
     }
 
     pub(super) fn stacks(&self) -> &Arc<Stacks> {
@@ -66,7 +73,7 @@ impl<'a> Pool<'a> {
     /// The files in whose stack one of the users who `count` has rated something.
     pub fn rated_files(&self, counts: &dyn Fn(&UserId) -> bool) -> HashSet<BlobHash> {
         let mut rated = self.files();
-        rated.retain(|file| self.album.ratings(file).any(|(user, _)| counts(&user)));
+        rated.retain(|file| self.ratings(file).iter().any(|(user, _)| counts(user)));
 
         let of_their_stacks = self.stacks().others(rated.iter().copied(), stacks::Reach::Whole);
         rated.into_iter().chain(of_their_stacks).collect()
@@ -75,7 +82,7 @@ impl<'a> Pool<'a> {
     /// The files with an average of at least `lowest` stars, in whose stack nothing has more than `highest`.
     pub fn files_rated_between(&self, lowest: f64, highest: f64) -> HashSet<BlobHash> {
         let top_of = |file: &BlobHash| self.stacks().top_above(file).unwrap_or(*file);
-        let with_stars = |file: BlobHash| Some((file, sum_ratings(self.album, &file).mean()?));
+        let with_stars = |file: BlobHash| Some((file, self.sum_ratings(&file).mean()?));
         let rated: Vec<(BlobHash, f64)> = self.files().into_iter().filter_map(with_stars).collect();
 
         let mut best_by_top: HashMap<BlobHash, f64> = HashMap::new();
@@ -88,19 +95,26 @@ impl<'a> Pool<'a> {
             |(file, stars): &(BlobHash, f64)| *stars >= lowest && best_by_top[&top_of(file)] <= highest;
         rated.into_iter().filter(fits).map(|(file, _)| file).collect()
     }
-}
 
-/// Whether the average rating of a file is at least this.
-pub fn has_stars(album: &Album, file: &BlobHash, lowest: f64) -> bool {
-    sum_ratings(album, file).mean().is_some_and(|mean| mean >= lowest)
-}
-
-/// The ratings of a file, also of one that is in the trash.
-pub fn sum_ratings(album: &Album, file: &BlobHash) -> RatingView {
-    let mut sum = RatingView::default();
-    for (_, stars) in album.ratings(file) {
-        sum.stars += u64::from(stars);
-        sum.count += 1;
+    /// Whether the average rating of a file is at least this.
+    pub fn has_stars(&self, file: &BlobHash, lowest: f64) -> bool {
+        self.sum_ratings(file).mean().is_some_and(|mean| mean >= lowest)
     }
-    sum
+
+    pub fn sum_ratings(&self, file: &BlobHash) -> RatingView {
+        let mut sum = RatingView::default();
+        for (_, stars) in self.ratings(file) {
+            sum.stars += u64::from(stars);
+            sum.count += 1;
+        }
+        sum
+    }
+
+    /// The ratings of a file, also of one that is in the trash.
+    fn ratings(&self, file: &BlobHash) -> Vec<(UserId, u8)> {
+        match self.merged.and_then(|merged| merged.0.get(file)) {
+            Some(by_user) => by_user.clone().into_iter().collect(),
+            None => self.album.ratings(file).collect(),
+        }
+    }
 }

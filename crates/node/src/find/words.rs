@@ -17,9 +17,9 @@ use messages::{Code, Failure};
 use parking_lot::Mutex;
 
 use super::index::LensFacts;
-use super::photo::Photo;
+use super::photo::{MergedRatings, Photo};
 use super::places::NumberOf;
-use super::pool::{Pool, has_stars};
+use super::pool::Pool;
 use super::scope::{Marks, Scope, files_of, marks};
 use super::{Kept, kinds, places};
 use crate::run::{Handle, Snapshot, clock_ms, rfc3339};
@@ -91,7 +91,10 @@ pub fn parse(text: &str) -> Result<Query, Failure> {
 pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> Result<Found, Failure> {
     let search = move |node: &Snapshot, albums: &[&Album]| {
         let finding = &node.handle.finding;
-        let pools: Vec<Pool<'_>> = albums.iter().map(|album| Pool::of_album(node, album)).collect();
+        let asks_for_stars = query.qualities().iter().any(|quality| matches!(quality, Quality::Stars(_)));
+        let merged = (asks_for_stars && albums.len() > 1).then(|| MergedRatings::of(albums));
+        let pools: Vec<Pool<'_>> =
+            albums.iter().map(|album| Pool::of_album(node, album).with_ratings(merged.as_ref())).collect();
         let members = members_of(&pools);
 
         let index_marks = [finding.index.cameras.mark(), finding.index.lenses.mark()];
@@ -191,7 +194,7 @@ fn files_with(quality: Quality, pool: &Pool<'_>, members: &Members) -> Vec<BlobH
             pool.rated_files(&counts).into_iter().collect()
         }
         Quality::Stars(stars) => {
-            pool.files().into_iter().filter(|file| has_stars(pool.album, file, stars.into())).collect()
+            pool.files().into_iter().filter(|file| pool.has_stars(file, stars.into())).collect()
         }
     }
 }

@@ -1,9 +1,14 @@
-//! Applies the flags that select images to several albums. A file is selected if it matches all flags in one of them.
+//! Applies the flags that select images to several albums. A file is selected if it matches all flags in one of them. But its date
+//! and its stars are those that it has among all.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 
-use super::SelectFlags;
+use crdt::ImageView;
+use node::find::photo::MergedRatings;
+
 use super::page::views_of;
+use super::{SelectFlags, Sort};
 use crate::prelude::*;
 use crate::selection::all_albums::{Shelf, Shelved};
 
@@ -11,12 +16,11 @@ impl SelectFlags {
     /// The page that the flags ask for, with each file once, and how many files match. With `ranked` only these files count, in
     /// their order unless `--sort` asks for another.
     pub fn find_across(&self, shelf: &Shelf<'_>, ranked: Option<&[BlobHash]>) -> Result<(Vec<Shelved>, u64)> {
-        let unpaged = Self { sort: None, reverse: false, limit: None, offset: 0, ..self.clone() };
-        if let Some(files) = ranked.filter(|_| self.sort.is_none() && !unpaged.narrows()) {
+        if let Some(files) = ranked.filter(|_| self.sort.is_none() && !self.unpaged().narrows()) {
             return Ok(self.page_of_ranked(shelf, files));
         }
         let dates = shelf.corrected_dates();
-        let mut found = shelf.find_in_each(&|album| {
+        self.select_across(shelf, ranked, &|unpaged, album| {
             let mut views = match ranked {
                 Some(files) => files.iter().flat_map(|file| album.images_of_blob(file)).collect(),
                 None => views_of(album, unpaged.accepted_in(shelf.node, album)?),
@@ -33,8 +37,25 @@ impl SelectFlags {
                     view.image.taken.clone_from(taken);
                 }
             }
+            Ok(views)
+        })
+    }
 
-            Ok(unpaged.select_from(shelf.node, album, views)?.views)
+    /// As `find_across`, among the images that `candidates` gives of each album. They may have been removed.
+    pub fn select_across(
+        &self,
+        shelf: &Shelf<'_>,
+        ranked: Option<&[BlobHash]>,
+        candidates: &dyn Fn(&Self, &Album) -> Result<Vec<ImageView>>,
+    ) -> Result<(Vec<Shelved>, u64)> {
+        let needs_stars =
+            self.sort == Some(Sort::Rating) || self.min_rating.is_some() || self.rating.is_some();
+        let merged_ratings = needs_stars.then(|| Arc::new(MergedRatings::of(&shelf.albums)));
+        let flags = Self { merged_ratings, ..self.clone() };
+
+        let unpaged = flags.unpaged();
+        let mut found = shelf.find_in_each(&|album| {
+            Ok(unpaged.select_from(shelf.node, album, candidates(&unpaged, album)?)?.views)
         })?;
         // Lamport times of two albums cannot be compared, so age goes by the clocks.
         let ranks: HashMap<&BlobHash, usize> = ranked.into_iter().flatten().zip(0..).collect();
@@ -42,7 +63,7 @@ impl SelectFlags {
         let mut seen = HashSet::new();
         let (albums, views): (Vec<_>, Vec<_>) =
             found.into_iter().filter(|(_, view)| seen.insert(view.image.hash)).unzip();
-        let order = self.sort(
+        let order = flags.sort(
             shelf.node,
             &|position| shelf.albums[albums[position]],
             &views,
@@ -50,6 +71,10 @@ impl SelectFlags {
         );
         let page = self.page_of(order).map(|position| (albums[position], views[position].clone()));
         Ok((page.collect(), views.len() as u64))
+    }
+
+    fn unpaged(&self) -> Self {
+        Self { sort: None, reverse: false, limit: None, offset: 0, ..self.clone() }
     }
 
     /// Reads no entry beyond the page.

@@ -10,7 +10,7 @@ use crdt::note::is_same_tag;
 use crdt::{EntryRef, FactId, ImageView, ShownNames};
 use node::custody::Custody;
 use node::custody::further::FurtherCopies;
-use node::find::pool::{Pool, has_stars};
+use node::find::pool::Pool;
 use node::images::pattern::Pattern;
 
 use super::{FilterChoice, RatingChoice, SelectFlags};
@@ -215,7 +215,7 @@ impl SelectFlags {
         album: &'a Album,
         trash: &[ImageView],
     ) -> Result<()> {
-        let (live, removed) = (Pool::of_album(node, album), Pool::of_removed(node, album, trash));
+        let (live, removed) = (self.pool(node, album), Pool::of_removed(node, album, trash));
         // A file that is in the album counts with its stack there, even if one of its entries is in the trash.
         let in_both_pools = |find: &dyn Fn(&Pool<'_>) -> HashSet<BlobHash>| {
             let mut files = find(&live);
@@ -249,7 +249,8 @@ impl SelectFlags {
             conditions.require(move |it| album.tags(&it.file()).any(|tag| is_same_tag(tag, wanted)));
         }
         if let Some(lowest) = self.min_rating {
-            conditions.require(move |it| has_stars(album, &it.file(), lowest));
+            let pool = self.pool(node, album);
+            conditions.require(move |it| pool.has_stars(&it.file(), lowest));
         }
         match self.rating {
             None => {}
@@ -274,6 +275,10 @@ impl SelectFlags {
             });
         }
         Ok(())
+    }
+
+    pub(super) fn pool<'a>(&'a self, node: &'a Snapshot, album: &'a Album) -> Pool<'a> {
+        Pool::of_album(node, album).with_ratings(self.merged_ratings.as_deref())
     }
 
     pub(super) fn pattern(&self) -> Result<Option<Pattern>> {

@@ -6,7 +6,6 @@
 use std::cmp::Reverse;
 
 use crdt::{EntryRef, ImageView};
-use node::find::pool::sum_ratings;
 
 use super::page::views_of;
 use super::{SelectFlags, Sort};
@@ -126,7 +125,7 @@ impl SelectFlags {
                 Sort::Size => Some(SortKey::Falling(Reverse((view.image.size, 0)))),
                 Sort::Taken => view.image.taken.as_deref().map(|taken| SortKey::Text(String::new(), taken)),
                 Sort::Rating => {
-                    let ratings = sum_ratings(album_of(*position), &view.image.hash);
+                    let ratings = self.pool(node, album_of(*position)).sum_ratings(&view.image.hash);
                     // In millionths of a star, since floating-point numbers have no total order.
                     let mean = (ratings.stars * 1_000_000).checked_div(ratings.count);
                     mean.map(|mean| SortKey::Falling(Reverse((mean, ratings.count))))

@@ -15,6 +15,7 @@ mod tie;
 use std::sync::Arc;
 
 use crdt::FactId;
+use node::find::photo::MergedRatings;
 use node::images::pattern::Pattern;
 
 pub(crate) use self::conditions::name_matches;
@@ -123,6 +124,10 @@ pub struct SelectFlags {
     #[arg(conflicts_with = "min_rating")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rating: Option<RatingChoice>,
+    /// The stars that count in place of an album's own. It is set only within the node.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub merged_ratings: Option<Arc<MergedRatings>>,
     /// Selects only these entries, each by the hash of its file and its id in the album. It is set only within the node.
     #[arg(skip)]
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none", serialize_with = "refuse_to_send")]
