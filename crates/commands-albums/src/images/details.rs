@@ -8,7 +8,7 @@ use node::stacks::{self, Reach};
 use super::get_images::image_table;
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::{Shelf, own_entry};
+use commands_core::selection::all_albums::Shelf;
 use commands_core::selection::select::placed_entries;
 use commands_core::selection::twins;
 
@@ -146,7 +146,7 @@ fn by_name(node: &Snapshot, votes: impl Iterator<Item = (UserId, u8)>) -> Vec<Us
 /// The details that a file has in its photo's own album, with what the other albums know. `None` if no album has it.
 pub fn details_among(shelf: &Shelf<'_>, file: BlobHash) -> Option<ImageDetails> {
     let (node, top) = (shelf.node, shelf.top_of(file));
-    let of_top = own_entry(node, &shelf.albums, &top).map(|(at, _)| at);
+    let of_top = shelf.entry_of(&top).map(|(at, _)| at);
     let beneath_top =
         of_top.and_then(|at| Some((at, shelf.albums[at].images_of_blob(&file).into_iter().next()?)));
     let (at, view) = beneath_top.or_else(|| shelf.entry_of(&file))?;

@@ -6,12 +6,14 @@ use std::sync::Arc;
 
 use crdt::note::Field;
 use crdt::{DatedFile, ImageView};
+use filters::edit::Edit;
 use node::find::photo::Photo;
 use node::find::{Scope, scope};
 use node::images::view::HoldingAlbum;
 use node::stacks::{self, ShownVersion};
 use node::timeline::{self, Timeline};
 
+use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::placed_entries;
@@ -62,13 +64,39 @@ pub fn library_with<'a>(node: &'a Snapshot, album: &'a Album) -> Vec<&'a Album> 
     [album].into_iter().chain(library(node).filter(|other| other.id() != album.id())).collect()
 }
 
-/// The entry whose picture and words a photo has among these albums: the first one that lies beneath no other.
+/// The entry whose picture and words a photo has among these albums: the first one that lies beneath no other. But whoever hides a
+/// face means the photo, so an album that covers a part of it goes before those that do not.
 pub fn own_entry(node: &Snapshot, albums: &[&Album], file: &BlobHash) -> Option<Shelved> {
     let mut entries = scope::entries_of(albums, file);
-    if entries.len() > 1 {
-        entries.sort_by_key(|(at, _)| stacks::current(node, albums[*at]).is_beneath(file));
+    if entries.len() < 2 {
+        return entries.pop();
     }
-    entries.into_iter().next()
+    entries.sort_by_key(|(at, _)| stacks::current(node, albums[*at]).is_beneath(file));
+
+    let holders = entries.iter().map(|(at, _)| albums[*at]);
+    let position = best_covering(node, holders, file).unwrap_or(0);
+    Some(entries.swap_remove(position))
+}
+
+/// The position of the first album whose picture of a photo has the boxes of all. If none has, it is the first that has any.
+fn best_covering<'a>(
+    node: &Snapshot,
+    albums: impl Iterator<Item = &'a Album>,
+    photo: &BlobHash,
+) -> Option<usize> {
+    let mut covering = Vec::new();
+    for (position, album) in albums.enumerate().filter(|(_, album)| album.has_notes_in(Field::Top)) {
+        let shown = stacks::current(node, album).shown_version(album, photo);
+        let Some(version) = shown.filter(|version| version.has_box) else { continue };
+
+        let picture = BlobHash::from_hex(&version.hash).filter(|_| !version.undecided);
+        covering
+            .push((position, picture.and_then(|picture| Edits::of(album).value_of_file(*photo, picture))));
+    }
+
+    let edits: Option<Vec<Edit>> = covering.iter().map(|(_, edit)| edit.clone()).collect();
+    let best = edits.and_then(|edits| Edit::first_with_all_boxes(&edits)).unwrap_or(0);
+    covering.get(best).map(|(position, _)| *position)
 }
 
 /// The albums that a label meant when a command began. Another album may be entered while it runs.
@@ -153,7 +181,8 @@ impl<'a> Shelf<'a> {
     /// The file that stands for this one among the tops.
     pub fn top_of(&self, file: BlobHash) -> BlobHash {
         let timelines = self.timelines();
-        let is_top_in = |at: usize| !timelines[at].stacks().is_beneath(&file) && self.has(at, &file);
+        let is_top_in =
+            |at: usize| !timelines[at].stacks().is_beneath(&file) && self.albums[at].has_file(&file);
         let stacked = timelines.iter().map(|it| it.stacks()).filter(|stacks| stacks.entries_beneath() > 0);
         let above = stacked.filter_map(|stacks| stacks.top_above(&file)).min();
         above.filter(|_| !(0..timelines.len()).any(is_top_in)).unwrap_or(file)
@@ -186,14 +215,15 @@ impl<'a> Shelf<'a> {
         Some(ShownVersion { turn, ..version })
     }
 
-    /// The entry whose name and words a file has.
+    /// [`own_entry`] among these albums.
     pub fn entry_of(&self, file: &BlobHash) -> Option<Shelved> {
-        scope::entries_of(&self.albums, file).into_iter().next()
+        own_entry(self.node, &self.albums, file)
     }
 
     /// The albums that have an entry's file, its own first. None for a single album, whose guests are not to learn its id.
     pub fn albums_with(&self, (own, view): &Shelved) -> Vec<HoldingAlbum> {
-        let others = (0..self.albums.len()).filter(|at| at != own && self.has(*at, &view.image.hash));
+        let others =
+            (0..self.albums.len()).filter(|at| at != own && self.albums[*at].has_file(&view.image.hash));
         let all = [*own].into_iter().chain(others).filter(|_| self.is_all).map(|at| self.albums[at]);
         all.map(|album| HoldingAlbum { name: album.name().to_owned(), id: album.id().hex() }).collect()
     }
@@ -254,9 +284,5 @@ impl<'a> Shelf<'a> {
             }
             _ => Ok(found),
         }
-    }
-
-    fn has(&self, album: usize, file: &BlobHash) -> bool {
-        self.albums[album].glances_of(file).next().is_some()
     }
 }

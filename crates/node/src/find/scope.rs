@@ -1,5 +1,5 @@
-//! A *scope*: the albums among which photos are listed or searched, one or all. A file that several of them have counts once. It
-//! has the words of the album that had it first, and `photo` says which turn and date it has.
+//! A *scope*: the albums among which photos are listed or searched, one or all. A file that several of them have counts once. `photo`
+//! says which turn and date it has.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;

@@ -292,7 +292,8 @@ class Viewer {
    */
   #update(tile) {
     const slide = this.#strip.current;
-    if (slide?.tile.hash !== tile.hash) return this.#present(tile);
+    // Among all photos, a new box may give the photo another own album, with other words.
+    if (slide?.tile.hash !== tile.hash || slide.tile.album_ids?.[0] !== tile.album_ids?.[0]) return this.#present(tile);
     if (slide.tile.turn !== tile.turn || slide.tile.taken !== tile.taken) this.#loadDetails().catch(() => {});
     if (pictureKey(slide.tile) !== pictureKey(tile)) return this.#showPicture(tile);
     const hasArrived = tile.local && !slide.tile.local;
@@ -477,7 +478,7 @@ class Viewer {
     if (!tile || !mayEdit(me, tile)) return;
     this.#runSlideshow(false);
     const image = { ...tile, ...this.#subject(tile).image() };
-    const isSaved = await import("../editor/editor.js").then(({ openEditor }) => openEditor({ api, me, image, top: this.#top })).catch(showError);
+    const isSaved = await import("../editor/editor.js").then(({ openEditor }) => openEditor({ api, me, image })).catch(showError);
     if (isSaved && !this.#life.signal.aborted) this.#visit(this.#top);
   }
 

@@ -44,10 +44,11 @@ const copiesOf = ({ albums }, name) => albums.flatMap(({ copies }) => copies.get
 /** @type {(person: Person, name: string, key: "turnStep" | "takenStep") => Copy} */
 const newestCopy = (person, name, key) => copiesOf(person, name).reduce((last, copy) => (copy[key] > last[key] ? copy : last));
 
-/** What a person's Photos shows. @type {(person: Person, name: string) => {turn: number, taken: string, hasHeart: boolean}} */
+/** What a person's Photos shows. @type {(person: Person, name: string) => {turn: number, taken: string, hasHeart: boolean, isHidden: boolean}} */
 function inPhotos(person, name) {
   const hasHeart = copiesOf(person, name).some(({ hearts }) => hearts.has(person.member));
-  return { turn: newestCopy(person, name, "turnStep").turn, taken: newestCopy(person, name, "takenStep").taken, hasHeart };
+  const isHidden = copiesOf(person, name).some((copy) => copy.isHidden);
+  return { turn: newestCopy(person, name, "turnStep").turn, taken: newestCopy(person, name, "takenStep").taken, hasHeart, isHidden };
 }
 
 /** What an album has after a person has copied a photo there. @type {(move: Move, source: Copy, to: ModelAlbum) => Copy} */
@@ -118,7 +119,7 @@ const MOVES = {
 
   async add(move) {
     const { person, name } = move;
-    const source = move.album?.copies.get(name) ?? copiesOf(person, name)[0];
+    const source = move.album?.copies.get(name) ?? copiesOf(person, name).find((copy) => copy.isHidden) ?? copiesOf(person, name)[0];
     const others = person.albums.filter(({ copies }) => copies.get(name) !== source);
     const lacking = others.filter(({ copies }) => !copies.has(name));
     const to = pick([...others, ...lacking, ...lacking]);
@@ -201,7 +202,7 @@ async function check(person) {
 
   const photos = await load("all");
   const names = NAMES.filter((name) => copiesOf(person, name).length > 0);
-  const found = byName(photos, ({ turn, taken, shows }, hasHeart) => ({ turn: (shows ?? { turn }).turn, taken, hasHeart }));
+  const found = byName(photos, ({ turn, taken, shows }, hasHeart) => ({ turn: (shows ?? { turn }).turn, taken, hasHeart, isHidden: Boolean(shows) }));
   expect(found, `Photos of ${person.member.name}`).toEqual(Object.fromEntries(names.map((name) => [name, inPhotos(person, name)])));
 
   const dates = photos.tiles.map(({ taken }) => taken);

@@ -1,5 +1,6 @@
 // A photo that is in a private album and in the family's: its conversations, its corrections and its edits. And the next album.
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { Album } from "../harness/albums.js";
@@ -149,7 +150,7 @@ test("a correction counts in Photos even if the album that disagrees cannot be c
   await club.discard();
 });
 
-test("adding from Photos warns of originals, asks about what another album hides, and counts only new photos", async ({ library, bob, page, open }) => {
+test("adding from Photos warns of originals, takes the covered picture, and counts only new photos", async ({ library, bob, page, open }) => {
   const { user, camera, family, info } = library;
   await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
   await family.sync();
@@ -160,10 +161,16 @@ test("adding from Photos warns of originals, asks about what another album hides
   await expect(page.getByText("The original of an edited photo goes along too")).toBeVisible();
   await tile(page, "a").click();
   await press(page, "Add to Club");
-  await expect(page.getByRole("dialog", { name: "Show what was hidden?" })).toContainText("It is hidden in Family.");
-  await shot(page, "audiences-hidden");
-  await press(page, "Cancel");
+  await expect.poll(() => info(club).then(({ stack }) => stack?.shows?.has_box, () => false)).toBe(true);
+  await club.run(user, "undo");
+
+  await open(user, `#/album/${camera.id}`);
+  await tile(page, "a").click();
+  await fromViewerMenu(page, "Add to an album");
+  await page.getByRole("button", { name: /^Club/ }).click();
+  await answerQuestion(page, "Cancel", "audiences-hidden");
   expect(await club.hashes()).toEqual({});
+  await page.goto("about:blank");
 
   await camera.run(user, "caption", "a.jpg", "Only for me");
   await open(user, `#/album/${camera.id}`);
@@ -184,7 +191,7 @@ test("what another album hides is downloaded unasked, and is neither made small 
   page.on("download", (download) => downloads.push(download.suggestedFilename()));
   await page.addInitScript(() => Object.assign(navigator, { canShare: () => true, share: async () => (window.wasShared = true) }));
 
-  await open(user, "#/all");
+  await open(user, `#/album/${camera.id}`);
   await tile(page, "a").click();
   await fromViewerMenu(page, "Download");
   await expect.poll(() => downloads).toEqual(["a.jpg"]);
@@ -192,6 +199,7 @@ test("what another album hides is downloaded unasked, and is neither made small 
   await expect(page.getByText(/a\.jpg: withheld, as the album Family hides/)).toBeVisible();
   expect(await page.evaluate(() => window.wasShared)).toBeUndefined();
 
+  await page.goto("about:blank");
   await open(user, `#/album/${camera.id}`);
   await fromAlbumMenu(page, "Download as JPEG…");
   await page.getByRole("radio", { name: /^Small/ }).check();
@@ -199,6 +207,20 @@ test("what another album hides is downloaded unasked, and is neither made small 
   await page.getByRole("dialog").getByRole("button", { name: "Download" }).click();
   await expect(page.getByText(/a\.jpg: withheld, as the album Family hides/)).toBeVisible();
   expect(downloads).toEqual(["a.jpg"]);
+});
+
+test("Photos downloads the picture of the album that covers a photo @desktop", async ({ library: { user, family }, bob, page, open }) => {
+  await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
+  await family.sync();
+  const downloadIn = async (list) => {
+    await page.goto("about:blank");
+    await open(user, list);
+    await tile(page, "a").click();
+    const [download] = await Promise.all([page.waitForEvent("download"), fromViewerMenu(page, "Download")]);
+    return readFileSync(await download.path());
+  };
+
+  expect((await downloadIn("#/all")).equals(await downloadIn(`#/album/${family.id}`))).toBe(true);
 });
 
 test("an invitation asks about what another album hides, and a guest link withholds it", async ({ library: { user, camera, family }, bob, page, open, isMobile }) => {
@@ -291,10 +313,10 @@ test("an upload into a shared album leaves out what another album hides", async 
   await shot(page, "audiences-upload-hidden");
 });
 
-test("a new photo that is made of another one asks about what another album hides @desktop", async ({ library: { user, family }, bob, page, open }) => {
+test("a new photo that is made of another one asks about what another album hides @desktop", async ({ library: { user, camera, family }, bob, page, open }) => {
   await family.run(bob, "filter", "a.jpg", "hide:150,150,100,100", "--show");
   await family.sync();
-  await open(user, "#/all");
+  await open(user, `#/album/${camera.id}`);
   await tile(page, "a").click();
 
   await press(page, "Edit");

@@ -124,12 +124,17 @@ test("Photos has the place, the stars and the box of a member, and agrees with t
   await family.run(bob, "filter", "a.jpg", "hide:100,100,100,100", "--show");
   await family.sync();
 
+  const covered = (await family.run(user, "info", "a.jpg")).image.stack.shows.hash;
+  const addressOfCovered = new RegExp(`${family.id}/(small|large)/${covered}`);
+
   await open(user, "#/all");
+  await expect(tile(page, "a").locator("img")).toHaveAttribute("src", addressOfCovered);
   await tile(page, "a").click();
+  await expect(page.locator("[data-place=current] .viewer-picture")).toHaveAttribute("src", addressOfCovered);
   await press(page, "Details");
   await expect(page.locator("[data-fact=place]")).toContainText("Rome");
   await expect(page.getByText("2.0 from 1 member")).toBeVisible();
-  await expect(page.getByText("A part of this photo is hidden in Family.")).toBeVisible();
+  await expect(page.getByText("What was cropped or hidden can still be seen in Camera.")).toBeVisible();
 
   await open(user, "#/map");
   await expect(page.getByRole("button", { name: "Rome, Italy: 1 photo" }).first()).toBeVisible();

@@ -13,7 +13,7 @@ use commands_albums::images::remove_image::may_remove;
 use commands_core::common::recoverable::Recoverable;
 use commands_core::outsiders::{OutgoingPhoto, Outside};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::{Meant, Shelf, own_entry};
+use commands_core::selection::all_albums::{Meant, Shelf};
 
 /// How long a page may read the lengths of its films. Those that are left are read for a later page.
 const FILM_READING_TIME: Duration = Duration::from_millis(100);
@@ -171,8 +171,7 @@ impl Tiles {
 
     fn tiles(&self, shelf: &Shelf<'_>, files: &mut dyn Iterator<Item = BlobHash>) -> Vec<Tile> {
         let (albums, timelines, new_files) = (&shelf.albums, shelf.timelines(), self.view.new_files(shelf));
-        let entry_of = |file: BlobHash| own_entry(shelf.node, albums, &file);
-        let shelved: Vec<_> = files.take(self.limit).filter_map(entry_of).collect();
+        let shelved: Vec<_> = files.take(self.limit).filter_map(|file| shelf.entry_of(&file)).collect();
         let places: Vec<_> = shelved.iter().map(|(at, view)| (*at, view.image.hash)).collect();
         let mut custodies = BTreeMap::new();
         let further = node::custody::further::FurtherCopies::of(shelf.node);
@@ -192,15 +191,15 @@ impl Tiles {
             };
 
             // Among all photos a tile counts the comments of every album that has its photo.
-            let comments: usize = shelf.photo(file).holders().map(|album| album.comments(&file).len()).sum();
+            let holders: Vec<&Album> = shelf.photo(file).holders().collect();
+            let comments: usize = holders.iter().map(|album| album.comments(&file).len()).sum();
 
             let is_removable_from = |album: &Album| {
                 album.images_of_blob(&file).iter().any(|view| may_remove(shelf.node, album, view))
             };
 
             let tile = Tile {
-                is_protected: self.view.guest.is_none()
-                    && !shelf.photo(file).holders().any(is_removable_from),
+                is_protected: self.view.guest.is_none() && !holders.into_iter().any(is_removable_from),
                 comments: (comments > 0).then_some(comments as u32),
                 is_new: new_files.contains(&file),
                 copies,
