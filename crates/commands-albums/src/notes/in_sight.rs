@@ -12,7 +12,7 @@ pub struct InSight(BTreeMap<String, SeenPhoto>);
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct SeenPhoto {
+pub struct SeenPhoto {
     /// Clockwise quarter turns.
     quarters: u8,
     pub taken: Option<String>,
@@ -25,14 +25,14 @@ impl InSight {
     }
 
     /// The listed photo that this file is, or lies beneath.
-    pub(crate) fn photo_of(&self, stacks: &Stacks, file: BlobHash) -> Option<(BlobHash, &SeenPhoto)> {
+    pub fn photo_of(&self, stacks: &Stacks, file: BlobHash) -> Option<(BlobHash, &SeenPhoto)> {
         let mut photos = [file].into_iter().chain(stacks.top_above(&file));
         photos.find_map(|photo| Some((photo, self.0.get(&photo.hex())?)))
     }
 }
 
 impl SeenPhoto {
-    pub(crate) fn turn(&self) -> u16 {
+    pub fn turn(&self) -> u16 {
         u16::from(self.quarters % 4) * 90
     }
 }

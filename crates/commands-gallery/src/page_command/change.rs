@@ -186,7 +186,7 @@ pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
         _ => Overruling::Nothing,
     };
     let chosen = Chosen::in_album(page.album_itself()?, images)?;
-    let wording = Wording::Editor;
+    let (wording, in_sight) = (Wording::Editor, page.get("in_sight")?);
 
     let mut work = match purpose {
         FilterPurpose::AddVersion => chosen.change_by(|album, which| FilterMany {
@@ -209,6 +209,7 @@ pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
             is_previewed,
             began_from,
             overruling,
+            in_sight,
         }),
     };
     if let Work::Change(change) = &mut work {

@@ -1,7 +1,6 @@
 // Edits one photo, and saves the result as the version that the album shows of it.
 
 import { changePhotos, withAlbums } from "../all/albums.js";
-import { adoptFact, filterAsSeen } from "../all/corrections.js";
 import { offerEdit } from "../all/edits.js";
 import { requirePicture } from "../core/api.js";
 import { change, progress, toast } from "../core/feedback.js";
@@ -11,9 +10,8 @@ import { resume } from "./resume.js";
 import { openWorkbench } from "./workbench.js";
 
 /** @import { Api } from "../core/api.js" */
-/** @import { ImageId } from "../core/types.js" */
 /** @typedef {{answer: {commands: string[]}, text: string, isOtherPicture: boolean}} Saved */
-/** @typedef {import("../all/albums.js").Shown & {top: string}} Place The album, and the hash of the photo in whose stack the edit is saved. */
+/** @typedef {import("../all/albums.js").Shown} Place The album in which the edit is saved. */
 
 /** A recipe needs a step, and an edit leaves this one out. */
 const NO_STEP = "warmth:0";
@@ -46,7 +44,7 @@ export async function openEditor({ image, ...place }) {
 
 /**
  * The album can show a photo turned, which costs no second file.
- * @param {import("../all/albums.js").Shown} album
+ * @param {Place} album
  * @param {import("./draft.js").Draft} draft
  * @returns {Promise<Saved | null>}
  */
@@ -62,12 +60,11 @@ async function turn(album, { photo: { hash, name, album_ids }, recipe }) {
  * @param {AbortSignal} closed
  * @returns {Promise<Saved | null>}
  */
-async function save(place, { photo, recipe }, beganFrom, closed) {
-  const { api, me } = place;
+async function save({ api, me }, { photo, recipe }, beganFrom, closed) {
   const request = { recipe: recipe || NO_STEP, show: true, began_from: beganFrom };
-  const answer = await withClashSettled((overrules) => saveUpright(place, photo, { ...request, overrules }, closed));
+  const answer = await withClashSettled((overrules) => runFilter(api, photo, { ...request, overrules }, closed));
 
-  const isOriginal = !answer.images?.length && answer.commands.length > 0;
+  const isOriginal = !answer.images?.length && answer.done > 0;
   if (isOriginal) return { answer, text: t("The album now shows {name}", { name: photo.name }), isOtherPicture: true };
   if (answer.images?.length) return { answer, text: t("Saved in {album}. The original is kept.", { album: me.album }), isOtherPicture: true };
   await change(api, answer);
@@ -79,35 +76,18 @@ async function save(place, { photo, recipe }, beganFrom, closed) {
  * @param {import("./draft.js").Draft} draft
  * @param {AbortSignal} closed
  */
-async function saveAsNew(place, { photo, recipe }, closed) {
-  const { api, top } = place;
-  const answer = await saveUpright(place, photo, { recipe, separate: true }, closed);
+async function saveAsNew({ api }, { photo, recipe }, closed) {
+  const answer = await runFilter(api, photo, { recipe, separate: true }, closed);
   const made = answer.images?.[0];
-
-  // No other album has the new photo, so it cannot follow their corrections.
-  if (made && photo.album_ids && answer.commands.length > 0) {
-    answer.commands.unshift(...(await adoptFact(api, "turn", new Map([[made.hash, photo.hash]]))));
-    answer.commands.unshift(...(await adoptFact(api, "taken", new Map([[made.hash, top]]))));
-  }
 
   await change(api, answer, made && t("Saved as {name}", { name: made.name }));
   return Boolean(made);
 }
 
 /**
- * @param {Place} place
- * @param {import("./photo.js").Photo} photo
- * @param {Parameters<typeof runFilter>[2]} request
- * @param {AbortSignal} closed
- */
-function saveUpright({ api, top }, photo, request, closed) {
-  return filterAsSeen(api, [{ hash: top, album_ids: photo.album_ids }], request.recipe, () => runFilter(api, photo, request, closed));
-}
-
-/**
  * Shows the progress, with a button that stops it.
  * @param {Api} api
- * @param {ImageId} photo
+ * @param {import("./photo.js").Photo} photo
  * @param {{recipe: string, show?: boolean, separate?: boolean, began_from?: string, overrules?: boolean}} request
  * @param {AbortSignal} closed
  */
@@ -120,5 +100,5 @@ function runFilter(api, photo, request, closed) {
   });
   /** @param {import("../core/types.js").Progress} report */
   const onProgress = ({ done, total }) => bar.set(done, total);
-  return api.run("filter", request, [photo], { onProgress, signal: stop.signal }).finally(bar.end);
+  return changePhotos({ api, images: [photo] }, "filter", { ...request, albums: [api.id] }, { onProgress, signal: stop.signal }).finally(bar.end);
 }

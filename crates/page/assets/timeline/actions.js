@@ -203,19 +203,14 @@ async function setPlace(targets) {
 
 /** @param {Targets} targets */
 async function filter({ api, images: chosen }) {
-  const [{ chooseRecipe }, { offerRecipe }, { dependsOnTurn }] = await Promise.all([
-    import("../editor/choose.js"),
-    import("../all/edits.js"),
-    import("../all/corrections.js"),
-  ]);
+  const [{ chooseRecipe }, { offerRecipe }] = await Promise.all([import("../editor/choose.js"), import("../all/edits.js")]);
   const images = chosen.filter(isStill);
 
   const yes = tn(images.length, "Add the version", "Add {n} versions");
   const recipe = await chooseRecipe({ api: api.of(images[0]), image: asShown(images[0]), title: `${t("Apply a filter")} · ${named(images)}`, yes });
   if (!recipe) return;
 
-  const fields = { recipe, on_shown: true, needs_turn: dependsOnTurn(recipe) };
-  const answer = await withProgress(t("Working…"), (options) => changePhotos({ api, images }, "filter", fields, options)).catch(showError);
+  const answer = await withProgress(t("Working…"), (options) => changePhotos({ api, images }, "filter", { recipe, on_shown: true }, options)).catch(showError);
   if (!answer) return;
 
   const { images: versions = [], already = [], unchanged = [] } = answer;

@@ -203,6 +203,7 @@ impl Typed for Arguments {
                 is_previewed: false,
                 began_from: None,
                 overruling: Overruling::Nothing,
+                in_sight: Default::default(),
             }
             .into()
         } else if is_one_image {

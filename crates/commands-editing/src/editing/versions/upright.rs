@@ -22,6 +22,11 @@ pub enum Wording {
     Final,
 }
 
+/// Whether what a recipe of the editor makes of a photo depends on how its album has turned it.
+pub fn depends_on_turn(recipe: &str) -> bool {
+    ["rotate", "background", "backdrop"].iter().any(|filter| filters::edit::has_filter(recipe, filter))
+}
+
 /// The recipe that does to this picture what its author sees. Doing this twice changes nothing more.
 pub fn upright(album: &Album, picture: &BlobHash, recipe: &Recipe, wording: Wording) -> Result<Recipe> {
     if wording == Wording::Final {

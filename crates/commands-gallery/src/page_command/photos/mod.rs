@@ -14,6 +14,7 @@ use commands_core::command::Agreed;
 use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
+use commands_upkeep::history::undo::Undo;
 
 pub(super) use self::parts::Reach;
 pub use self::report::{ChangedInAlbum, ChangedPhotos};
@@ -31,8 +32,16 @@ struct Part {
     /// The photos that count as changed by it.
     photos: Vec<PageImage>,
     work: Work,
-    /// Whether it runs only so that the album says why it refuses.
-    is_refused: bool,
+    purpose: Purpose,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Purpose {
+    Change,
+    /// It runs only so that the album says why it refuses.
+    Refusal,
+    /// The next part needs it. It is taken back if nothing else succeeds.
+    Preparation,
 }
 
 impl Part {
@@ -74,8 +83,8 @@ impl PhotoChange {
         }
 
         let node = if parts.len() > 1 { runner.node.for_one_change() } else { runner.node.clone() };
-        let mut first_failure = None;
-        for (Part { album, photos, work, .. }, uncovered) in parts.into_iter().zip(uncovered) {
+        let (mut first_failure, mut prepared) = (None, Vec::new());
+        for (Part { album, photos, work, purpose }, uncovered) in parts.into_iter().zip(uncovered) {
             let agreed = Agreed { uncovering: Consent::to(&uncovered), ..runner.agreed.clone() };
             let runner = Runner { node: &node, agreed, ..*runner };
             let result = match work {
@@ -85,7 +94,10 @@ impl PhotoChange {
             };
 
             match result.or_else(|failure| keys::facts_for_page(&failure).ok_or(failure)) {
-                Ok(reply) => report.add(album, &photos, reply),
+                Ok(reply) => {
+                    prepared.extend((purpose == Purpose::Preparation).then_some(album));
+                    report.add(album, &photos, reply);
+                }
                 Err(failure) => {
                     report.add_failure(album, &photos, &failure);
                     first_failure.get_or_insert(failure);
@@ -93,9 +105,12 @@ impl PhotoChange {
             }
         }
 
-        match first_failure {
-            Some(failure) if report.replies.is_empty() => Err(failure),
-            _ => Ok(Reply::new(report)),
+        let Some(failure) = first_failure.filter(|_| report.replies.len() == prepared.len()) else {
+            return Ok(Reply::new(report));
+        };
+        if let Some((album, command)) = prepared.first().zip(report.commands.pop()) {
+            runner.carry_out(Undo { album: Some(album.hex()), command: Some(command) }.into()).await?;
         }
+        Err(failure)
     }
 }

@@ -3,9 +3,9 @@
 use crdt::ImageView;
 use node::find::photo::Photo;
 use node::stacks;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{ChangedInAlbum, ChangedPhotos, Part, PhotoChange};
+use super::{ChangedInAlbum, ChangedPhotos, Part, PhotoChange, Purpose};
 use crate::page_command::input::{Input, PageFields, refusal};
 use crate::page_command::list::rule_for;
 use crate::page_command::rule::Work;
@@ -18,13 +18,14 @@ use commands_core::prelude::*;
 use commands_core::selection::all_albums::{library, library_with, own_entry};
 use commands_core::selection::image_choice::view_of_removed;
 use commands_core::selection::page_image::PageImage;
+use commands_editing::editing::versions::upright::depends_on_turn;
 
 /// Which of a photo's albums a command goes to.
 #[derive(Clone, Copy, PartialEq)]
 pub(in crate::page_command) enum Reach {
     /// The one whose picture and words the list in sight shows. Words are meant for the members of one album.
     Own,
-    /// All but that one.
+    /// All but that one. The field `elsewhere` of a filter asks for them.
     Others,
     /// Those of the list in sight: one album, or all.
     List,
@@ -60,8 +61,6 @@ struct Wish<'a> {
     listed: BTreeMap<String, String>,
     /// For a copy or a move.
     takes_all_comments: bool,
-    /// For a filter: whether its result depends on how the photo is turned.
-    needs_turn: bool,
     /// The fields of the command itself.
     fields: PageFields,
 }
@@ -79,22 +78,29 @@ impl PhotoChange {
             Some(album) => (vec![album], library_with(node, album)),
             None => (library(node).collect(), library(node).collect()),
         };
-        if let Some(ids) = page.get::<Option<Vec<String>>>("albums")? {
+        let album_ids: Option<Vec<String>> = page.get("albums")?;
+        if let Some(ids) = &album_ids {
             albums.retain(|album| ids.contains(&album.id().hex()));
         }
         albums.sort_by_key(|album| album.name());
+
+        let reach = match command {
+            "filter" if page.get("elsewhere")? => Reach::Others,
+            // An edit goes where the user was told, also if a box has given the photo another own album since.
+            "filter" if album_ids.is_some() => Reach::Library,
+            _ => reach,
+        };
 
         let is_dry_run: bool = page.get("dry_run")?;
         let chosen = page.if_chosen(Input::images)?;
         let wish = Wish {
             node,
             command,
-            reach: if command == "filter" && page.get("elsewhere")? { Reach::Others } else { reach },
+            reach,
             list,
             removals: page.get("removals")?,
             listed: page.get("listed")?,
             takes_all_comments: page.get("all_comments")?,
-            needs_turn: page.get("needs_turn")?,
             fields: page.take_fields(),
         };
 
@@ -104,7 +110,9 @@ impl PhotoChange {
             None => return Err(refusal("this command needs images".to_owned())),
         };
         if is_dry_run {
-            for part in std::mem::take(&mut change.parts).iter().filter(|part| !part.is_refused) {
+            for part in
+                std::mem::take(&mut change.parts).iter().filter(|part| part.purpose == Purpose::Change)
+            {
                 change.report.count(part.album, part.photos.iter().map(|photo| (&photo.hash, &photo.name)));
             }
         }
@@ -149,13 +157,13 @@ impl Wish<'_> {
                 parts.push(self.part(album, Some(&views))?);
             }
             if !refused.is_empty() {
-                parts.push(Part { is_refused: true, ..self.part(album, Some(&refused))? });
+                parts.push(Part { purpose: Purpose::Refusal, ..self.part(album, Some(&refused))? });
             }
         }
 
         // If no album can be changed, one is asked all the same, and says why not.
         if let Some((album, views)) = in_read_only.first().filter(|_| parts.is_empty()) {
-            parts.push(Part { is_refused: true, ..self.part(album, Some(views))? });
+            parts.push(Part { purpose: Purpose::Refusal, ..self.part(album, Some(views))? });
         }
 
         let is_gone = |image: &&PageImage| match BlobHash::from_hex(&image.hash) {
@@ -253,6 +261,11 @@ impl Wish<'_> {
             "turn" | "set-date" | "set-place" => {
                 set("in_sight", json!(self.in_sight(self.command, views.unwrap_or_default())))
             }
+            // No other album has a new photo, so it cannot follow their corrections later.
+            "filter" if self.is_set("separate") => {
+                let photos = views.unwrap_or_default().iter().map(|view| self.photo_above(album, view));
+                set("in_sight", json!(InSight::of(photos)))
+            }
             // What the user has written in a private album was meant for nobody else.
             "copy-image" | "move-image" => {
                 let unasked = if has_other_members(self.node, album) { "own" } else { "none" };
@@ -266,25 +279,27 @@ impl Wish<'_> {
 
         // Steps are added to the picture that this album shows.
         let stacks = stacks::current(self.node, album);
-        let is_on_shown = self.fields.0.get("on_shown") == Some(&json!(true));
         let picture_of = |view: &ImageView| {
-            let shown = is_on_shown.then(|| stacks.shown(album, &view.image.hash)).flatten();
+            let shown = self.is_set("on_shown").then(|| stacks.shown(album, &view.image.hash)).flatten();
             page_image(shown.as_ref().unwrap_or(view))
         };
 
         let images = views.map(|views| views.iter().map(picture_of).collect());
         let work = self.read_in(album, self.command, fields, images)?;
         let photos = views.unwrap_or_default().iter().map(page_image).collect();
-        Ok(Part { album: album.id(), photos, work, is_refused: false })
+        Ok(Part { album: album.id(), photos, work, purpose: Purpose::Change })
     }
 
     /// In Photos a photo may have a turn that only another album has. If the result depends on it, this album gets it first.
     fn turn_first(&self, album: &Album, views: &[ImageView]) -> Result<Option<Part>> {
-        let differs = |view: &&ImageView| {
-            self.needs_turn
-                && Photo::among(&self.list, view.image.hash).turn() != album.turn(&view.image.hash)
-        };
-        let views: Vec<ImageView> = views.iter().filter(differs).cloned().collect();
+        if !self.fields.0.get("recipe").and_then(Value::as_str).is_some_and(depends_on_turn) {
+            return Ok(None);
+        }
+
+        let photos = views.iter().map(|view| self.photo_above(album, view));
+        let differing = photos.filter(|photo| photo.turn() != album.turn(&photo.file()));
+        let views: Vec<ImageView> =
+            differing.filter_map(|photo| album.images_of_blob(&photo.file()).pop()).collect();
         if views.is_empty() {
             return Ok(None);
         }
@@ -292,7 +307,17 @@ impl Wish<'_> {
         let mut fields = PageFields::default();
         fields.0.insert("in_sight".to_owned(), json!(self.in_sight("turn", &views)));
         let work = self.read_in(album, "turn", fields, Some(views.iter().map(page_image).collect()))?;
-        Ok(Some(Part { album: album.id(), photos: Vec::new(), work, is_refused: false }))
+        Ok(Some(Part { album: album.id(), photos: Vec::new(), work, purpose: Purpose::Preparation }))
+    }
+
+    /// The photo that this entry is, or is an edit of.
+    fn photo_above(&self, album: &Album, view: &ImageView) -> Photo<'_> {
+        let top = stacks::current(self.node, album).top_above(&view.image.hash);
+        Photo::among(&self.list, top.unwrap_or(view.image.hash))
+    }
+
+    fn is_set(&self, field: &str) -> bool {
+        self.fields.0.get(field) == Some(&Value::Bool(true))
     }
 
     /// Those of the photos whose albums disagree about what the command corrects. It starts from what the list shows of them.
@@ -328,6 +353,6 @@ impl Wish<'_> {
     }
 }
 
-fn page_image(view: &ImageView) -> PageImage {
+pub(super) fn page_image(view: &ImageView) -> PageImage {
     PageImage { hash: view.image.hash.hex(), name: view.name.clone() }
 }

@@ -2,6 +2,7 @@
 
 use crdt::fact::Image;
 use crdt::note::{Field, Note};
+use node::find::photo::turn_with_photo;
 use node::stacks::Stacks;
 
 use super::catching_up::{changed_meanwhile, choices_of};
@@ -15,6 +16,7 @@ use commands_albums::images::adding::{
     IfKnown, entries_of, note_stored, read_stacks, start_adding_and_removing, stored_files,
 };
 use commands_albums::images::replaced_edits::{self, choices_in};
+use commands_albums::notes::in_sight::InSight;
 use commands_albums::notes::set_top::notes_to_show;
 use commands_core::entrances::announcements::{HideWarning, Publication};
 use commands_core::outsiders::cuts::{Edits, Lineage, has_hide};
@@ -32,6 +34,7 @@ pub(super) async fn add(
     let Editing { album: id, kind, attention, .. } = *editing;
     // Whoever names a picture means to keep it after the next edit.
     let has_own_name = editing.new_name.is_some();
+    let in_sight = editing.in_sight.clone();
     let stacks = read_stacks(node, id).await?;
     let jobs: BTreeMap<BlobHash, Job> = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
 
@@ -39,7 +42,7 @@ pub(super) async fn add(
         let album = album_here(node, id)?;
         let mut addition = Addition::new(album, &stacks);
         for (name, picture) in pictures {
-            if let Err(failure) = addition.take(kind, &jobs, picture) {
+            if let Err(failure) = addition.take(kind, &jobs, picture, &in_sight) {
                 report.failed.push(FailedVersion::new(name, failure));
             }
         }
@@ -183,7 +186,13 @@ impl<'a> Addition<'a> {
         }
     }
 
-    fn take(&mut self, kind: EditKind, jobs: &BTreeMap<BlobHash, Job>, mut picture: Image) -> Result<()> {
+    fn take(
+        &mut self,
+        kind: EditKind,
+        jobs: &BTreeMap<BlobHash, Job>,
+        mut picture: Image,
+        in_sight: &InSight,
+    ) -> Result<()> {
         let job = picture.version.as_ref().and_then(|version| jobs.get(&version.source));
         let job = job
             .ok_or_else(|| Failure::new(Code::Internal, "the picture has no source", "please report this"))?;
@@ -205,7 +214,7 @@ impl<'a> Addition<'a> {
             EditKind::Separate => {
                 picture.version = None;
                 if is_new {
-                    self.copy_note(Field::Turn, &job.base, file);
+                    self.copy_turn_and_date(job, &picture, in_sight);
                     self.copy_note(Field::Place, &job.photo, file);
                 }
             }
@@ -241,10 +250,25 @@ impl<'a> Addition<'a> {
         Ok(is_new_choice)
     }
 
+    fn copy_turn_and_date(&mut self, job: &Job, picture: &Image, in_sight: &InSight) {
+        let Some((photo, seen)) = in_sight.photo_of(self.stacks, job.photo) else {
+            return self.copy_note(Field::Turn, &job.base, picture.hash);
+        };
+
+        let turn = turn_with_photo(self.album, &job.base, &photo, seen.turn());
+        self.note(picture.hash, Field::Turn, (turn > 0).then(|| turn.to_string()).as_deref());
+        if seen.taken != picture.taken {
+            self.note(picture.hash, Field::Taken, seen.taken.as_deref());
+        }
+    }
+
     fn copy_note(&mut self, field: Field, from: &BlobHash, to: BlobHash) {
-        let value = self.album.noted(from, field);
-        if value != self.album.noted(&to, field) {
-            self.notes.push(Note::of_file(to, field, value.map(str::to_owned), clock_ms()).into());
+        self.note(to, field, self.album.noted(from, field));
+    }
+
+    fn note(&mut self, file: BlobHash, field: Field, value: Option<&str>) {
+        if value != self.album.noted(&file, field) {
+            self.notes.push(Note::of_file(file, field, value.map(str::to_owned), clock_ms()).into());
         }
     }
 }

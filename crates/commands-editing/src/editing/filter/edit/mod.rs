@@ -36,6 +36,7 @@ use crate::editing::nobody::{names_with_more_frames, sources_without_person};
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::upright::Wording;
 use commands_albums::images::adding::{check_image_name, entries_of, require_right_to_add};
+use commands_albums::notes::in_sight::InSight;
 use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::{ImageChoice, means_one_image};
@@ -68,6 +69,8 @@ pub struct EditPhotos {
     /// The picture that the photo showed when the editor was opened. Without it, the edit begins from what the photo shows now.
     pub began_from: Option<BlobHash>,
     pub overruling: Overruling,
+    /// A separate photo gets the turn and the date that its source had in the user's list.
+    pub in_sight: InSight,
 }
 
 /// How the jobs of one command are carried out.
@@ -79,6 +82,7 @@ struct Editing {
     new_name: Option<String>,
     /// A version that need not be made again, if a job wants it.
     made_before: Option<Image>,
+    in_sight: InSight,
 }
 
 impl Editing {
@@ -204,7 +208,8 @@ impl EditPhotos {
         attention: Attention,
         progress_sender: &ProgressSender,
     ) -> Result<FilteredImages> {
-        let EditPhotos { which, recipe, kind, replaces, wording, began_from, overruling, .. } = self;
+        let EditPhotos { which, recipe, kind, replaces, wording, began_from, overruling, in_sight, .. } =
+            self;
         let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
         let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
         let replacing = replacing_for(&recipe, replaces)?;
@@ -224,7 +229,8 @@ impl EditPhotos {
             (job.began_from, job.known_choices) = (picture, vec![picture]);
         }
 
-        let editing = Editing { album: id, kind, attention, overruling, new_name, made_before: None };
+        let editing =
+            Editing { album: id, kind, attention, overruling, new_name, made_before: None, in_sight };
         let mut edited = editing.carry_out(node, jobs, report, progress_sender).await?;
         edited.remarks.hint = hint;
         Ok(edited)

@@ -75,7 +75,15 @@ impl Winner {
         let job = node.read_snapshot(make_job).await??;
         let name = job.name.clone();
 
-        let editing = Editing { album: id, kind, attention, overruling, new_name, made_before };
+        let editing = Editing {
+            album: id,
+            kind,
+            attention,
+            overruling,
+            new_name,
+            made_before,
+            in_sight: Default::default(),
+        };
         let report = editing.carry_out(node, vec![job], report, progress_sender).await?;
 
         let command = report.command.clone();
