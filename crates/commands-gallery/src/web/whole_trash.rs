@@ -1,4 +1,4 @@
-//! What the gallery's Trash shows of albums: the removed photos of all of them, and the deleted albums. `set_aside.rs` has the rest.
+//! What the gallery's Trash and `trash --all-albums` show: the removed photos of all of them, and the deleted albums. `set_aside.rs` has the rest.
 //!
 //! It lists photos, and not entries. A photo counts once, in however many trashes it is and however many files went with it. It is shown
 //! with its last removal, and Restore takes back only that: whoever has removed it from a shared album, and later from a private one,
@@ -96,7 +96,7 @@ impl Command for WholeTrash {
 }
 
 impl WholeTrash {
-    fn read(&self, node: &Snapshot) -> TrashContents {
+    pub(crate) fn read(&self, node: &Snapshot) -> TrashContents {
         let albums = albums_here(node);
         let trashes: Vec<AlbumTrash<'_>> =
             albums.iter().map(|album| AlbumTrash::read(node, album, &albums)).collect();
@@ -337,7 +337,17 @@ fn own_deletion(node: &Snapshot, album: &Album) -> Option<String> {
 
 impl Show for TrashContents {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let line = |photo: &TrashedPhoto| format!("{}\n", shorten(&photo.name, IMAGE_NAME_COLUMNS));
-        self.photos.iter().map(line).collect::<String>().into()
+        let row = |photo: &TrashedPhoto| {
+            let albums = self.albums.iter().filter(|album| photo.album_ids.contains(&album.id));
+            let names: Vec<String> = albums.map(|album| album.name.clone()).collect();
+            vec![
+                left(shorten(&photo.name, IMAGE_NAME_COLUMNS)),
+                left(format!("removed by {}", shorten(&photo.removed_by, USER_NAME_COLUMNS))),
+                left(shorten(&names.join(", "), IMAGE_NAME_COLUMNS)),
+            ]
+        };
+        let out = lay_out_rows("", &self.photos.iter().map(row).collect::<Vec<_>>());
+        let notes = if self.removed == 0 { "the trash is empty\n" } else { "" };
+        Page { out, notes: notes.to_owned(), next: None }
     }
 }

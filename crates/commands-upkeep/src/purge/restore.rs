@@ -7,6 +7,7 @@ use crdt::{FactId, Found, ImageView};
 use node::images::view::ambiguous_name_failure;
 use node::run::LastCheck;
 use node::stacks::{Reach, Stacks};
+use serde_json::json;
 
 use crate::purge::call_back;
 use commands_core::changes::removers::is_inherited_removal;
@@ -14,6 +15,7 @@ use commands_core::changes::without_copy::{WithoutCopy, ask_members};
 use commands_core::common::holders::WITHOUT_ORIGINAL_HINT;
 use commands_core::edits::PlannedEdit;
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use commands_core::selection::image_choice::{
     ImageChoice, files_ever_named, removed_image_named, view_of_removed,
 };
@@ -37,6 +39,8 @@ pub struct Arguments {
     /// Names of the images, as /trash shows them, or patterns
     #[arg(id = "names", value_name = "NAME")]
     pub names: Vec<String>,
+    #[command(flatten)]
+    pub albums: AllAlbumsFlag,
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
@@ -51,7 +55,7 @@ impl Typed for Arguments {
         let which = ImageChoice { names: self.names, select: self.select }
             .refuse_if_empty("\0/restore sunset.jpg")?;
         let which = which.with_stacks(self.stacks.are_taken());
-        Ok(DoorTask::Ask(RestoreImages { album: context.album(), which }.into()))
+        Ok(DoorTask::Ask(RestoreImages { album: self.albums.label(context), which }.into()))
     }
 }
 
@@ -79,6 +83,10 @@ impl Command for RestoreImages {
     changes_album!();
 
     type Reply = RestoredImages;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        Some(ForPhotos { command: "restore", fields: json!({"stacks": true}), which: self.which.clone() })
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;

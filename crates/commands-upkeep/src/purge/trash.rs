@@ -9,6 +9,7 @@ use commands_core::changes::effects;
 use commands_core::changes::overruled::OverruledWork;
 use commands_core::changes::removers::{Removers, is_inherited_removal};
 use commands_core::prelude::*;
+use commands_core::selection::all_albums::AllAlbumsFlag;
 use commands_core::selection::select::parse_count;
 
 /// List the images in the trash, which you can restore
@@ -25,15 +26,17 @@ use commands_core::selection::select::parse_count;
 pub struct Arguments {
     #[command(flatten)]
     pub list: Trash,
+    #[command(flatten)]
+    pub albums: AllAlbumsFlag,
     /// From now on, purge images that have been in the trash for TIME, such as 30d; never turns this off (only for the
     /// owner)
-    #[arg(long, value_name = "TIME", conflicts_with_all = ["limit", "offset"])]
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["limit", "offset", "all_albums"])]
     pub expire: Option<String>,
 }
 
 impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let album = context.album();
+        let album = self.albums.label(context);
         if let Some(time) = self.expire {
             return Ok(DoorTask::Ask(ExpireTrash::new(album, &time)?.into()));
         }

@@ -113,7 +113,7 @@ impl CommonCommand {
         if let DoorTask::Ask(request) = &mut task
             && let Some(change) = InAllAlbums::instead_of(request)?
         {
-            *request = change.into();
+            *request = change;
         }
         Ok(task)
     }

@@ -2,15 +2,27 @@
 //!
 //! Effects of `InAllAlbums`: part of `remove-image`.
 
+use crdt::Found;
+use crdt::story::GoneView;
+use node::images::pattern::Pattern;
+use serde_json::{Value, json};
+
 use super::ChangedPhotos;
+use super::parts::page_image;
 use crate::page_command::{CarryOut, PageCommand, PageFields, PageSender, Runner};
+use crate::web::whole_trash::WholeTrash;
 use commands_core::command::Agreed;
 use commands_core::outsiders::uncovering::require_consent;
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::{ALL_ALBUMS, ForPhotos, Meant, Shelf};
-use commands_core::selection::image_choice::{ImageChoice, looks_like_pattern};
+use commands_core::selection::all_albums::{ALL_ALBUMS, ForPhotos, Meant, Shelf, Shelved};
+use commands_core::selection::image_choice::{
+    ImageChoice, looks_like_pattern, removed_image_named, view_of_removed,
+};
 use commands_core::selection::page_image::PageImage;
 use commands_core::selection::select::SelectFlags;
+use commands_upkeep::purge::trash::Trash;
+
+const LISTS_HINT: &str = "\0/getImages --all-albums and \0/trash --all-albums list them";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InAllAlbums {
@@ -21,8 +33,13 @@ pub struct InAllAlbums {
 }
 
 impl InAllAlbums {
-    /// The request to send in place of a change that was typed with `--all-albums`. `None` for any other request.
-    pub fn instead_of(request: &Request) -> Result<Option<Self>> {
+    /// The request to send in place of `trash` or a change that was typed with `--all-albums`. `None` for any other request.
+    pub fn instead_of(request: &Request) -> Result<Option<Request>> {
+        if let Some(trash) = request.get::<Trash>().filter(|trash| trash.album.as_deref() == Some(ALL_ALBUMS))
+        {
+            let (offset, limit) = (trash.offset, trash.limit.unwrap_or(usize::MAX));
+            return Ok(Some(WholeTrash { offset, limit, ..WholeTrash::default() }.into()));
+        }
         if request.album() != Some(ALL_ALBUMS) {
             return Ok(None);
         }
@@ -37,7 +54,7 @@ impl InAllAlbums {
         }
         let fields = PageFields(fields.as_object().cloned().unwrap_or_default());
         let which = which.refuse_if_empty("--all-albums sunset.jpg")?;
-        Ok(Some(Self { command: command.to_owned(), fields, which }))
+        Ok(Some(Self { command: command.to_owned(), fields, which }.into()))
     }
 
     /// Takes the place of `run`, as for a [`PageCommand`].
@@ -48,17 +65,16 @@ impl InAllAlbums {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<Reply> {
-        let (album, which) = (Some(ALL_ALBUMS.to_owned()), self.which.clone());
-        let photos =
-            Meant::by(node, album.clone()).await?.read(node, move |shelf| find_photos(shelf, &which)).await?;
+        let (album, typed) = (Some(ALL_ALBUMS.to_owned()), self.clone());
+        let meant = Meant::by(node, album.clone()).await?;
+        let (photos, fields) = meant.read(node, move |shelf| typed.as_page_would_send(shelf)).await?;
 
         let mut asked = Request::from(self.clone());
         asked.agreed = agreed.clone();
         let runner = Runner { carry_out, node, progress_sender, agreed: agreed.clone() };
-        let Self { command, fields, .. } = self;
         let change = PageCommand {
             album,
-            command,
+            command: self.command,
             fields,
             images: Some(photos),
             uploads: None,
@@ -73,18 +89,77 @@ impl InAllAlbums {
         }
         result
     }
+
+    fn as_page_would_send(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields)> {
+        let Self { command, mut fields, which } = self;
+        let found = if command == "restore" {
+            let (found, removals) = find_removed_photos(shelf, &which)?;
+            fields.0.insert("removals".to_owned(), removals);
+            found
+        } else {
+            find_photos(shelf, &which)?
+        };
+
+        if found.is_empty() {
+            return Err(Failure::new(Code::NotFound, "no photo matches", LISTS_HINT));
+        }
+        Ok((found.iter().map(|(_, view)| page_image(view)).collect(), fields))
+    }
 }
 
-/// Errors: `not_found` if a name or the flags find nothing; `ambiguous` if different photos have one of the names.
-fn find_photos(shelf: &Shelf<'_>, which: &ImageChoice) -> Result<Vec<PageImage>> {
-    let mut named = BTreeSet::new();
-    for name in &which.names {
-        let by_name = ImageChoice::from_names(vec![name.clone()]);
+fn find_photos(shelf: &Shelf<'_>, which: &ImageChoice) -> Result<Vec<Shelved>> {
+    let named = files_named(&which.names, &|name| {
+        let by_name = ImageChoice::from_names(vec![name.to_owned()]);
         let with_namesakes =
             |album: &Album| Ok([by_name.find(shelf.node, album)?, album.namesakes(name)].concat());
-        let found = shelf.find_in_each(&with_namesakes)?;
+        Ok(shelf.find_in_each(&with_namesakes)?.iter().map(|(_, view)| view.image.hash).collect())
+    })?;
 
-        let files: BTreeSet<BlobHash> = found.iter().map(|(_, view)| view.image.hash).collect();
+    let named = Vec::from_iter(named);
+    Ok(which.select.find_across(shelf, (!which.names.is_empty()).then_some(&named[..]))?.0)
+}
+
+/// Finds photos among those that the Trash lists. Also returns the field `removals`, which has the last removal of each.
+fn find_removed_photos(shelf: &Shelf<'_>, which: &ImageChoice) -> Result<(Vec<Shelved>, Value)> {
+    let listed = WholeTrash { limit: usize::MAX, ..WholeTrash::default() }.read(shelf.node).photos;
+    let removals: BTreeMap<&String, &[String]> =
+        listed.iter().map(|photo| (&photo.hash, &photo.removals[..1])).collect();
+
+    let mut trashes = BTreeMap::new();
+    for album in &shelf.albums {
+        let mut gone = album.gone();
+        gone.retain(|view| removals.contains_key(&view.image.hash.hex()));
+        trashes.insert(album.id(), gone);
+    }
+
+    let named = files_named(&which.names, &|name| {
+        let pattern = Pattern::new(name).ok();
+        let is_meant = |view: &&GoneView| {
+            pattern.as_ref().is_some_and(|pattern| pattern.matches(&view.image.name))
+                || !matches!(removed_image_named(std::slice::from_ref(*view), name), Found::None)
+        };
+        Ok(trashes.values().flatten().filter(is_meant).map(|view| view.image.hash).collect())
+    })?;
+
+    let is_named = |view: &&GoneView| which.names.is_empty() || named.contains(&view.image.hash);
+    let select = SelectFlags { stacks: false, ..which.select.clone() };
+    let (found, _) = select.select_across(shelf, None, &|_, album| {
+        Ok(trashes[&album.id()].iter().filter(is_named).map(view_of_removed).collect())
+    })?;
+    Ok((found, json!(removals)))
+}
+
+/// Errors: `not_found` if a name finds nothing; `ambiguous` if different photos have one of the names.
+fn files_named(
+    names: &[String],
+    find: &dyn Fn(&str) -> Result<BTreeSet<BlobHash>>,
+) -> Result<BTreeSet<BlobHash>> {
+    let mut named = BTreeSet::new();
+    for name in names {
+        let files = find(name)?;
+        if files.is_empty() {
+            return Err(Failure::new(Code::NotFound, format!("no photo matches {name:?}"), LISTS_HINT));
+        }
         if files.len() > 1 && !looks_like_pattern(name) {
             let message = format!("{} photos are named {name:?}, so nothing was done", files.len());
             let digits: Vec<String> =
@@ -94,16 +169,7 @@ fn find_photos(shelf: &Shelf<'_>, which: &ImageChoice) -> Result<Vec<PageImage>>
         }
         named.extend(files);
     }
-
-    let named = Vec::from_iter(named);
-    let (found, _) = which.select.find_across(shelf, (!which.names.is_empty()).then_some(&named[..]))?;
-    if found.is_empty() {
-        return Err(Failure::new(Code::NotFound, "no photo matches", "\0/getImages --all-albums shows all"));
-    }
-    Ok(found
-        .into_iter()
-        .map(|(_, view)| PageImage { hash: view.image.hash.hex(), name: view.name })
-        .collect())
+    Ok(named)
 }
 
 impl Command for InAllAlbums {
