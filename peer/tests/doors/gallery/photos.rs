@@ -298,6 +298,60 @@ impl Library {
         heard(&mut news, "image-removed");
         stream
     }
+
+    /// The albums that have another number of photos than in the model.
+    fn albums_with_other_count(&self, browser: &Browser<'_>) -> Vec<usize> {
+        let differs = |album: &usize| {
+            let count = (0..PHOTO_COUNT).filter_map(|photo| self.model.shown(Some(*album), photo)).count();
+            browser.get(&format!("{}api/months", self.place(Some(*album)))).json()["total"] != count
+        };
+        (0..ALBUMS.len()).filter(differs).collect()
+    }
+
+    /// Leaves the home as a crash would at the first moment when so many albums have lost the photos.
+    ///
+    /// No kill can be timed so exactly. But the database only appends to its log while that is short, and a crash loses all after the last
+    /// commit. So the removal is carried out, and the log is then cut off after one of its commits.
+    fn crash_in_removal(&self, world: &World, alice: &Home<'_>, photos: &[usize], album_count: usize) {
+        let [database, log, log_index] =
+            ["db", "db-wal", "db-shm"].map(|end| world.path(&format!("alice/calotype.{end}")));
+
+        // A command that ends in order empties the log.
+        alice.ok(&["enter-album", "camera"]);
+        let gallery = Gallery::start(alice, &[]);
+        let database_before = std::fs::read(&database).unwrap();
+        let answer = gallery.enter().command_in(ALL, "remove", json!({}), Some(&self.images(photos)));
+        assert_eq!(items(&answer["albums"]).len(), ALBUMS.len(), "{answer}");
+        drop(gallery);
+
+        assert!(std::fs::read(&database).unwrap() == database_before, "the log was copied into the database");
+        let whole_log = std::fs::read(&log).unwrap();
+        let cut_off = |end: usize| {
+            std::fs::write(&database, &database_before).unwrap();
+            std::fs::write(&log, &whole_log[..end]).unwrap();
+            let _ = std::fs::remove_file(&log_index);
+        };
+
+        let ends = ends_of_commits(&whole_log);
+        let first_with_enough = ends.partition_point(|end| {
+            cut_off(*end);
+            let gallery = Gallery::start(alice, &[]);
+            self.albums_with_other_count(&gallery.enter()).len() < album_count
+        });
+        cut_off(ends[first_with_enough]);
+    }
+}
+
+/// Where the transactions in a log of SQLite end. After the log's header come frames, each with a header and a page. The second number
+/// in a frame's header is 0 unless the frame is a commit.
+fn ends_of_commits(log: &[u8]) -> Vec<usize> {
+    const LOG_HEADER_BYTES: usize = 32;
+    const FRAME_HEADER_BYTES: usize = 24;
+    let number_at = |start: usize| u32::from_be_bytes(log[start..start + 4].try_into().unwrap()) as usize;
+    let frame_bytes = FRAME_HEADER_BYTES + number_at(8);
+
+    let starts = (LOG_HEADER_BYTES..=log.len() - frame_bytes).step_by(frame_bytes);
+    starts.filter(|start| number_at(start + 4) != 0).map(|start| start + frame_bytes).collect()
 }
 
 #[test]
@@ -311,7 +365,8 @@ fn amid_random_changes_undos_and_crashes_all_lists_agree_with_a_model() {
     let mut library = Library::fill(&world, &alice);
     let mut step = 0;
 
-    for _ in 0..3 {
+    // The first crash is a kill at whatever moment it comes. The others fall after the first album, and after the second.
+    for albums_before_crash in 0..ALBUMS.len() {
         let gallery = Gallery::start(&alice, &[]);
         let browser = gallery.enter();
         let mut kinds = [KINDS, KINDS].concat();
@@ -341,33 +396,103 @@ fn amid_random_changes_undos_and_crashes_all_lists_agree_with_a_model() {
         step += 1;
         let photos: Vec<usize> =
             (0..PHOTO_COUNT).filter(|photo| library.model.holders(None, *photo).len() > 1).collect();
-        let _request = library.begin_removal(&browser, &photos);
-        drop(browser);
-        drop(gallery);
+        if albums_before_crash == 0 {
+            let _request = library.begin_removal(&browser, &photos);
+            drop(browser);
+            drop(gallery);
+        } else {
+            drop(browser);
+            drop(gallery);
+            library.crash_in_removal(&world, &alice, &photos, albums_before_crash);
+        }
 
         // Each album has lost all of the photos or none. What was written is one change in the Trash, and for Undo.
         let gallery = Gallery::start(&alice, &[]);
         let browser = gallery.enter();
         let before = library.model.clone();
-        let mut changed = Vec::new();
-        for album in 0..ALBUMS.len() {
-            let had: Vec<usize> =
-                (0..PHOTO_COUNT).filter(|photo| before.shown(Some(album), *photo).is_some()).collect();
-            if browser.get(&format!("{}api/months", library.place(Some(album)))).json()["total"] != had.len()
-            {
-                changed.push(album);
-                for photo in had.into_iter().filter(|photo| photos.contains(photo)) {
-                    library.model.entry(photo, album).removed = Some(step);
-                }
+        let changed = library.albums_with_other_count(&browser);
+        if albums_before_crash > 0 {
+            assert_eq!(
+                changed,
+                Vec::from_iter(0..albums_before_crash),
+                "seed {seed}: not between two albums"
+            );
+        }
+        for photo in photos {
+            for album in before.holders(None, photo).into_iter().filter(|album| changed.contains(album)) {
+                library.model.entry(photo, album).removed = Some(step);
             }
         }
-        println!("before the crash of step {step}, the albums {changed:?} were changed");
         library.check(&browser, &format!("seed {seed}, crash in step {step}"));
 
         library.undo_in(&browser, *changed.choose(random).unwrap());
         library.model = before;
         library.check(&browser, &format!("seed {seed}, undo after the crash in step {step}"));
     }
+}
+
+#[test]
+fn photos_has_the_picture_of_the_album_that_covers_most() {
+    let world = World::new();
+    let alice = alone(&world);
+    std::fs::write(world.path("a.bmp"), bitmap(40, 40)).unwrap();
+    alice.ok(&["add-image", "a.bmp"]);
+    for album in ["club", "family"] {
+        alice.ok(&["create-album", album]);
+        alice.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", album]);
+    }
+    let gallery = Gallery::start(&alice, &[]);
+    let browser = gallery.enter();
+
+    for (album, step, own_album) in [
+        ("club", "invert", "trip"),
+        ("family", "hide:2,2,8,8", "family"),
+        ("trip", "crop:0,0,30,30", "family"),
+        ("club", "hide:2,2,8,8", "club"),
+        ("family", "hide:20,20,8,8", "family"),
+    ] {
+        alice.ok(&["filter", "a.bmp", step, "--show", "--album", album]);
+        let own = alice.json(&["info", "a.bmp", "--album", own_album])["image"].take();
+        let (hash, shown) = (own["hash"].as_str().unwrap(), &own["stack"]["shows"]["hash"]);
+        assert_eq!(shown.is_string(), step != "invert", "{step}");
+
+        let tile = browser.get(&format!("{ALL}api/tiles")).json()["tiles"][0].take();
+        assert_eq!(&tile["shows"]["hash"], shown, "{step}");
+
+        // The page takes pictures and downloads from a tile's first album.
+        let in_first =
+            browser.get(&format!("albums/{}/api/image/{hash}", tile["album_ids"][0].as_str().unwrap()));
+        assert_eq!(in_first.json()["album"], own_album, "{step}");
+
+        let details = browser.get(&format!("{ALL}api/image/{hash}")).json();
+        assert_eq!(&details["image"]["stack"]["shows"]["hash"], shown, "{step}");
+    }
+}
+
+#[test]
+fn an_edit_that_fails_leaves_no_turn_behind() {
+    let world = World::new();
+    let alice = alone(&world);
+    std::fs::write(world.path("a.bmp"), bitmap(40, 20)).unwrap();
+    alice.ok(&["add-image", "a.bmp"]);
+    alice.ok(&["create-album", "club"]);
+    alice.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", "club"]);
+    alice.ok(&["turn", "a.bmp", "right"]);
+
+    let in_trip = || alice.json(&["info", "a.bmp", "--album", "trip"])["image"].take();
+    let images = [json!({"name": "a.bmp", "hash": in_trip()["hash"]})];
+    let gallery = Gallery::start(&alice, &[]);
+    let browser = gallery.enter();
+    let save =
+        |recipe| browser.command_in(ALL, "filter", json!({"recipe": recipe, "show": true}), Some(&images));
+
+    assert_eq!(save("rotate:90+no-such-filter")["error"]["code"], "usage");
+    assert_ne!(in_trip()["turn"], 90);
+
+    let commands = save("rotate:90+invert")["commands"].take();
+    assert_eq!(in_trip()["turn"], 90);
+    browser.command_in(ALL, "undo", json!({"commands": commands}), None);
+    assert!(in_trip()["turn"] != 90 && in_trip()["stack"]["shows"].is_null(), "{}", in_trip());
 }
 
 #[test]
@@ -410,4 +535,30 @@ fn the_shell_changes_a_photo_in_all_its_albums_and_one_undo_takes_that_back() {
     }
     alice.ok(&["remove-image", "1.bmp", "--all-albums"]);
     assert_eq!(alice.json(&["get-images", "--all-albums"])["total"], 3);
+
+    // The trash has each photo once, and a photo returns to the albums that it has left last.
+    let names_in = |album: &str| {
+        let list = alice.json(&["get-images", "--album", album, "--sort", "name"]);
+        Vec::from_iter(items(&list["images"]).iter().map(|image| image["name"].as_str().unwrap())).join(" ")
+    };
+    assert_eq!(alice.json(&["trash", "--all-albums"])["removed"], 1);
+    assert!(alice.ok(&["trash", "--all-albums"]).contains("1.bmp  removed by alice  best, trip"));
+    assert_eq!(alice.json(&["restore", "1.bmp", "--all-albums"])["done"], 1);
+    assert_eq!(["trip", "best"].map(names_in), ["1.bmp 2.bmp", "1.bmp 2.bmp 3.bmp"]);
+
+    alice.ok(&["undo", "--album", "trip"]);
+    assert_eq!(["trip", "best"].map(names_in), ["2.bmp", "2.bmp 3.bmp"]);
+    alice.ok(&["restore", "*.bmp", "--all-albums"]);
+    for album in ["best", "trip"] {
+        alice.ok(&["remove-image", "*.bmp", "--album", album]);
+    }
+    for (line, code) in [("2.bmp", "ambiguous"), ("1.bmp none.bmp", "not_found"), ("--name x*", "not_found")]
+    {
+        let words: Vec<&str> =
+            ["restore", "--all-albums", "--json"].into_iter().chain(line.split(' ')).collect();
+        let told: Value = serde_json::from_str(&alice.run(&words, "").out).unwrap();
+        assert_eq!(told["error"]["code"], code, "{line}");
+    }
+    assert_eq!(alice.json(&["restore", "--name", "[13].bmp", "--all-albums"])["done"], 2);
+    assert_eq!(["trip", "best"].map(names_in), ["1.bmp", "3.bmp"]);
 }
