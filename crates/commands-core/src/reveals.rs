@@ -29,8 +29,6 @@ pub enum SharedAlbum {
     OfLink(String),
     /// The one to which a new phone is to add, whoever sees it already.
     ForNewPhone(String),
-    /// That of the connection with this id.
-    OfPhone(String),
 }
 
 /// A photo of which more would be seen than its edit shows.

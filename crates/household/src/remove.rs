@@ -112,7 +112,7 @@ impl Removal {
         if let Some(folder) = &backup {
             self.back_up(folder, &mut progress).await?;
         }
-        control.ask_at_once(Connections { end: Some("all".to_owned()) }.into()).await?;
+        control.ask_at_once(Connections { end: Some("all".to_owned()), agree: None }.into()).await?;
         control.ask_at_once(Browsers { end: Some("all".to_owned()) }.into()).await?;
         if let Some(folder) = &backup {
             self.back_up(folder, &mut progress).await?;

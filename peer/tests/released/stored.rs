@@ -14,6 +14,7 @@ pub(crate) const QUICK_RELEASE: &str = "2a58455d";
 pub(crate) fn check_homes(release: &Path) {
     let look = || {
         let stage = Stage::with_recorded_homes(release);
+        agree_for_phones(&stage);
         let answers = play(&stage, &read(&release.join("looks.txt")));
         assert_eq!(files_below(&stage.path("exported-now")), files_below(&stage.path("exported")));
         answers
@@ -23,4 +24,19 @@ pub(crate) fn check_homes(release: &Path) {
         answers.keep_what_is_alike(&look());
     }
     settle(release, "looks.json", &answers);
+}
+
+/// Takes the changelog's step for phones. Fay's adds to a published album, and no release up to 0.1.3 has recorded her consent.
+fn agree_for_phones(stage: &Stage) {
+    let Ok(record) = std::fs::read_to_string(stage.path("fay/gallery/record.json")) else { return };
+    if recorded().is_some() || record.contains("is_agreed") {
+        return;
+    }
+
+    let line = "fay shows connections";
+    for phone in play(stage, line).answer_to(line)["connections"].as_array().unwrap() {
+        assert_eq!(phone["is_held"], true, "{phone}");
+        let agreed = play(stage, &format!("fay runs connections --agree {}", phone["id"].as_str().unwrap()));
+        assert_eq!(agreed.failures(), [""; 0]);
+    }
 }

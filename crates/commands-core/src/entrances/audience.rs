@@ -36,6 +36,11 @@ impl AlbumAudience {
         audience
     }
 
+    /// Whether the files of a connection have to stay out of the album.
+    pub fn holds_back(node: &Snapshot, album: &Album, is_agreed: bool) -> bool {
+        !is_agreed && !Self::of_new_photos(node, album).is_empty()
+    }
+
     pub fn is_empty(&self) -> bool {
         self.others.is_empty() && self.links.is_empty()
     }

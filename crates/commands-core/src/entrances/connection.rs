@@ -41,9 +41,9 @@ pub struct DavConnection {
     pub maker: String,
     pub label: Option<String>,
     pub may_see: bool,
-    /// Whether its user has not agreed that others see what it sends. Its files wait while its album has an audience.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_private: bool,
+    /// Whether its user has agreed that others see what it sends. Until then its files wait while its album has an audience.
+    #[serde(default)]
+    pub is_agreed: bool,
     pub made: u64,
     pub last_seen: Option<u64>,
     /// One that has ended is remembered while its folder has files.
@@ -59,6 +59,10 @@ impl DavConnection {
     /// Each has its own, because a client would take a new connection under an old name for an emptied server.
     pub fn user(&self) -> String {
         format!("phone-{}", self.id)
+    }
+
+    pub fn name(&self) -> &str {
+        self.label.as_deref().unwrap_or(&self.id)
     }
 
     /// The server's address, without a slash at its end.

@@ -451,7 +451,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
             })
         }),
         "feeders" => at_home(|page| Ok(Feeders { album: page.album()?, link: None })),
-        "connections" => at_home(|page| Ok(Connections { end: page.get("end")? })),
+        "connections" => at_home(|page| Ok(Connections { end: page.get("end")?, agree: page.get("agree")? })),
 
         // Televisions.
         "invite-tv" => {

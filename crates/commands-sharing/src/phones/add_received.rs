@@ -29,8 +29,8 @@ pub struct AddReceived {
     /// The connection's label, and the albums whose place its album has taken.
     pub label: Option<String>,
     pub former_albums: Vec<String>,
-    /// Whether nobody else may see the files.
-    pub is_private: bool,
+    /// Whether others may see the files.
+    pub is_agreed: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -184,12 +184,11 @@ impl Command for AddReceived {
         let strip_gps = node.strip_gps.is_on().await;
         let album = self.album.clone().unwrap_or_default();
         let maker = self.maker.clone();
-        let is_private = self.is_private;
+        let is_agreed = self.is_agreed;
         let find_album = move |node: &mut Node| {
             let album = shared_album(node, &album, &maker)?;
-            if is_private && !AlbumAudience::of_new_photos(node, album).is_empty() {
-                let message = "others can see its album now; to agree to that, renew the connection";
-                return Err(Failure::new(Code::Usage, message, "\0/connections names them"));
+            if AlbumAudience::holds_back(node, album, is_agreed) {
+                return Err(Failure::new(Code::Usage, "others could see its album", ""));
             }
             Ok(album.id())
         };

@@ -197,11 +197,10 @@ async fn private_album(
 impl Command for Connect {
     const NAME: &str = "connect";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| match (request.kind, &request.renew) {
-        (ConnectionKind::Phone, Some(id)) => Some(SharedAlbum::OfPhone(id.clone())),
-        (ConnectionKind::Phone, None) => request.album.clone().map(SharedAlbum::ForNewPhone),
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| match request.kind {
+        ConnectionKind::Phone => request.album.clone().map(SharedAlbum::ForNewPhone),
         // Each file is put into a folder on purpose.
-        (ConnectionKind::Folder, _) => None,
+        ConnectionKind::Folder => None,
     });
 
     type Reply = NewConnection;
@@ -282,7 +281,7 @@ impl Command for Connect {
                 maker,
                 label,
                 may_see: see || !is_phone,
-                is_private: is_phone && is_private && !is_agreed,
+                is_agreed: is_agreed || !is_private,
                 made: clock_ms(),
                 last_seen: None,
                 ended: None,

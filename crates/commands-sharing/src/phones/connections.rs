@@ -1,11 +1,11 @@
 //! `connections`: lists the phones' apps and file managers that are connected to this machine, and ends connections.
 //!
-//! Effects of `connections`: ends a place, ends a right.
+//! Effects of `connections`: ends a place, ends a right, adds a right.
 
 use node::custody::Custody;
 use node::health::jobs::JobKind;
 
-use super::received::warnings::Condition;
+use super::received::warnings::{Condition, Intake};
 use commands_core::entrances::{
     AlbumAudience, ConnectionKind, Ending, GalleryFolder, Record, URL_COLUMNS, change_record, folder_of,
     time_text, unserved_note,
@@ -24,6 +24,9 @@ pub struct Connections {
     /// End the connection with this id, or `all`
     #[arg(long, value_name = "ID")]
     pub end: Option<String>,
+    /// Let this connection add to its album although others see it
+    #[arg(long, value_name = "ID", conflicts_with = "end")]
+    pub agree: Option<String>,
 }
 
 impl Typed for Connections {
@@ -74,6 +77,9 @@ pub struct ConnectionEntry {
     pub served: bool,
     /// One that has ended is listed while it has files or a warning.
     pub is_ended: bool,
+    /// Whether its files wait until the user agrees that the audience sees them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_held: bool,
     pub made: String,
     /// Up to five minutes early.
     pub last_seen: Option<String>,
@@ -121,7 +127,9 @@ pub async fn report_all(node: &Handle) -> Result<()> {
 pub async fn warnings(node: &Handle) -> Result<Vec<String>> {
     let mut warnings = Vec::new();
     for condition in Condition::of_all(node, read_record(node).await?).await? {
-        warnings.extend(condition.warning_texts().iter().map(|text| format!("{}: {text}", condition.name())));
+        warnings.extend(
+            condition.warning_texts().iter().map(|text| format!("{}: {text}", condition.connection.name())),
+        );
     }
     Ok(warnings)
 }
@@ -130,7 +138,7 @@ pub async fn warnings(node: &Handle) -> Result<Vec<String>> {
 pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<ConnectionEntry>> {
     let folder = folder_of(node).await?;
     let conditions = Condition::of_all(node, record.clone()).await?;
-    let closed: Vec<bool> = conditions.iter().map(|condition| condition.is_album_closed).collect();
+    let closed: Vec<bool> = conditions.iter().map(|condition| condition.intake == Intake::Closed).collect();
     let read = move || {
         conditions.into_iter().map(|condition| ConnectionEntry::read(&folder, &record, condition)).collect()
     };
@@ -159,6 +167,7 @@ impl ConnectionEntry {
     /// Without what only the node knows of the album. Blocks.
     fn read(folder: &GalleryFolder, record: &Record, condition: Condition) -> Self {
         let (unserved_warning, warnings) = condition.split_warning_texts();
+        let is_held = condition.is_held();
         let Condition { connection, summary, file_count, .. } = condition;
         let tree = folder.tree(&connection.id);
         let reach = match connection.entrance().is_in_lan() {
@@ -180,6 +189,7 @@ impl ConnectionEntry {
             reach: reach.to_owned(),
             served: connection.ended.is_none() && folder.is_served(connection.address),
             is_ended: connection.ended.is_some(),
+            is_held,
             made: rfc3339(connection.made),
             last_seen: connection.last_seen.map(rfc3339),
             last_file: summary.last_file.map(rfc3339),
@@ -256,22 +266,31 @@ impl Command for Connections {
     type Reply = ConnectionList;
 
     fn only_looks(&self) -> bool {
-        self.end.is_none()
+        self.end.is_none() && self.agree.is_none()
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let which = self.end.map(|which| which.to_lowercase());
+        let is_agreeing = self.agree.is_some();
+        let which = self.end.or(self.agree).map(|which| which.to_lowercase());
         let (record, ended) = change_record(node, move |folder, record| {
+            let ends_all = !is_agreeing && which.as_deref() == Some("all");
+            if let Some(id) = which.as_ref().filter(|_| !ends_all)
+                && record.connections.iter().all(|connection| connection.id != *id)
+            {
+                let why = format!("no connection has the id \"{}\"", shorten(id, USER_NAME_COLUMNS));
+                return Err(Failure::new(Code::NotFound, why, "\0/connections lists them"));
+            }
+
             let mut ended = Vec::new();
-            for connection in &mut record.connections {
-                if which.as_ref().is_some_and(|it| it == "all" || *it == connection.id) {
+            for connection in
+                record.connections.iter_mut().filter(|it| ends_all || which.as_ref() == Some(&it.id))
+            {
+                if is_agreeing {
+                    connection.is_agreed = true;
+                } else {
                     connection.end(Ending::ByUser);
                     ended.push(connection.id.clone());
                 }
-            }
-            if let Some(id) = which.filter(|it| it != "all" && ended.is_empty()) {
-                let why = format!("no connection has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
-                return Err(Failure::new(Code::NotFound, why, "\0/connections lists them"));
             }
             let mut listed = record.clone();
             listed
@@ -285,6 +304,10 @@ impl Command for Connections {
 }
 
 impl Show for ConnectionList {
+    fn names_commands(&self) -> bool {
+        true
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let ended =
             self.ended.iter().map(|id| format!("ended the connection {}\n", shorten(id, USER_NAME_COLUMNS)));

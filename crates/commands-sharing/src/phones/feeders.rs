@@ -31,22 +31,7 @@ impl PhoneWarning {
             return Some(PhoneWarning { text, prompt: "Share it?", connections });
         }
 
-        let shared = match request.revealed() {
-            Revealed::Album(shared) => shared,
-            Revealed::Nothing | Revealed::CutParts(_) => return None,
-        };
-        let (album, connections) = match shared {
-            SharedAlbum::ForNewPhone(album) => (album, Vec::new()),
-            SharedAlbum::OfPhone(id) => {
-                let folder = folder_of(node).await.ok()?;
-                let record = blocking(move || folder.read()).await.ok()?;
-                let mut private = record.connections.into_iter().filter(|phone| phone.is_private);
-                let phone = private.find(|phone| phone.id.eq_ignore_ascii_case(&id))?;
-                (phone.album?, vec![phone.id])
-            }
-            SharedAlbum::Named(_) | SharedAlbum::ForOutsiders(_) | SharedAlbum::OfLink(_) => return None,
-        };
-
+        let Revealed::Album(SharedAlbum::ForNewPhone(album)) = request.revealed() else { return None };
         let describe = move |node: &Snapshot| {
             let album = node.album(Some(&album)).ok()?;
             let audience = AlbumAudience::of_new_photos(node, album);
@@ -55,14 +40,14 @@ impl PhoneWarning {
             (!audience.is_empty()).then_some(text)
         };
         let text = node.read_snapshot(describe).await.ok()??;
-        Some(PhoneWarning { text, prompt: "Connect it?", connections })
+        Some(PhoneWarning { text, prompt: "Connect it?", connections: Vec::new() })
     }
 
     /// Notes the user's yes.
     pub async fn accept(self, node: &Handle) -> Result<()> {
         change_record(node, move |_, record| {
             for connection in &mut record.connections {
-                connection.is_private &= !self.connections.contains(&connection.id);
+                connection.is_agreed |= self.connections.contains(&connection.id);
             }
             Ok(())
         })
@@ -86,8 +71,7 @@ impl Feeders {
                 Some(Feeders { album, link: None })
             }
             Revealed::Album(SharedAlbum::OfLink(link)) => Some(Feeders { album: None, link: Some(link) }),
-            Revealed::Album(SharedAlbum::ForNewPhone(_) | SharedAlbum::OfPhone(_)) => None,
-            Revealed::Nothing | Revealed::CutParts(_) => None,
+            Revealed::Album(SharedAlbum::ForNewPhone(_)) | Revealed::Nothing | Revealed::CutParts(_) => None,
         }
     }
 

@@ -26,7 +26,7 @@ function rightsOf({ album, audience, may_see: maySee }) {
 const secrets = (lines) => h("dl", { class: "account" }, lines.flatMap(([name, value]) => (value ? [h("dt", null, name), h("dd", { class: "secret-text" }, value)] : [])));
 
 /**
- * The node's question before a phone adds to an album that others see.
+ * The question before a phone adds to an album that others see.
  * @param {string | null | undefined} albumId
  */
 async function confirmAudience(albumId) {
@@ -96,8 +96,9 @@ function row(connection, reload) {
   const renew = async () => {
     const text = t("The old password stops working. The phone keeps its list of files, so nothing is sent again.");
     if (!(await confirm({ title: t("New password for {name}", { name }), text, yes: t("Show the code") }))) return;
-    await showCode(await home.run("connect", { kind, renew: id }, null, { confirmSharing: () => confirmAudience(connection.album_id) }));
+    await showCode(await home.run("connect", { kind, renew: id }));
   };
+  const agree = async () => (await confirmAudience(connection.album_id)) && home.run("connections", { agree: id });
   const facts = [
     seen ? t("Last seen {when}", { when: ago(seen) }) : t("Not seen yet"),
     lastFile && t("Last file {when}", { when: ago(lastFile) }),
@@ -118,6 +119,7 @@ function row(connection, reload) {
       h("small", null, isEnded ? t("Ended.") : rightsOf(connection)),
       h("small", { class: "muted" }, facts.filter(Boolean).join(" · ")),
       warnings.map((warning) => h("small", { class: "problem" }, nodeText(warning))),
+      connection.is_held && h("p", null, button({ label: t("Share anyway"), onClick: () => agree().catch(showError).then(reload) })),
       leftOut.length > 0 && h("details", null, h("summary", null, t("Files that are not in the album")), leftOut.map((line) => h("small", { class: "muted" }, line))),
     ),
     kind === "phone" && !isEnded && button({ label: t("New password for {name}", { name }), icon: "key", iconOnly: true, kind: "plain", onClick: () => renew().catch(showError).then(reload) }),

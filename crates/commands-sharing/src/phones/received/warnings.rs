@@ -4,7 +4,9 @@
 use node::health::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use commands_core::entrances::shared_album::shared_album;
-use commands_core::entrances::{ConnectionKind, DavConnection, Ending, GalleryFolder, Record, folder_of};
+use commands_core::entrances::{
+    AlbumAudience, ConnectionKind, DavConnection, Ending, GalleryFolder, Record, folder_of,
+};
 use commands_core::prelude::*;
 
 /// After so many days without a file, a phone is called silent.
@@ -31,13 +33,32 @@ struct Warning {
     since: Option<u64>,
 }
 
+/// What a connection's album does with its files.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::phones) enum Intake {
+    Open,
+    /// They wait, because others would see them and the user has not agreed to that.
+    Held,
+    /// The album was deleted or quit, or takes nothing from the connection's maker any more.
+    Closed,
+}
+
+impl Intake {
+    fn of(node: &Node, connection: &DavConnection) -> Self {
+        match connection.album.as_ref().map(|album| shared_album(node, album, &connection.maker)) {
+            Some(Ok(album)) if AlbumAudience::holds_back(node, album, connection.is_agreed) => Intake::Held,
+            Some(Err(error)) if error.code == Code::Denied => Intake::Closed,
+            _ => Intake::Open,
+        }
+    }
+}
+
 /// All that is known of how a connection is doing.
 pub(in crate::phones) struct Condition {
     pub connection: DavConnection,
     pub summary: dav::Summary,
     pub file_count: u64,
-    /// Whether its album was deleted or quit, or takes nothing from its maker any more.
-    pub is_album_closed: bool,
+    pub intake: Intake,
     /// Its address, if calotype runs and does not answer there.
     unserved_url: Option<String>,
 }
@@ -53,30 +74,19 @@ impl Condition {
     /// One for each connection of a record, in the same order.
     pub(crate) async fn of_all(node: &Handle, record: Record) -> Result<Vec<Condition>> {
         let connections = record.connections.clone();
-        let find_closed = move |node: &mut Node| {
-            let is_closed = |connection: &DavConnection| {
-                let Some(album) = &connection.album else { return false };
-                shared_album(node, album, &connection.maker).is_err_and(|error| error.code == Code::Denied)
-            };
-            connections.iter().map(is_closed).collect::<Vec<bool>>()
-        };
-        let closed = node.with(find_closed).await?;
+        let find_intakes = move |node: &mut Node| connections.iter().map(|it| Intake::of(node, it)).collect();
+        let intakes: Vec<Intake> = node.with(find_intakes).await?;
 
         let folder = folder_of(node).await?;
         let read_all = move || {
-            let read = |(connection, is_closed)| Condition::read(&folder, &record, connection, is_closed);
-            record.connections.iter().zip(closed).map(read).collect()
+            let read = |(connection, intake)| Condition::read(&folder, &record, connection, intake);
+            record.connections.iter().zip(intakes).map(read).collect()
         };
         Ok(blocking(read_all).await)
     }
 
     /// Blocks.
-    fn read(
-        folder: &GalleryFolder,
-        record: &Record,
-        connection: &DavConnection,
-        is_album_closed: bool,
-    ) -> Self {
+    fn read(folder: &GalleryFolder, record: &Record, connection: &DavConnection, intake: Intake) -> Self {
         let tree = folder.tree(&connection.id);
         let is_unserved =
             is_live_phone(connection) && folder.has_server() && !folder.is_served(connection.address);
@@ -84,9 +94,15 @@ impl Condition {
             connection: connection.clone(),
             summary: tree.summary(),
             file_count: tree.file_count(),
-            is_album_closed,
+            intake,
             unserved_url: is_unserved.then(|| connection.url(record)),
         }
+    }
+
+    /// One that has ended is held only while it has files that wait.
+    pub(crate) fn is_held(&self) -> bool {
+        let has_work = self.connection.ended.is_none() || self.file_count > self.summary.kept;
+        self.intake == Intake::Held && has_work
     }
 
     /// The worst first.
@@ -108,10 +124,15 @@ impl Condition {
                 None,
             );
         }
-        if is_live && self.is_album_closed {
+        if is_live && self.intake == Intake::Closed {
             let message =
                 "its files are refused: its album was deleted or quit, or you may no longer add to it";
             warn(Topic::Album, Code::Denied, message.to_owned(), "connect it again", None);
+        }
+        if self.is_held() {
+            let way_on = format!("\0/connections --agree {} lets them in", connection.id);
+            let message = format!("its files wait, as others see its album; {way_on}");
+            warn(Topic::Album, Code::Denied, message, "", None);
         }
         if let Some(obstacle) = summary.obstacle.as_ref().filter(|_| is_live) {
             warn(Topic::Refusals, Code::Partial, format!("its files are refused: {obstacle}"), "", None);
@@ -126,7 +147,7 @@ impl Condition {
             warn(Topic::Connection, Code::Partial, format!("silent for {days} days"), hint, since);
         }
 
-        if let Some(problem) = &summary.problem {
+        if let Some(problem) = summary.problem.as_ref().filter(|_| !self.is_held()) {
             warn(Topic::Adding, Code::Partial, format!("its files are not added: {problem}"), "", None);
         }
         if let Some(url) = &self.unserved_url {
@@ -159,13 +180,9 @@ impl Condition {
         (unserved.map(text), warnings.into_iter().map(text).collect())
     }
 
-    pub(crate) fn name(&self) -> &str {
-        self.connection.label.as_deref().unwrap_or(&self.connection.id)
-    }
-
     /// The job of the connection itself, and one for each other warning.
     pub(crate) fn reports(&self) -> Vec<(Job, JobHealth)> {
-        let job = |id: &str| Job { name: self.name().to_owned(), ..Job::new(JobKind::Phone, id) };
+        let job = |id: &str| Job { name: self.connection.name().to_owned(), ..Job::new(JobKind::Phone, id) };
         let lacking = self.file_count.saturating_sub(self.summary.kept);
         let last_success = self.summary.last_file.filter(|_| lacking == 0);
         let mut reports =

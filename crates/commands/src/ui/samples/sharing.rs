@@ -82,6 +82,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         reach: "lan".into(),
         served: true,
         is_ended: false,
+        is_held: false,
         made: AT.into(),
         last_seen: Some(LATER.into()),
         last_file: Some(AT.into()),

@@ -6,6 +6,15 @@ use super::{Phone, camera};
 use crate::readers::are_installed;
 use crate::world::{World, bmp, wait_for};
 
+/// Waits until Alice's server has tried in vain to add the phone's files.
+fn wait_for_attempt(world: &World, phone: &Phone) {
+    let summary = world.path(&format!("alice/gallery/connections/{}/summary.json", phone.told("id")));
+    wait_for("the attempt", || {
+        let summary: serde_json::Value = serde_json::from_slice(&std::fs::read(&summary).ok()?).ok()?;
+        summary["problem"].is_string().then_some(())
+    });
+}
+
 #[test]
 fn an_album_with_a_link_is_not_private() {
     let world = World::new();
@@ -44,14 +53,51 @@ fn files_wait_after_the_album_was_shared_from_another_computer() {
     wait_for("the news of the link", || alice.ok(&["connections"]).contains("guest link").then_some(()));
 
     phone.ask(201, "PUT F/a.bmp", &bmp(1));
-    wait_for("the warning", || {
-        alice.ok(&["connections"]).contains("others can see its album now").then_some(())
-    });
+    let id = phone.told("id");
+    wait_for_attempt(&world, &phone);
     assert!(camera(&alice).is_empty());
 
-    let renew = ["connect", "phone", "--renew", phone.told("id")];
-    assert_eq!(alice.run(&renew, "").code, 2);
-    alice.ok(&[&renew[..], &["--yes"]].concat());
+    // Another password is no consent.
+    alice.ok(&["connect", "phone", "--renew", id]);
+    assert!(alice.ok(&["connections"]).contains(&format!(" --agree {id} lets them in")));
+    assert_eq!(alice.run(&["connections", "--agree", "all"], "").code, 4);
+
+    assert!(!alice.ok(&["connections", "--agree", id]).contains("its files wait"));
     phone.settled(&alice, 1);
     assert!(camera(&alice).contains_key("a.bmp"));
+}
+
+#[test]
+fn a_connection_that_was_stored_without_consent_has_none() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world);
+    let phone = Phone::connect(&world, &alice, &[]);
+    let folder = alice.json(&["connect", "folder", "--album", "camera"]);
+    alice.ok(&["guest-link", "--album", "camera", "--yes"]);
+    assert!(!alice.ok(&["connections"]).contains("its files wait"));
+
+    // This leaves the keys that 0.1.3 has written.
+    let file = world.path("alice/gallery/record.json");
+    let record = std::fs::read_to_string(&file).unwrap();
+    assert_eq!(record.matches(r#""is_agreed":true,"#).count(), 2);
+    std::fs::write(&file, record.replace(r#""is_agreed":true,"#, "")).unwrap();
+
+    let _up = alice.up(&[]);
+    phone.wait_until_served();
+    phone.ask(201, "PUT F/a.bmp", &bmp(1));
+    wait_for_attempt(&world, &phone);
+    assert!(camera(&alice).is_empty());
+    let status = alice.run(&["status"], "");
+    for id in [phone.told("id"), text(&folder, "id")] {
+        assert!(format!("{status:?}").contains(&format!(" --agree {id} lets them in")), "{status:?}");
+    }
+
+    // What it has sent is not lost if it is ended first.
+    alice.ok(&["connections", "--end", phone.told("id")]);
+    let list = alice.json(&["connections", "--agree", phone.told("id")]);
+    assert_eq!(list["connections"][1]["is_held"], true, "{list}");
+    wait_for("the photo", || camera(&alice).contains_key("a.bmp").then_some(()));
 }
