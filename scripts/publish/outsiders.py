@@ -660,7 +660,8 @@ class Play:
 
         if is_bob_away:
             self.bob("offline")
-        told = {link["link"] for link in self.do("set-role", "bob", "viewer").get("ending_links", [])}
+        changes = self.do("set-role", "bob", "viewer").get("audience_changes", [])
+        told = {link["id"] for change in changes for link in change["lost"]["links"]}
         if told != bobs:
             self.note_error(f"a lower role tells of the end of {told}, and not of {bobs}")
 

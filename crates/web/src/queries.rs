@@ -23,7 +23,7 @@ use commands::api::{
     MyStanding, Reply, SelectFlags, Sort, Stage, StageAct, Standing, Successions, Trash, Wording,
     keys_for_browser,
 };
-use commands::sharing::Browser;
+use commands::sharing::{Browser, GUESTS_GET, VISITORS_GET};
 use commands::ui::json;
 
 /// Number of images in an answer if the request does not say how many.
@@ -164,6 +164,9 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
         /// The id of the album that this home uses instead. The page goes on there.
         #[serde(skip_serializing_if = "Option::is_none")]
         followed: Option<String>,
+        /// What a new link would tell of each photo.
+        guests_get: Vec<&'a str>,
+        visitors_get: Vec<&'a str>,
     }
 
     let successions = gallery.node.ask(Successions {}).await;
@@ -173,7 +176,8 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
     match standing {
         Ok(standing) => {
             let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
-            let answer = StandingAnswer { standing, word, largest, followed };
+            let (guests_get, visitors_get) = (GUESTS_GET.to_vec(), VISITORS_GET.to_vec());
+            let answer = StandingAnswer { standing, word, largest, followed, guests_get, visitors_get };
             response("application/json", Body::from(json::to_line(&answer)))
         }
         Err(failure) => failure_response(failure),

@@ -97,10 +97,14 @@ fn a_lower_role_names_the_links_that_end_and_a_higher_one_does_not_open_them() {
     // Bob's computer learns of both changes at once.
     assert_eq!(peers.pop().unwrap().end(), 0);
     let lowered = alice.json(&words("set-role bob viewer"));
-    let ending = lowered["ending_links"].as_array().unwrap();
-    assert!(ending.len() == 2 && ending.iter().all(|link| links.contains(&link["link"])), "{lowered}");
+    let ending = lowered["audience_changes"][0]["lost"]["links"].as_array().unwrap();
+    assert!(
+        ending.len() == 2
+            && ending.iter().all(|link| links.contains(&link["id"]) && link["is_ending"] == true),
+        "{lowered}"
+    );
 
-    assert!(alice.json(&words("set-role bob contributor"))["ending_links"].is_null());
+    assert!(alice.json(&words("set-role bob contributor"))["audience_changes"].is_null());
     for link in alice.json(&["members"])["published"].as_array().unwrap() {
         assert_eq!(link["is_ending"] == true, link["by"] == "bob", "{link}");
     }

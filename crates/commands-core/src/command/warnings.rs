@@ -1,5 +1,6 @@
 //! The warnings that the reply of any command may get. The registry looks for them before and after it runs a command.
 
+use crate::entrances::AudienceChange;
 use crate::prelude::*;
 use crate::selection::select::Tie;
 
@@ -21,9 +22,9 @@ pub struct Warnings {
     /// The published links that still show what the command has taken away.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub still_shown: Vec<StillShown>,
-    /// The links and TVs that have to end because of the command, and whose computers have not confirmed that.
+    /// The albums that others see because of the command, or see no longer.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub ending_links: Vec<EndingLink>,
+    pub audience_changes: Vec<AudienceChange>,
 }
 
 impl Warnings {
@@ -33,7 +34,7 @@ impl Warnings {
             self.match_doubts.iter().map(|doubt| format!("warning: {}\n", clean(doubt))).collect();
         notes.extend(self.tie.iter().map(Tie::line));
         notes.extend(self.still_shown.iter().map(StillShown::line));
-        notes.extend(self.ending_links.iter().map(EndingLink::line));
+        notes.extend(self.audience_changes.iter().map(AudienceChange::notes));
         notes.extend(
             self.heir_warning
                 .iter()
@@ -78,24 +79,6 @@ impl StillShown {
             None => format!("{by}'s computer is on and has synced"),
         };
         format!("{by}'s link at {host} {shows} what was removed, until {until}\n")
-    }
-}
-
-/// A link or a TV that was open before a command.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct EndingLink {
-    /// The link's id, its maker and its album.
-    pub link: String,
-    pub by: String,
-    pub album: String,
-    /// As in `bob's guest link`.
-    pub text: String,
-}
-
-impl EndingLink {
-    fn line(&self) -> String {
-        let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
-        format!("in {album}, {} has to end; it works until its computer hears of that\n", clean(&self.text))
     }
 }
 

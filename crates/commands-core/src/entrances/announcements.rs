@@ -12,6 +12,7 @@
 
 use crdt::note::{Field, Note, NoteView};
 
+use super::audience::{GUESTS_GET, TVS_GET, VISITORS_GET};
 use super::{AlbumAudience, time_text};
 use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
 use crate::outsiders::cuts::Lineage;
@@ -50,6 +51,9 @@ pub struct Publication {
     /// Whether it has to end, and its computer has not confirmed that it did.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_ending: bool,
+    /// What it tells of each photo, as in [`GUESTS_GET`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gets: Vec<String>,
 }
 
 impl Publication {
@@ -70,6 +74,12 @@ impl Publication {
 
             let place = notes[0].value.clone().unwrap_or_default();
             let is_guest_link = place == GUEST_PLACE;
+            let is_tv = terms.contains(&TV);
+            let gets = match is_guest_link {
+                true if is_tv => TVS_GET,
+                true => GUESTS_GET,
+                false => VISITORS_GET,
+            };
             let has_permit = notes.iter().any(|note| is_permit(&note.key));
             links.push(Publication {
                 id,
@@ -79,10 +89,11 @@ impl Publication {
                 host: if is_guest_link { String::new() } else { place },
                 made: rfc3339(notes[0].at),
                 is_guest_link,
-                is_tv: terms.contains(&TV),
+                is_tv,
                 is_selection: terms.contains(&SELECTION),
                 is_chosen: terms.contains(&CHOSEN),
                 is_ending: !has_permit || !album.may(&maker, Role::Contributor) || album.is_deleted(),
+                gets: gets.iter().map(ToString::to_string).collect(),
             });
         }
         links.sort_by(|a, b| a.made.cmp(&b.made));

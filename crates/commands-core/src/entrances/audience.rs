@@ -6,6 +6,12 @@ use crate::prelude::*;
 /// How many members a line names.
 const NAMED_MAX: usize = 4;
 
+/// What the outsiders of each kind learn of a photo besides its picture, by the keys of `info --json`. The maker of a link may
+/// also grant originals and the names of people, which only the link's own computer knows.
+pub const GUESTS_GET: &[&str] = &["name", "taken", "caption", "tags", "rating", "recipe"];
+pub const VISITORS_GET: &[&str] = &["name", "taken", "caption"];
+pub(super) const TVS_GET: &[&str] = &["taken", "caption"];
+
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AlbumAudience {
     /// The names of the other members, who get all of the album.

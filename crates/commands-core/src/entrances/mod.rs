@@ -9,6 +9,7 @@
 
 pub mod announcements;
 mod audience;
+mod audience_change;
 pub mod away;
 mod certificate;
 mod connection;
@@ -28,7 +29,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use data_encoding::HEXLOWER;
 use rand::RngCore as _;
 
-pub use self::audience::AlbumAudience;
+pub use self::audience::{AlbumAudience, GUESTS_GET, VISITORS_GET};
+pub use self::audience_change::{AudienceChange, AudiencesBefore};
 pub use self::away::{AwayPass, ProxyWish, path_of_person};
 pub use self::certificate::Certificate;
 pub use self::connection::{ConnectionKind, DavConnection, Ending};

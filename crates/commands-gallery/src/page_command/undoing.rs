@@ -67,7 +67,7 @@ impl Undoing {
                     warnings.still_shown.push(link.clone());
                 }
             }
-            warnings.ending_links.extend(reply.warnings.ending_links.iter().cloned());
+            warnings.audience_changes.extend(reply.warnings.audience_changes.iter().cloned());
             warnings.heir_warning = warnings.heir_warning.or_else(|| reply.warnings.heir_warning.clone());
 
             let undone: UndoReport = reply.take()?;

@@ -1,5 +1,4 @@
-//! Finds what a command leaves outstanding on the links of an album: the links that have to end, and the published links that go on
-//! showing a picture after an edit has taken it off them.
+//! Finds the published links that go on showing a picture after an edit has taken it off them.
 //!
 //! A link is behind until its update has succeeded, and only its own computer can update it. What a link selects before a command is
 //! compared with what it selects afterwards. So no command has to say that it may take photos off a link.
@@ -14,7 +13,7 @@ use super::list_published::LinkState;
 use super::space::WebSpace;
 use super::wanted::Sifted;
 use commands_core::changes::link_notes::id_in;
-use commands_core::command::{EndingLink, StillShown};
+use commands_core::command::StillShown;
 use commands_core::entrances::announcements::Publication;
 use commands_core::entrances::{AlbumAudience, folder_of};
 use commands_core::outsiders::{Grant, Outside};
@@ -30,8 +29,6 @@ const UPDATE_WAIT: Duration = Duration::from_secs(3);
 /// The albums with links, as they were before a command ran. A command may edit others than the one that it names.
 pub struct ShownBefore {
     albums: Vec<AlbumBefore>,
-    /// The links and TVs that did not have to end.
-    open_links: Vec<Publication>,
 }
 
 struct AlbumBefore {
@@ -50,14 +47,12 @@ struct OwnLink {
 }
 
 impl ShownBefore {
-    /// `None` if no album has a link. Then this reads no photo and no file.
+    /// `None` if no album has a published link. Then this reads no photo and no file.
     pub async fn read(node: &Handle, progress_sender: &ProgressSender) -> Option<Self> {
-        let read = |node: &mut Node| (published_albums(node), all_links(node));
-        let (published, mut open_links) = node.with(read).await.ok()?;
-        if open_links.is_empty() {
+        let published = node.with(|node| published_albums(node)).await.ok()?;
+        if published.is_empty() {
             return None;
         }
-        open_links.retain(|link| !link.is_ending);
 
         let all_files = LinkFiles::all(&folder_of(node).await.ok()?).await;
         let mut albums = Vec::new();
@@ -72,21 +67,7 @@ impl ShownBefore {
             }
             albums.push(AlbumBefore { album, links_elsewhere, own_links });
         }
-        Some(ShownBefore { albums, open_links })
-    }
-
-    /// The links that were open before the command, and have to end now.
-    pub async fn ending_links(&self, node: &Handle) -> Vec<EndingLink> {
-        let links_now = node.with(|node| all_links(node)).await.unwrap_or_default();
-        let is_ending = |open: &&Publication| links_now.iter().any(|now| now.id == open.id && now.is_ending);
-
-        let describe = |link: &Publication| EndingLink {
-            link: link.id.clone(),
-            by: link.by.clone(),
-            album: link.album.clone(),
-            text: link.short_text(),
-        };
-        self.open_links.iter().filter(is_ending).map(describe).collect()
+        Some(ShownBefore { albums })
     }
 
     /// The links that still show what the command has taken off them. The command has succeeded, so this does not
@@ -255,12 +236,6 @@ fn shown_of_album(node: &Snapshot, album: &Album) -> ShownFiles {
         }
     }
     shown
-}
-
-/// The links and TVs of all loaded albums.
-fn all_links(node: &Snapshot) -> Vec<Publication> {
-    let with_links = node.engine.albums().filter(|album| !album.publications().is_empty());
-    with_links.flat_map(|album| AlbumAudience::of(node, album).links).collect()
 }
 
 /// The loaded albums that have published links, each with its links.

@@ -19,7 +19,9 @@ use commands_albums::albums::heir_warning::WarningsBefore;
 use commands_core::command::{PartlyDone as _, Reply, Request, Result, SentRequest};
 use commands_core::control::{FollowMessages, Watch, lines};
 use commands_core::edits::with_edit_guard;
+use commands_core::entrances::AudiencesBefore;
 use commands_core::prelude::blocking;
+use commands_core::reveals::Revealed;
 use commands_core::selection::select::TieReport;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
@@ -171,6 +173,8 @@ async fn check_and_run(
     let typed_file = request.typed_file();
     let shown_before = if changes { Box::pin(ShownBefore::read(node, progress_sender)).await } else { None };
     let heirs_before = if changes { Some(WarningsBefore::read(node).await?) } else { None };
+    let may_share = changes || matches!(request.revealed(), Revealed::Album(_));
+    let audiences_before = if may_share { Some(AudiencesBefore::read(node).await?) } else { None };
 
     // 4. Run it. A failure may carry a reply about the part that was done.
     let result = match request.get::<InAllAlbums>().cloned() {
@@ -199,11 +203,12 @@ async fn check_and_run(
     if let Some(typed_file) = typed_file {
         reply.warnings.wrong_extension = Box::pin(typed_extension::check(typed_file, &reply, node)).await;
     }
+    // The reply of `published --end` says itself what has become of the link.
+    if let Some(audiences_before) = audiences_before.filter(|_| reply.get::<PublishedList>().is_none()) {
+        // The command has succeeded, so this must not fail it.
+        reply.warnings.audience_changes = Box::pin(audiences_before.changes(node)).await.unwrap_or_default();
+    }
     if let Some(shown_before) = shown_before {
-        // The reply of `published --end` says itself what has become of the link.
-        if reply.get::<PublishedList>().is_none() {
-            reply.warnings.ending_links = Box::pin(shown_before.ending_links(node)).await;
-        }
         reply.warnings.still_shown.extend(Box::pin(shown_before.links_behind(node, progress_sender)).await);
     }
 

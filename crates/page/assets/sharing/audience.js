@@ -1,5 +1,6 @@
 // Words the audience of an album, which the node has worked out. The album's head, its card, the upload and the phones all use these words.
 
+import { h } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { listed } from "../core/text.js";
@@ -56,4 +57,18 @@ export function membersText({ audience: { others } }) {
 export function seenByText(album) {
   const hasOnlyLinks = album.audience.others.length === 0 && !isPrivate(album.audience);
   return [!hasOnlyLinks && membersText(album), audienceText(album)].filter(Boolean).join(" · ");
+}
+
+/**
+ * What a new link tells of each photo. It is made with one click, and captions and tags may have been written for the members alone.
+ * @param {import("../core/api.js").Api} api
+ */
+export async function getsNote(api) {
+  const { guests_get: ofGuests, visitors_get: ofVisitors } = await api.get("api/me");
+  /** @type {Record<string, string>} */
+  const words = { name: t("name"), taken: t("date"), caption: t("caption"), tags: t("tags"), rating: t("average stars"), recipe: t("steps of its edit") };
+  const what = (/** @type {string[]} */ keys) => ({ what: listed(keys.map((key) => words[key] ?? key)) });
+
+  const further = ofGuests.filter((key) => !ofVisitors.includes(key));
+  return h("p", { class: "muted" }, t("A link also shows of each photo: {what}.", what(ofVisitors)), " ", t("Guests here also see: {what}.", what(further)));
 }

@@ -9,6 +9,7 @@ import { isAtLeast } from "../core/rights.js";
 import { openInvite } from "../members/invite.js";
 import { cautionLines } from "../storage/guide.js";
 import { answersSection } from "./answers.js";
+import { getsNote } from "./audience.js";
 import { linkLists, makeGuestLink } from "./guests.js";
 import { publishAtOnce, publishWithOptions } from "./publish.js";
 import { tvSection } from "./tv.js";
@@ -42,10 +43,6 @@ const FOR_CHOSEN_PHOTOS = [otherAlbumSection, hereSection, farSection];
 
 /** @type {(title: string, text: string, ...rest: import("../core/dom.js").Child[]) => HTMLElement} */
 const section = (title, text, ...rest) => h("section", { class: "share-way" }, h("h3", null, title), h("p", { class: "muted" }, text), ...rest);
-
-/** A link is made with one click, and captions and tags may have been written for the members alone. @returns {HTMLElement} */
-const captionsNote = () =>
-  h("p", { class: "muted" }, t("A link also shows the name, date and caption of each photo."), " ", t("Guests here also see its tags, its average stars and the steps of its edit."));
 
 /** @param {Shared} shared */
 function memberSection(shared) {
@@ -114,10 +111,10 @@ export async function openShare(album) {
   const shared = { ...album, reload: links.reload };
 
   const choices = Promise.all(FOR_ALBUM.map((choice) => choice(shared)));
-  const [sections] = await Promise.all([choices, links.load(), useStyle(import.meta.url, "sharing.css")]);
+  const [sections, gets] = await Promise.all([choices, getsNote(album.api), links.load(), useStyle(import.meta.url, "sharing.css")]);
 
   const timer = setInterval(() => document.hidden || links.load().catch(() => null), REFRESH_MS);
-  await closed(dialog({ title: t("Who is {album} for?", { album: album.me.album }), body: [sections, captionsNote(), links.element] }));
+  await closed(dialog({ title: t("Who is {album} for?", { album: album.me.album }), body: [sections, gets, links.element] }));
   clearInterval(timer);
 }
 
@@ -132,11 +129,12 @@ export async function shareChosen(chosen) {
   const mayLink = isOfOneAlbum && isAtLeast(shared.me, "contributor");
 
   const choices = mayLink ? FOR_CHOSEN_PHOTOS : [otherAlbumSection];
-  const [sections] = await Promise.all([Promise.all(choices.map((choice) => choice(shared))), useStyle(import.meta.url, "sharing.css")]);
+  const loading = Promise.all(choices.map((choice) => choice(shared)));
+  const [sections, gets] = await Promise.all([loading, mayLink && getsNote(shared.api), useStyle(import.meta.url, "sharing.css")]);
 
   const note = mayLink
     ? t("A link shows only these photos, under the name {album}. You find it again under that album’s Share.", { album: shared.me.album })
     : t("A link shows photos of one album that you may add to. Add these to such an album first.");
   const title = tn(images.length, "Who is this photo for?", "Who are these {n} photos for?");
-  await closed(dialog({ title, body: [h("p", null, note), sections, mayLink && captionsNote()] }));
+  await closed(dialog({ title, body: [h("p", null, note), sections, gets] }));
 }

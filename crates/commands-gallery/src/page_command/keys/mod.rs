@@ -33,7 +33,7 @@ const COMMANDS_WITH_DETAILS: &[&str] = &[
 /// The keys of [`Warnings`], with the least detail that includes each.
 const WARNINGS: &[(&str, Detail)] = &[
     ("still_shown", Detail::OfCommand),
-    ("ending_links", Detail::OfCommand),
+    ("audience_changes", Detail::OfCommand),
     ("heir_warning", Detail::Full),
     ("wrong_extension", Detail::Full),
 ];

@@ -2,7 +2,8 @@
 
 use super::{HASH, HOSTILE_TEXT};
 use crate::api::*;
-use commands_core::command::{EndingLink, StillShown};
+use commands_core::command::StillShown;
+use commands_core::entrances::{AlbumAudience, AudienceChange};
 use commands_sharing::published::web_space::SendingResult;
 
 const AT: &str = "2026-11-21T08:30:00Z";
@@ -75,7 +76,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         album: Some("camera".into()),
         album_id: Some(HASH.into()),
         members: 1,
-        audience: Some(commands_core::entrances::AlbumAudience::default()),
+        audience: Some(AlbumAudience::default()),
         unsafe_images: 12,
         may_see: false,
         url: "https://192.168.1.20:24003".into(),
@@ -254,9 +255,11 @@ fn still_on_links() -> Reply {
     };
     let mut reply = Reply::new(removed);
     reply.warnings.still_shown = vec![elsewhere, here];
-    let text = "bob's guest link".into();
-    reply.warnings.ending_links =
-        vec![EndingLink { link: "5d41402a".into(), by: "bob".into(), album: HOSTILE_TEXT.into(), text }];
+    let link =
+        Publication { by: "bob".into(), is_guest_link: true, is_ending: true, ..Publication::default() };
+    let lost = AlbumAudience { others: Vec::new(), links: vec![link] };
+    reply.warnings.audience_changes =
+        vec![AudienceChange { album: HOSTILE_TEXT.into(), lost, ..AudienceChange::default() }];
     reply
 }
 

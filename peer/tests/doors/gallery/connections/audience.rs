@@ -101,3 +101,29 @@ fn a_connection_that_was_stored_without_consent_has_none() {
     assert_eq!(list["connections"][1]["is_held"], true, "{list}");
     wait_for("the photo", || camera(&alice).contains_key("a.bmp").then_some(()));
 }
+
+#[test]
+fn each_command_that_changes_an_audience_reports_the_difference() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    let change = |line: &str| {
+        let words: Vec<&str> = line.split(' ').collect();
+        alice.json(&words)["audience_changes"][0].take()
+    };
+    let names = |change: &serde_json::Value, side: &str| change[side]["others"].to_string();
+
+    let link = change("guest-link")["gained"]["links"][0].take();
+    assert!(link["is_guest_link"] == true && link["gets"].to_string().contains("tags"), "{link}");
+    let link = change("publish web --url http://127.0.0.1:0/")["gained"]["links"][0].take();
+    assert_eq!(link["gets"], serde_json::json!(["name", "taken", "caption"]));
+    assert!(change("set-role bob viewer").is_null() && change("say hello").is_null());
+
+    alice.ok(&["create-album", "camera"]);
+    assert_eq!(names(&change("add-user bob"), "gained"), r#"["bob"]"#);
+    assert_eq!(names(&change("remove-user bob --yes"), "lost"), r#"["bob"]"#);
+
+    // An undo asks nothing about phones.
+    alice.ok(&["connect", "phone", "--label", "pixel"]);
+    let undone = alice.run(&["undo", "--album", "camera"], "");
+    assert!(undone.err.contains("others see camera now, so the files of pixel wait"), "{undone:?}");
+}
