@@ -147,7 +147,13 @@ pub enum News {
     /// The owner took that back.
     AlbumRestored { by: String },
     /// A chat line.
-    Chat { user: String, text: String },
+    Chat {
+        user: String,
+        text: String,
+        /// Set if the line only spells out that this member is to continue the album.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        heir: Option<String>,
+    },
     /// A link to a member's device was made.
     PeerJoined {
         user: String,

@@ -65,6 +65,7 @@ mod stored_files;
 mod televisions;
 mod timeline;
 mod uploads;
+mod wording;
 
 /// What the handlers of all requests share. Guests have one of their own, so that they use up nothing of the user's.
 struct Gallery {

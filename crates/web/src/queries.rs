@@ -3,10 +3,7 @@
 //! A handler turns its HTTP request into a request to the node (the running peer), and returns the reply in the form that
 //! `--json` prints. `routes.rs` has their addresses.
 
-use std::collections::BTreeSet;
-
 use axum::Extension;
-use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
@@ -16,7 +13,8 @@ use super::in_album::InAlbum;
 use super::limits::PAGE_IMAGES_MAX;
 use super::people_at_home::PersonAtHome;
 use super::responses::{
-    Answer, detailed_response, failure_response, json_response, line_response, refuse_query, response,
+    Answer, detailed_response, failure_response, json_response, line_response, object_response, page_line,
+    refuse_query,
 };
 use commands::api::{
     Access, AlbumCards, Detail, Details, FilterChoice, FilterList, GetImages, HomeAlbums, Members,
@@ -24,7 +22,6 @@ use commands::api::{
     keys_for_browser,
 };
 use commands::sharing::{Browser, GUESTS_GET, VISITORS_GET};
-use commands::ui::json;
 
 /// Number of images in an answer if the request does not say how many.
 const PAGE_IMAGES_DEFAULT: usize = 60;
@@ -113,8 +110,6 @@ pub(crate) async fn show_home(
         /// These two are as in `api/me`.
         word: &'a str,
         largest: u64,
-        /// The names of the program's commands. The page leaves advice out that names one of them.
-        commands: BTreeSet<&'a str>,
     }
     match gallery.node.ask(HomeAlbums {}).await {
         Ok(cards) => {
@@ -128,13 +123,7 @@ pub(crate) async fn show_home(
                 && person.is_none()
                 && cards.user.is_some()
                 && !gallery.guard.records.folder.are_words_kept();
-            let parsers = [commands::shell_parser(), commands::prompt_parser()];
             let answer = HomeAnswer {
-                commands: parsers
-                    .iter()
-                    .flat_map(|parser| parser.get_subcommands())
-                    .map(|it| it.get_name())
-                    .collect(),
                 cards,
                 start_album,
                 start_is_named: browser.is_album_named,
@@ -144,7 +133,7 @@ pub(crate) async fn show_home(
                 word,
                 largest,
             };
-            response("application/json", Body::from(json::to_line(&answer)))
+            object_response(&answer)
         }
         Err(failure) => failure_response(failure),
     }
@@ -178,7 +167,7 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
             let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
             let (guests_get, visitors_get) = (GUESTS_GET.to_vec(), VISITORS_GET.to_vec());
             let answer = StandingAnswer { standing, word, largest, followed, guests_get, visitors_get };
-            response("application/json", Body::from(json::to_line(&answer)))
+            object_response(&answer)
         }
         Err(failure) => failure_response(failure),
     }
@@ -196,7 +185,7 @@ pub(crate) async fn show_stage(State(gallery): GalleryState, InAlbum(album): InA
 
         let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
         keys.insert("now".to_owned(), now.into());
-        Ok(json::to_line(&keys))
+        Ok(page_line(&keys))
     };
     line_response(answer.await)
 }
@@ -223,5 +212,5 @@ pub(crate) async fn list_trash(
 }
 
 pub(crate) async fn list_filters() -> Answer {
-    response("application/json", Body::from(json::to_line(&FilterList::all())))
+    object_response(&FilterList::all())
 }

@@ -4,8 +4,10 @@
 use axum::body::Body;
 use axum::http::header::{self, HeaderValue};
 use axum::http::{Response, StatusCode};
+use serde::Serialize;
 use serde_json::{Map, Value};
 
+use crate::wording::{plain_advice, plain_message, reword_all};
 use commands::api::{
     Code, Detail, Failure, PageAnswer, PartlyDone as _, Reply, ReplyType, Result, keys_for_browser,
 };
@@ -34,6 +36,18 @@ pub(crate) fn detailed_response(answer: Result<impl ReplyType>, detail: Detail) 
     line_response(answer.and_then(|reply| reply_line(Reply::new(reply), detail)))
 }
 
+/// The response for an object that is made for the page, and so has no key to withhold.
+pub(crate) fn object_response(object: &impl Serialize) -> Answer {
+    response("application/json", Body::from(page_line(object)))
+}
+
+/// An object as a line of JSON, with its sentences worded for a browser.
+pub(crate) fn page_line(object: &impl Serialize) -> String {
+    let mut object = serde_json::to_value(object).expect("plain data has a JSON value");
+    reword_all("", &mut object);
+    json::to_line(&object)
+}
+
 /// The response for a line of JSON that [`reply_line`] has written.
 pub(crate) fn line_response(line: Result<String>) -> Answer {
     or_failure(line.map(|line| response("application/json", Body::from(line))))
@@ -58,13 +72,18 @@ pub(crate) fn set_header(answer: &mut Answer, name: header::HeaderName, text: &s
 
 /// What a browser gets of a reply, as a line of JSON.
 pub(crate) fn reply_line(reply: Reply, detail: Detail) -> Result<String> {
-    Ok(json::to_line(&keys_of(reply, detail)?))
+    Ok(page_line(&keys_of(reply, detail)?))
 }
 
 /// A failure as a line of JSON, with what a browser gets of the reply about the part that was done.
 pub(crate) fn failure_line(failure: &Failure) -> String {
     let done = failure.any_reply().and_then(|reply| keys_of(reply.clone(), Detail::Basic).ok());
-    json::with_failure(json::to_line(&done.unwrap_or_default()), failure, Spelling::Shell)
+    let (message, hint) = (plain_message(&failure.message), plain_advice(&failure.hint));
+    json::with_failure(
+        page_line(&done.unwrap_or_default()),
+        &Failure { message, hint, ..failure.clone() },
+        Spelling::Shell,
+    )
 }
 
 fn keys_of(reply: Reply, detail: Detail) -> Result<Map<String, Value>> {

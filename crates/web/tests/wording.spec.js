@@ -23,31 +23,37 @@ test("a second album of one name and half a code are refused in the page's words
   await expect(page.getByRole("alert")).toHaveText(/^Ein Code besteht aus einer Zahl und drei Wörtern/);
 });
 
-test("a rare failure keeps its cause and users' texts, and loses its commands @desktop", async ({ page, open, alice }) => {
+test("a rare failure keeps its cause and users' texts, and loses its commands @desktop", async ({ page, open, alice, consoleErrors }) => {
+  consoleErrors.allow(/status of 404 .*api\/command/);
   await open(alice, "#/albums");
   await page.getByRole("button", { name: "New album" }).waitFor();
-  const cases = [
-    ["calotype trip has no room", "calotype free-space makes some; or choose fewer", "Calotype trip has no room. Or choose fewer."],
-    ['the caption "--force; /undo" is odd', "say so with --yes", 'The caption "--force; /undo" is odd.'],
-    ["--force is being read", 'ask for "calotype list"', '--force is being read. Ask for "calotype list".'],
-    ["cannot read /backup", "look into /backup/photos while calotype runs", "Cannot read /backup. Look into /backup/photos while calotype runs."],
-    ["3 files were set aside; see /storage", "for example: /createAlbum trip", "3 files were set aside."],
-    ["lake.jpg: it is withheld", "", "lake.jpg: it is withheld."],
-    ["it ended", "make a new code: calotype approve-device", "It ended. Make a new code."],
-    ["no key", "make a second key, and name it with --add-secret-file (docs/reference/visitor-uploads.md)", "No key. Make a second key."],
-    ["IMG_0012.shadows-20+contrast-8.jpg differs from trip.day-2.jpg", "", "IMG_0012 (edited) differs from trip.day-2.jpg."],
-    ["lost IMG_0012.shadows-20+contrast-8+saturati…", "", "Lost IMG_0012 (edited)."],
-  ];
-  const { texts, filters } = await page.evaluate(async (cases) => {
-    const { failureText } = await import(new URL("core/wording.js", location.href).href);
-    const { FILTERS } = await import(new URL("core/terminal_talk.js", location.href).href);
-    return { texts: cases.map(([message, hint]) => failureText({ message, hint })), filters: FILTERS };
-  }, cases);
+  const text = await page.evaluate(async () => {
+    const [{ home }, { failureText }] = await Promise.all(["api", "wording"].map((name) => import(new URL(`core/${name}.js`, location.href).href)));
+    return home.run("connections", { end: "--force; /undo" }).catch(failureText);
+  });
 
-  expect(texts).toEqual(cases.map(([, , text]) => text));
-  const listed = JSON.parse(execFileSync(PROGRAM, ["filters", "--json"], { encoding: "utf8", env: environment() }));
-  const words = listed.filters.flatMap(({ name, choices }) => (name === "look" ? [name, ...choices] : [name]));
-  expect(filters).toEqual([...new Set(words)].sort());
+  expect(text).toBe('No connection has the id "--force; /undo".');
+});
+
+test("the names of edits and the sliders agree with the program's filters @desktop", async ({ page, open, alice }) => {
+  await open(alice, "#/albums");
+  await page.getByRole("button", { name: "New album" }).waitFor();
+  const { names, known, sliders } = await page.evaluate(async () => {
+    const { FILTERS, shownName } = await import(new URL("core/edit_names.js", location.href).href);
+    const { sliders } = await (await fetch("api/recipe-words")).json();
+    return { names: ["IMG 12.shadows-20+contrast-8.jpg", "trip.day-2.jpg", "a.b.sepia.png~1a2b3c"].map(shownName), known: FILTERS, sliders };
+  });
+  expect(names).toEqual(["IMG 12 (edited)", "trip.day-2.jpg", "a.b (edited)"]);
+
+  const { filters } = JSON.parse(execFileSync(PROGRAM, ["filters", "--json"], { encoding: "utf8", env: environment() }));
+  const words = filters.flatMap(({ name, choices }) => (name === "look" ? [name, ...choices] : [name]));
+  expect(known).toEqual([...new Set(words)].sort());
+
+  for (const { name, parameters } of filters) {
+    const ranges = [...parameters.matchAll(/([A-Z]+) \((-?[\d.]+)(?:-| to )([\d.]+)/g)];
+    const defaults = /([\d.,]*\d)(?: \w+)? if left out|else ([\d.]+)/.exec(parameters)?.slice(1).join("").split(",").map(Number) ?? [];
+    expect(sliders[name], name).toEqual(ranges.map(([, word, min, max], index) => [word, Number(min), Number(max), defaults.at(index - ranges.length) ?? null]));
+  }
 });
 
 test("undoing an edit names no file @desktop", async ({ page, open, alice, newAlbum }) => {

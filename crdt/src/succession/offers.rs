@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::records::{GENESIS, Record, Statement, hand_over_bytes, intro_of};
-use crate::album::Album;
+use crate::album::{Album, FactId};
 use crate::fact::{Fact, Role};
 use crate::id::{AlbumId, PublicKey, UserId};
 use crate::keys::{Domain, KeyPair};
@@ -80,6 +80,18 @@ impl Album {
         // A stolen device could write an old signature again, so one that was ever removed is spent.
         let heirs: BTreeSet<UserId> = named.difference(&taken_back).map(|(heir, _)| *heir).collect();
         heirs.first().copied().filter(|heir| heirs.len() == 1 && self.may(heir, Role::Viewer))
+    }
+
+    /// The heir, if this line of chat is the readable one of a hand-over or an offer.
+    pub fn heir_in_line(&self, line: &FactId) -> Option<UserId> {
+        let op = self.find_fact(line)?.op;
+        let mut records = self.succession.all.iter().filter(|(fact, _)| fact.op == op);
+
+        records.find_map(|(_, record)| match record {
+            Record::HandOver { heir, .. } => Some(*heir),
+            Record::Offer { .. } => Some(self.graph.author(op)),
+            _ => None,
+        })
     }
 
     /// Each present member's last offer. A valid op is not enough: a removal or a revocation that saw it leaves it valid.

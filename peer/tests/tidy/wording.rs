@@ -30,31 +30,47 @@ fn no_code_looks_for_literal_words_in_a_failure() {
     assert_eq!(offences, [ALLOWED], "give the failure a messages::Cause");
 }
 
+/// The names under which the pages' scripts have the node's sentences, and that a script searches.
+fn searched_sentences(script: &str) -> Vec<&'static str> {
+    const SENTENCES: [&str; 8] =
+        ["message", "hint", "did", "warning", "why", "doing", "parameters", "description"];
+    const METHODS: [&str; 9] = [
+        "includes", "startsWith", "endsWith", "match", "matchAll", "replace", "replaceAll", "split", "search",
+    ];
+
+    let code = script.replace("?.", ".");
+    let patterns_arguments: Vec<&str> = [".test(", ".exec("]
+        .iter()
+        .flat_map(|call| code.split(call).skip(1))
+        .filter_map(|rest| rest.split([')', ' ']).next()?.rsplit('.').next())
+        .collect();
+
+    let is_searched = |name: &&str| {
+        patterns_arguments.contains(name)
+            || METHODS.iter().any(|method| code.contains(&format!("{name}.{method}(")))
+    };
+    SENTENCES.into_iter().filter(is_searched).collect()
+}
+
 #[test]
-fn no_script_of_the_pages_looks_for_words_in_a_text_of_the_node() {
-    const TEXTS: [&str; 5] = ["message", "hint", "did", "warning", "why"];
-    // It decides nothing: it takes the commands and flags out of a text that is shown.
-    const ALLOWED: &str = "terminal_talk.js";
+fn no_script_of_the_pages_searches_a_sentence_of_the_node() {
+    let bad = "/full/.test(job.error.message); answer.hint?.split(';'); DEFAULTS.exec(filter.parameters)";
+    assert_eq!(searched_sentences(bad), ["message", "hint", "parameters"]);
 
-    let mut offences = Vec::new();
-    for folder in std::fs::read_dir(root().join("crates/page/assets")).unwrap() {
-        for file in std::fs::read_dir(folder.unwrap().path()).into_iter().flatten() {
-            let file = file.unwrap();
-            let script = std::fs::read_to_string(file.path()).unwrap_or_default();
-            let code = script.replace("(error.", "(").replace("(failure.", "(");
-
-            let is_searched = |text: &str| {
-                let by_method = ["includes", "startsWith", "endsWith", "match", "replace"];
-                let by_pattern = [format!(".test({text}"), format!(".exec({text}")];
-                by_method.iter().any(|method| code.contains(&format!("{text}.{method}(")))
-                    || by_pattern.iter().any(|search| code.contains(search))
-            };
-            if TEXTS.into_iter().any(is_searched) {
-                offences.push(file.file_name());
+    let mut script_count = 0;
+    for folder in ["crates/page/assets", "lab/src/page"] {
+        for (name, bytes) in crate::released::stage::files_below(&root().join(folder)) {
+            if name.ends_with(".js") {
+                let searched = searched_sentences(&String::from_utf8_lossy(&bytes));
+                assert_eq!(
+                    searched, [""; 0],
+                    "{name}: give the failure a messages::Reason, or the reply a key"
+                );
+                script_count += 1;
             }
         }
     }
-    assert_eq!(offences, [ALLOWED], "give the failure a messages::Reason, or the reply a key");
+    assert!(script_count > 100, "only {script_count} scripts were found");
 }
 
 /// The gallery words a failure by its reason, and the manual lists the reasons for scripts.

@@ -121,7 +121,7 @@ impl Probe<'_> {
                 "{} does not show a file that was just written ({}), so it cannot take answers",
                 self.storage.setup.address, response.status
             );
-            let hint = "check --url, and that everybody may read there; a folder that is uploaded later has no way back";
+            let hint = "check the address for browsers (--url); see that everybody may read there; a folder that is uploaded later has no way back";
             return Err(Failure::new(Code::Usage, why, hint));
         }
         Ok(name)

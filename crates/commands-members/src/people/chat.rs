@@ -86,6 +86,9 @@ pub struct ChatLine {
     pub user: String,
     pub at: String,
     pub text: String,
+    /// Set if the line only spells out that this member is to continue the album.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub heir: Option<String>,
 }
 
 impl Command for Chat {
@@ -131,6 +134,7 @@ impl Command for Chat {
                 user: node.name_of(&line.user),
                 at: rfc3339(line.at),
                 text: messages::marks::escape(&line.text),
+                heir: album.heir_in_line(&line.id).map(|heir| node.name_of(&heir)),
             });
             Ok(ChatLines { album: album.name().to_owned(), lines: lines.collect(), total: total as u64 })
         };

@@ -75,6 +75,7 @@ impl Command for Say {
                 user: node.user().map(|me| node.name_of(&me)).unwrap_or_default(),
                 at: rfc3339(at),
                 text: messages::marks::escape(&self.text),
+                heir: None,
             };
             let token = node.engine.say(now, id, self.text, at).map_err(edit_failure)?;
             Ok::<_, Failure>((chat_line, node.durable(token)))

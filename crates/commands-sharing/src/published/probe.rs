@@ -58,7 +58,7 @@ async fn visit(link: &Link) -> Result<bool> {
 
     let root = get(&destination, &format!("{folder}{ROOT}?t={}", &new_secret()[..8])).await?;
     if link.keys.open_root(&root.body).is_none() {
-        let hint = "check --url, and that files are uploaded unchanged (FTP: in binary mode)";
+        let hint = "check the address for browsers (--url); see that files are uploaded unchanged (FTP: in binary mode)";
         return Err(Failure::new(
             Code::Usage,
             format!("{folder}{ROOT} is not the file that was written"),
@@ -111,7 +111,7 @@ async fn get(destination: &Destination, url: &str) -> Result<Fetched> {
             format!("upload {}, so that its content is at {}", path.display(), destination.address),
         ),
         (404, place) => {
-            let hint = format!("--url must be the address at which browsers find {place}, with its folder");
+            let hint = format!("give the address at which browsers find {place}, with its folder (--url)");
             (Code::NotFound, hint)
         }
         _ => (Code::Unreachable, "try again later".to_owned()),

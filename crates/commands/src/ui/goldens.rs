@@ -132,7 +132,7 @@ fn news_of_a_moment_become_few_lines() {
     assert_eq!(notice::summary(&[]), Vec::<String>::new());
     let told_twice = |news: Notice| notice::summary(&[news.clone(), news]);
     assert_eq!(told_twice(added("a.jpg", "bob")), ["bob added a.jpg"]);
-    let chat = News::Chat { user: "bob".into(), text: "ha".into() };
+    let chat = News::Chat { user: "bob".into(), text: "ha".into(), heir: None };
     assert_eq!(told_twice(Notice { news: chat, ..added("", "") }), ["bob: ha", "bob: ha"]);
 }
 
@@ -143,7 +143,7 @@ fn news_of_another_album_offers_commands_for_that_album() {
         notice::summary_at_prompt(&[notice], Some(own_album)).concat()
     };
     let changes = News::MoreChanges { count: 2, by: "bob".into() };
-    let chat = News::Chat { user: "bob".into(), text: "try /undo".into() };
+    let chat = News::Chat { user: "bob".into(), text: "try /undo".into(), heir: None };
 
     assert_eq!(line(&changes, "trip"), "2 more changes in old: /log --album old shows them");
     assert_eq!(line(&changes, "old"), "2 more changes in old: /log shows them");

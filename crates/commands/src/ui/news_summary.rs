@@ -172,7 +172,7 @@ fn add_to(activity: &mut Activity, news: &News) {
         News::ImageAdded { author, .. } => activity.counts_of(author).added += 1,
         News::ImageRemoved { by, .. } => activity.counts_of(by).removed += 1,
         News::Rated { by, stars: Some(_), .. } => activity.counts_of(by).rated += 1,
-        News::Chat { user, text } => activity.add_chat_line(user, text),
+        News::Chat { user, text, .. } => activity.add_chat_line(user, text),
         News::Noted { by, field, count, taken_back: false, .. } if field == "comment" => {
             activity.counts_of(by).comments += count;
         }

@@ -145,7 +145,7 @@ fn marked_text(notice: &Notice) -> String {
             commands_albums::albums::deletion_text(by, notice.album.as_deref().unwrap_or_default())
         }
         News::AlbumRestored { by } => format!("{} took back the deletion of {album}", short(by)),
-        News::Chat { user, text } => format!("{}: {}", short(user), terminal::clean::clean_uncut(text)),
+        News::Chat { user, text, .. } => format!("{}: {}", short(user), terminal::clean::clean_uncut(text)),
         News::PeerJoined { user, label, .. } => format!("{}{} is online", short(user), device_label(label)),
         News::PeerLeft { user, label, .. } => format!("{}{} is offline", short(user), device_label(label)),
         News::CentralUp { address } => format!("the central server {} can be reached again", short(address)),
@@ -230,7 +230,7 @@ mod tests {
 
     #[test]
     fn the_chat_and_names_are_not_respelled() {
-        let chat = News::Chat { user: "bob".into(), text: "try /storage, or\n\0/undo".into() };
+        let chat = News::Chat { user: "bob".into(), text: "try /storage, or\n\0/undo".into(), heir: None };
         assert_eq!(in_shell("trip", chat), "bob: try /storage, or /undo");
 
         let renamed = News::AlbumRenamed { was: "/export".into(), by: "bob".into() };

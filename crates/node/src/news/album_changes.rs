@@ -227,7 +227,10 @@ fn news_of_fact(node: &Snapshot, album: &Album, id: &FactId) -> Option<News> {
             })
         }
         Fact::Rating { image, stars, .. } => news_of_rating(node, album, image, by, Some(stars)),
-        Fact::Chat { text, .. } => Some(News::Chat { user: by, text: messages::marks::escape(&text) }),
+        Fact::Chat { text, .. } => {
+            let heir = album.heir_in_line(id).map(|heir| node.name_of(&heir));
+            Some(News::Chat { user: by, text: messages::marks::escape(&text), heir })
+        }
         Fact::Called(called) => {
             Some(News::MemberNamed { user: by, name: name_to_show::checked(&called.name).ok() })
         }

@@ -9,11 +9,10 @@ import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
-import { successionLine } from "../core/succession_lines.js";
 import { loadUnread, markRead, unreadIn } from "../core/unread.js";
 import { newComments } from "./new_comments.js";
 
-/** @typedef {{user: string, at: string, text: string}} Line */
+/** @typedef {Omit<import("../../replies.js").ChatLine, "album">} Line */
 
 const LINES_AT_ONCE = 100;
 /** A line that follows one of the same person within this time has no heading of its own. */
@@ -26,14 +25,21 @@ function timeOf(at) {
   return date.toLocaleString(locale, { dateStyle: isToday ? undefined : "medium", timeStyle: "short" });
 }
 
-/** @param {string} text */
-const wordsOf = (text) => h("p", { dir: "auto" }, successionLine(text) ?? text);
+/**
+ * The line that comes with a change of owner is in English and may name a command, so the page has its own words for it.
+ * @param {Pick<Line, "user" | "text" | "heir">} line
+ */
+function wordsOf({ user, text, heir }) {
+  const values = { who: nameOf(heir ?? user) };
+  const ownWords = heir === user ? t("This album goes on with {who} as its owner.", values) : t("I hand this album over to {who}.", values);
+  return h("p", { dir: "auto" }, heir ? ownWords : text);
+}
 
 /**
  * @param {Line & {isMine: boolean, isFirst: boolean, beginsNew: boolean}} line
  * @param {(() => unknown) | null} onRemove `null` if the user may not remove the line.
  */
-const bubble = ({ user, at, text, isMine, isFirst, beginsNew }, onRemove) =>
+const bubble = ({ user, at, text, heir, isMine, isFirst, beginsNew }, onRemove) =>
   h(
     "li",
     { class: `line${isMine ? " mine" : ""}${isFirst ? " first" : ""}${beginsNew ? " begins-new" : ""}` },
@@ -44,7 +50,7 @@ const bubble = ({ user, at, text, isMine, isFirst, beginsNew }, onRemove) =>
       "div",
       { class: "said" },
       onRemove && button({ label: t("Remove this message"), icon: "trash", kind: "plain", iconOnly: true, onClick: onRemove }),
-      wordsOf(text),
+      wordsOf({ user, text, heir }),
     ),
   );
 
@@ -67,8 +73,8 @@ export async function chat(context) {
   const log = h("div", { class: "scrolls lines", role: "log", "aria-label": t("Messages"), tabindex: 0 }, h("div", null, earlier, none, list));
 
   /** @param {Line} line */
-  async function remove({ text, at }) {
-    if (!(await confirm({ title: t("Remove this message?"), text: wordsOf(text), yes: t("Remove"), danger: true }))) return;
+  async function remove({ user, at, text, heir }) {
+    if (!(await confirm({ title: t("Remove this message?"), text: wordsOf({ user, text, heir }), yes: t("Remove"), danger: true }))) return;
 
     await api.run("remove-chat", { text, at });
     toast(t("Message removed. It stays in the album's history on the members' computers."));
@@ -90,10 +96,10 @@ export async function chat(context) {
     newSince ??= unread?.first_message_at;
     const firstNew = lines.findIndex(({ user, at }) => at === newSince && user !== me.user);
 
-    const marked = lines.map(({ user, at, text }, index) => {
+    const marked = lines.map(({ user, at, text, heir }, index) => {
       const [before, beginsNew] = [lines[index - 1], index === firstNew];
       const isFirst = beginsNew || before?.user !== user || Date.parse(at) - Date.parse(before.at) > PAUSE_MS;
-      return { user, at, text, isMine: user === me.user, isFirst, beginsNew };
+      return { user, at, text, heir, isMine: user === me.user, isFirst, beginsNew };
     });
     const mayWrite = isAtLeast(me, "viewer");
     fillList(list, marked, (line) => bubble(line, line.isMine && mayWrite ? () => remove(line).catch(showError) : null));

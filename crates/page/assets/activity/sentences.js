@@ -3,7 +3,7 @@
 import { h } from "../core/dom.js";
 import { isEnglish, t, tParts, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
-import { withoutRecipes } from "../core/terminal_talk.js";
+import { shownName } from "../core/edit_names.js";
 import { ROLES } from "../members/roles.js";
 
 /** @import { Entry } from "./runs.js" */
@@ -15,7 +15,7 @@ const LEADING = ["purged", "called-back", "created", "added", "restored", "remov
 const DETAIL_MAX = 200;
 
 /** @type {(count: number, first?: {name: string}) => string} */
-const photos = (count, first) => (count === 1 && first?.name && withoutRecipes(first.name)) || tn(count, "{n} photo", "{n} photos");
+const photos = (count, first) => (count === 1 && first?.name && shownName(first.name)) || tn(count, "{n} photo", "{n} photos");
 
 /** @type {(who: Element, effect: Extract<Effect, {kind: "noted"}>) => Sentence | undefined} */
 function ofNotes(who, { field, count, notes }) {
@@ -73,8 +73,8 @@ function ofEffects(who, effects) {
 
 /** Rare deeds are told in the node's words, which are English. @type {(who: Element, entry: Entry) => Sentence} */
 function ofOthers(who, { text, undoes }) {
-  if (isEnglish) return [[who, " ", withoutRecipes(text)]];
-  return undoes ? [tParts("{who} took a change back", { who })] : [tParts("{who} changed something", { who }), withoutRecipes(text)];
+  if (isEnglish) return [[who, " ", text]];
+  return undoes ? [tParts("{who} took a change back", { who })] : [tParts("{who} changed something", { who }), text];
 }
 
 /** Undoing an edit removes one version and restores another, but no photo comes or goes. @param {Entry} entry */

@@ -3,7 +3,6 @@
 import { confirmFeeders } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
-import { learnCommands } from "./terminal_talk.js";
 import { confirmUncovering } from "./uncovering.js";
 
 /** @import { Commands, Reply, Routes } from "./types.js" */
@@ -80,7 +79,6 @@ async function getJson(url, signal) {
   const reply = await readJson(await send(url, { signal }), signal);
   if (hasWord) secretWord = reply.word;
   if (hasWord) learnNames(reply.names);
-  if (hasWord && reply.commands) learnCommands(reply.commands);
   return reply;
 }
 

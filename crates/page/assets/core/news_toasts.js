@@ -3,8 +3,7 @@
 import { toast } from "./feedback.js";
 import { t, tn } from "./language.js";
 import { nameOf } from "./names.js";
-import { successionLine } from "./succession_lines.js";
-import { withoutRecipes } from "./terminal_talk.js";
+import { shownName } from "./edit_names.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
 
@@ -26,7 +25,7 @@ const TEXTS = {
   rated: ({ by, name }) => t("{who} rated {name}", { who: nameOf(by), name }),
   noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && t("{who} commented on {name}", { who: nameOf(by), name }),
   // The page has notes of its own about a change of owner.
-  chat: ({ user, text }) => !location.hash.endsWith("/activity") && !successionLine(text) && `${nameOf(user)}: ${text}`,
+  chat: ({ user, text, heir }) => !location.hash.endsWith("/activity") && !heir && `${nameOf(user)}: ${text}`,
   "member-added": ({ user }) => t("{who} is a member now", { who: nameOf(user) }),
   "member-removed": ({ user }) => t("{who} is no longer a member", { who: nameOf(user) }),
   "peer-joined": ({ user }) => t("{who} is here", { who: nameOf(user) }),
@@ -42,7 +41,7 @@ export function tellNews(notice, me) {
 
   // The user's own changes have their own toasts.
   if ((notice.by ?? notice.author ?? notice.user) === me.user) return;
-  const text = TEXTS[notice.kind]?.({ ...notice, name: notice.name && withoutRecipes(notice.name) });
+  const text = TEXTS[notice.kind]?.({ ...notice, name: notice.name && shownName(notice.name) });
 
   if (notice.kind === "peer-joined" || notice.kind === "peer-left") {
     clearTimeout(arrivals.get(notice.user));

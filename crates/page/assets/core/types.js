@@ -119,6 +119,7 @@
  * @property {{label: string, recipe: string}[]} looks
  * @property {Record<string, {kind: string, rank: number | null}>} roles By filter: what it is in an edit (`order.js`).
  * @property {Record<string, number>} lengths By filter: which of its parameters counts pixels.
+ * @property {Record<string, [string, number, number, number | null][]>} sliders By filter: each number's name, bounds and default.
  * @property {number} example_side The long side of a photo for which the catalog's examples look good.
  * @property {number} style_side The long side to which a photo is reduced for a style.
  */

@@ -1,7 +1,7 @@
 // Words what the node says for the page: failures, warnings and reports. No view shows a text of the node except through these.
 
+import { shownName } from "./edit_names.js";
 import { isEnglish, t } from "./language.js";
-import { plainAdvice, plainMessage, withoutRecipes } from "./terminal_talk.js";
 import { sentence } from "./text.js";
 
 /** @typedef {{code?: string, message?: string, hint?: string, reason?: Reason}} Failure */
@@ -39,16 +39,10 @@ export function recogniseFailuresBy(lookUp) {
 }
 
 /**
- * A warning or a report of the node, as a sentence. It stays English.
+ * A warning, a hint or a report of the node, as a sentence. It stays English.
  * @param {string} message
  */
-export const nodeText = (message) => sentence(plainMessage(message));
-
-/**
- * A hint of the node, as a sentence. It is empty if all of its advice is for a terminal.
- * @param {string} hint
- */
-export const adviceText = (hint) => sentence(plainAdvice(hint));
+export const nodeText = (message) => sentence(message);
 
 /**
  * The cause of a failure, and the way out. The cause of a rare failure stays English, so in another language the meaning of its code
@@ -59,7 +53,7 @@ export function failureText({ code = "", message = "", hint, reason }) {
   const known = reason && knownFailure(reason);
   if (known) return known;
 
-  const details = [nodeText(message), adviceText(hint ?? "")].filter(Boolean).join(" ");
+  const details = [nodeText(message), nodeText(hint ?? "")].filter(Boolean).join(" ");
   return isEnglish || !CODE_MEANINGS[code] ? details : `${CODE_MEANINGS[code]} (${details})`;
 }
 
@@ -69,7 +63,7 @@ export function failureText({ code = "", message = "", hint, reason }) {
  */
 export function failedPhotoText({ name, code, message, reason }) {
   const why = failureText({ code, message, reason });
-  return name ? `${withoutRecipes(name)}: ${why}` : why;
+  return name ? `${shownName(name)}: ${why}` : why;
 }
 
 /**

@@ -1,5 +1,4 @@
-// The program's catalog of filters, and the sliders that follow from it: it has each filter's parameters as a text, such as
-// `R (1-20) [, LEVELS (2-64)], 20 levels if left out`.
+// The program's catalog of filters, and the sliders of their numbers.
 
 import { t } from "../core/language.js";
 import { clamp } from "./geometry.js";
@@ -42,9 +41,6 @@ const LABELS = new Map(
     "pixelate N": t("Block size"),
   }),
 );
-const RANGE = /([A-Z]+) \((-?[\d.]+)(?:-| to )([\d.]+)/g;
-/** The values of the last parameters, if a step has none for them. */
-const DEFAULTS = /([\d.,]*\d)(?: \w+)? if left out|else ([\d.]+)/;
 
 /** @type {(step: string) => string[]} */
 const valuesOf = (step) => withoutBehind(step).split(":")[1]?.split(",") ?? [];
@@ -74,14 +70,11 @@ export class Catalog {
   parametersOf(step) {
     const filter = this.filterFor(step);
     if (!filter) return [];
-    const ranges = [...filter.parameters.matchAll(RANGE)];
     const given = valuesOf(step).filter((value) => !filter.choices?.includes(value));
-    const defaults = DEFAULTS.exec(filter.parameters)?.slice(1).join("").split(",") ?? [];
-    const parameters = ranges.map(([, name, minText, maxText], index) => {
-      const [min, max] = [Number(minText), Number(maxText)];
+    const parameters = words.sliders[filter.name].map(([name, min, max, usual], index) => {
       return {
         label: LABELS.get(`${filter.name} ${name}`) ?? LABELS.get(name) ?? capitalize(name),
-        value: Number(given[index] ?? defaults.at(index - ranges.length)),
+        value: Number(given[index] ?? usual ?? NaN),
         min,
         max,
         isWhole: Number.isInteger(min) && max > 10,

@@ -5,7 +5,7 @@ import { t } from "../core/language.js";
 /** @typedef {import("../core/types.js").RecipeWords} RecipeWords */
 
 /** @type {RecipeWords} It is empty until {@link loadWords} has finished. */
-export const words = { filters: {}, choices: {}, looks: [], roles: {}, lengths: {}, example_side: Infinity, style_side: Infinity };
+export const words = { filters: {}, choices: {}, looks: [], roles: {}, lengths: {}, sliders: {}, example_side: Infinity, style_side: Infinity };
 
 /** @type {Promise<unknown> | null} */
 let loading = null;

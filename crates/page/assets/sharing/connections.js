@@ -6,7 +6,6 @@ import { button, fillList, h, icon, oneAtATime } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { plainMessage } from "../core/terminal_talk.js";
 import { ago } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
 import { seenByText } from "./audience.js";
@@ -107,7 +106,7 @@ function row(connection, reload) {
     unsafe && tn(unsafe, "{n} photo on one computer only", "{n} photos on one computer only"),
   ];
   const warnings = [...connection.warnings, ...(connection.served || isEnded ? [] : [t("Nothing answers at {address} now.", { address: connection.url })])];
-  const leftOut = [...refused.map(({ path, why }) => `${path}: ${plainMessage(why)}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
+  const leftOut = [...refused.map(({ path, why }) => `${path}: ${why}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
   return h(
     "li",
     { class: "paired connection" },

@@ -3,7 +3,7 @@
 import { button, h, icon } from "../core/dom.js";
 import { progress, showError, toast } from "../core/feedback.js";
 import { isEnglish, t } from "../core/language.js";
-import { withoutRecipes } from "../core/terminal_talk.js";
+import { shownName } from "../core/edit_names.js";
 import { bytes } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
 import { loadBackgrounds } from "../editor/backgrounds.js";
@@ -40,7 +40,7 @@ export function canBeShown(tile, { image: { stack }, source }) {
 }
 
 /** @param {import("./talk.js").Subject} subject A version, or the original. */
-export const showInAlbum = (subject) => write(subject, "set-top", {}, t("The album now shows {name}", { name: withoutRecipes(subject.image().name) }));
+export const showInAlbum = (subject) => write(subject, "set-top", {}, t("The album now shows {name}", { name: shownName(subject.image().name) }));
 
 /** @param {import("./talk.js").Subject} subject */
 async function verify({ api, image, reload }) {

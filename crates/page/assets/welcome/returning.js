@@ -8,7 +8,7 @@ import { fill, h } from "../core/dom.js";
 import { errorText, progress } from "../core/feedback.js";
 import { field } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { adviceText } from "../core/wording.js";
+import { nodeText } from "../core/wording.js";
 import { uncoveredNotes } from "../household/covered.js";
 import { lackingNote } from "../safety/backup.js";
 import { withCertificateQuestion } from "../storage/certificate.js";
@@ -81,7 +81,7 @@ async function recoverFromVaults(fields, options) {
   const reply = await run("recover", fields, options).catch((failure) => {
     // If only some photos are missing, the account and all the rest are here.
     if (!failure.reply?.vault) throw failure;
-    cause = adviceText(failure.hint);
+    cause = nodeText(failure.hint);
     return /** @type {import("../core/types.js").Commands["recover"]} */ (failure.reply);
   });
   const { albums = [], vault: found, distinct_photos: distinctPhotos } = reply;

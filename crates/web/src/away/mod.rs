@@ -29,11 +29,10 @@ use crate::limits::AWAY_TICKET_LIFE;
 use crate::node_connection::NodeConnection;
 use crate::pairing::note_visit;
 use crate::refusal_page::{RefusalPage, refuse};
-use crate::responses::{Answer, or_failure, response, set_header};
+use crate::responses::{Answer, object_response, or_failure, response, set_header};
 use crate::{Gallery, GalleryState, routes};
 use commands::api::{Access, Code, Failure, Result};
 use commands::sharing::{Audience, AwayPass, Browser, PAIRING_LIFE, Proxy, Record, new_secret, secret_hash};
-use commands::ui::json::to_line;
 use node::run::clock_ms;
 use page::refusal;
 
@@ -85,7 +84,7 @@ pub(crate) async fn make_ticket(
         let url = gallery.guard.records.change(note_ticket).await?;
 
         let link = json!({"url": format!("{url}{OPEN}?ticket={ticket}")});
-        Ok(response("application/json", Body::from(to_line(&link))))
+        Ok(object_response(&link))
     };
     or_failure(answer.await)
 }

@@ -14,13 +14,12 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::backups::Chosen;
 use crate::json_body::read_json;
-use crate::responses::{Answer, failure_response, or_failure, response};
+use crate::responses::{Answer, failure_response, object_response, or_failure};
 use crate::{Gallery, GalleryState};
 use commands::api::{Access, Result};
 use commands::host::run_blocking;
 use commands::service::{HomeService, ServiceReport, switch_on};
 use commands::sharing::Browser;
-use commands::ui::json::to_line;
 
 pub(crate) fn routes() -> Router<Arc<Gallery>> {
     Router::new()
@@ -41,7 +40,7 @@ async fn admit(Extension(browser): Extension<Browser>, request: Request, next: N
 }
 
 fn as_json(answer: Result<impl Serialize>) -> Answer {
-    or_failure(answer.map(|object| response("application/json", Body::from(to_line(&object)))))
+    or_failure(answer.map(|object| object_response(&object)))
 }
 
 async fn note_words_kept(State(gallery): GalleryState) -> Answer {

@@ -27,7 +27,7 @@ use super::in_album::InAlbum;
 use super::json_body::read_json;
 use super::limits::DOWNLOADS_MAX;
 use super::ranges::{self, Content, Output};
-use super::responses::{Answer, QUERY_HINT, or_failure, response, set_header};
+use super::responses::{Answer, QUERY_HINT, object_response, or_failure, set_header};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{
@@ -119,7 +119,7 @@ pub(crate) async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbu
             bytes: files.iter().map(|file| file.size).sum(),
             missing: missing.clone(),
         };
-        Ok(response("application/json", Body::from(json::to_line(&prepared))))
+        Ok(object_response(&prepared))
     };
     or_failure(answer.await)
 }

@@ -9,7 +9,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
-use axum::body::Body;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use codec::UndecodedMedia;
@@ -19,11 +18,10 @@ use tokio_util::sync::CancellationToken;
 use crate::Gallery;
 use crate::limits::{PLAYING_COPIES_BYTES_MAX, PLAYING_COPIES_WAITING_MAX, PLAYING_COPY_WAIT};
 use crate::ranges::{self, Content};
-use crate::responses::{Answer, response};
+use crate::responses::{Answer, object_response};
 use crate::stored_files::{damaged_failure, find, find_in_album};
 use commands::api::{Borrow, Code, Failure, Progress, Result, StoredFile};
 use commands::host::run_blocking;
-use commands::ui::json;
 
 /// Bytes of a copy that are read at a time.
 const PIECE_BYTES: u64 = 512 << 10;
@@ -63,7 +61,7 @@ pub(super) async fn answer(
         Job { state: Ok(Progress::new("waiting".to_owned(), 0, 0, "nothing")), asked_at: Instant::now() }
     });
     job.asked_at = Instant::now();
-    let mut answer = response("application/json", Body::from(json::to_line(&job.state.clone()?)));
+    let mut answer = object_response(&job.state.clone()?);
     *answer.status_mut() = StatusCode::ACCEPTED;
     Ok(answer)
 }

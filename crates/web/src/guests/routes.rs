@@ -18,11 +18,10 @@ use crate::guard::single_value;
 use crate::in_album::InAlbum;
 use crate::limits::GUEST_PIECE_BYTES_MIN;
 use crate::page_files::page_file;
-use crate::responses::{Answer, QUERY_HINT, failure_response, or_failure, response};
+use crate::responses::{Answer, QUERY_HINT, failure_response, object_response, or_failure, response};
 use crate::{Gallery, GalleryState, downloads, films, picture_routes, timeline, uploads};
 use commands::api::{Code, Details, Failure, ImageDetails, ImageEntry, MyStanding, Result, Standing};
 use commands::sharing::Guest;
-use commands::ui::json::to_line;
 use node::run::rfc3339;
 
 pub(crate) fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
@@ -86,7 +85,7 @@ async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Gue
             "word": word_of(&guest),
             "largest": guest.bytes_left.unwrap_or(0),
         });
-        Ok(response("application/json", Body::from(to_line(&me))))
+        Ok(object_response(&me))
     };
     or_failure(answer.await)
 }
@@ -111,7 +110,7 @@ async fn show_image(
         if guest.may_download {
             shown["source"] = json!(details.source.as_ref().map(for_guests));
         }
-        Ok(response("application/json", Body::from(to_line(&shown))))
+        Ok(object_response(&shown))
     };
     or_failure(answer.await)
 }

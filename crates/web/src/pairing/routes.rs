@@ -24,7 +24,7 @@ use serde_json::json;
 use super::make_link;
 use crate::in_album::InAlbum;
 use crate::json_body::read_json;
-use crate::responses::{Answer, json_response, or_failure, refuse_query, response};
+use crate::responses::{Answer, json_response, object_response, or_failure, refuse_query, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{
     Access, Agreed, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinkEntry, GuestLinks,
@@ -32,7 +32,6 @@ use commands::api::{
 };
 use commands::host::run_blocking;
 use commands::sharing::{Browser, Holder};
-use commands::ui::json::to_line;
 
 /// Width of the light margin around a QR code, in modules, as ISO/IEC 18004 asks for.
 const QR_MARGIN: usize = 4;
@@ -61,7 +60,7 @@ async fn list_browsers(State(gallery): GalleryState, Extension(browser): Extensi
         let record = gallery.guard.records.read()?;
         let away = record.proxy_for_browsers().map(|proxy| &proxy.url);
         let list = json!({"browsers": list.browsers, "this": browser.id, "away": away});
-        Ok(response("application/json", Body::from(to_line(&list))))
+        Ok(object_response(&list))
     };
     or_failure(answer.await)
 }
@@ -81,7 +80,7 @@ async fn pair_phone(State(gallery): GalleryState, Extension(browser): Extension<
         };
         let link = run_blocking(make).await??;
         let link = json!({"id": link.id, "url": link.url, "phone": link.phone});
-        Ok(response("application/json", Body::from(to_line(&link))))
+        Ok(object_response(&link))
     };
     or_failure(answer.await)
 }

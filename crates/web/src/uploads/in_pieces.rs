@@ -31,13 +31,12 @@ use crate::json_body::read_json;
 use crate::limits::{
     UPLOAD_FILE_BYTES_MAX, UPLOAD_GROUP_FILES_MAX, UPLOAD_PATH_BYTES_MAX, UPLOAD_PIECE_BYTES_MAX,
 };
-use crate::responses::{Answer, QUERY_HINT, or_failure, response};
+use crate::responses::{Answer, QUERY_HINT, object_response, or_failure};
 use crate::stored_files::film_kind;
 use crate::{Gallery, GalleryState};
 use commands::api::{AddUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles};
 use commands::host::run_blocking;
 use commands::sharing::{Audience, Guest};
-use commands::ui::json;
 use node::images::library::{SentFolders, Surroundings, WordsReader};
 use terminal::human;
 
@@ -216,7 +215,7 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
             };
             offers.iter().map(|offer| standing(offer).unwrap_or_else(OfferState::Refused)).collect::<Vec<_>>()
         };
-        Ok(json_answer(&HashMap::from([("files", run_blocking(judge).await?)])))
+        Ok(object_response(&HashMap::from([("files", run_blocking(judge).await?)])))
     };
     or_failure(answer.await)
 }
@@ -254,7 +253,7 @@ async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, m
             }
             Ok::<_, Failure>(OfferState::Received(Inbox::received_bytes(&path)))
         };
-        Ok(json_answer(&HashMap::from([("file", run_blocking(write).await??)])))
+        Ok(object_response(&HashMap::from([("file", run_blocking(write).await??)])))
     };
     or_failure(answer.await)
 }
@@ -275,7 +274,7 @@ async fn add(
             add_files(&gallery, album, guest.map(|it| it.0), offers).await
         });
         let broke_off = |_| Failure::new(Code::Internal, "it was not done", "please report this");
-        Ok(json_answer(&work.await.map_err(broke_off)??))
+        Ok(object_response(&work.await.map_err(broke_off)??))
     };
     or_failure(answer.await)
 }
@@ -371,7 +370,7 @@ async fn give_up(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Bo
             offers.iter().flat_map(|it| it.path(&inbox, &album)).for_each(|path| Inbox::delete(&path))
         };
         run_blocking(delete).await?;
-        Ok(json_answer(&serde_json::Map::new()))
+        Ok(object_response(&serde_json::Map::new()))
     };
     or_failure(answer.await)
 }
@@ -390,8 +389,4 @@ async fn read_offers(body: Body) -> Result<Offers> {
 
 fn usage_failure(why: &str) -> Failure {
     Failure::new(Code::Usage, why, QUERY_HINT)
-}
-
-fn json_answer(content: &impl Serialize) -> Answer {
-    response("application/json", Body::from(json::to_line(content)))
 }

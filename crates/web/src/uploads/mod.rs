@@ -31,9 +31,8 @@ use super::Gallery;
 use super::limits::{
     UPLOAD_KEEP_TIME, UPLOAD_PAUSE_MAX, UPLOADS_AT_ONCE_MAX, UPLOADS_BYTES_MAX, UPLOADS_MAX,
 };
-use super::responses::{Answer, QUERY_HINT, failure_response, response};
+use super::responses::{Answer, QUERY_HINT, failure_response, object_response};
 use commands::api::{Code, Failure, Result};
-use commands::ui::json;
 use inbox::Inbox;
 
 pub(crate) use in_pieces::routes;
@@ -96,7 +95,7 @@ pub(crate) async fn upload(
         Err(rejection) => Err(Failure::new(Code::Usage, rejection.body_text(), QUERY_HINT)),
     };
     match result {
-        Ok(upload) => response("application/json", Body::from(json::to_line(&UploadAnswer { upload }))),
+        Ok(upload) => object_response(&UploadAnswer { upload }),
         Err(failure) => failure_response(failure),
     }
 }

@@ -142,6 +142,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         user: user.into(),
         at: "2026-11-21T08:30:00Z".into(),
         text: text.into(),
+        heir: None,
     };
     let entered = |created| {
         Reply::new(EnteredAlbum {

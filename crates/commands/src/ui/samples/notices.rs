@@ -60,7 +60,7 @@ pub(in crate::ui) fn notices() -> Vec<Notice> {
             taken_back: false,
             standing: s("counts"),
         },
-        News::Chat { user: s("bob"), text: s(HOSTILE_TEXT) },
+        News::Chat { user: s("bob"), text: s(HOSTILE_TEXT), heir: None },
         News::PeerJoined { user: s("bob"), device: s(OTHER_HASH), label: None },
         News::PeerJoined { user: s("bob"), device: s(OTHER_HASH), label: Some(s(HOSTILE_TEXT)) },
         News::PeerLeft { user: s("bob"), device: s(OTHER_HASH), label: None, reason: s(HOSTILE_TEXT) },
