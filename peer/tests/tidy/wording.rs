@@ -58,16 +58,17 @@ fn no_script_of_the_pages_searches_a_sentence_of_the_node() {
     assert_eq!(searched_sentences(bad), ["message", "hint", "parameters"]);
 
     let mut script_count = 0;
-    for folder in ["crates/page/assets", "lab/src/page"] {
-        for (name, bytes) in crate::released::stage::files_below(&root().join(folder)) {
-            if name.ends_with(".js") {
-                let searched = searched_sentences(&String::from_utf8_lossy(&bytes));
-                assert_eq!(
-                    searched, [""; 0],
-                    "{name}: give the failure a messages::Reason, or the reply a key"
-                );
-                script_count += 1;
-            }
+    let mut paths = vec![root().join("crates/page/assets"), root().join("lab/src/page")];
+    while let Some(path) = paths.pop() {
+        paths.extend(std::fs::read_dir(&path).into_iter().flatten().map(|entry| entry.unwrap().path()));
+
+        if path.extension().is_some_and(|extension| extension == "js") {
+            let searched = searched_sentences(&std::fs::read_to_string(&path).unwrap());
+            assert_eq!(
+                searched, [""; 0],
+                "{path:?}: give the failure a messages::Reason, or the reply a key"
+            );
+            script_count += 1;
         }
     }
     assert!(script_count > 100, "only {script_count} scripts were found");
