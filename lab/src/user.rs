@@ -54,10 +54,14 @@ impl User {
                     }
                     None => (new_password(), true),
                 };
-                lab.add_account(&name, Secret(password.clone())).await?;
+                let password = Secret(password);
+                lab.add_account(&name, password.clone()).await?;
+                if let Some(remark) = password.remark() {
+                    eprintln!("warning: {remark}");
+                }
                 println!("{name} can log in");
                 if is_made_up {
-                    println!("password (shown only now): {password}");
+                    println!("password (shown only now): {}", password.0);
                 }
             }
             Action::List => lab.account_names().await?.iter().for_each(|name| println!("{name}")),

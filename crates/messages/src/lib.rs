@@ -28,6 +28,17 @@ pub use reason::Reason;
 #[serde(transparent)]
 pub struct Secret(pub String);
 
+impl Secret {
+    /// In characters. The gallery's `forms.js` has the same number, as it answers while a password is typed.
+    pub const ADVISED_LENGTH: usize = 8;
+
+    /// What somebody is told who has chosen this password.
+    pub fn remark(&self) -> Option<&'static str> {
+        let is_short = self.0.chars().count() < Self::ADVISED_LENGTH;
+        is_short.then_some("a password this short is easy to guess; use several words")
+    }
+}
+
 impl std::fmt::Debug for Secret {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Secret(…)")

@@ -43,6 +43,8 @@ async fn check_login(lab: Lab, request: Request) -> Result<Response> {
     let earlier =
         token_in_cookie(request.headers()).filter(|_| is_from_web_page(request.headers())).map(str::to_owned);
     let user = lab.name_as_stored(&user).await?;
+    let is_new = may_create_account && !lab.account_names().await?.contains(&user);
+    let remark = password.remark().filter(|_| is_new);
     let token = lab.login(&user, password, may_create_account).await?;
     // A browser has one login. Nobody could end the one whose cookie is replaced now.
     if let Some(earlier) = earlier {
@@ -53,7 +55,11 @@ async fn check_login(lab: Lab, request: Request) -> Result<Response> {
     let cookie = format!("{COOKIE}={}; HttpOnly; SameSite=Strict{secure}", token.0);
     let cookie =
         HeaderValue::from_str(&cookie).map_err(|_| internal("a token cannot be written into a header"))?;
-    Ok(([(header::SET_COOKIE, cookie)], Json(json!({ "user": user, "token": token }))).into_response())
+    let mut answer = json!({ "user": user, "token": token });
+    if let Some(remark) = remark {
+        answer["warning"] = remark.into();
+    }
+    Ok(([(header::SET_COOKIE, cookie)], Json(answer)).into_response())
 }
 
 /// The name and the password in the Authorization header.

@@ -27,9 +27,11 @@ byId('enter').addEventListener('submit', eventHandler(async () => {
   // btoa takes only bytes, so encode the text first: names need not be ASCII.
   const bytes = new TextEncoder().encode(`${byId('user').value}:${byId('password').value}`);
   const pair = btoa(String.fromCharCode(...bytes));
-  await sendRequest('login', { method: 'POST', headers: { Authorization: `Basic ${pair}` } });
+  const answer = await sendRequest('login', { method: 'POST', headers: { Authorization: `Basic ${pair}` } });
+  const { warning = '' } = await answer.json();
   byId('password').value = '';
   if (!(await findUser())) throw new Error('the browser has not kept the login (allow cookies for this page)');
+  showError(warning);
   askForRefresh();
 }));
 byId('leave').addEventListener('click', eventHandler(logOut));

@@ -118,3 +118,15 @@ async fn a_browsers_copy_of_a_picture_is_confirmed_only_while_the_login_lasts() 
         [304, 200, 401]
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_short_password_gets_a_warning() {
+    let service = Service::start(0, &[]);
+    std::fs::write(service.path().join("short"), "x").unwrap();
+
+    for (file, is_short) in [("short", true), ("password", false)] {
+        let added = run_user(&service, &["--data", "data"], &["add", "ann", "--password-file", file]);
+        assert!(added.status.success());
+        assert_eq!(String::from_utf8_lossy(&added.stderr).contains("easy to guess"), is_short);
+    }
+}

@@ -116,3 +116,27 @@ fn the_switch_for_cheap_passwords_affects_only_the_password_of_the_tests() {
     let is_release = !cfg!(debug_assertions);
     assert_eq!(opens_without_switch("a password of tests"), [is_release, is_release]);
 }
+
+#[test]
+fn a_short_password_gets_a_warning_when_it_is_chosen() {
+    let world = World::new();
+    let alice = world.home("alice");
+    std::fs::write(world.path("short"), "x").unwrap();
+    let warns = |home: &str, line: &str, input: &str| {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let run = world.home(home).run(&words, input);
+        assert_eq!(run.code, 0, "{run:?}");
+        run.err.contains("warning: a password this short is easy to guess")
+    };
+
+    assert!(warns("alice", "register alice --password-file short", ""));
+    assert!(!warns("alice", "login alice --password-file short", ""));
+    assert!(!warns("bob", "register bob --password-file pw", ""));
+    assert!(warns("carol", "", "/register carol\n1234567\n"));
+    alice.ok(&["create-album", "trip"]);
+    assert!(warns("alice", "publish web --url http://127.0.0.1:0/ --password-file short", ""));
+
+    let gallery = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/page/assets/core/forms.js");
+    let gallery = std::fs::read_to_string(gallery).unwrap();
+    assert!(gallery.contains(&format!("ADVISED_PASSWORD_LENGTH = {};", messages::Secret::ADVISED_LENGTH)));
+}

@@ -12,9 +12,6 @@ use node::account::Account;
 use crate::account::{CENTRAL_WAIT, Session, home_owner, keep_confirmed_account, new_name};
 use commands_core::prelude::*;
 
-/// Shortest password that may be set, in characters.
-const PASSWORD_CHARS_MIN: usize = 1;
-
 /// Create an account and log in
 ///
 /// Asks twice for a new password, which is hidden while you type it. Scripts can use --password-file or --password-stdin
@@ -67,7 +64,7 @@ impl Register {
             Failure::new(Code::Usage, format!("{:?} cannot be a user name: {error}", self.user), hint)
         })?;
         let password = self.password;
-        if password.0.chars().count() < PASSWORD_CHARS_MIN {
+        if password.0.is_empty() {
             return Err(Failure::new(Code::Usage, "the password is empty", "type at least one character"));
         }
         // An account that the central has not confirmed comes from an earlier try.

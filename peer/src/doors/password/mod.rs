@@ -9,7 +9,7 @@ mod recovery_words;
 mod tty;
 
 use std::fs::File;
-use std::io::{BufRead as _, Read as _};
+use std::io::{BufRead as _, Read as _, Write as _};
 use std::path::Path;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -180,7 +180,7 @@ fn complete_task_from(task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorT
     }))
 }
 
-/// Reads a password, and normalises a new one. `question` is for the terminal.
+/// Reads a password. A new one is normalised, and gets a remark if it is short. `question` is for the terminal.
 fn read_password(
     from: &PasswordSource,
     question: &str,
@@ -192,7 +192,15 @@ fn read_password(
         PasswordSource::Stdin => read_input()?,
         PasswordSource::Terminal => ask_password(question, is_new)?,
     };
-    Ok(if is_new { normalize(password, from)? } else { password })
+    if !is_new {
+        return Ok(password);
+    }
+
+    let password = normalize(password, from)?;
+    if let Some(remark) = password.remark() {
+        let _ = writeln!(std::io::stderr(), "warning: {remark}");
+    }
+    Ok(password)
 }
 
 /// Reads the password of this machine's account. On a terminal it first shows `why` that is needed.
