@@ -932,6 +932,18 @@ class Play:
             if link and kind != ("tv" if link.get("is_tv") else "guest" if link.get("is_guest_link") else "visitor"):
                 self.note_error(f"the link {link_id} of a {kind} is stated as {link}")
 
+        guests_photos = [json.loads(fetch(f"{self.guest_link}api/image/{file}") or "{}").get("image", {}) for file in self.known]
+        photos_by_kind = {
+            "guest": guests_photos,
+            "tv": json.loads(fetch(f"{self.tv_address}photos"))["photos"],
+            "visitor": [item for own in self.links for item in Visit(own.address, own.password).items.values()],
+        }
+        for link_id in stated.keys() & self.entrances.keys():
+            kind = self.entrances[link_id][0]
+            given = {key for photo in photos_by_kind[kind] for key in photo} & {"name", "taken", "caption", "tags", "rating", "recipe"}
+            if unstated := given - set(stated[link_id]["gets"]):
+                self.note_error(f"a {kind} gets {sorted(unstated)}, which the audience does not state")
+
         for own in self.links:
             told = stated.get(own.id, {})
             if told.get("is_ending") or told.get("is_selection", False) != (own.selections != {"all"}):

@@ -36,6 +36,23 @@ test("a phone adds to an album with a link only after a yes @desktop", async ({ 
   for (const command of ["delete-album", "quit-album"]) await alice.attempt("--no-sync", "--yes", command, "camera 2");
 });
 
+test("a phone whose album others have come to see waits for a yes @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "viewer" } });
+  await album.run(alice, "--yes", "remove-user", "bob");
+  await album.run(alice, "--no-lan", "connect", "phone", "--label", "pixel");
+  expect((await album.run(alice, "undo")).audience_changes).toMatchObject([{ gained: { others: ["bob"] }, held: ["pixel"] }]);
+
+  await open(alice, "#/browsers");
+  const row = page.locator(".connection", { hasText: "pixel" });
+  await expect(row.locator(".problem")).toHaveText("Its files wait, as others see its album.");
+  await press(row, "Share anyway");
+  const question = page.getByRole("dialog", { name: "Share future photos too?" });
+  await expect(question).toContainText("bob");
+  await press(question, "Share anyway");
+  await expect(row.locator(".problem")).toHaveCount(0);
+  await alice.run("connections", "--end", "all");
+});
+
 test("a lower role ends a member's links, and the page says so @desktop", async ({ page, open, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: 1, members: { bob: "contributor" } });
   await album.run(bob, "guest-link");

@@ -39,6 +39,7 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await handOver();
   await expect(page.getByRole("button", { name: "Stay the owner" })).toBeVisible();
 
+  expect((await lake.run(owner, "chat")).lines.map((line) => line.heir)).toEqual([heir.name]);
   await expect(heirs.getByRole("main").getByText("has handed Lake and Rome over to you")).toBeVisible();
   await shot(heirs, "succession-note");
   await heirs.getByRole("button", { name: "Become the owner" }).click();
