@@ -1,6 +1,7 @@
 """Writes the samples at the end of docs/reference/json.md, from the replies that the tests of the contract have recorded.
 
-With --check it writes nothing, and fails if the page differs from those snapshots.
+With --check it writes nothing, and fails if the page differs from those snapshots. Either way it fails for a command of
+docs/reference/commands.md that has no sample, unless WITHOUT_REPLY lists it.
 """
 
 import argparse
@@ -11,15 +12,24 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/reference/json.md"
+COMMANDS_PAGE = ROOT / "docs/reference/commands.md"
+# One file for each command, by walk.rs.
 SNAPSHOTS = ROOT / "peer/tests/contract/goldens"
+# One file for each reply that the walk does not reach, by samples.rs.
+FURTHER_SNAPSHOTS = ROOT / "peer/tests/contract/samples"
+
+WITHOUT_REPLY = ["browse", "household run", "service open", "service run"]
 
 # All that follows this line is written here.
 MARK = "<!-- The rest is written by scripts/book/json_page.py. -->\n"
 
-INTRODUCTION = """
+INTRODUCTION = f"""
 ## A sample of each reply
 
 The tests record these replies. Each list is cut to its first entry. `…` and capitals such as `TIME` stand for values that vary.
+For `up` and `central`, the sample is the ready file.
+
+These commands have no reply in JSON: {", ".join(f"`{command}`" for command in WITHOUT_REPLY)}.
 """
 
 # A call, and the first object that it has printed. The snapshots indent it, so it ends with a brace in the first column.
@@ -34,7 +44,6 @@ MADE_UP_NAMES = {
     "copy-image": "copied",
     "gallery": "gallery",
     "guest-link": "guest link",
-    "household": "household",
     "join": "joined",
     "move-image": "moved",
     "name-faces": "name-person",
@@ -61,16 +70,28 @@ def made_up_reply(command: str) -> str:
     return rest.partition("\n## ")[0]
 
 
-def sample_of(snapshot: Path) -> str:
-    """Empty for a command that has no recorded reply in JSON, such as `man`."""
-    found = JSON_CALL.search(snapshot.read_text(encoding="utf-8"))
-    if found is not None:
-        call, reply = found["call"], found["reply"]
-    elif snapshot.stem in MADE_UP_NAMES:
-        call, reply = snapshot.stem, made_up_reply(snapshot.stem)
-    else:
-        return ""
+def recorded_replies() -> dict[str, str]:
+    """Each reply by its call, such as `tag beach a.bmp`."""
+    replies = {command: made_up_reply(command) for command in MADE_UP_NAMES}
+    for snapshot in [*SNAPSHOTS.glob("*.snap"), *FURTHER_SNAPSHOTS.glob("*.snap")]:
+        found = JSON_CALL.search(snapshot.read_text(encoding="utf-8"))
+        if found is not None:
+            replies[found["call"]] = found["reply"]
+    return replies
 
+
+def check_commands(calls: list[str]) -> None:
+    """Ends the script unless each command either has a sample or is listed as having no reply."""
+    commands = re.findall(r"^####? (.+)$", COMMANDS_PAGE.read_text(encoding="utf-8"), re.MULTILINE)
+    without_sample = {command for command in commands if not any(f"{call} ".startswith(f"{command} ") for call in calls)}
+
+    if missing := without_sample - set(WITHOUT_REPLY):
+        sys.exit(f"no sample of {sorted(missing)}: record one in peer/tests/contract/samples.rs, or add the command to WITHOUT_REPLY")
+    if needless := set(WITHOUT_REPLY) - without_sample:
+        sys.exit(f"WITHOUT_REPLY lists {sorted(needless)}, but each has a sample or is no command")
+
+
+def sample(call: str, reply: str) -> str:
     line = json.dumps(shortened(json.loads(reply)), ensure_ascii=False, separators=(",", ":"))
     return f"\n`calotype {call}`\n\n```json\n{line}\n```\n"
 
@@ -80,9 +101,12 @@ def main() -> None:
     parser.add_argument("--check", action="store_true", help="only compare the page with the snapshots")
     arguments = parser.parse_args()
 
+    replies = recorded_replies()
+    check_commands(list(replies))
+
     stored = PAGE.read_text(encoding="utf-8")
     written_by_hand, _, _ = stored.partition(MARK)
-    samples = "".join(sample_of(snapshot) for snapshot in sorted(SNAPSHOTS.glob("*.snap")))
+    samples = "".join(sample(call, replies[call]) for call in sorted(replies))
     page = written_by_hand + MARK + INTRODUCTION + samples
 
     if not arguments.check:
