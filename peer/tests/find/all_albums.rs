@@ -95,12 +95,12 @@ fn a_photo_is_sorted_and_selected_by_the_stars_of_all_its_albums() {
             "copy-image *.bmp --album trip --to best",
             "rate-image 1.bmp 5 --album best",
             "rate-image 2.bmp 4 --album best",
-            "rate-image 3.bmp 2 --album trip",
+            "enter-album trip",
+            "rate-image 3.bmp 2",
         ],
     );
     world.sync(&["alice", "bob"]);
     world.home("bob").ok(&["rate-image", "1.bmp", "1"]);
-    world.home("alice").ok(&["enter-album", "trip"]);
     world.sync(&["alice", "bob"]);
 
     // No album has the mean of 1.bmp, which is 3.
