@@ -661,7 +661,7 @@ class Play:
         if is_bob_away:
             self.bob("offline")
         changes = self.do("set-role", "bob", "viewer").get("audience_changes", [])
-        told = {link["id"] for change in changes for link in change["lost"]["links"]}
+        told = {link["link"] for change in changes for link in change["lost"]}
         if told != bobs:
             self.note_error(f"a lower role tells of the end of {told}, and not of {bobs}")
 

@@ -1,5 +1,5 @@
 // What the page says of who sees an album, and of what a change has come to, is what has happened.
-import { renameSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, newFolder, test } from "./harness/index.js";
@@ -36,11 +36,12 @@ test("a phone adds to an album with a link only after a yes @desktop", async ({ 
   for (const command of ["delete-album", "quit-album"]) await alice.attempt("--no-sync", "--yes", command, "camera 2");
 });
 
-test("a phone whose album others have come to see waits for a yes @desktop", async ({ page, open, alice, newAlbum }) => {
+test("a phone that was stored without consent waits for a yes @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1, members: { bob: "viewer" } });
-  await album.run(alice, "--yes", "remove-user", "bob");
-  await album.run(alice, "--no-lan", "connect", "phone", "--label", "pixel");
-  expect((await album.run(alice, "undo")).audience_changes).toMatchObject([{ gained: { others: ["bob"] }, held: ["pixel"] }]);
+  await album.run(alice, "--no-lan", "--yes", "connect", "phone", "--label", "pixel");
+  const record = join(alice.home, "gallery/record.json");
+  writeFileSync(`${record}.old`, readFileSync(record, "utf8").replaceAll('"is_agreed":true,', ""), { mode: 0o600 });
+  renameSync(`${record}.old`, record);
 
   await open(alice, "#/browsers");
   const row = page.locator(".connection", { hasText: "pixel" });

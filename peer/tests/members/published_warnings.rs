@@ -97,10 +97,10 @@ fn a_lower_role_names_the_links_that_end_and_a_higher_one_does_not_open_them() {
     // Bob's computer learns of both changes at once.
     assert_eq!(peers.pop().unwrap().end(), 0);
     let lowered = alice.json(&words("set-role bob viewer"));
-    let ending = lowered["audience_changes"][0]["lost"]["links"].as_array().unwrap();
+    let ending = lowered["audience_changes"][0]["lost"].as_array().unwrap();
     assert!(
         ending.len() == 2
-            && ending.iter().all(|link| links.contains(&link["id"]) && link["is_ending"] == true),
+            && ending.iter().all(|link| links.contains(&link["link"]) && link["is_ending"] == true),
         "{lowered}"
     );
 

@@ -37,7 +37,7 @@ pub use self::reply::{Form, PartlyDone, Reply, ReplyType, Show};
 pub use self::request::{Agreed, Request, SentRequest};
 pub use self::table::{AlbumInHints, Entry, Group, RequestEntry, Typed, TypedEntry, TypedProperties, Words};
 pub use self::table::{asks_as_typed, asks_in_album};
-pub use self::warnings::{StillShown, Warnings, WrongExtension};
+pub use self::warnings::{AudienceChange, Onlooker, StillShown, Warnings, WrongExtension};
 use crate::arguments::context::Layout;
 use crate::reveals::Reveals;
 use crate::selection::all_albums::ForPhotos;

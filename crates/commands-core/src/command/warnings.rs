@@ -1,6 +1,5 @@
 //! The warnings that the reply of any command may get. The registry looks for them before and after it runs a command.
 
-use crate::entrances::AudienceChange;
 use crate::prelude::*;
 use crate::selection::select::Tie;
 
@@ -79,6 +78,39 @@ impl StillShown {
             None => format!("{by}'s computer is on and has synced"),
         };
         format!("{by}'s link at {host} {shows} what was removed, until {until}\n")
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct AudienceChange {
+    pub album: String,
+    pub gained: Vec<Onlooker>,
+    pub lost: Vec<Onlooker>,
+}
+
+/// A member, or whoever has a link or a TV.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Onlooker {
+    /// The member, or the link's maker.
+    pub user: String,
+    /// As in `bob`, or `bob's guest link`.
+    pub text: String,
+    /// The link's id, and whether it had to end without its computer having confirmed that.
+    pub link: Option<String>,
+    pub is_ending: bool,
+}
+
+impl AudienceChange {
+    /// Whole lines about what is outstanding. The command's own page names the member or the link that it was about.
+    fn notes(&self) -> String {
+        let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
+        let line = |link: &Onlooker| {
+            format!(
+                "in {album}, {} has to end; it works until its computer hears of that\n",
+                clean(&link.text)
+            )
+        };
+        self.lost.iter().filter(|link| link.is_ending).map(line).collect()
     }
 }
 

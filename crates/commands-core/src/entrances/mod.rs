@@ -30,7 +30,7 @@ use data_encoding::HEXLOWER;
 use rand::RngCore as _;
 
 pub use self::audience::{AlbumAudience, GUESTS_GET, VISITORS_GET};
-pub use self::audience_change::{AudienceChange, AudiencesBefore};
+pub use self::audience_change::AudiencesBefore;
 pub use self::away::{AwayPass, ProxyWish, path_of_person};
 pub use self::certificate::Certificate;
 pub use self::connection::{ConnectionKind, DavConnection, Ending};

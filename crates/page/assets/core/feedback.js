@@ -133,10 +133,9 @@ export function withAudience(text, answer) {
   }
 
   const { still_shown: links = [], audience_changes: changes = [] } = /** @type {import("../../replies.js").Warnings} */ (answer);
-  const ending = changes.flatMap(({ lost }) => lost.links.filter((link) => link.is_ending));
-  const held = changes.flatMap(({ held: names }) => names.map((name) => t("The files of {name} wait, as others see its album now.", { name })));
-  const endingText = (/** @type {{by: string}} */ { by }) => t("The links of {who} have to end. They work until their computer hears of that.", { who: nameOf(by) });
-  text = [text, ...new Set([...links.map(stillShownText), ...ending.map(endingText), ...held])].join(" · ");
+  const ending = changes.flatMap(({ lost }) => lost.filter((link) => link.is_ending));
+  const endingText = (/** @type {{user: string}} */ { user }) => t("The links of {who} have to end. They work until their computer hears of that.", { who: nameOf(user) });
+  text = [text, ...new Set([...links.map(stillShownText), ...ending.map(endingText)])].join(" · ");
 
   if (!("replacement_seen_by" in answer)) return text;
   return `${text} · ${t("The album is public: the picture that replaces the edit goes out too.")}`;

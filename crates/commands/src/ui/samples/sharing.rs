@@ -2,8 +2,8 @@
 
 use super::{HASH, HOSTILE_TEXT};
 use crate::api::*;
-use commands_core::command::StillShown;
-use commands_core::entrances::{AlbumAudience, AudienceChange};
+use commands_core::command::{AudienceChange, Onlooker, StillShown};
+use commands_core::entrances::AlbumAudience;
 use commands_sharing::published::web_space::SendingResult;
 
 const AT: &str = "2026-11-21T08:30:00Z";
@@ -255,11 +255,10 @@ fn still_on_links() -> Reply {
     };
     let mut reply = Reply::new(removed);
     reply.warnings.still_shown = vec![elsewhere, here];
-    let link =
-        Publication { by: "bob".into(), is_guest_link: true, is_ending: true, ..Publication::default() };
-    let lost = AlbumAudience { others: Vec::new(), links: vec![link] };
+    let text = "bob's guest link".into();
+    let lost = vec![Onlooker { user: "bob".into(), text, link: Some("5d41402a".into()), is_ending: true }];
     reply.warnings.audience_changes =
-        vec![AudienceChange { album: HOSTILE_TEXT.into(), lost, ..AudienceChange::default() }];
+        vec![AudienceChange { album: HOSTILE_TEXT.into(), gained: Vec::new(), lost }];
     reply
 }
 

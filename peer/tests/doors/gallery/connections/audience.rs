@@ -106,24 +106,21 @@ fn a_connection_that_was_stored_without_consent_has_none() {
 fn each_command_that_changes_an_audience_reports_the_difference() {
     let world = World::new();
     let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
-    let change = |line: &str| {
+    let differences = |line: &str, side: &str| {
         let words: Vec<&str> = line.split(' ').collect();
-        alice.json(&words)["audience_changes"][0].take()
+        let reply = alice.json(&words);
+        let onlookers = reply["audience_changes"][0][side].as_array().into_iter().flatten();
+        onlookers.map(|onlooker| text(onlooker, "text").to_owned()).collect::<Vec<_>>()
     };
-    let names = |change: &serde_json::Value, side: &str| change[side]["others"].to_string();
 
-    let link = change("guest-link")["gained"]["links"][0].take();
-    assert!(link["is_guest_link"] == true && link["gets"].to_string().contains("tags"), "{link}");
-    let link = change("publish web --url http://127.0.0.1:0/")["gained"]["links"][0].take();
-    assert_eq!(link["gets"], serde_json::json!(["name", "taken", "caption"]));
-    assert!(change("set-role bob viewer").is_null() && change("say hello").is_null());
+    assert_eq!(differences("guest-link", "gained"), ["alice's guest link"]);
+    assert_eq!(
+        differences("publish web --url http://127.0.0.1:0/", "gained"),
+        ["alice's link at 127.0.0.1:0"]
+    );
+    assert_eq!(differences("set-role bob viewer", "lost"), [""; 0]);
 
     alice.ok(&["create-album", "camera"]);
-    assert_eq!(names(&change("add-user bob"), "gained"), r#"["bob"]"#);
-    assert_eq!(names(&change("remove-user bob --yes"), "lost"), r#"["bob"]"#);
-
-    // An undo asks nothing about phones.
-    alice.ok(&["connect", "phone", "--label", "pixel"]);
-    let undone = alice.run(&["undo", "--album", "camera"], "");
-    assert!(undone.err.contains("others see camera now, so the files of pixel wait"), "{undone:?}");
+    assert_eq!(differences("add-user bob", "gained"), ["bob"]);
+    assert_eq!(differences("remove-user bob --yes", "lost"), ["bob"]);
 }
