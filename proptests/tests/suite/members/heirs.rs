@@ -326,6 +326,11 @@ impl Line {
         let left_out = without.into_iter().collect();
         for statement in self.world.engine(at).founding_members(old_copy, successor, &left_out, time) {
             self.state(at, id, &statement);
+
+            // The command may be killed between two statements.
+            if without.is_some_and(|user| self.world.album(at, id).may(&user, Role::Viewer)) {
+                return Err("OUT: the successor has the member whom the heir has left out".to_owned());
+            }
         }
 
         let (place, inherited) = (self.albums.len(), self.world.album(at, id).roles());

@@ -143,10 +143,6 @@ impl Line {
         let place = self.albums.len() - 1;
         let (founded, old) = (&self.albums[place], &self.albums[place - 1]);
 
-        require(founded.without.is_none_or(|user| !founded.inherited.contains_key(&user)), || {
-            "OUT: the successor has the member whom the heir has left out".to_owned()
-        })?;
-
         for at in
             (BOB..=EVE).filter(|at| ![Some(founded.owner), founded.without].contains(&Some(self.user(*at))))
         {
