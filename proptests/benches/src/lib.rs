@@ -1,84 +1,87 @@
-//! Compares the album's CRDT with other libraries, at the same size and with the same texts (docs/internals/performance.md). Each library
-//! builds its own states from the same facts.
+//! Compares the album's CRDT with other libraries (docs/internals/performance.md). Each library is a [`Replica`], and one
+//! [`Scenario`] plays the same story with each, so that none is measured in another way than the rest.
 
 pub mod ours;
+mod scenario;
 pub mod theirs;
+mod timing;
 
-use std::time::Duration;
+use std::ops::Range;
 
 use crdt::fact::{Fact, Image, Preview, Shape};
 use crdt::id::BlobHash;
 
+pub use scenario::{Scenario, Subject, full_replica};
+pub use timing::Figure;
+
 /// How many facts a full state has.
 pub const FACTS: usize = 100_000;
-/// For joins: how many of these facts the other side does not have. It has the same number of facts that are unknown here.
+/// For merges: how many of these facts the other side does not have. It has the same number of facts that are unknown here.
 pub const FACTS_APART: usize = 1_000;
 /// Length of a fact's text, in bytes.
 pub const FACT_BYTES: usize = 250;
 /// How many people write facts.
-pub const ACTORS: usize = 8;
-/// How many facts are added later, one at a time.
-pub(crate) const ADDS: usize = 200;
+pub const WRITERS: usize = 8;
 
-/// The measurements, each with an explanation, in the order of the table.
-pub const ROWS: [(&str, &str); 15] = [
-    (
-        "join, in memory",
-        "both states in memory, 99 % common, 1 % known to one side only; a copy that a call consumes is not counted",
-    ),
-    (
-        "join, from the wire",
-        "the same from the bytes that travel: the ops or changes that are missing; crdts has only whole states (JSON)",
-    ),
-    (
-        "equality",
-        "of two equal states, each built from the bytes of its ops: crdts `==`, digests, heads, version vectors",
-    ),
-    ("one remote add", "bytes of one op decoded and applied to a full state, no signature checked"),
-    ("one remote add as a state", "crdts: a state that holds one more (JSON, decoded and merged)"),
-    ("one remote add with digest", "as above, and the digest of the whole album after each"),
-    ("one remote add with signature", "as above without digest, and Ed25519 verified"),
-    (
-        "one remote add, reading it",
-        "the first part of it: bytes to an op with its JSON read and, here, its hashes compared",
-    ),
-    (
-        "one remote add, applying it",
-        "the second part: what was read into the state, here with its rights, its indices and its place in the digest",
-    ),
-    (
-        "load",
-        "stored bytes to a state that has answered its size and one look-up: JSON, snapshot, here a checkpoint with its \
-         checksum; not in it: that the store's index names the same ops (`measure` of the store)",
-    ),
-    (
-        "load from the ops",
-        "the same without a checkpoint: the rows of the store, each read, hashed and judged",
-    ),
-    ("making the checkpoint", "of the full state, its digest known"),
-    ("first digest after load", "of the album loaded from its checkpoint"),
-    ("all entries by name", "each with what it says, as the program lists them"),
-    ("an entry by its name", "of a full state"),
-];
+/// What one replica sends to the others, as bytes.
+pub type Message = Vec<u8>;
 
-/// A library that is measured.
-pub trait Subject {
+/// A replica of a set of entries. Writers are numbered below [`WRITERS`].
+pub trait Replica: Sized {
     /// The title of its column.
-    fn name(&self) -> &'static str;
-    /// Runs all measurements once. Returns each as its place in [`ROWS`] and the time of one operation.
-    fn round(&mut self) -> Vec<(usize, Duration)>;
+    fn name() -> String;
+    /// One without entries.
+    fn empty() -> Self;
+    /// Adds entries in one change, and returns what the others need.
+    fn add(&mut self, writer: usize, entries: &[Entry]) -> Vec<Message>;
+    /// Removes an entry that this writer has added, and returns what the others need.
+    fn remove(&mut self, writer: usize, entry: &Entry) -> Vec<Message>;
+    /// Applies the changes of another replica.
+    fn receive(&mut self, messages: &[Message]);
+    /// Takes over all that another replica in memory has.
+    fn merge(&mut self, other: &mut Self);
+    /// Whether both have the same state.
+    fn equals(&mut self, other: &mut Self) -> bool;
+    /// Whether it has an entry.
+    fn contains(&self, entry: &Entry) -> bool;
+    /// The form in which it loads most quickly.
+    fn store(&mut self) -> Vec<u8>;
+    /// Reads that form.
+    fn load(stored: Vec<u8>) -> Self;
+    /// The bytes that a computer keeps, if they are more than those of [`Replica::store`].
+    fn kept_beside(_history: &[Message]) -> usize {
+        0
+    }
+    /// Measures what only this library does.
+    fn own_figures(_scenario: &Scenario<Self>) -> Vec<(&'static str, Figure)> {
+        Vec::new()
+    }
 }
 
-/// The text of fact number `n`. It is an image with a preview, as the program writes it, and [`FACT_BYTES`] long.
-pub fn fact_text(n: usize) -> String {
-    let unpadded_bytes = padded_fact(n, 0).to_text().len();
-    padded_fact(n, FACT_BYTES - unpadded_bytes).to_text()
+/// One image with a preview, in the form that each library takes. It is made before any clock starts.
+pub struct Entry {
+    fact: Fact,
+    name: String,
+    /// The fact as the program writes it, [`FACT_BYTES`] long.
+    text: String,
+    /// A hash of the text, for the libraries that have maps instead of sets.
+    key: String,
 }
 
-/// The fact whose text is [`fact_text`].
-pub(crate) fn image_fact(n: usize) -> Fact {
-    let unpadded_bytes = padded_fact(n, 0).to_text().len();
-    padded_fact(n, FACT_BYTES - unpadded_bytes)
+/// The entries with these numbers.
+pub fn entries(numbers: Range<usize>) -> Vec<Entry> {
+    let entry = |n: usize| {
+        let padding = FACT_BYTES - padded_fact(n, 0).to_text().len();
+        let fact = padded_fact(n, padding);
+        let text = fact.to_text();
+        let key = blake3::hash(text.as_bytes()).to_hex()[..32].to_owned();
+        Entry { fact, name: padded_name(n, padding), text, key }
+    };
+    numbers.map(entry).collect()
+}
+
+fn padded_name(n: usize, padding: usize) -> String {
+    format!("{n:06}{}", "x".repeat(padding))
 }
 
 fn padded_fact(n: usize, padding: usize) -> Fact {
@@ -88,7 +91,7 @@ fn padded_fact(n: usize, padding: usize) -> Fact {
         BlobHash(*hasher.finalize().as_bytes())
     };
     Fact::Image(Image {
-        name: format!("{n:06}{}", "x".repeat(padding)),
+        name: padded_name(n, padding),
         hash: hash(0),
         size: 2_000_000,
         at: 1_700_000_000_000,
@@ -98,18 +101,4 @@ fn padded_fact(n: usize, padding: usize) -> Fact {
         preview: Some(Preview { hash: hash(1), size: 30_000 }),
         version: None,
     })
-}
-
-/// Measures the CPU time of some work. Its result is returned, so that the time to drop it does not count. All libraries work on
-/// the calling thread, so this covers all their work, and other programs on the machine disturb it far less than they disturb a
-/// wall clock.
-pub fn measure_time<T>(work: impl FnOnce() -> T) -> (T, Duration) {
-    let start = cpu_time();
-    let result = std::hint::black_box(work());
-    (result, cpu_time().saturating_sub(start))
-}
-
-fn cpu_time() -> Duration {
-    let now = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
-    Duration::new(now.tv_sec as u64, now.tv_nsec as u32)
 }

@@ -1,75 +1,45 @@
-//! Measures all libraries in turn, in several rounds, and prints a Markdown table of the medians and their ratios to crdts:
-//! `scripts/bench/bench_crdt.sh`. Memory is measured by another program, `heap`, as counting it would cost time here.
+//! Measures all libraries in turn, in several rounds, and prints a Markdown table of the best rounds: `scripts/bench/bench_crdt.sh`.
+//! Memory is measured by another program, `heap`, as counting it would cost time here.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use benches::ours::Ours;
 use benches::theirs::{Automerge, Crdts, Loro};
-use benches::{ACTORS, FACT_BYTES, FACTS, FACTS_APART, ROWS, Subject};
+use benches::{Figure, Scenario, Subject};
 
 fn main() {
     let rounds: usize = std::env::args().nth(1).map_or(5, |n| n.parse().expect("a number of rounds"));
-    let mut subjects: Vec<Box<dyn Subject>> =
-        vec![Box::new(Crdts::new()), Box::new(Ours::new(1)), Box::new(Ours::new(250))];
-    // `benches ROUNDS short` leaves out the last two, which takes a third of the time.
+    let mut subjects: Vec<Box<dyn Subject>> = vec![Box::new(Scenario::<Ours<1>>::prepare())];
+    // `benches ROUNDS ours` is for profiles.
     if std::env::args().nth(2).is_none() {
-        subjects.push(Box::new(Automerge::new()));
-        subjects.push(Box::new(Loro::new()));
+        subjects.push(Box::new(Scenario::<Ours<250>>::prepare()));
+        subjects.push(Box::new(Scenario::<Crdts>::prepare()));
+        subjects.push(Box::new(Scenario::<Automerge>::prepare()));
+        subjects.push(Box::new(Scenario::<Loro>::prepare()));
     }
-    let mut times: BTreeMap<(usize, usize), Vec<Duration>> = BTreeMap::new();
-    for round in 0..=rounds {
-        for (column, subject) in subjects.iter_mut().enumerate() {
-            for (row, time) in subject.round() {
-                // The first round is only to warm up.
-                if round > 0 {
-                    times.entry((row, column)).or_default().push(time);
+
+    let mut rows: Vec<&str> = Vec::new();
+    let mut figures: BTreeMap<(&str, usize), Vec<Figure>> = BTreeMap::new();
+    for _ in 0..rounds {
+        for (column, subject) in subjects.iter().enumerate() {
+            for (row, figure) in subject.round() {
+                if !rows.contains(&row) {
+                    rows.push(row);
                 }
+                figures.entry((row, column)).or_default().push(figure);
             }
         }
     }
-    println!(
-        "{FACTS} facts of {FACT_BYTES} B by {ACTORS} writers, {FACTS_APART} apart on either side of a join;"
-    );
-    println!(
-        "medians of the CPU time of {rounds} rounds in turn; in brackets how many times faster than crdts in the same row.\n"
-    );
-    let names: Vec<&str> = subjects.iter().map(|subject| subject.name()).collect();
-    println!("| figure | {} |", names.join(" | "));
+
+    let names: Vec<String> = subjects.iter().map(|subject| subject.name()).collect();
+    println!("| what is measured | {} |", names.join(" | "));
     println!("|---|{}", "---|".repeat(names.len()));
-    for (row, (row_name, _)) in ROWS.iter().enumerate() {
-        let median = |column| {
-            let mut all = times.get(&(row, column)).cloned().unwrap_or_default();
-            all.sort_unstable();
-            all.get(all.len() / 2).copied()
+    for row in rows {
+        // In some rounds Loro's single changes take twenty times as long, so the median of the rounds would be a matter of luck.
+        let cell = |column| match figures.get(&(row, column)).and_then(|all| all.iter().min()) {
+            Some(best) => best.to_string(),
+            None => "–".to_owned(),
         };
-        // The ratio to crdts, in the rows that it has.
-        let crdts_time = median(0);
-        let cells = (0..subjects.len()).map(|column| match (median(column), crdts_time) {
-            (Some(time), Some(crdts_time)) if column > 0 => {
-                format!("{} ({})", format_time(time), format_ratio(crdts_time, time))
-            }
-            (Some(time), _) => format_time(time),
-            (None, _) => "–".to_owned(),
-        });
-        println!("| {row_name} | {} |", cells.collect::<Vec<_>>().join(" | "));
+        println!("| {row} | {} |", (0..names.len()).map(cell).collect::<Vec<_>>().join(" | "));
     }
-    println!();
-    for (row_name, explanation) in ROWS {
-        println!("- {row_name}: {explanation}.");
-    }
-}
-
-fn format_time(time: Duration) -> String {
-    let ns = time.as_nanos() as f64;
-    match ns {
-        ..1e3 => format!("{ns:.0} ns"),
-        ..1e6 => format!("{:.1} µs", ns / 1e3),
-        _ => format!("{:.1} ms", ns / 1e6),
-    }
-}
-
-fn format_ratio(crdts_time: Duration, time: Duration) -> String {
-    let times = crdts_time.as_secs_f64() / time.as_secs_f64().max(1e-9);
-    if times < 100.0 { format!("{times:.2}") } else { format!("{times:.0}") }
 }
