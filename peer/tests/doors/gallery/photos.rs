@@ -146,7 +146,7 @@ impl Library {
                     ])
                 });
                 let found = tiles.get(&photo).map(|tile| json!([tile["turn"], tile["taken"], tile["stars"]]));
-                assert_eq!(found, expected, "{when}: photo {photo} in {list:?}");
+                assert_eq!(found, expected, "{when}: photo {photo} in {list:?}: {:?}", tiles.get(&photo));
 
                 if let Some(tile) = tiles.get(&photo).filter(|_| list.is_none()) {
                     assert_eq!(self.positions(&tile["album_ids"]), self.model.holders(None, photo), "{when}");
@@ -303,7 +303,8 @@ impl Library {
     fn albums_with_other_count(&self, browser: &Browser<'_>) -> Vec<usize> {
         let differs = |album: &usize| {
             let count = (0..PHOTO_COUNT).filter_map(|photo| self.model.shown(Some(*album), photo)).count();
-            browser.get(&format!("{}api/months", self.place(Some(*album)))).json()["total"] != count
+            let months = browser.get(&format!("{}api/months", self.place(Some(*album)))).json();
+            months["total"].as_u64().unwrap_or_else(|| panic!("no count: {months}")) != count as u64
         };
         (0..ALBUMS.len()).filter(differs).collect()
     }
@@ -322,6 +323,7 @@ impl Library {
         let database_before = std::fs::read(&database).unwrap();
         let answer = gallery.enter().command_in(ALL, "remove", json!({}), Some(&self.images(photos)));
         assert_eq!(items(&answer["albums"]).len(), ALBUMS.len(), "{answer}");
+        assert_eq!((&answer["done"], &answer["failed"]), (&json!(photos.len()), &json!([])));
         drop(gallery);
 
         assert!(std::fs::read(&database).unwrap() == database_before, "the log was copied into the database");
