@@ -6,14 +6,12 @@ use std::sync::Arc;
 
 use crdt::note::Field;
 use crdt::{DatedFile, ImageView};
-use filters::edit::Edit;
 use node::find::photo::Photo;
 use node::find::{Scope, scope};
 use node::images::view::HoldingAlbum;
 use node::stacks::{self, ShownVersion};
 use node::timeline::{self, Timeline};
 
-use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::placed_entries;
@@ -74,29 +72,8 @@ pub fn own_entry(node: &Snapshot, albums: &[&Album], file: &BlobHash) -> Option<
     entries.sort_by_key(|(at, _)| stacks::current(node, albums[*at]).is_beneath(file));
 
     let holders = entries.iter().map(|(at, _)| albums[*at]);
-    let position = best_covering(node, holders, file).unwrap_or(0);
+    let position = stacks::best_covering(node, holders, file).unwrap_or(0);
     Some(entries.swap_remove(position))
-}
-
-/// The position of the first album whose picture of a photo has the boxes of all. If none has, it is the first that has any.
-fn best_covering<'a>(
-    node: &Snapshot,
-    albums: impl Iterator<Item = &'a Album>,
-    photo: &BlobHash,
-) -> Option<usize> {
-    let mut covering = Vec::new();
-    for (position, album) in albums.enumerate().filter(|(_, album)| album.has_notes_in(Field::Top)) {
-        let shown = stacks::current(node, album).shown_version(album, photo);
-        let Some(version) = shown.filter(|version| version.has_box) else { continue };
-
-        let picture = BlobHash::from_hex(&version.hash).filter(|_| !version.undecided);
-        covering
-            .push((position, picture.and_then(|picture| Edits::of(album).value_of_file(*photo, picture))));
-    }
-
-    let edits: Option<Vec<Edit>> = covering.iter().map(|(_, edit)| edit.clone()).collect();
-    let best = edits.and_then(|edits| Edit::first_with_all_boxes(&edits)).unwrap_or(0);
-    covering.get(best).map(|(position, _)| *position)
 }
 
 /// The albums that a label meant when a command began. Another album may be entered while it runs.

@@ -28,7 +28,7 @@ pub(crate) use self::pairs::may_be_one_shot;
 pub use self::pairs::{is_raw, stem};
 use self::parted::Parted;
 pub use self::people::PhotoPeople;
-pub use self::shown::ShownVersion;
+pub use self::shown::{ShownVersion, best_covering};
 use crate::run::Snapshot;
 
 /// What a file is in its stack.

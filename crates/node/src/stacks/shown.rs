@@ -13,6 +13,7 @@ use filters::edit::{Edit, has_hide};
 use serde::{Deserialize, Serialize};
 
 use super::{Part, StackPlace, Stacks};
+use crate::run::Snapshot;
 
 /// Stands for the picture of an undecided photo. No file has this hash, so a view that asks for it gets nothing.
 const NO_PICTURE: BlobHash = BlobHash([0; 32]);
@@ -105,13 +106,7 @@ impl Stacks {
             return rivals.pop().flatten().map(|version| (version, true));
         }
 
-        let edit_of = |rival: &Option<ImageView>| {
-            let (size, recipe) =
-                rival.as_ref().map(|view| trace_back(album, &view.image)).unwrap_or_default();
-            // Without a size, boxes are compared by their texts.
-            Edit::read(size, &recipe).or_else(|| Edit::read((1, 1), &recipe))
-        };
-        let edits: Option<Vec<Edit>> = rivals.iter().map(edit_of).collect();
+        let edits: Option<Vec<Edit>> = rivals.iter().map(|rival| edit_of(album, rival.as_ref())).collect();
 
         match edits.and_then(|edits| Edit::first_with_all_boxes(&edits)) {
             Some(position) => rivals.swap_remove(position).map(|version| (version, true)),
@@ -124,6 +119,33 @@ impl Stacks {
         let place = self.place(file)?;
         Some(StackPlace { shows: self.shown_version(album, &self.top_above(file).unwrap_or(*file)), ..place })
     }
+}
+
+/// The position of the first album whose picture of a photo has the boxes of all. If none has, it is the first that has any.
+pub fn best_covering<'a>(
+    node: &Snapshot,
+    albums: impl Iterator<Item = &'a Album>,
+    photo: &BlobHash,
+) -> Option<usize> {
+    let (mut positions, mut edits) = (Vec::new(), Vec::new());
+    for (position, album) in albums.enumerate().filter(|(_, album)| album.has_notes_in(Field::Top)) {
+        let stacks = super::current(node, album);
+        if stacks.shown_version(album, photo).is_some_and(|version| version.has_box) {
+            positions.push(position);
+            edits.push(edit_of(album, stacks.shown(album, photo).as_ref()));
+        }
+    }
+
+    let edits: Option<Vec<Edit>> = edits.into_iter().collect();
+    let best = edits.and_then(|edits| Edit::first_with_all_boxes(&edits)).unwrap_or(0);
+    positions.get(best).copied()
+}
+
+/// `None` stands for the original.
+fn edit_of(album: &Album, version: Option<&ImageView>) -> Option<Edit> {
+    let (size, recipe) = version.map(|view| trace_back(album, &view.image)).unwrap_or_default();
+    // Without a size, boxes are compared by their texts.
+    Edit::read(size, &recipe).or_else(|| Edit::read((1, 1), &recipe))
 }
 
 /// The size of the file that a version goes back to, and all steps from there.
