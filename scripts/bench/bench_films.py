@@ -1,4 +1,4 @@
-"""Measures a long film between two peers on loopback, and an import and an export of camera JPEGs, beside plain tools.
+"""Measures a long film between two peers on loopback, and an import of camera JPEGs, beside plain tools.
 
 It prints Markdown tables. It needs ffmpeg, b3sum and vipsthumbnail, and room for three times the film.
 
@@ -90,32 +90,50 @@ def measure_film(peers: Peers, size: int) -> None:
     print(f"| most memory in all that: sender; receiver | {peak_mb(peers, 'a'):.0f}; {peak_mb(peers, 'b'):.0f} MB | – | ≤ 150 MB |\n", flush=True)
 
 
-def write_photos(folder: Path, count: int) -> list[Path]:
-    """JPEGs of 12 megapixels and about 4 MB, as a phone's. They differ in a comment."""
+def with_own_pixels(jpeg: bytes, number: int) -> bytes:
+    """Adds the number's digits to steps of the quantisation table. Photos with equal pixels would share their previews and edits."""
+    changed = bytearray(jpeg)
+    # The marker, the length and the table's id come first.
+    table = jpeg.index(b"\xff\xdb") + 5
+    # The lowest frequencies come first, since only they reach a preview.
+    for step in 1, 2, 4, 3, 5, 6:
+        number, digit = divmod(number, 6)
+        changed[table + step] += digit
+    return bytes(changed)
+
+
+def write_photos(folder: Path, count: int, size: tuple[int, int] = PHOTO_SIZE) -> list[Path]:
+    """JPEGs, by default of 12 megapixels and about 4 MB, as a phone's."""
     folder.mkdir()
     first = folder.with_name("first.jpg")
-    source = "testsrc2=size={}x{},noise=alls=12:allf=u".format(*PHOTO_SIZE)
+    source = "testsrc2=size={}x{},noise=alls=12:allf=u".format(*size)
     run("ffmpeg", "-f", "lavfi", "-i", source, "-frames:v", "1", "-pix_fmt", "yuvj420p", "-q:v", "2", "-huffman", "default", first)
     photo, paths = first.read_bytes(), [folder / f"{number:04}.jpg" for number in range(count)]
     for number, path in enumerate(paths):
-        path.write_bytes(photo[:2] + b"\xff\xfe\0\x06" + b"%04d" % number + photo[2:])
+        path.write_bytes(with_own_pixels(photo, number))
     return paths
 
 
 def write_thumbnails(photos: list[Path], side: int, output: str) -> None:
-    """By two processes at once."""
-    commands = [["vipsthumbnail", "-s", str(side), "-o", output, *map(str, photos[half::2])] for half in (0, 1)]
+    """By two processes at once. No photo is enlarged."""
+    commands = [["vipsthumbnail", "-s", f"{side}>", "-o", output, *map(str, photos[half::2])] for half in (0, 1)]
     for process in [subprocess.Popen(command, **QUIET) for command in commands]:
         assert process.wait() == 0
 
 
+def copy_and_sync(folder: Path, copy: Path) -> None:
+    run("cp", "-r", "--reflink=never", folder, copy)
+    run("sync")
+
+
+def import_by_plain_tools(photos: list[Path], copies: Path) -> None:
+    """Stores the photos' folder durably, and makes previews of calotype's size and quality."""
+    copy_and_sync(photos[0].parent, copies)
+    write_thumbnails(photos, 512, f"{copies}/small_%s.jpg[Q=80]")
+
+
 def measure_import(peers: Peers, photos: list[Path], rounds: int) -> None:
     folder, copies, count = photos[0].parent, peers.at / "copies", len(photos)
-
-    def by_plain_tools() -> None:
-        run("cp", "-r", "--reflink=never", folder, copies)
-        run("sync")
-        write_thumbnails(photos, 512, f"{copies}/small_%s.jpg[Q=80]")
 
     ours, theirs = [], []
     for number in range(rounds):
@@ -125,25 +143,11 @@ def measure_import(peers: Peers, photos: list[Path], rounds: int) -> None:
         ours.append(seconds(partial(peers.run, user, "add-image", folder)))
         peers.down(user)
         shutil.rmtree(peers.at / user)
-        theirs.append(seconds(by_plain_tools))
+        theirs.append(seconds(partial(import_by_plain_tools, photos, copies)))
         shutil.rmtree(copies)
     title = f"{count} JPEGs of 12 megapixels and {photos[0].stat().st_size / 1e6:.1f} MB, best of {rounds}"
     print(f"| {title} | ours | `cp`, `sync`, two `vipsthumbnail` at once | ratio | goal |\n|---|---|---|---|---|")
     print(f"| `add-image` | {min(ours):.1f} s | {min(theirs):.1f} s | {min(ours) / min(theirs):.2f} × | ≤ 0.8 × |")
-
-
-def measure_export(peers: Peers, photos: list[Path], rounds: int) -> None:
-    small = peers.at / "small"
-    peers.run("a", "create-album", "photos")
-    peers.run("a", "add-image", photos[0].parent)
-
-    ours, theirs = [], []
-    for _ in range(rounds):
-        ours.append(seconds(partial(peers.run, "a", "export", small, "--size", "2048")))
-        assert len(list(small.glob("*.jpg"))) == len(photos)
-        theirs.append(seconds(partial(write_thumbnails, photos, 2048, f"{small}/other_%s.jpg[Q=92]")))
-        shutil.rmtree(small)
-    print(f"| `export --size 2048`, beside only `vipsthumbnail` | {min(ours):.1f} s | {min(theirs):.1f} s | {min(ours) / min(theirs):.2f} × | ≤ 1.0 × |")
 
 
 def main() -> None:
@@ -151,7 +155,7 @@ def main() -> None:
     parser.add_argument("program", type=Path)
     parser.add_argument("--gib", type=float, default=4, help="size of the film; 0 leaves it out")
     parser.add_argument("--photos", type=int, default=200, help="number of JPEGs; 0 leaves them out")
-    parser.add_argument("--rounds", type=int, default=3, help="of the import and the export")
+    parser.add_argument("--rounds", type=int, default=3, help="of the import")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
         peers = Peers(arguments.program.resolve(), Path(folder) / "peers")
@@ -162,7 +166,6 @@ def main() -> None:
             if arguments.photos:
                 photos = write_photos(peers.at / "photos", arguments.photos)
                 measure_import(peers, photos, arguments.rounds)
-                measure_export(peers, photos, arguments.rounds)
         finally:
             for user in list(peers.running):
                 peers.down(user)

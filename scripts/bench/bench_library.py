@@ -25,7 +25,6 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from bench_films import run, seconds
 from loopback import Peers
@@ -70,10 +69,6 @@ def write_copies(sources: list[Path], folder: Path, count: int) -> list[Path]:
     return copies
 
 
-def ask(peers: Peers, *words: str | Path) -> dict[str, Any]:
-    return dict(json.loads(peers.run("a", "--json", *words, stdout=subprocess.PIPE).stdout))
-
-
 def measure_apply(peers: Peers, heics: list[Path], options: argparse.Namespace) -> Row:
     """The two programs take turns. Each file counts with its best times, and the worst file is the result."""
     result = peers.at / "result.jpg"
@@ -106,7 +101,7 @@ def measure_import(peers: Peers, heics: list[Path], options: argparse.Namespace)
     peers.run("a", "create-album", "heics")
     other = seconds(make_all_thumbnails)
     own = seconds(lambda: peers.run("a", "--album", "heics", "add-image", peers.at / "heics"))
-    assert len(ask(peers, "--album", "heics", "get-images")["images"]) == len(copies)
+    assert len(peers.ask("a", "--album", "heics", "get-images")["images"]) == len(copies)
     measured = f"{own:.1f} s; {cores} `vipsthumbnail --size {PREVIEW_SIDE}` at once {other:.1f} s"
     return Row(f"`add-image` of {len(copies)} HEICs", measured, own / other, 0.7, "×")
 
@@ -144,14 +139,14 @@ def measure_phone(peers: Peers, heics: list[Path], options: argparse.Namespace) 
     folder = peers.at / "camera"
     copies = write_copies(phone_jpegs(peers, heics), folder, options.jpegs)
     megabytes = sum(copy.stat().st_size for copy in copies) / len(copies) / 1e6
-    connection = ask(peers, "connect", "phone")
+    connection = peers.ask("a", "connect", "phone")
     password = subprocess.check_output(["rclone", "obscure", connection["password"]], text=True).strip()
     server = ["--webdav-url", connection["dav"], "--webdav-user", connection["user"], f"--webdav-pass={password}"]
 
     upload = seconds(lambda: run("rclone", "copy", folder, ":webdav:camera", "--webdav-vendor=rclone", *server))
     uploaded_at = time.monotonic()
     while True:
-        state = ask(peers, "connections")["connections"][0]
+        state = peers.ask("a", "connections")["connections"][0]
         assert not state["warnings"] and not state["kept"], state
         if state["received"] == len(copies) and not state["waiting"]:
             break
@@ -171,7 +166,7 @@ def measure_search(peers: Peers, _heics: list[Path], options: argparse.Namespace
     importing = seconds(lambda: peers.run("a", "--album", "years", "add-image", peers.at / "years"))
 
     begun = time.monotonic()
-    found = ask(peers, "--album", "years", "search", "IMG_000042")
+    found = peers.ask("a", "--album", "years", "search", "IMG_000042")
     searching = time.monotonic() - begun
     assert "IMG_000042" in json.dumps(found["images"]), found
     return Row(f"the first search after importing {options.searched:,}", f"the import {importing:.0f} s", searching, 1, "s")

@@ -55,7 +55,7 @@ def wait_until(condition: Callable[[], bool]) -> None:
     deadline = time.monotonic() + DEADLINE_SECONDS
     while not condition():
         assert time.monotonic() < deadline, "the service takes too long"
-        time.sleep(0.1)
+        time.sleep(0.03)
 
 
 def make_pictures(size: str) -> list[bytes]:
@@ -76,13 +76,14 @@ def processor_seconds_of_children() -> float:
     return times.children_user + times.children_system
 
 
-def measure(program: str, workers: list[list[str]], recipe: str, pictures: list[bytes]) -> Run:
-    """Starts a service with these workers, and measures from the first upload to the last result."""
+def measure(program: str, workers: list[list[str]], recipe: str, pictures: list[bytes], database: str | None = None) -> Run:
+    """Starts a service with these workers, and measures from the first upload to the last result. `database` is a URL of PostgreSQL."""
     processor_before = processor_seconds_of_children()
 
     with tempfile.TemporaryDirectory() as folder, ExitStack() as processes:
         ready = Path(folder, "ready")
-        start(processes, program, "serve", "--http", "127.0.0.1:0", "--workers", "0", "--data", f"{folder}/data", "--ready-file", str(ready))
+        storage = ["--database", database] if database else ["--data", f"{folder}/data"]
+        start(processes, program, "serve", "--http", "127.0.0.1:0", "--workers", "0", *storage, "--ready-file", str(ready))
         wait_until(ready.exists)
         client = Client(json.loads(ready.read_text())["http"])
 

@@ -1,5 +1,6 @@
 """Peers on loopback for benchmarks: users of one central, each with a home of their own. `a` owns the album `trip`."""
 
+import json
 import os
 import subprocess
 import sys
@@ -8,7 +9,7 @@ from typing import Any
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "lib"))
 
-from driver import KEEP_TO_ITSELF, Driver, stop
+from driver import KEEP_TO_ITSELF, Driver, Failed, stop
 from syncthing import until
 
 QUIET: dict[str, Any] = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
@@ -31,6 +32,13 @@ class Peers:
 
     def run(self, user: str, *words: str | Path, **streams: object) -> subprocess.CompletedProcess[bytes]:
         return self.driver(user, *words).run(check=True, **{**QUIET, **streams})
+
+    def ask(self, user: str, *words: str | Path) -> dict[str, Any]:
+        """Runs a command that has to work, and returns its reply."""
+        result = self.driver(user, "--json", *words).run(check=False, capture_output=True, text=True)
+        if result.returncode != 0:
+            raise Failed(f"{words[0]} ended with {result.returncode}: {result.stdout[-2000:]}{result.stderr}")
+        return dict(json.loads(result.stdout.splitlines()[-1]))
 
     def command(self, user: str, *words: str | Path) -> list[str | Path]:
         return [self.program, "--home", self.at / user, "--no-lan", "--no-mdns", "--no-internet", *words]
