@@ -121,7 +121,8 @@ impl Album {
 
     /// Updates the hash tree of heads, in which each author has a fixed bucket.
     fn apply_heads(&mut self, effects: &Effects) {
-        for (op, was_head) in &effects.heads {
+        // The newest first: if an author's old head went before the new one came, the tree would free a node and make it again.
+        for (op, was_head) in effects.heads.iter().rev() {
             let bucket = self.graph.actors[self.graph.node(*op).actor as usize].bucket;
             match (*was_head, self.is_head(*op)) {
                 (false, true) => self.heads.insert(bucket, *op),
