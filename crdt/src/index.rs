@@ -19,6 +19,8 @@ use crate::shared::Shared;
 
 /// Most slots of a block. A full block is split in two.
 const BLOCK_SLOTS: usize = 128;
+/// Slots of a block that [`Index::from_sorted`] fills. Without some room, each of the next insertions would split a block.
+const LOADED_SLOTS: usize = 120;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Slot {
@@ -113,10 +115,11 @@ impl Index {
     pub(crate) fn from_sorted(mut slots: impl ExactSizeIterator<Item = (u64, FactPosition)>) -> Index {
         let len = slots.len();
         let next_block = |_| {
-            let block = slots.by_ref().take(BLOCK_SLOTS).map(|(prefix, fact)| Slot { prefix, fact });
-            Block::new(block.collect())
+            let mut block = Vec::with_capacity(BLOCK_SLOTS.min(len));
+            block.extend(slots.by_ref().take(LOADED_SLOTS).map(|(prefix, fact)| Slot { prefix, fact }));
+            Block::new(block)
         };
-        let blocks = (0..len.div_ceil(BLOCK_SLOTS)).map(next_block).collect();
+        let blocks = (0..len.div_ceil(LOADED_SLOTS)).map(next_block).collect();
         let index = Index { blocks, total: Total::default() };
         let total = index.slots().collect();
         Index { total, ..index }
@@ -230,6 +233,13 @@ impl Index {
         order: impl Fn(FactPosition) -> Ordering,
     ) -> Result<SlotPosition, SlotPosition> {
         let compare = |slot: &Slot| slot.prefix.cmp(&prefix).then_with(|| order(slot.fact));
+        // New keys are often the highest: in the index by age nearly always, and so are a camera's names.
+        if let Some(last) = self.blocks.last()
+            && last.slots.last().is_some_and(|slot| compare(slot).is_lt())
+        {
+            return Err(SlotPosition { block: self.blocks.len() - 1, slot: last.slots.len() });
+        }
+
         let begins_before = |block: &Block| match block.first.cmp(&prefix) {
             Ordering::Equal => block.slots.first().is_some_and(|slot| compare(slot).is_le()),
             ordering => ordering.is_lt(),
@@ -245,22 +255,18 @@ impl Index {
     }
 }
 
-/// Narrows the slots among which a binary search has to look for a prefix, which saves it most of its cache misses.
+/// Narrows the slots among which a binary search has to look for a prefix.
 ///
-/// The prefixes of hashes are spread evenly. So a prefix that lies a quarter of the way from the block's first to its
-/// last stands about a quarter into the block. The range is a few slots around that guess. On a side where the guess
-/// proves wrong, as it may for names, the range goes on to the end of the block.
+/// A block is seldom in the processor's cache, and a binary search waits for one cache line after the other. This reads one
+/// slot of each line. No read depends on another, so the processor fetches them all at once.
 fn search_range(slots: &[Slot], prefix: u64) -> std::ops::Range<usize> {
-    // Slots to look at on each side of the guess.
-    const MARGIN: usize = 8;
-    let (Some(first), Some(last)) = (slots.first(), slots.last()) else { return 0..0 };
-    let distance = prefix.saturating_sub(first.prefix) as f64;
-    let whole_distance = last.prefix.saturating_sub(first.prefix).max(1) as f64;
-    let guess = ((distance / whole_distance * slots.len() as f64) as usize).min(slots.len());
-    let (low, high) = (guess.saturating_sub(MARGIN), guess + MARGIN);
-    let is_below = slots.get(low).is_some_and(|slot| slot.prefix < prefix);
+    const LINE_SLOTS: usize = 64 / size_of::<Slot>();
+    let lines_below = slots.iter().step_by(LINE_SLOTS).filter(|slot| slot.prefix < prefix).count();
+    let low = lines_below.saturating_sub(1) * LINE_SLOTS;
+    let high = lines_below * LINE_SLOTS;
+    // Slots with the very same prefix may go on to the end of the block.
     let is_above = slots.get(high).is_some_and(|slot| slot.prefix > prefix);
-    (if is_below { low } else { 0 })..(if is_above { high } else { slots.len() })
+    low..if is_above { high } else { slots.len() }
 }
 
 #[cfg(test)]
@@ -304,6 +310,29 @@ mod tests {
             let expect: Vec<u32> = set.range((text.clone(), 0)..).map(|(_, n)| *n).collect();
             prop_assert_eq!(found.map(|fact| fact.op).collect::<Vec<_>>(), expect);
         }
+    }
+
+    #[test]
+    fn a_search_finds_every_place_however_many_prefixes_are_equal() {
+        for equal_count in [1, 3, 4, 5, 200] {
+            let prefix = |n: u32| u64::from(n / 2 / equal_count);
+            let even = (1..300).map(|n| 2 * n);
+            let index = Index::from_sorted(even.clone().map(|n| (prefix(n), fact(n))));
+            for wanted in 0..620 {
+                let found = index.range(prefix(wanted), |other| other.op.cmp(&wanted)).next();
+                assert_eq!(found, even.clone().find(|n| *n >= wanted).map(fact), "{equal_count}, {wanted}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_first_insertions_after_loading_split_no_block() {
+        let mut index = Index::from_sorted((0..1000u32).map(|n| (u64::from(2 * n), fact(n))));
+        let block_count = index.blocks.len();
+        for n in (1..2000).step_by(50) {
+            index.insert(u64::from(n), fact(n), |_| Ordering::Equal);
+        }
+        assert_eq!((index.len(), index.blocks.len()), (1040, block_count));
     }
 
     #[test]
