@@ -1,5 +1,5 @@
 //! A sorted list of an album's images, ratings or notes that takes little memory, about 22 bytes for each. `live` has four
-//! of images: by name, by file, by preview and by age.
+//! of images: by name, by file, by preview and by age. The graph finds its ops by their hashes in another.
 //!
 //! An entry (*slot*) does not hold its key, such as the name. It holds the position of the image's *fact*, the
 //! statement in which the key stands, and the key's first eight bytes as a number, the *prefix*. Most comparisons need

@@ -24,7 +24,6 @@ use crate::limits::CHECKPOINT_BYTES_MAX;
 use crate::live;
 use crate::note::table::NoteTable;
 use crate::op::Op;
-use crate::shared::SharedSet;
 use crate::tree::{BUCKETS, Tree};
 
 impl Album {
@@ -111,21 +110,19 @@ fn read_people(from: &mut Reader<'_>, graph: &mut Graph) -> Read<()> {
 }
 
 /// Builds the index of ops by hash from their saved order, which must ascend and name no hash twice.
-fn read_hash_order(ops: &OpColumns<'_>) -> Read<SharedSet<(u64, OpNumber)>> {
-    let mut by_hash: Vec<(u64, OpNumber)> = Vec::with_capacity(ops.by_hash.len());
+fn read_hash_order(ops: &OpColumns<'_>) -> Read<Index> {
+    let mut by_hash: Vec<(u64, FactPosition)> = Vec::with_capacity(ops.by_hash.len());
     let mut last_hash: Option<&[u8; 32]> = None;
     for op in ops.by_hash.iter().map(|op| u32::from_le_bytes(*op)) {
         let hash = ops.hashes.get(op as usize).ok_or(Form("order"))?;
-        let entry = (hash_prefix(hash), op);
+        let entry = (hash_prefix(hash), FactPosition { op, index: 0 });
         if by_hash.last().is_some_and(|last| *last >= entry) || last_hash == Some(hash) {
             return Err(Form("order"));
         }
         last_hash = Some(hash);
         by_hash.push(entry);
     }
-    let mut set = SharedSet::default();
-    set.extend(by_hash);
-    Ok(set)
+    Ok(Index::from_sorted(by_hash.into_iter()))
 }
 
 /// Reads the fields that few ops have: what `op` removes, and to which command it belongs (`batch`).

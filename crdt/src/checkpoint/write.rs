@@ -123,7 +123,7 @@ fn write_op_columns(out: &mut Out<'_>, graph: &Graph) {
     nodes().for_each(|node| node.deps.iter().for_each(|dep| write_u32(out, *dep)));
     graph.numbers().for_each(|op| write_u32(out, graph.data(op).len() as u32));
     // The ops in the order of their hashes, so that the reader need not sort them.
-    graph.by_hash.iter().for_each(|(_, op)| write_u32(out, *op));
+    graph.by_hash.iter().for_each(|position| write_u32(out, position.op));
 }
 
 /// The fields that few ops have, for those ops whose flags say so: what an op removes, and to which command it belongs

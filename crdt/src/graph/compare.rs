@@ -18,7 +18,7 @@ impl Graph {
         }
         let parts = [
             ("album", self.album == other.album),
-            ("order of hashes", self.by_hash == other.by_hash),
+            ("order of hashes", self.by_hash.slots().eq(other.by_hash.slots())),
             ("odd texts", self.uncanonical_texts == other.uncanonical_texts),
             ("actors", self.actors == other.actors && self.by_actor == other.by_actor),
             ("branches", self.branches == other.branches),

@@ -4,6 +4,8 @@
 //! The index `by_hash` holds only the first 8 bytes of each hash, its *prefix*. It yields candidates, which are then
 //! compared in full.
 
+use std::cmp::Ordering;
+
 use super::{FactPosition, Graph, OpNumber};
 use crate::header::OpRef;
 use crate::id::{ActorId, HeaderHash};
@@ -41,8 +43,7 @@ impl Graph {
 
     /// The ops whose hashes begin with the first 8 bytes of `hash`.
     pub(crate) fn ops_with_prefix(&self, hash: &[u8]) -> impl Iterator<Item = OpNumber> + '_ {
-        let prefix = hash_prefix(hash);
-        self.by_hash.starting_at(&(prefix, 0)).take_while(move |it| it.0 == prefix).map(|(_, op)| *op)
+        self.by_hash.range_of_prefix(hash_prefix(hash), &|_| Ordering::Greater).map(|position| position.op)
     }
 
     /// Candidates for a hash of which a person has typed the first digits, at least 6. `hash` is these digits filled up
@@ -51,7 +52,8 @@ impl Graph {
         const LAST_FIVE_BYTES: u64 = u64::MAX >> 24;
         let lowest = hash_prefix(hash);
         let highest = lowest | LAST_FIVE_BYTES;
-        self.by_hash.starting_at(&(lowest, 0)).take_while(move |it| it.0 <= highest).map(|(_, op)| *op)
+        let ops = self.by_hash.range(lowest, |_| Ordering::Greater).map(|position| position.op);
+        ops.take_while(move |op| hash_prefix(&self.node(*op).hash.0) <= highest)
     }
 
     /// The facts with this *dot*: an actor (one device of a user), and the number `seq` among that actor's facts. An

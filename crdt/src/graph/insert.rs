@@ -65,7 +65,8 @@ impl Graph {
             self.tips.remove(parent);
         }
         self.tips.insert(number);
-        self.by_hash.insert((hash_prefix(&op.hash.0), number));
+        let position = FactPosition { op: number, index: 0 };
+        self.by_hash.insert(hash_prefix(&op.hash.0), position, |other| other.cmp(&position));
         // The op counts as not valid until the album has judged it.
         let new = NewNode {
             hash: op.hash,

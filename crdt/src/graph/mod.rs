@@ -36,12 +36,13 @@ use std::sync::Arc;
 use crate::carry::format::Label;
 use crate::header::Intro;
 use crate::id::{ActorId, AlbumId, HeaderHash, UserId};
+use crate::index::Index;
 pub(crate) use find::hash_prefix;
 pub(crate) use insert::NewNode;
 pub(crate) use node::{Node, RareFields};
 pub(crate) use past::{Parents, Past};
 use rebuild::OpCache;
-use shared::{Shared, SharedMap, SharedSet};
+use shared::{Shared, SharedMap};
 
 /// The number of an op in the order of receipt, from 0.
 pub(crate) type OpNumber = u32;
@@ -73,9 +74,9 @@ pub(crate) struct Graph {
     pub(crate) fact_count: usize,
     /// If the album was read from a checkpoint, a saved copy of its memory: the bytes of the ops that were in it.
     pub(crate) base: Arc<Vec<u8>>,
-    /// The ops by the first 8 bytes of their hash. This is a sorted set and not a hash table, so nobody can make it
-    /// slow by choosing hashes.
-    pub(crate) by_hash: SharedSet<(u64, OpNumber)>,
+    /// The ops by the first 8 bytes of their hash, then by their number. Each stands here as the position of index 0, even if it
+    /// has no fact. This is a sorted list and not a hash table, so nobody can make it slow by choosing hashes.
+    pub(crate) by_hash: Index,
     /// The texts of those few ops that cannot be written again from their nodes, mostly as their JSON is spelt otherwise.
     pub(crate) uncanonical_texts: Shared<BTreeMap<OpNumber, Box<str>>>,
     op_cache: OpCache,
