@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
-use std::io;
 use std::path::Path;
 
 use crdt::Album;
@@ -106,11 +105,11 @@ impl Reading {
     fn read_blob(&mut self, backup: &Backup, hash: &Hash) -> bool {
         *self.is_whole.entry(*hash).or_insert_with(|| {
             let mut hasher = blake3::Hasher::new();
-            let read =
-                File::open(backup.path_of_blob(hash)).and_then(|mut file| io::copy(&mut file, &mut hasher));
+            let file = File::open(backup.path_of_blob(hash));
+            let is_read = file.is_ok_and(|file| hasher.update_reader(file).is_ok());
 
             self.found.bytes_read += hasher.count();
-            read.is_ok() && hasher.finalize() == *hash
+            is_read && hasher.finalize() == *hash
         })
     }
 

@@ -10,6 +10,7 @@ use platform::disk;
 use tempfile::NamedTempFile;
 
 use super::{BackupError, blob_path, error_at, make_folder};
+use crate::blobs::sync_all;
 use crate::files::disk_space;
 use crate::{CHUNK_BYTES, Hash, sync_user_dir};
 
@@ -158,7 +159,8 @@ impl Group<'_> {
     }
 
     fn name_files(&mut self) -> io::Result<()> {
-        self.files.iter().try_for_each(|(_, temp)| disk::sync(temp.as_file()))?;
+        let files: Vec<&File> = self.files.iter().map(|(_, temp)| temp.as_file()).collect();
+        sync_all(&files).into_iter().collect::<io::Result<()>>()?;
         self.unsynced_bytes = 0;
         for (hash, temp) in self.files.drain(..) {
             let path = self.root.join(blob_path(&hash));

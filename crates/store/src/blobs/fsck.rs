@@ -5,6 +5,7 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::mpsc::sync_channel;
 use std::time::SystemTime;
 
 use crate::Hash;
@@ -13,21 +14,58 @@ use crate::blobs::verify::{read_pieces, verify};
 use crate::blobs::{BlobError, Blobs, FsckProgress, FsckReport};
 use crate::files::{sync_dir, unhex};
 
+/// While one thread waits for the disk, the other hashes. More would make a spinning disk seek.
+const READERS: usize = 2;
+/// How many blobs a reader may be ahead of the report.
+const READ_AHEAD: usize = 16;
+
+struct BlobRead {
+    hash: Hash,
+    bytes: u64,
+    result: Result<(), BlobError>,
+}
+
 impl Blobs {
     /// Reads and verifies every blob, and moves damaged ones to `bad/`. Calls `progress` after each blob, which may
     /// return false to stop.
     pub fn fsck(&self, progress: &mut dyn FnMut(FsckProgress) -> bool) -> Result<FsckReport, BlobError> {
         let FolderContents { blobs, strays } = list_folder(&self.paths)?;
-        let total = blobs.len() as u64;
-        let mut report = FsckReport { strays, ..FsckReport::default() };
-        for (hash, _) in blobs {
-            let mut bytes = 0;
-            let read = read_pieces(&self.paths.blob(&hash), &hash, &mut |piece| {
-                bytes += piece.len() as u64;
-                Ok(())
-            });
-            match read {
-                Ok(_) => self.share_with_siblings(&hash),
+        let report = FsckReport { strays, ..FsckReport::default() };
+
+        std::thread::scope(|scope| {
+            // Reader 0 takes the first, third and fifth blob, and reader 1 the others. Each ends when its receiver is dropped.
+            let start_reader = |reader: usize| {
+                let (sender, receiver) = sync_channel(READ_AHEAD);
+                let mut share = blobs.iter().skip(reader).step_by(READERS);
+                scope.spawn(move || share.all(|(hash, _)| sender.send(self.read_for_fsck(*hash)).is_ok()));
+                receiver
+            };
+            let receivers: Vec<_> = (0..READERS).map(start_reader).collect();
+
+            let reads = receivers.iter().cycle().map_while(|receiver| receiver.recv().ok());
+            self.judge(reads, blobs.len() as u64, report, progress)
+        })
+    }
+
+    fn read_for_fsck(&self, hash: Hash) -> BlobRead {
+        let mut bytes = 0;
+        let read = read_pieces(&self.paths.blob(&hash), &hash, &mut |piece| {
+            bytes += piece.len() as u64;
+            Ok(())
+        });
+        BlobRead { hash, bytes, result: read.map(drop) }
+    }
+
+    fn judge(
+        &self,
+        reads: impl Iterator<Item = BlobRead>,
+        total: u64,
+        mut report: FsckReport,
+        progress: &mut dyn FnMut(FsckProgress) -> bool,
+    ) -> Result<FsckReport, BlobError> {
+        for BlobRead { hash, bytes, result } in reads {
+            match result {
+                Ok(()) => self.share_with_siblings(&hash),
                 // It was removed since it was listed.
                 Err(BlobError::Missing { .. }) => continue,
                 Err(BlobError::Corrupt { .. }) => {

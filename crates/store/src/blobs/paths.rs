@@ -171,7 +171,7 @@ impl BlobPaths {
 }
 
 /// Syncs many files. Returns one result for each, in order.
-pub(super) fn sync_all(files: &[&File]) -> Vec<io::Result<()>> {
+pub(crate) fn sync_all(files: &[&File]) -> Vec<io::Result<()>> {
     sync_each(files, |file| disk::sync(file))
 }
 

@@ -258,6 +258,7 @@ impl<'a> Reader<'a> {
 
             let total_bytes = packs.iter().map(|pack| pack.file_bytes()).sum();
             let mut done_bytes = 0;
+            let mut undecrypted = None;
             for pack in packs {
                 if let Some(person) = self.person {
                     let _ =
@@ -270,10 +271,12 @@ impl<'a> Reader<'a> {
                 let mut paths = vec![name.pack_path()];
                 paths.extend(listing.paths_to_try(&name, Some(bytes)));
 
-                let found = self.find(name, paths, bytes).await?;
-                let lost = blocking(move || files_not_given(&pack, found)).await;
-                self.read_packs.insert(name, lost);
+                // One pack is decrypted while the next is read.
+                let (found, judged) = tokio::join!(self.find(name, paths, bytes), judge_pack(undecrypted));
+                self.read_packs.extend(judged);
+                undecrypted = Some((pack, found?));
             }
+            self.read_packs.extend(judge_pack(undecrypted).await);
         }
     }
 
@@ -329,6 +332,12 @@ impl<'a> Reader<'a> {
             _ => Ok(found),
         }
     }
+}
+
+/// The entry of [`ReadPacks`] for a pack that was read, if there is one.
+async fn judge_pack(read: Option<(Arc<Pack>, Found)>) -> Option<(Name, BTreeSet<BlobHash>)> {
+    let (pack, found) = read?;
+    Some(blocking(move || (pack.name, files_not_given(&pack, found))).await)
 }
 
 /// Decrypts what was found of a pack. Returns the files of which it lacks a piece. Blocks.
