@@ -67,7 +67,7 @@ impl InAllAlbums {
     ) -> Result<Reply> {
         let (album, typed) = (Some(ALL_ALBUMS.to_owned()), self.clone());
         let meant = Meant::by(node, album.clone()).await?;
-        let (photos, fields) = meant.read(node, move |shelf| typed.as_page_would_send(shelf)).await?;
+        let (photos, fields) = meant.read(node, move |shelf| typed.into_page_fields(shelf)).await?;
 
         let mut asked = Request::from(self.clone());
         asked.agreed = agreed.clone();
@@ -90,7 +90,7 @@ impl InAllAlbums {
         result
     }
 
-    fn as_page_would_send(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields)> {
+    fn into_page_fields(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields)> {
         let Self { command, mut fields, which } = self;
         let found = if command == "restore" {
             let (found, removals) = find_removed_photos(shelf, &which)?;
