@@ -3,7 +3,7 @@
 import { button, fill, h, icon } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { listed } from "../core/text.js";
-import { membersText } from "../sharing/audience.js";
+import { membersText, publicText } from "../sharing/audience.js";
 import { commentSection } from "../viewer/talk.js";
 import { holdersOf } from "./albums.js";
 import { offerEdit } from "./edits.js";
@@ -62,7 +62,9 @@ export function conversations(subject) {
   const threads = holders.map((holder) => {
     const { api, ...standing } = holder;
     const card = cardOf(holder);
-    const audience = { album: holder.album, members: card ? membersText(card) : "", hasOwnCaption: api.id !== subject.api.id };
+    // Only members read comments, but a link shows the caption too.
+    const captionMark = card?.audience.links.length ? publicText(card.audience.links, { isShort: true }) : "";
+    const audience = { album: holder.album, members: card ? membersText(card) : "", captionMark, hasOwnCaption: api.id !== subject.api.id };
     return { api, section: commentSection({ ...subject, api, me: { ...subject.me, ...standing } }, audience) };
   });
 

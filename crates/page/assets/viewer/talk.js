@@ -150,7 +150,7 @@ export function tagSection(subject) {
 
 /**
  * @param {Subject} subject
- * @param {{album: string, members: string, hasOwnCaption: boolean}} [audience] Names the conversation, where a photo has several.
+ * @param {{album: string, members: string, captionMark: string, hasOwnCaption: boolean}} [audience] Names the conversation, where a photo has several.
  * @returns {Section & {field: HTMLElement}}
  */
 export function commentSection(subject, audience) {
@@ -213,7 +213,7 @@ export function commentSection(subject, audience) {
     field,
     show({ image: { comments = [], caption: text } }) {
       caption.hidden = !(audience?.hasOwnCaption && text);
-      caption.textContent = t("Caption there: {text}", { text: clean(text ?? "") });
+      caption.textContent = [t("Caption there: {text}", { text: clean(text ?? "") }), audience?.captionMark].filter(Boolean).join(" · ");
       form.hidden = !isMember(me, "viewer");
       element.hidden = form.hidden && !comments.length;
       redraw([comments, me.role], () => {

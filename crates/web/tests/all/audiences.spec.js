@@ -89,6 +89,7 @@ test("each album has its own conversation under the photo, and only a tick takes
 
 test("a turn and a date go to every album with one Undo, and a caption stays in one", async ({ library: { user, camera, family, info }, page, open }) => {
   const inBoth = (key) => expect.poll(async () => [(await info(camera))[key], (await info(family))[key]]);
+  await family.run(user, "--no-lan", "guest-link");
   await open(user, "#/all");
   await tile(page, "a").click();
 
@@ -110,7 +111,7 @@ test("a turn and a date go to every album with one Undo, and a caption stays in 
   expect((await info(family)).caption).toBeFalsy();
 
   await family.run(user, "caption", "a.jpg", "For all of us");
-  await expect(page.getByRole("region", { name: "Comments in Family" })).toContainText("Caption there: For all of us");
+  await expect(page.getByRole("region", { name: "Comments in Family" })).toContainText("Caption there: For all of us · Public");
 });
 
 test("the viewer in Photos shows a member's correction, and the next one starts from it", async ({ library, bob, page, open }) => {
