@@ -36,16 +36,33 @@ test("a phone adds to an album with a link only after a yes @desktop", async ({ 
   for (const command of ["delete-album", "quit-album"]) await alice.attempt("--no-sync", "--yes", command, "camera 2");
 });
 
+test("a phone adds to an album with an open invitation only after a yes @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1 });
+  await album.run(alice, "--no-lan", "invite");
+  await open(alice, "#/browsers");
+
+  await press(page, "Connect a phone");
+  await page.getByLabel("Its photos go to").selectOption(album.id);
+  await press(page, "Show the code");
+  const question = page.getByRole("dialog", { name: "Share future photos too?" });
+  await expect(question).toContainText("Whoever has an invitation");
+  await press(question, "Share anyway");
+  await expect(page.getByRole("dialog", { name: "Scan this in the Nextcloud app" })).toBeVisible();
+
+  expect((await alice.run("connections")).connections.map(({ is_held: isHeld }) => Boolean(isHeld))).toEqual([false]);
+  await alice.run("connections", "--end", "all");
+});
+
 test("a phone that was stored without consent waits for a yes @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1, members: { bob: "viewer" } });
   await album.run(alice, "--no-lan", "--yes", "connect", "phone", "--label", "pixel");
   const record = join(alice.home, "gallery/record.json");
-  writeFileSync(`${record}.old`, readFileSync(record, "utf8").replaceAll('"is_agreed":true,', ""), { mode: 0o600 });
+  writeFileSync(`${record}.old`, readFileSync(record, "utf8").replaceAll(/"agreement":\[.*?\],/g, ""), { mode: 0o600 });
   renameSync(`${record}.old`, record);
 
   await open(alice, "#/browsers");
   const row = page.locator(".connection", { hasText: "pixel" });
-  await expect(row.locator(".problem")).toHaveText("Its files wait, as others see its album.");
+  await expect(row.locator(".problem")).toHaveText("Its new files wait, as others would see them.");
   await press(row, "Share anyway");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
   await expect(question).toContainText("bob");

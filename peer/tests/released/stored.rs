@@ -29,7 +29,7 @@ pub(crate) fn check_homes(release: &Path) {
 /// Takes the changelog's step for phones. Fay's adds to a published album, and no release up to 0.1.3 has recorded her consent.
 fn agree_for_phones(stage: &Stage) {
     let Ok(record) = std::fs::read_to_string(stage.path("fay/gallery/record.json")) else { return };
-    if recorded().is_some() || record.contains("is_agreed") {
+    if recorded().is_some() || record.contains("\"agreement\"") {
         return;
     }
 

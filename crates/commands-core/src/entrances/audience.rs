@@ -20,6 +20,11 @@ pub struct AlbumAudience {
     pub links: Vec<Publication>,
 }
 
+pub(super) fn other_members(album: &Album, me: Option<UserId>) -> impl Iterator<Item = UserId> {
+    let others = album.members().filter(move |member| member.role > Role::None && Some(member.user) != me);
+    others.map(|member| member.user)
+}
+
 impl AlbumAudience {
     pub fn of(node: &Snapshot, album: &Album) -> Self {
         Self::at(album, node.user(), clock_ms(), &|user| node.name_of(user))
@@ -27,10 +32,8 @@ impl AlbumAudience {
 
     /// Pure.
     fn at(album: &Album, me: Option<UserId>, now: u64, name_of: &dyn Fn(&UserId) -> String) -> Self {
-        let others = album.members().filter(|member| member.role > Role::None && Some(member.user) != me);
-
         AlbumAudience {
-            others: others.map(|member| name_of(&member.user)).collect(),
+            others: other_members(album, me).map(|user| name_of(&user)).collect(),
             links: Publication::all_of(album, now, name_of),
         }
     }
@@ -40,11 +43,6 @@ impl AlbumAudience {
         let mut audience = Self::of(node, album);
         audience.links.retain(|link| !link.is_ending && !link.is_chosen);
         audience
-    }
-
-    /// Whether the files of a connection have to stay out of the album.
-    pub fn holds_back(node: &Snapshot, album: &Album, is_agreed: bool) -> bool {
-        !is_agreed && !Self::of_new_photos(node, album).is_empty()
     }
 
     pub fn is_empty(&self) -> bool {

@@ -41,9 +41,9 @@ pub struct DavConnection {
     pub maker: String,
     pub label: Option<String>,
     pub may_see: bool,
-    /// Whether its user has agreed that others see what it sends. Until then its files wait while its album has an audience.
+    /// Its files wait while anybody else would get them.
     #[serde(default)]
-    pub is_agreed: bool,
+    pub agreement: super::Agreement,
     pub made: u64,
     pub last_seen: Option<u64>,
     /// One that has ended is remembered while its folder has files.

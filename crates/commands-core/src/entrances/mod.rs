@@ -7,6 +7,7 @@
 //! Another user of the computer can hold all of the gallery's connections, and one guest behind a proxy those of all guests. A
 //! phone that was paired by address, not by name, has to be paired anew when the computer gets another address.
 
+mod agreement;
 pub mod announcements;
 mod audience;
 mod audience_change;
@@ -29,6 +30,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use data_encoding::HEXLOWER;
 use rand::RngCore as _;
 
+pub use self::agreement::Agreement;
 pub use self::audience::{AlbumAudience, GUESTS_GET, VISITORS_GET};
 pub use self::audience_change::AudiencesBefore;
 pub use self::away::{AwayPass, ProxyWish, path_of_person};

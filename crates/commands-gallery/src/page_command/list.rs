@@ -447,7 +447,6 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
                 by_address: false,
                 no_lan: false,
                 renew: page.get("renew")?,
-                is_agreed: false,
             })
         }),
         "feeders" => at_home(|page| Ok(Feeders { album: page.album()?, link: None })),

@@ -8,12 +8,12 @@ use dav::{Fate, StagedFile};
 use node::images::import::{FoundPath, OWN_FOLDER, find_files};
 
 use super::received::again;
-use super::received::warnings::WITHOUT_PLACE_MAX;
+use super::received::warnings::{NOT_AGREED, WITHOUT_PLACE_MAX};
 use super::sent_files::album_with;
 use commands_albums::images::add_image::stated::Stated;
 use commands_albums::images::add_image::{AddImage, AddedImages, FoundBy};
 use commands_albums::images::watch_folder::is_fault_of_file;
-use commands_core::entrances::AlbumAudience;
+use commands_core::entrances::Agreement;
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::prelude::*;
 use commands_core::selection::camera_facts;
@@ -29,8 +29,7 @@ pub struct AddReceived {
     /// The connection's label, and the albums whose place its album has taken.
     pub label: Option<String>,
     pub former_albums: Vec<String>,
-    /// Whether others may see the files.
-    pub is_agreed: bool,
+    pub agreement: Agreement,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -184,11 +183,11 @@ impl Command for AddReceived {
         let strip_gps = node.strip_gps.is_on().await;
         let album = self.album.clone().unwrap_or_default();
         let maker = self.maker.clone();
-        let is_agreed = self.is_agreed;
+        let agreement = self.agreement.clone();
         let find_album = move |node: &mut Node| {
             let album = shared_album(node, &album, &maker)?;
-            if AlbumAudience::holds_back(node, album, is_agreed) {
-                return Err(Failure::new(Code::Usage, "others could see its album", ""));
+            if !agreement.covers(node, album) {
+                return Err(Failure::new(Code::Usage, NOT_AGREED, ""));
             }
             Ok(album.id())
         };

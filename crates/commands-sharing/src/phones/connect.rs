@@ -9,9 +9,8 @@ use super::connections::{ConnectionEntry, entries};
 use commands_albums::albums::create_album::CreateAlbum;
 use commands_core::entrances::shared_album::{require_right, shared_album};
 use commands_core::entrances::{
-    AlbumAudience, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE,
-    URL_COLUMNS, change_record, checked_label, folder_of, lan_address, new_secret, secret_hash,
-    unserved_note,
+    Agreement, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
+    change_record, checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
 };
 use commands_core::prelude::*;
 
@@ -59,9 +58,6 @@ pub struct Connect {
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     #[arg(skip)]
     pub no_lan: bool,
-    /// Whether `--yes` was given. For an album that is named, it also covers those who get to see it later.
-    #[arg(skip)]
-    pub is_agreed: bool,
 }
 
 impl Typed for Connect {
@@ -167,7 +163,7 @@ async fn private_album(
     let choose = move |node: &mut Node| {
         let is_private = |album: &&Album| {
             let may_add = shared_album(node, &album.id().hex(), &maker).is_ok();
-            may_add && AlbumAudience::of_new_photos(node, album).is_empty()
+            may_add && Agreement::to_everybody_in(node, album).is_empty()
         };
         let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(&AlbumId::from_hex(id)?));
         if let Some(album) = earlier.find(is_private) {
@@ -205,12 +201,8 @@ impl Command for Connect {
 
     type Reply = NewConnection;
 
-    fn agree(&mut self) {
-        self.is_agreed = self.album.is_some();
-    }
-
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Connect { kind, album, label, see, by_address, no_lan, renew, is_agreed } = self;
+        let Connect { kind, album, label, see, by_address, no_lan, renew } = self;
         let strip_gps = node.strip_gps.is_on().await;
         let is_renewed = renew.is_some();
         let (label, is_phone) = (checked_label(label)?, kind == ConnectionKind::Phone);
@@ -220,13 +212,13 @@ impl Command for Connect {
             album.map(|album| require_right(node, album)).transpose()?;
             Ok::<_, Failure>((
                 album.map(|album| album.id().hex()),
-                album.is_none_or(|album| AlbumAudience::of_new_photos(node, album).is_empty()),
+                album.map(|album| Agreement::to_everybody_in(node, album)).unwrap_or_default(),
                 user.hex(),
                 node.lan_address,
                 node.config.mdns,
             ))
         };
-        let (mut album, is_private, maker, lan, has_name) = node.with(look).await??;
+        let (mut album, agreement, maker, lan, has_name) = node.with(look).await??;
         let mut former_albums = Vec::new();
         if is_phone && album.is_none() && !is_renewed {
             let folder = folder_of(node).await?;
@@ -265,7 +257,7 @@ impl Command for Connect {
                 return Ok(connection.clone());
             }
 
-            if let Some(album) = album.as_ref().filter(|_| is_phone && is_private) {
+            if let Some(album) = album.as_ref().filter(|_| is_phone && agreement.is_empty()) {
                 record.phone_albums.retain(|other| other != album);
                 record.phone_albums.push(album.clone());
                 record.phone_albums.drain(..record.phone_albums.len().saturating_sub(PHONE_ALBUMS_MAX));
@@ -281,7 +273,7 @@ impl Command for Connect {
                 maker,
                 label,
                 may_see: see || !is_phone,
-                is_agreed: is_agreed || !is_private,
+                agreement,
                 made: clock_ms(),
                 last_seen: None,
                 ended: None,

@@ -7,8 +7,8 @@ use node::health::jobs::JobKind;
 
 use super::received::warnings::{Condition, Intake};
 use commands_core::entrances::{
-    AlbumAudience, ConnectionKind, Ending, GalleryFolder, Record, URL_COLUMNS, change_record, folder_of,
-    time_text, unserved_note,
+    Agreement, AlbumAudience, ConnectionKind, Ending, GalleryFolder, Record, URL_COLUMNS, change_record,
+    folder_of, time_text, unserved_note,
 };
 use commands_core::prelude::*;
 
@@ -114,10 +114,9 @@ async fn read_record(node: &Handle) -> Result<Record> {
 /// Tells the list of background jobs how all connections are doing that bring files.
 pub async fn report_all(node: &Handle) -> Result<()> {
     let mut record = read_record(node).await?;
-    record
-        .connections
-        .retain(|connection| connection.album.is_some() && connection.ended != Some(Ending::ByUser));
-    let conditions = Condition::of_all(node, record).await?;
+    record.connections.retain(|connection| connection.album.is_some());
+    let mut conditions = Condition::of_all(node, record).await?;
+    conditions.retain(|condition| condition.connection.ended != Some(Ending::ByUser) || condition.is_held());
 
     node.jobs().replace(JobKind::Phone, conditions.iter().flat_map(Condition::reports).collect());
     Ok(())
@@ -132,6 +131,15 @@ pub async fn warnings(node: &Handle) -> Result<Vec<String>> {
         );
     }
     Ok(warnings)
+}
+
+/// All who would get the next file of the connection with this id.
+async fn everybody_who_sees(node: &Handle, id: String) -> Result<Agreement> {
+    let connection = read_record(node).await?.connections.into_iter().find(|connection| connection.id == id);
+    match connection.and_then(|connection| connection.album) {
+        Some(album) => super::feeders::everybody_in(node, album).await,
+        None => Ok(Agreement::default()),
+    }
 }
 
 /// An entry for each connection of a record.
@@ -272,6 +280,11 @@ impl Command for Connections {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_agreeing = self.agree.is_some();
         let which = self.end.or(self.agree).map(|which| which.to_lowercase());
+        let agreement = match which.clone().filter(|_| is_agreeing) {
+            Some(id) => everybody_who_sees(node, id).await?,
+            None => Agreement::default(),
+        };
+
         let (record, ended) = change_record(node, move |folder, record| {
             let ends_all = !is_agreeing && which.as_deref() == Some("all");
             if let Some(id) = which.as_ref().filter(|_| !ends_all)
@@ -286,7 +299,7 @@ impl Command for Connections {
                 record.connections.iter_mut().filter(|it| ends_all || which.as_ref() == Some(&it.id))
             {
                 if is_agreeing {
-                    connection.is_agreed = true;
+                    connection.agreement = agreement.clone();
                 } else {
                     connection.end(Ending::ByUser);
                     ended.push(connection.id.clone());

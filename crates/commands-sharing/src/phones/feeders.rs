@@ -5,7 +5,7 @@
 //! Effects of `Feeders`: none.
 
 use super::connections::{ConnectionList, entries};
-use commands_core::entrances::{AlbumAudience, ConnectionKind, Record, change_record, folder_of};
+use commands_core::entrances::{Agreement, AlbumAudience, ConnectionKind, Record, change_record, folder_of};
 use commands_core::prelude::*;
 use commands_core::reveals::Revealed;
 
@@ -17,8 +17,19 @@ pub struct PhoneWarning {
     /// What the user has to know.
     pub text: String,
     pub prompt: &'static str,
-    /// Ids of the connections for which a yes counts from then on.
+    /// `None` for a new phone, which notes the yes itself.
+    pub sharing: Option<FedAlbum>,
+}
+
+/// An album that a request is about to share, with the ids of the connections that the warning names.
+pub struct FedAlbum {
+    album: String,
     connections: Vec<String>,
+    audience_before: Agreement,
+}
+
+pub(super) async fn everybody_in(node: &Handle, album: String) -> Result<Agreement> {
+    node.with(move |node| Ok(Agreement::to_everybody_in(node, node.album(Some(&album))?))).await?
 }
 
 impl PhoneWarning {
@@ -27,27 +38,37 @@ impl PhoneWarning {
         if let Some(feeders) = Feeders::before(request) {
             let list = feeders.run(node, progress_sender).await.ok()?;
             let text = Feeders::warning(&list)?;
+
+            let album = list.connections.first()?.album_id.clone()?;
+            let audience_before = everybody_in(node, album.clone()).await.ok()?;
             let connections = list.connections.into_iter().map(|entry| entry.id).collect();
-            return Some(PhoneWarning { text, prompt: "Share it?", connections });
+            let sharing = Some(FedAlbum { album, connections, audience_before });
+            return Some(PhoneWarning { text, prompt: "Share it?", sharing });
         }
 
         let Revealed::Album(SharedAlbum::ForNewPhone(album)) = request.revealed() else { return None };
-        let describe = move |node: &Snapshot| {
+        let describe = move |node: &mut Node| {
             let album = node.album(Some(&album)).ok()?;
             let audience = AlbumAudience::of_new_photos(node, album);
-            let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
-            let text = format!("all that the phone sends to {name} is seen by {}\n", audience.text());
-            (!audience.is_empty()).then_some(text)
-        };
-        let text = node.read_snapshot(describe).await.ok()??;
-        Some(PhoneWarning { text, prompt: "Connect it?", connections: Vec::new() })
-    }
+            let who =
+                if audience.is_empty() { "whoever has an invitation".to_owned() } else { audience.text() };
 
-    /// Notes the user's yes.
-    pub async fn accept(self, node: &Handle) -> Result<()> {
+            let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
+            let text = format!("all that the phone sends to {name} is seen by {who}\n");
+            (!Agreement::to_everybody_in(node, album).is_empty()).then_some(text)
+        };
+        let text = node.with(describe).await.ok()??;
+        Some(PhoneWarning { text, prompt: "Connect it?", sharing: None })
+    }
+}
+
+impl FedAlbum {
+    /// Notes the user's yes for those whom the request has let in. Their ids are known only when it has run.
+    pub async fn note_agreement(self, node: &Handle) -> Result<()> {
+        let audience_now = everybody_in(node, self.album).await?;
         change_record(node, move |_, record| {
-            for connection in &mut record.connections {
-                connection.is_agreed |= self.connections.contains(&connection.id);
+            for connection in record.connections.iter_mut().filter(|it| self.connections.contains(&it.id)) {
+                connection.agreement.add_newcomers(&self.audience_before, &audience_now);
             }
             Ok(())
         })

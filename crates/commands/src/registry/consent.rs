@@ -8,16 +8,10 @@ use commands_core::command::{Consent, Otherwise, Question, Request, Result};
 use commands_core::edits::EditGuard;
 use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
 use commands_core::reveals::Revealed;
-use commands_sharing::phones::feeders::PhoneWarning;
+use commands_sharing::phones::feeders::{FedAlbum, PhoneWarning};
 
 /// Returns the check that has to hold again when the command plans its edit, since a cut may arrive until then.
-pub(super) async fn require(
-    request: &Request,
-    node: &Handle,
-    progress_sender: &ProgressSender,
-) -> Result<Option<EditGuard>> {
-    require_for_sharing(request, node, progress_sender).await?;
-
+pub(super) async fn require_for_uncovering(request: &Request, node: &Handle) -> Result<Option<EditGuard>> {
     if matches!(request.revealed(), Revealed::Nothing) || request.agreed.uncovering == Consent::All {
         return Ok(None);
     }
@@ -42,17 +36,17 @@ pub(super) fn require_for_doubts(request: &Request, doubts: &[String]) -> Result
     Err(question.because(&doubts.join("; ")))
 }
 
-/// Whoever sees an album also sees all that its phones send later.
-async fn require_for_sharing(
+/// Whoever sees an album also sees all that its phones send later. Returns the album for whose phones the user has agreed.
+pub(super) async fn require_for_sharing(
     request: &Request,
     node: &Handle,
     progress_sender: &ProgressSender,
-) -> Result<()> {
-    let Some(warning) = PhoneWarning::by(request, node, progress_sender).await else { return Ok(()) };
+) -> Result<Option<FedAlbum>> {
+    let Some(warning) = PhoneWarning::by(request, node, progress_sender).await else { return Ok(None) };
 
     let needed = Consent::to(&warning.text);
     if request.agreed.sharing.covers(&needed) {
-        return warning.accept(node).await;
+        return Ok(warning.sharing);
     }
 
     let mut confirmed = request.clone();

@@ -21,7 +21,6 @@ use commands_core::control::{FollowMessages, Watch, lines};
 use commands_core::edits::with_edit_guard;
 use commands_core::entrances::AudiencesBefore;
 use commands_core::prelude::blocking;
-use commands_core::reveals::Revealed;
 use commands_core::selection::select::TieReport;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
@@ -29,7 +28,6 @@ use commands_editing::editing::filter::merging;
 use commands_gallery::page_command::{InAllAlbums, PageCommand};
 use commands_members::people::invite::Invite;
 use commands_sharing::published::change_link::ChangeLink;
-use commands_sharing::published::list_published::PublishedList;
 use commands_sharing::published::still_shown::ShownBefore;
 use commands_upkeep::system::unsent::Unsent;
 
@@ -167,14 +165,14 @@ async fn check_and_run(
         Box::pin(names.refuse(node)).await?;
     }
     consent::require_for_doubts(&request, &match_doubts)?;
-    let guard = Box::pin(consent::require(&request, node, progress_sender)).await?;
+    let fed_album = Box::pin(consent::require_for_sharing(&request, node, progress_sender)).await?;
+    let guard = Box::pin(consent::require_for_uncovering(&request, node)).await?;
 
     // 3. Note what the warnings will be compared with.
     let typed_file = request.typed_file();
     let shown_before = if changes { Box::pin(ShownBefore::read(node, progress_sender)).await } else { None };
     let heirs_before = if changes { Some(WarningsBefore::read(node).await?) } else { None };
-    let may_share = changes || matches!(request.revealed(), Revealed::Album(_));
-    let audiences_before = if may_share { Some(AudiencesBefore::read(node).await?) } else { None };
+    let audiences_before = if request.only_looks() { None } else { Some(AudiencesBefore::read(node).await?) };
 
     // 4. Run it. A failure may carry a reply about the part that was done.
     let result = match request.get::<InAllAlbums>().cloned() {
@@ -183,6 +181,10 @@ async fn check_and_run(
         }
         None => with_edit_guard(guard, request.run(node, progress_sender)).await,
     };
+    if let Some(fed_album) = fed_album {
+        // If this fails, the phones' files wait, and `status` says so.
+        let _ = Box::pin(fed_album.note_agreement(node)).await;
+    }
     let (mut reply, failure) = match result {
         Ok(reply) => (reply, None),
         Err(failure) => {
@@ -203,8 +205,7 @@ async fn check_and_run(
     if let Some(typed_file) = typed_file {
         reply.warnings.wrong_extension = Box::pin(typed_extension::check(typed_file, &reply, node)).await;
     }
-    // The reply of `published --end` says itself what has become of the link.
-    if let Some(audiences_before) = audiences_before.filter(|_| reply.get::<PublishedList>().is_none()) {
+    if let Some(audiences_before) = audiences_before {
         // The command has succeeded, so this must not fail it.
         reply.warnings.audience_changes = Box::pin(audiences_before.changes(node)).await.unwrap_or_default();
     }

@@ -37,7 +37,7 @@ pub struct InviteLink {
     pub state: LinkState,
     /// Who came in by it.
     pub users: Vec<UserId>,
-    invite: Invite,
+    pub(crate) invite: Invite,
 }
 
 impl InviteLink {

@@ -8,7 +8,7 @@ import { copyButton, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { ago } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
-import { seenByText } from "./audience.js";
+import { isPrivate, seenByText } from "./audience.js";
 import { qrCode, right } from "./parts.js";
 
 /** @typedef {import("../../replies.js").ConnectionEntry} Connection */
@@ -32,7 +32,9 @@ async function confirmAudience(albumId) {
   const album = (await home.get("api/home")).albums.find(({ id }) => id === albumId);
   if (!album) return false;
 
-  const text = [h("p", null, t("Others see all that the phone sends to {album}:", { album: album.name })), h("p", null, seenByText(album))];
+  // The node asks about an album without an audience only while an invitation to it is open.
+  const who = isPrivate(album.audience) ? t("Whoever has an invitation") : seenByText(album);
+  const text = [h("p", null, t("Others see all that the phone sends to {album}:", { album: album.name })), h("p", null, who)];
   return confirm({ title: t("Share future photos too?"), text, yes: t("Share anyway"), danger: true });
 }
 

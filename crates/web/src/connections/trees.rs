@@ -243,7 +243,7 @@ impl Trees {
             files: batch.files.clone(),
             label: connection.label.clone(),
             former_albums: connection.former_albums.clone(),
-            is_agreed: connection.is_agreed,
+            agreement: connection.agreement.clone(),
         };
         let reply = self.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await;
         let explain = |it: Failure| {

@@ -4,10 +4,11 @@
 use node::health::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use commands_core::entrances::shared_album::shared_album;
-use commands_core::entrances::{
-    AlbumAudience, ConnectionKind, DavConnection, Ending, GalleryFolder, Record, folder_of,
-};
+use commands_core::entrances::{ConnectionKind, DavConnection, Ending, GalleryFolder, Record, folder_of};
 use commands_core::prelude::*;
+
+/// The problem of a batch that was held. It is outdated as soon as the user agrees.
+pub(in crate::phones) const NOT_AGREED: &str = "others could see its album";
 
 /// After so many days without a file, a phone is called silent.
 const SILENT_DAYS: u64 = 7;
@@ -46,7 +47,7 @@ pub(in crate::phones) enum Intake {
 impl Intake {
     fn of(node: &Node, connection: &DavConnection) -> Self {
         match connection.album.as_ref().map(|album| shared_album(node, album, &connection.maker)) {
-            Some(Ok(album)) if AlbumAudience::holds_back(node, album, connection.is_agreed) => Intake::Held,
+            Some(Ok(album)) if !connection.agreement.covers(node, album) => Intake::Held,
             Some(Err(error)) if error.code == Code::Denied => Intake::Closed,
             _ => Intake::Open,
         }
@@ -131,8 +132,8 @@ impl Condition {
         }
         if self.is_held() {
             let way_on = format!("\0/connections --agree {} lets them in", connection.id);
-            let message = format!("its files wait, as others see its album; {way_on}");
-            warn(Topic::Album, Code::Denied, message, "", None);
+            let message = format!("its new files wait, as others would see them; {way_on}");
+            warn(Topic::Album, Code::Denied, message, &way_on, None);
         }
         if let Some(obstacle) = summary.obstacle.as_ref().filter(|_| is_live) {
             warn(Topic::Refusals, Code::Partial, format!("its files are refused: {obstacle}"), "", None);
@@ -147,7 +148,7 @@ impl Condition {
             warn(Topic::Connection, Code::Partial, format!("silent for {days} days"), hint, since);
         }
 
-        if let Some(problem) = summary.problem.as_ref().filter(|_| !self.is_held()) {
+        if let Some(problem) = summary.problem.as_ref().filter(|problem| *problem != NOT_AGREED) {
             warn(Topic::Adding, Code::Partial, format!("its files are not added: {problem}"), "", None);
         }
         if let Some(url) = &self.unserved_url {

@@ -4,7 +4,7 @@ use super::super::acts::alone;
 use super::super::curl::text;
 use super::{Phone, camera};
 use crate::readers::are_installed;
-use crate::world::{World, bmp, wait_for};
+use crate::world::{Home, World, bmp, wait_for};
 
 /// Waits until Alice's server has tried in vain to add the phone's files.
 fn wait_for_attempt(world: &World, phone: &Phone) {
@@ -13,6 +13,10 @@ fn wait_for_attempt(world: &World, phone: &Phone) {
         let summary: serde_json::Value = serde_json::from_slice(&std::fs::read(&summary).ok()?).ok()?;
         summary["problem"].is_string().then_some(())
     });
+}
+
+fn is_held(home: &Home<'_>) -> bool {
+    home.json(&["connections"])["connections"][0]["is_held"] == true
 }
 
 #[test]
@@ -40,7 +44,7 @@ fn files_wait_after_the_album_was_shared_from_another_computer() {
         return;
     }
     let world = World::new();
-    let (_ups, alice) = (world.trip(&["alice"]), world.home("alice"));
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
     let phone = Phone::connect(&world, &alice, &[]);
 
     let words = alice.json(&["recovery-words", "--password-file", "pw"]);
@@ -62,9 +66,43 @@ fn files_wait_after_the_album_was_shared_from_another_computer() {
     assert!(alice.ok(&["connections"]).contains(&format!(" --agree {id} lets them in")));
     assert_eq!(alice.run(&["connections", "--agree", "all"], "").code, 4);
 
-    assert!(!alice.ok(&["connections", "--agree", id]).contains("its files wait"));
+    assert!(!alice.ok(&["connections", "--agree", id]).contains("its new files wait"));
     phone.settled(&alice, 1);
     assert!(camera(&alice).contains_key("a.bmp"));
+
+    // The yes was for that link alone.
+    for line in [["guest-link", "--album", "camera"].as_slice(), &["add-user", "bob", "--album", "camera"]] {
+        laptop.ok(line);
+        wait_for("the hold", || is_held(&alice).then_some(()));
+        alice.ok(&["connections", "--agree", id]);
+        assert!(!is_held(&alice));
+    }
+}
+
+#[test]
+fn an_open_invitation_counts_as_an_audience_and_a_yes_to_it_covers_who_joins() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    alice.ok(&["create-album", "camera"]);
+    let invitation = alice.json(&["invite", "camera"]);
+
+    let unasked = alice.run(&["connect", "phone", "--album", "camera"], "");
+    assert!(unasked.code == 2 && unasked.err.contains("seen by whoever has an invitation"), "{unasked:?}");
+
+    alice.ok(&["connect", "phone", "--album", "camera", "--yes"]);
+    assert!(!is_held(&alice));
+    world.home("bob").ok(&["join", text(&invitation, "code")]);
+    wait_for("Bob", || alice.ok(&["connections"]).contains("seen by bob").then_some(()));
+    assert!(!is_held(&alice));
+
+    // A command that asks is agreed to with its yes. What another member does is not.
+    alice.ok(&["guest-link", "--album", "camera", "--yes"]);
+    assert!(!is_held(&alice));
+    world.home("bob").ok(&["guest-link", "--album", "camera"]);
+    wait_for("the hold", || is_held(&alice).then_some(()));
+
+    let unnamed = alice.run(&["connect", "phone"], "");
+    assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
 }
 
 #[test]
@@ -77,13 +115,15 @@ fn a_connection_that_was_stored_without_consent_has_none() {
     let phone = Phone::connect(&world, &alice, &[]);
     let folder = alice.json(&["connect", "folder", "--album", "camera"]);
     alice.ok(&["guest-link", "--album", "camera", "--yes"]);
-    assert!(!alice.ok(&["connections"]).contains("its files wait"));
+    assert!(!alice.ok(&["connections"]).contains("its new files wait"));
 
     // This leaves the keys that 0.1.3 has written.
     let file = world.path("alice/gallery/record.json");
-    let record = std::fs::read_to_string(&file).unwrap();
-    assert_eq!(record.matches(r#""is_agreed":true,"#).count(), 2);
-    std::fs::write(&file, record.replace(r#""is_agreed":true,"#, "")).unwrap();
+    let mut record: serde_json::Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+    for connection in record["connections"].as_array_mut().unwrap() {
+        connection.as_object_mut().unwrap().remove("agreement").unwrap();
+    }
+    std::fs::write(&file, record.to_string()).unwrap();
 
     let _up = alice.up(&[]);
     phone.wait_until_served();
@@ -97,6 +137,8 @@ fn a_connection_that_was_stored_without_consent_has_none() {
 
     // What it has sent is not lost if it is ended first.
     alice.ok(&["connections", "--end", phone.told("id")]);
+    let way_on = format!(" --agree {} lets them in", phone.told("id"));
+    assert!(format!("{:?}", alice.run(&["status"], "")).contains(&way_on));
     let list = alice.json(&["connections", "--agree", phone.told("id")]);
     assert_eq!(list["connections"][1]["is_held"], true, "{list}");
     wait_for("the photo", || camera(&alice).contains_key("a.bmp").then_some(()));
@@ -119,6 +161,10 @@ fn each_command_that_changes_an_audience_reports_the_difference() {
         ["alice's link at 127.0.0.1:0"]
     );
     assert_eq!(differences("set-role bob viewer", "lost"), [""; 0]);
+    assert_eq!(differences("guest-links --end all", "lost"), ["alice's guest link"]);
+    let link = alice.json(&["published"])["links"][0]["id"].take();
+    let line = format!("published --end {} --yes", link.as_str().unwrap());
+    assert_eq!(differences(&line, "lost"), ["alice's link at 127.0.0.1:0"]);
 
     alice.ok(&["create-album", "camera"]);
     assert_eq!(differences("add-user bob", "gained"), ["bob"]);
