@@ -332,11 +332,16 @@ class Play:
         photo.cut = "crop" if self.is_released else cut or self.random.choice(CUTS)
         photo.had_box |= photo.cut == "hide"
         side, number = photo.width * 2 // 3, self.next_edit()
-        left = photo.width // 4 + number
+
+        # A box changes the edit that the photo shows, and is given in its pixels. The other cuts start from the original.
+        stack = self.alice.images()[self.names[photo.still]].get("stack") or {}
+        shown = stack.get("shows") or {}
+        width, height = shown.get("width", photo.width), shown.get("height", side)
+        left = width // 4 + number
         recipe = {
             "crop": f"crop:0,0,{side},{side - number}",
             "unskew": f"unskew:0,0,{side},5,{side - 9},{side - number},4,{side}",
-            "hide": f"hide:{left},0,{photo.width - left},{side}",
+            "hide": f"hide:{left},0,{width - left},{height}",
         }[photo.cut]
 
         version = self.do("filter", self.names[photo.still], recipe, "--as", self.new_name(".jpg"))["image"]
