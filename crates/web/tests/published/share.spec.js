@@ -114,7 +114,7 @@ test("chosen photos are shared without a new album", async ({ page, open, newPag
     await page.getByRole(isMobile ? "menuitem" : "button", { name: "Share…" }).click();
 
     await expect(page.getByRole("dialog", { name: "Who is this photo for?" })).toContainText("Members always see a whole album");
-    await expect(page.getByRole("dialog", { name: "Who is this photo for?" })).toContainText("the name, date and caption of each photo");
+    await expect(page.getByRole("dialog", { name: "Who is this photo for?" })).toContainText("of each photo: name, date and caption");
     await checkAccessible(page);
     await shot(page, "share-chosen");
     await page.getByRole("button", { name: "New link" }).click();
