@@ -6,9 +6,12 @@
 
 use serde::{Deserialize, Serialize};
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use crdt::id::{AlbumId, BlobHash};
+use futures_util::stream::{self, StreamExt as _};
 use store::checkpoints::CheckpointFile;
 use store::{BlobError, Blobs, CheckPlace, Db, FsckProgress, Home};
 
@@ -26,6 +29,9 @@ use messages::{Code, Failure, Progress};
 
 /// The problem of a database that is sound in itself, but lacks ops.
 const BEHIND_CHECKPOINT: &str = "it has lost edits that a checkpoint still has";
+
+/// While one check waits for the disk, the other hashes. More would make a spinning disk seek.
+const CHECKS_AT_ONCE: usize = 2;
 
 /// What was checked in a home, and what was wrong.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -146,26 +152,16 @@ pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) ->
         blocking(move || Ok((blobs.list()?, blobs.strays()?))).await.map_err(images_failure)?;
     report.strays = strays.iter().map(|path| path.display().to_string()).collect();
     let total_bytes = listed.iter().map(|(_, size)| size).sum();
-    for (hash, size) in listed {
-        let (blobs, progress_sender, mut done) =
-            (handle.blobs.clone(), progress_sender.clone(), report.image_bytes);
-        // `None` if the user has stopped the check.
-        let check_blob = move || {
-            let mut place = CheckPlace::default();
-            while !progress_sender.is_closed() {
-                let slice = blobs.check_slice(&hash, &mut place)?;
-                done += slice.bytes;
-                let _ = progress_sender.try_send(Progress::new("checking", done, total_bytes, "bytes"));
-                if slice.is_good == Some(true) {
-                    blobs.share_with_siblings(&hash);
-                }
-                if slice.is_good.is_some() {
-                    return Ok(slice.is_good);
-                }
-            }
-            Ok(None)
-        };
-        match blocking(check_blob).await {
+    let done_bytes = Arc::new(AtomicU64::new(0));
+    let start_check = |(hash, size)| {
+        let (blobs, progress_sender) = (handle.blobs.clone(), progress_sender.clone());
+        let done_bytes = done_bytes.clone();
+        blocking(move || (hash, size, check_blob(&blobs, &hash, &progress_sender, &done_bytes, total_bytes)))
+    };
+
+    let mut checks = stream::iter(listed).map(start_check).buffered(CHECKS_AT_ONCE);
+    while let Some((hash, size, verdict)) = checks.next().await {
+        match verdict {
             Ok(Some(true)) => {}
             Ok(Some(false)) => {
                 // In a task of its own, since the command may be dropped between setting it aside and telling the engine.
@@ -190,6 +186,30 @@ pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) ->
     }
     file_check::discard_vanished(handle).await?;
     Ok(report)
+}
+
+/// Whether a blob is good; `None` if the user has stopped the check. Blocks.
+fn check_blob(
+    blobs: &Blobs,
+    hash: &store::Hash,
+    progress_sender: &ProgressSender,
+    done_bytes: &AtomicU64,
+    total_bytes: u64,
+) -> Result<Option<bool>, BlobError> {
+    let mut place = CheckPlace::default();
+    while !progress_sender.is_closed() {
+        let slice = blobs.check_slice(hash, &mut place)?;
+        let done = done_bytes.fetch_add(slice.bytes, Ordering::Relaxed) + slice.bytes;
+        let _ = progress_sender.try_send(Progress::new("checking", done, total_bytes, "bytes"));
+
+        if slice.is_good == Some(true) {
+            blobs.share_with_siblings(hash);
+        }
+        if slice.is_good.is_some() {
+            return Ok(slice.is_good);
+        }
+    }
+    Ok(None)
 }
 
 pub(super) fn images_failure(error: BlobError) -> Failure {
