@@ -13,7 +13,7 @@ from lab_mishaps import ROW, Lab, log_in, start
 from lab_uploads import STATE, SlowBrowser
 
 IS_NEW_PAGE = "!window.isOld && document.querySelector('#enter')?.hidden === false"
-TROUBLE = "document.querySelector('#trouble').textContent"
+WARNING = "document.querySelector('#password-warning').textContent"
 
 
 def log_out(it: SlowBrowser) -> None:
@@ -103,10 +103,10 @@ def main(browser: str, program: str, work: str, *pictures: str) -> None:
         it.ask("Page.navigate", url=address)
 
         log_in(it, "ann")
-        it.until("the short password of a new account gets a warning", f"{TROUBLE}.includes('easy to guess')")
+        it.until("the short password of a new account gets a warning", f"{WARNING}.includes('easy to guess')")
         next_user(it, address, pictures[0])
         log_in(it, "Ann")
-        assert not it.eval(TROUBLE)
+        assert not it.eval(WARNING)
         assert it.eval("document.querySelector('#user-name').innerText") == "ann"
         it.until("Ann is ann, with her workload", ROW)
         cut_uploads(it, list(pictures))

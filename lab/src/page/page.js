@@ -31,7 +31,7 @@ byId('enter').addEventListener('submit', eventHandler(async () => {
   const { warning = '' } = await answer.json();
   byId('password').value = '';
   if (!(await findUser())) throw new Error('the browser has not kept the login (allow cookies for this page)');
-  showError(warning);
+  Object.assign(byId('password-warning'), { textContent: warning, hidden: !warning });
   askForRefresh();
 }));
 byId('leave').addEventListener('click', eventHandler(logOut));
