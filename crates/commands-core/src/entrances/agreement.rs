@@ -1,7 +1,7 @@
 //! Decides whether the files of a phone or a folder may go into their album. A yes covers those whom the user was told of, and nobody
 //! who comes later: the album may also be shared from another computer, or by another member.
 
-use node::code::seats::open_seats;
+use node::vaults::open_seats;
 
 use super::audience::{AlbumAudience, other_members};
 use crate::prelude::*;

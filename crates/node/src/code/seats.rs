@@ -12,10 +12,9 @@ use crdt::id::{Digest, InviteId, UserId};
 
 use super::answer::{SPACE, SeatNote, TakenSeat};
 use super::invite::Invite;
-use super::own_codes::{self, OwnCode};
+use super::own_codes::OwnCode;
 use crate::news;
 use crate::run::Node;
-use crate::vaults::{LinkState, links_of};
 use messages::News;
 
 /// The context from which the ids of seats are derived.
@@ -74,17 +73,6 @@ fn read_note(node: &Node, id: &InviteId) -> Result<Option<SeatNote>, store::Read
     let ended = SeatNote { first_message: Digest([0; 32]), is_over: true, until: 0 };
     let stored = node.db().get(SPACE, &id.0)?;
     Ok(stored.map(|bytes| serde_json::from_slice(&bytes).unwrap_or(ended)))
-}
-
-/// The seats of an album's open invitation links, and of this home's open codes for it. No home knows the codes of another.
-pub fn open_seats(node: &Node, album: &Album) -> Vec<InviteId> {
-    let codes = own_codes::all(node).into_iter().filter(|code| code.album == album.id() && code.is_open());
-    let links = links_of(album).into_iter().filter(|link| link.state == LinkState::Open);
-    let invites =
-        codes.map(|code| (code.id, code.uses)).chain(links.map(|it| (it.invite.id, it.invite.uses)));
-
-    let taken = album.invited_by();
-    invites.flat_map(|(id, uses)| seat_ids(&id, uses)).filter(|seat| !taken.contains_key(seat)).collect()
 }
 
 /// The users who joined by an invite, the first one first, including those whose membership is not valid yet.

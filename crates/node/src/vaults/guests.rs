@@ -16,9 +16,9 @@ use super::visiting::State;
 use super::{Result, Vault, Vaults};
 use crate::code::answer::grant_durably;
 use crate::code::invite::{CannotAnswer, Invite, check_may_answer};
-use crate::code::seats;
+use crate::code::{own_codes, seats};
 use crate::common::blocking;
-use crate::run::{Handle, Origin, clock_ms};
+use crate::run::{Handle, Node, Origin, clock_ms};
 
 /// The database's space of the facts that wait for the user's admission.
 const WAITING: &str = "vault-waiting";
@@ -37,7 +37,7 @@ pub struct InviteLink {
     pub state: LinkState,
     /// Who came in by it.
     pub users: Vec<UserId>,
-    pub(crate) invite: Invite,
+    invite: Invite,
 }
 
 impl InviteLink {
@@ -66,6 +66,20 @@ pub fn links_of(album: &Album) -> Vec<InviteLink> {
         InviteLink { stated, state, users, invite }
     });
     links.collect()
+}
+
+/// The seats of an album's open invitation links, and of this home's open codes for it. No home knows the codes of another.
+pub fn open_seats(node: &Node, album: &Album) -> Vec<InviteId> {
+    let codes = own_codes::all(node).into_iter().filter(|code| code.album == album.id() && code.is_open());
+    let links = links_of(album).into_iter().filter(|link| link.state == LinkState::Open);
+    let invites =
+        codes.map(|code| (code.id, code.uses)).chain(links.map(|it| (it.invite.id, it.invite.uses)));
+
+    let taken = album.invited_by();
+    invites
+        .flat_map(|(id, uses)| seats::seat_ids(&id, uses))
+        .filter(|seat| !taken.contains_key(seat))
+        .collect()
 }
 
 /// Keeps facts durably until the user is let in. An op that was written before would be refused for ever.
