@@ -70,6 +70,24 @@ fn members_see_a_link_fill_it_and_end_it() {
 }
 
 #[test]
+fn no_undo_brings_back_a_link_that_was_ended() {
+    let world = World::new();
+    let alice = begin(&world);
+    let id = publish(&alice, &[]);
+    alice.ok(&["published", "--end", &id]);
+    assert_ends(&world, &alice);
+
+    let log = alice.json(&["log"]);
+    let entries = log["entries"].as_array().unwrap();
+    let endings: Vec<&Value> = entries.iter().filter(|entry| entry["did"][0]["kind"] == "unnoted").collect();
+    assert!(!endings.is_empty(), "{log}");
+    for ending in endings {
+        assert_fails(&alice, &["undo", ending["id"].as_str().unwrap()], "cannot be brought back");
+    }
+    assert!(alice.json(&["members"])["published"].is_null());
+}
+
+#[test]
 fn recovering_from_a_vault_names_the_links_that_stay_behind() {
     let world = World::new();
     let alice = begin(&world);

@@ -310,7 +310,10 @@ impl Undo {
         if !undo.as_ref().is_ok_and(|undo| takes_back_deletion(album, &undo.revision)) {
             rights::refuse_if_deleted(node, album)?;
         }
-        Ok((album, undo.map_err(|error| undo_failure(node, album, error))?))
+
+        let undo = undo.map_err(|error| undo_failure(node, album, error))?;
+        refuse_to_reopen_link(album, &undo.revision)?;
+        Ok((album, undo))
     }
 
     fn prepare(self, node: &Snapshot) -> Result<(Prepared, AlbumId, Wish)> {
@@ -386,6 +389,17 @@ fn refuse_if_inherited(
     let id = human::short_id(&entry.id);
     let message = format!("{id} is not undone: it only brought along what members did in the old album");
     Err(Failure::new(Code::Denied, message, "\0/removeImage NAME removes an image"))
+}
+
+/// An undo would bring back only the notes of a link. The album would then name a link that nobody can open.
+fn refuse_to_reopen_link(album: &Album, revision: &crdt::Revision) -> Result<()> {
+    let mut returning = revision.again.iter().filter_map(|id| album.fact(id));
+    if !returning.any(|it| matches!(it.fact, Fact::Note(note) if note.field == Field::Published)) {
+        return Ok(());
+    }
+
+    let message = "a link that was ended cannot be brought back";
+    Err(Failure::new(Code::Denied, message, "make a new link"))
 }
 
 pub(super) fn makes_guest_link(album: &Album, command: &history::Command) -> bool {

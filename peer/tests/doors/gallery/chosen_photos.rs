@@ -67,6 +67,9 @@ fn a_link_to_chosen_photos_takes_later_ones_only_after_saying_so() {
     let browser = gallery.enter();
 
     browser.run("guest-link", json!({"seconds": 600}), &chosen);
+    let activity = browser.run("log", json!({"limit": 1}), &[]);
+    assert_eq!(activity["entries"][0]["may_undo"], false, "a link has a button that ends it: {activity}");
+
     let space = json!({"place": world.path("space"), "url": "http://127.0.0.1:0"});
     let published = browser.run("publish", space, &chosen);
     assert!(alice.ok(&["list"]).contains("public"));
