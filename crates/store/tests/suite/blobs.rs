@@ -550,21 +550,20 @@ fn a_damaged_blob_is_set_aside_and_fetched_again_and_a_good_one_stays() {
 #[test]
 #[cfg(unix)]
 fn child_checks_without_files_to_spare() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
     let Some(path) = child_home() else { return };
     let blobs = Blobs::open(&reopen(&path));
-    let mut files = Vec::new();
-    let report = blobs
-        .fsck(&mut |_| {
-            files.extend(std::iter::from_fn(|| fs::File::open("/dev/null").ok()));
-            true
-        })
-        .unwrap();
-    drop(files);
+    let limit = getrlimit(Resource::Nofile);
+    let no_files = Rlimit { current: Some(0), ..limit };
+    let report = blobs.fsck(&mut |_| setrlimit(Resource::Nofile, no_files).is_ok()).unwrap();
+    setrlimit(Resource::Nofile, limit).unwrap();
     let again = blobs.fsck(&mut |_| true).unwrap();
     println!(
         "@{} {} {} {}",
         report.bad.len(),
-        report.unreadable.len(),
+        // The readers are ahead by up to 35 blobs when the limit falls.
+        report.unreadable.len() >= 15,
         again.bad.len(),
         again.unreadable.len()
     );
@@ -577,13 +576,13 @@ fn child_checks_without_files_to_spare() {
 fn a_blob_that_cannot_be_read_is_not_a_bad_one() {
     let (_dir, home) = new_home();
     let path = home.path().to_path_buf();
-    for n in 0..5 {
+    for n in 0..50 {
         Blobs::open(&home).import(&noise(n, 1000)).unwrap();
     }
     drop(home);
-    let mut child = ChildTest::start("blobs::child_checks_without_files_to_spare", &path, "ulimit -n 64;");
-    assert_eq!(child.next_line().as_deref(), Some("0 4 0 0"));
-    assert_eq!(Blobs::open(&reopen(&path)).list().unwrap().len(), 5);
+    let mut child = ChildTest::start("blobs::child_checks_without_files_to_spare", &path, "");
+    assert_eq!(child.next_line().as_deref(), Some("0 true 0 0"));
+    assert_eq!(Blobs::open(&reopen(&path)).list().unwrap().len(), 50);
 }
 
 #[cfg(unix)]
