@@ -3,7 +3,7 @@
 #   docker build -t calotype .
 #
 # There is no HEALTHCHECK, because the two roles need different ones. docs/guide/central-server.md has the one for the central server.
-FROM rust:1.95-bookworm AS build
+FROM rust:1.100-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN cargo build --locked --release -p calotype

@@ -1,7 +1,7 @@
 # The job service and its workers. Build it from the top of the repository:
 #
 #   docker build -f lab/Dockerfile -t calotype-lab .
-FROM rust:1.95-bookworm AS build
+FROM rust:1.100-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN cargo build --locked --release -p calotype-lab

@@ -9,7 +9,7 @@ permissions:
   contents: read
 env:
   # The one that was tested: a newer clippy may find more, and its warnings fail the check.
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 jobs:
   # Together these jobs run the tier `full` of scripts/checks.toml, which includes the gate.
   full:
@@ -51,7 +51,7 @@ jobs:
       run:
         shell: bash
     env:
-      RUSTUP_TOOLCHAIN: 1.95-${{ matrix.target }}
+      RUSTUP_TOOLCHAIN: 1.100-${{ matrix.target }}
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --no-self-update

@@ -7,7 +7,7 @@ on:
 permissions:
   contents: read
 env:
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 jobs:
   # It downloads RustSec's list of vulnerable crates, and can fail although nothing here has changed. So it is no group of the checks.
   advisories:

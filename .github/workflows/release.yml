@@ -9,7 +9,7 @@ defaults:
   run:
     shell: bash
 env:
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 jobs:
   # The tier `full`, and the tests on other systems. Nothing is published unless they pass.
   check:

@@ -28,6 +28,7 @@ pub fn fingerprint(certificate: &CertificateDer<'_>) -> Result<Fingerprint, Erro
 }
 
 /// The TLS configuration of the server.
+#[expect(deprecated, reason = "decisions.md says why TLS uses ring")]
 pub fn server_config(
     certificate: CertificateDer<'static>,
     key: PrivateKeyDer<'static>,
@@ -44,6 +45,7 @@ pub fn server_config(
 
 /// The TLS configuration of a client, and the verifier, which knows after the handshake which key the server showed.
 /// The verifier remembers only one key, so make a configuration for each connection whose key you need.
+#[expect(deprecated, reason = "decisions.md says why TLS uses ring")]
 pub fn client_config(pin: Pin) -> Result<(ClientConfig, Arc<Pinned>), Error> {
     let provider = Arc::new(ring::default_provider());
     let pinned = Arc::new(Pinned { pin, seen_key: Mutex::new(None), provider: provider.clone() });

@@ -6,7 +6,8 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
-import ts from "typescript";
+// TypeScript 7 has no parser that a script can call. This package is the one that its authors keep for that.
+import ts from "@typescript/typescript6";
 
 const SOURCES = ["crates/page/assets", "crates/commands-albums/src/images/export_web/page"];
 /** The server translates the public texts of this file itself. */

@@ -16,6 +16,9 @@ runs:
       with:
         shared-key: ${{ inputs.cache }}
         cache-on-failure: true
+    - uses: actions/setup-node@v6
+      with:
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v3
     # Within a test's user namespace, root has no special right to the files of other users.
     - shell: bash

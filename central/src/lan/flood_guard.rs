@@ -1,5 +1,5 @@
-//! Notices when somebody floods the local network with announcements. `mdns-sd` keeps every record that it hears, without a limit,
-//! so its daemon is asked how many it holds.
+//! Notices when somebody floods the local network with announcements. Once its cache is full, `mdns-sd` ignores new services for
+//! up to 75 minutes, so its daemon is asked how many records it holds.
 //!
 //! A question wakes the daemon's thread, which an idle process should avoid. So the guard asks only when there may be new records:
 //! the daemon has reported something, or the process uses more memory than ever before. It sets no timer for the answer, and reads

@@ -30,7 +30,7 @@ pub use announcement::{
 
 /// Most entries that one search returns. A central has an entry for each of its addresses.
 pub const CENTRALS_MAX: usize = 16;
-/// Most records that the daemon may hold, since `mdns-sd` itself has no limit. If there are more, somebody is flooding
+/// Most records that the daemon may hold, well below the 10,000 that fill its cache. If there are more, somebody is flooding
 /// the network.
 pub(crate) const RECORDS_MAX: i64 = 4_096;
 

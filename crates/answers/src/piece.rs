@@ -8,7 +8,7 @@
 //! The head is sealed by itself, so that the publisher learns what a piece belongs to without downloading all of it.
 
 use p256::elliptic_curve::point::AffineCoordinates as _;
-use p256::elliptic_curve::sec1::ToEncodedPoint as _;
+use p256::elliptic_curve::sec1::ToSec1Point as _;
 use p256::{PublicKey, SecretKey};
 use publish::Random;
 use rand::Rng as _;
@@ -103,7 +103,7 @@ impl Lock {
     pub fn seal(&self, json: &[u8], content: Option<&[u8]>, random: &mut dyn Random) -> Option<Vec<u8>> {
         let own_key = new_key(random);
         let mut piece = vec![VERSION];
-        piece.extend(own_key.public_key().to_encoded_point(false).as_bytes());
+        piece.extend(own_key.public_key().to_sec1_point(false).as_bytes());
         let cipher = cipher(&own_key, &self.key, &self.salt, &piece)?;
 
         let mut append = |plain: &[u8], length: usize, filler: u8, number: u8| {
@@ -137,7 +137,7 @@ impl Secrets {
     /// `None` only if the stored key is damaged.
     pub fn lock(&self) -> Option<Lock> {
         let public_key = SecretKey::from_slice(&self.private_key).ok()?.public_key();
-        Some(Lock { key: public_key.to_encoded_point(false).as_bytes().to_vec(), salt: self.salt })
+        Some(Lock { key: public_key.to_sec1_point(false).as_bytes().to_vec(), salt: self.salt })
     }
 
     /// Reads the first [`HEAD_BYTES`] of a piece. `None` if they were not sealed for this link, were changed, or break the format.

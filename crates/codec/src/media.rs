@@ -238,7 +238,7 @@ pub(crate) fn brands(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     let len = read_number(bytes, 0, 4).unwrap_or(0) as usize;
     let all = bytes.get(8..len.clamp(8, bytes.len().max(8))).unwrap_or_default();
     // The second entry is a version, not a brand.
-    all.chunks_exact(4).enumerate().filter(|(n, _)| *n != 1).map(|(_, brand)| brand)
+    all.as_chunks::<4>().0.iter().enumerate().filter(|(n, _)| *n != 1).map(|(_, brand)| &brand[..])
 }
 
 /// The name of a file type that is recognised but not supported.

@@ -70,7 +70,7 @@ pub trait Slot<'de, A: MapAccess<'de>> {
     fn fill_without_value(&mut self, key: &'static str) -> Result<(), A::Error>;
 }
 
-// A `match` in place of each `?` saves two functions for each type of field.
+#[expect(clippy::question_mark, reason = "a `match` saves two functions for each type of field")]
 impl<'de, A: MapAccess<'de>, T: Deserialize<'de>> Slot<'de, A> for Option<T> {
     fn is_filled(&self) -> bool {
         self.is_some()

@@ -131,8 +131,8 @@ pub fn read_answer(packet: &Dict, key: Option<&VerifyingKey>) -> Answer {
     };
     let bytes = |name: &str| content.get(name.as_bytes()).and_then(Value::bytes);
     // Each node takes 20 bytes for its id, and 6 for an IPv4 address or 18 for an IPv6 one (BEP 32).
-    let nodes_v4 = bytes("nodes").unwrap_or_default().chunks_exact(26);
-    let nodes_v6 = bytes("nodes6").unwrap_or_default().chunks_exact(38);
+    let nodes_v4 = bytes("nodes").unwrap_or_default().as_chunks::<26>().0.iter().map(|node| &node[..]);
+    let nodes_v6 = bytes("nodes6").unwrap_or_default().as_chunks::<38>().0.iter().map(|node| &node[..]);
     let nodes = nodes_v4.chain(nodes_v6).take(NODES_MAX).filter_map(|node| {
         let id = node[..20].try_into().ok()?;
         Some(Contact { id, address: read_address(&node[20..])? })

@@ -171,7 +171,7 @@ impl Raster {
             Samples::U16(samples) => {
                 let mut bytes = [0_u8; 8192];
                 for chunk in samples.chunks(bytes.len() / 2) {
-                    for (pair, sample) in bytes.chunks_exact_mut(2).zip(chunk) {
+                    for (pair, sample) in bytes.as_chunks_mut::<2>().0.iter_mut().zip(chunk) {
                         pair.copy_from_slice(&sample.to_le_bytes());
                     }
                     hasher.update(&bytes[..chunk.len() * 2]);

@@ -54,7 +54,7 @@ impl Conversion {
 
     fn apply(&self, rgb: &mut [u8]) {
         let srgb_samples = SRGB_SAMPLES.as_slice();
-        for pixel in rgb.chunks_exact_mut(3) {
+        for pixel in rgb.as_chunks_mut::<3>().0 {
             let [red, green, blue] =
                 [0, 1, 2].map(|channel| self.curves[channel][usize::from(pixel[channel])]);
 

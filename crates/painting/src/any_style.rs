@@ -63,8 +63,8 @@ impl ChannelSums {
     }
 
     fn compute(&self, numbers: &[i8; NUMBERS]) -> Vec<i32> {
-        let channels = self.weights.chunks_exact(NUMBERS).zip(&self.bias);
-        let sum = |(weights, bias): (&[i32], &i32)| {
+        let channels = self.weights.as_chunks::<NUMBERS>().0.iter().zip(&self.bias);
+        let sum = |(weights, bias): (&[i32; NUMBERS], &i32)| {
             let products = weights.iter().zip(numbers);
             let products = products.map(|(weight, number)| i64::from(*weight) * i64::from(*number));
             let sum = products.sum::<i64>() + i64::from(*bias);

@@ -30,7 +30,7 @@ fn painted(style: Style, rows: std::ops::Range<u32>) -> Vec<[u16; 3]> {
         to.copy_from_slice(row(y).flatten().map(to_network_sample).collect::<Vec<_>>().as_slice());
     };
     let mut out = vec![[0; 3]; rows.len() * SIZE[0] as usize];
-    for (y, out) in rows.zip(out.chunks_exact_mut(SIZE[0] as usize)) {
+    for (y, out) in rows.zip(out.as_chunks_mut::<{ SIZE[0] as usize }>().0) {
         painter.paint_row(&look, y, &mut read, out);
     }
     out
@@ -86,14 +86,14 @@ fn a_picture_is_described_as_by_floats_and_its_style_painted() {
 fn a_person_is_found_where_floats_find_her() {
     let photo = include_bytes!("astronaut.rgb").as_chunks::<3>().0;
     let mut sketch = PersonMask::new_sketch([64, 64]);
-    for (y, row) in (0..).zip(photo.chunks_exact(64)) {
+    for (y, row) in (0..).zip(photo.as_chunks::<64>().0) {
         sketch.add_row(y, row.iter().map(|color| color.map(|it| u16::from(it) * 257)));
     }
     let person = PersonMask::find(&sketch);
     // The reference has every sixteenth row and column of the 256 of the mask; those are every fourth of this photo.
     let references = &include_bytes!("reference.bin")[4 * LEN..];
     let mut away = 0;
-    for (y, references) in (0..).zip(references.chunks_exact(16)) {
+    for (y, references) in (0..).zip(references.as_chunks::<16>().0) {
         let row: Vec<u32> = person.row(4 * y).collect();
         away += references
             .iter()

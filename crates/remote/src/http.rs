@@ -85,7 +85,8 @@ impl Connector {
     /// One that connects to any host.
     pub fn new(proxy: &Proxy) -> Connector {
         let except = format!("localhost,127.0.0.0/8,::1,{}", proxy.except);
-        let proxies = Matcher::builder().https(proxy.url.trim()).no(except.trim_end_matches(',')).build();
+        let proxies =
+            Matcher::builder().https(proxy.url.trim()).no(except.trim_end_matches(',')).build_lossy();
         Connector { proxies: Arc::new(proxies), public_only: false }
     }
 

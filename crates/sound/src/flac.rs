@@ -77,7 +77,7 @@ impl<W: Write + Seek> Flac<W> {
         let writable = self.unwritten_frames.len() / PIECE_FRAMES * PIECE_FRAMES;
         let rest = self.unwritten_frames.split_off(writable);
         let whole_pieces = std::mem::replace(&mut self.unwritten_frames, rest);
-        whole_pieces.chunks_exact(PIECE_FRAMES).try_for_each(|piece| self.write_piece(piece))
+        whole_pieces.as_chunks::<PIECE_FRAMES>().0.iter().try_for_each(|piece| self.write_piece(piece))
     }
 
     /// Writes the last frames and the header, and returns the writer.

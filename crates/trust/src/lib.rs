@@ -71,9 +71,13 @@ pub fn client(check: Check, trusted: Certificates) -> ConfigBuilder<ClientConfig
     client_with(Arc::new(Verifier::new(check, trusted)))
 }
 
+#[expect(deprecated, reason = "decisions.md says why TLS uses ring")]
+fn provider() -> Arc<crypto::CryptoProvider> {
+    Arc::new(crypto::ring::default_provider())
+}
+
 fn client_with(verifier: Arc<dyn ServerCertVerifier>) -> ConfigBuilder<ClientConfig, WantsClientCert> {
-    let provider = Arc::new(crypto::ring::default_provider());
-    let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+    let builder = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
     let builder = builder.expect("ring has ciphers for these versions");
     builder.dangerous().with_custom_certificate_verifier(verifier)
 }
@@ -112,7 +116,8 @@ struct Verifier {
 }
 
 fn parse(certificate: &CertificateDer<'_>) -> Result<TbsCertificate, Error> {
-    Ok(Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?.tbs_certificate)
+    let certificate = Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?;
+    Ok(certificate.tbs_certificate().clone())
 }
 
 impl Verifier {
@@ -120,7 +125,7 @@ impl Verifier {
         let mut authorities = RootCertStore::empty();
         authorities.add_parsable_certificates(trusted.iter().cloned());
 
-        let algorithms = crypto::ring::default_provider().signature_verification_algorithms;
+        let algorithms = provider().signature_verification_algorithms;
         Verifier { check, trusted, authorities, algorithms }
     }
 
@@ -132,7 +137,7 @@ impl Verifier {
         now: UnixTime,
     ) -> Result<(), Error> {
         if self.trusted.iter().any(|trusted| trusted[..] == certificate[..]) {
-            let validity = parse(certificate)?.validity;
+            let validity = *parse(certificate)?.validity();
             let [from, until] =
                 [validity.not_before, validity.not_after].map(|it| it.to_unix_duration().as_secs());
             return match now.as_secs() {
@@ -141,7 +146,7 @@ impl Verifier {
                 _ => Ok(()),
             };
         }
-        if parse(certificate).is_ok_and(|fields| fields.issuer == fields.subject) {
+        if parse(certificate).is_ok_and(|fields| fields.issuer() == fields.subject()) {
             return Err(CertificateError::UnknownIssuer.into());
         }
         let parsed = ParsedCertificate::try_from(certificate)?;
@@ -168,12 +173,12 @@ impl Verifier {
 }
 
 fn has_extension(fields: &TbsCertificate, id: ObjectIdentifier) -> bool {
-    fields.extensions.iter().flatten().any(|it| it.extn_id == id)
+    fields.extensions().into_iter().flatten().any(|it| it.extn_id == id)
 }
 
 fn has_only_common_name(certificate: &CertificateDer<'_>, host: &ServerName<'_>) -> bool {
     parse(certificate).is_ok_and(|fields| {
-        let mut names = fields.subject.0.iter().flat_map(|part| part.0.iter()).filter(|it| it.oid == CN);
+        let mut names = fields.subject().iter().filter(|it| it.oid == CN);
         !has_extension(&fields, ID_CE_SUBJECT_ALT_NAME)
             && names.any(|name| name.value.value().eq_ignore_ascii_case(host.to_str().as_bytes()))
     })
@@ -219,7 +224,7 @@ impl ServerCertVerifier for Verifier {
             return crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms);
         }
         let key = parse(certificate)?
-            .subject_public_key_info
+            .subject_public_key_info()
             .to_der()
             .map_err(|_| CertificateError::BadEncoding)?;
         crypto::verify_tls13_signature_with_raw_key(message, &key.into(), signature, &self.algorithms)

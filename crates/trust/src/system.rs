@@ -10,7 +10,6 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{
     CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, Error, OtherError, SignatureScheme,
-    crypto,
 };
 
 use crate::{Check, Fingerprint, Verifier, client_with, system_certificates};
@@ -73,7 +72,7 @@ fn platform_verifier() -> Option<rustls_platform_verifier::Verifier> {
     if VARIABLES.iter().any(|name| std::env::var_os(name).is_some()) {
         return None;
     }
-    rustls_platform_verifier::Verifier::new(Arc::new(crypto::ring::default_provider())).ok()
+    rustls_platform_verifier::Verifier::new(crate::provider()).ok()
 }
 
 impl ServerCertVerifier for SystemVerifier {

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
+use aead_stream::{NewStream, StreamBE32, StreamPrimitive};
 use chacha20poly1305::XChaCha20Poly1305;
-use chacha20poly1305::aead::stream::{NewStream, StreamBE32, StreamPrimitive};
 use crdt::id::Digest;
 use rand::{CryptoRng, Rng};
 use serde::{Deserialize, Serialize};

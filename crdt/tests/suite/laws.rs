@@ -45,7 +45,7 @@ pub(crate) fn script(rights: bool) -> impl Strategy<Value = Vec<(u8, Do)>> {
     proptest::collection::vec((0..4u8, act).prop_filter("rights", allowed), 1..30)
 }
 
-const PEOPLE: [u8; 3] = [b'A', b'B', b'C'];
+const PEOPLE: [u8; 3] = *b"ABC";
 
 fn start() -> Vec<Peer> {
     peers(&[(b'A', Role::Contributor), (b'B', Role::Contributor), (b'C', Role::Curator)])

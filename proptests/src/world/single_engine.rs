@@ -105,11 +105,11 @@ impl SingleEngine {
         self.calls += 1;
         let call = CallId(self.calls);
         let actions = self.feed(Event::Called { call, peer: bob(), body });
-        let answers = actions.into_iter().filter_map(|action| match action {
+        let last_answer = actions.into_iter().rev().find_map(|action| match action {
             Action::Answer { call: of, frames } if of == call => Some(frames),
             _ => None,
         });
-        answers.last().unwrap_or_default()
+        last_answer.unwrap_or_default()
     }
 
     /// Bob answers a request of the engine with these frames, and ends the answer.

@@ -83,7 +83,7 @@ pub fn compare(a: &Raster, b: &Raster) -> Result<Comparison, CompareError> {
         psnr,
         ssim: ssim(luma_a, luma_b, a.width as usize),
         largest: difference.iter().copied().max().unwrap_or(0),
-        differing: difference.chunks_exact(3).filter(|pixel| **pixel != [0; 3]).count() as u64,
+        differing: difference.as_chunks::<3>().0.iter().filter(|pixel| **pixel != [0; 3]).count() as u64,
         histograms: [histogram(luma_a), histogram(luma_b)],
         difference: Raster { samples: Samples::U8(difference), ..a },
     })

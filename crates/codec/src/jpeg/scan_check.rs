@@ -158,7 +158,7 @@ impl<'a> FileReader<'a> {
         let (across_max, down_max) = frame.mcu_size();
         let mut blocks = Vec::new();
         let mut mcus = 0;
-        for pair in scan_components.chunks_exact(2) {
+        for pair in scan_components.as_chunks::<2>().0 {
             let component = frame.components.iter().find(|component| component.id == pair[0])?;
             let dc = self.tables[0].get(usize::from(pair[1] >> 4))?.as_ref()?;
             let ac = self.tables[1].get(usize::from(pair[1] & 15))?.as_ref()?;
@@ -195,7 +195,9 @@ fn read_frame(body: &[u8]) -> Option<Frame> {
     // Each component has 3 bytes: its id, its blocks across and down (a digit each), and a table that is not needed here.
     let [8, h1, h0, w1, w0, count, components @ ..] = body else { return None };
     let components: Vec<Component> = components
-        .chunks_exact(3)
+        .as_chunks::<3>()
+        .0
+        .iter()
         .map(|c| Component { id: c[0], across: u32::from(c[1] >> 4), down: u32::from(c[1] & 15) })
         .collect();
     let is_valid = |c: &Component| (1..=4).contains(&c.across) && (1..=4).contains(&c.down);

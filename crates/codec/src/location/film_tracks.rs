@@ -72,10 +72,12 @@ fn add_chunks(film: &impl Source, track: Range<u64>, is_played: bool, chunks: &m
     if common_size != 0 && type_of(film, track)? == b"soun" {
         common_size = common_size.max(sound_sample_bytes(&table(b"stsd")?)?);
     }
-    let mut listed_sizes = sizes.get(12..)?.chunks_exact(4).filter_map(|size| read_number(size, 0, 4));
+    let mut listed_sizes =
+        sizes.get(12..)?.as_chunks::<4>().0.iter().filter_map(|size| read_number(size, 0, 4));
 
     // An entry names a chunk by its number, and says how many samples it and the following ones have.
-    let mut entries = counts.get(8..)?.chunks_exact(12).take(read_number(&counts, 4, 4)? as usize).peekable();
+    let mut entries =
+        counts.get(8..)?.as_chunks::<12>().0.iter().take(read_number(&counts, 4, 4)? as usize).peekable();
     let mut sample_count = 0;
 
     for index in 0..read_number(&positions, 4, 4)? {

@@ -142,8 +142,8 @@ fn names_picture_beyond(index: &[u8], end: usize) -> bool {
         Some(list.step_by(4).map_while(|position| index.u32(position)).collect::<Vec<_>>())
     });
     // An entry has four numbers: the type of the picture, its length, its offset, and on which pictures it depends.
-    let is_beyond = |entry: &[u32]| entry[2] != 0 && entry[2] as usize + entry[1] as usize > end;
-    entries.is_none_or(|entries| entries.chunks_exact(4).any(is_beyond))
+    let is_beyond = |entry: &[u32; 4]| entry[2] != 0 && entry[2] as usize + entry[1] as usize > end;
+    entries.is_none_or(|entries| entries.as_chunks::<4>().0.iter().any(is_beyond))
 }
 
 /// A segment's name for people: the word that it begins with, or its number.

@@ -33,7 +33,7 @@ impl Typed for Arguments {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
-        let folder = Some(self.folder.join(" ")).filter(|_| !self.folder.is_empty());
+        let folder = (!self.folder.is_empty()).then(|| self.folder.join(" "));
         Ok(DoorTask::Ask(DeleteSetAside { folder, is_confirmed: false }.into()))
     }
 }

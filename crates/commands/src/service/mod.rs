@@ -130,7 +130,7 @@ impl Show for ServiceReport {
         let rows = [
             ("why", self.problem.as_deref()),
             ("starts", starts),
-            ("home", Some(&*self.home).filter(|_| self.installed)),
+            ("home", self.installed.then_some(&*self.home)),
             ("program", self.program.as_deref()),
             ("entry", self.place.as_deref()),
             ("launcher", self.launcher.as_deref()),

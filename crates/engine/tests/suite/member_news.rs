@@ -64,7 +64,7 @@ fn the_removal_by_somebody_who_was_never_a_curator_is_not_even_stored() {
     alice.engine.edit(0, alice.album, members, Vec::new()).unwrap();
     alice.drain();
 
-    let forged = [b'c', b'x'].map(|person| removal(&alice, Who::first(person), b'd', 1));
+    let forged = b"cx".map(|person| removal(&alice, Who::first(person), b'd', 1));
     assert_eq!(alice.engine.take_member_ops(0, &forged), [false, false]);
     assert_eq!(records_to_store(&mut alice), 0);
     assert!(alice.engine.exclusions().members.is_empty());

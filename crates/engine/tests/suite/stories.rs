@@ -437,7 +437,7 @@ fn a_member_unknown_here_brings_his_own_grant() {
     let mut world = World::of(19, 3, Strategy::Op);
     let home = world.shared_album(Role::Contributor);
     let trip = world.create(0, "trip");
-    for person in [b'b', b'c'] {
+    for person in *b"bc" {
         world.write(0, trip, people::grant(person, Role::Contributor));
         world.open(usize::from(person - b'a'), trip);
         if person == b'b' {

@@ -336,6 +336,6 @@ mod tests {
         let row = [170_u8, 255, 170, 255, 170, 255, 190, 0, 180, 0, 10, 0];
         let out = cartoon_of(2, shape, &row);
         assert_eq!(out[..6], [170, 255, 170, 255, 0, 255]);
-        assert!(out[6..].chunks_exact(2).all(|pixel| pixel[1] == 0));
+        assert!(out[6..].as_chunks::<2>().0.iter().all(|pixel| pixel[1] == 0));
     }
 }

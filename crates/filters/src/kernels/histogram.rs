@@ -154,7 +154,7 @@ mod tests {
             }
             assert_eq!(merged, whole);
         }
-        let visible = samples.chunks_exact(4).filter(|pixel| pixel[3] > 0).count();
+        let visible = samples.as_chunks::<4>().0.iter().filter(|pixel| pixel[3] > 0).count();
         assert!(visible < 1200, "some are transparent, else nothing is shown");
         assert_eq!(whole.total(), visible as u64);
     }

@@ -73,8 +73,12 @@ mod tests {
             let source: Vec<u16> = (0..3 * pixels as u16).collect();
             let mut out = vec![0; 2 * pixels];
             map(&source, &mut out, |[a, b, c]| [c, 2 * a + b]);
-            let expected: Vec<u16> =
-                source.chunks_exact(3).flat_map(|pixel| [pixel[2], 2 * pixel[0] + pixel[1]]).collect();
+            let expected: Vec<u16> = source
+                .as_chunks::<3>()
+                .0
+                .iter()
+                .flat_map(|pixel| [pixel[2], 2 * pixel[0] + pixel[1]])
+                .collect();
             assert_eq!(out, expected, "{pixels}");
         }
     }

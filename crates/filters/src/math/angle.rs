@@ -281,8 +281,8 @@ mod tests {
         let source = Shape { width: 9, height: 9, channels: Channels::GrayAlpha };
         let (_, out) = turned(45_000, source, &[77_u8, 255].repeat(81));
         assert_eq!(out[..2], [0, 0]);
-        assert!(out.chunks_exact(2).all(|pixel| pixel[0] == 77 || pixel == [0, 0]));
-        assert!(out.chunks_exact(2).any(|pixel| (1..255).contains(&pixel[1])));
+        assert!(out.as_chunks::<2>().0.iter().all(|pixel| pixel[0] == 77 || *pixel == [0, 0]));
+        assert!(out.as_chunks::<2>().0.iter().any(|pixel| (1..255).contains(&pixel[1])));
     }
 
     #[test]

@@ -348,7 +348,7 @@ fn transparent_colour_does_not_bleed() {
     for recipe in ["blur:1", "box:1", "median:1", "oil:2", "kuwahara:1", "rotate:30", "resize:3", "resize:11"]
     {
         let Samples::U8(samples) = filtered(recipe, &raster).samples else { panic!("8 bits stay 8 bits") };
-        let visible = samples.chunks_exact(4).filter(|p| p[3] > 0);
+        let visible = samples.as_chunks::<4>().0.iter().filter(|p| p[3] > 0);
         assert!(visible.clone().count() > 0, "{recipe}");
         for pixel in visible {
             assert_eq!(pixel[..3], [255, 0, 0], "{recipe}");

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use rusqlite::functions::FunctionFlags;
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::{Assign, ValueRef};
 use rusqlite::{Connection, OpenFlags, Statement, ToSql, TransactionBehavior};
 use store::Trouble;
 
@@ -120,13 +120,14 @@ fn convert_value(it: ValueRef<'_>) -> Value {
 }
 
 impl ToSql for Value {
-    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-        Ok(ToSqlOutput::Borrowed(match self {
+    fn to_sql(&self, parameter: Assign<'_>) -> rusqlite::Result<()> {
+        let value = match self {
             Value::Null => ValueRef::Null,
             Value::Int(it) => ValueRef::Integer(*it),
             Value::Text(it) => ValueRef::Text(it.as_bytes()),
             Value::Bytes(it) => ValueRef::Blob(it),
-        }))
+        };
+        value.to_sql(parameter)
     }
 }
 

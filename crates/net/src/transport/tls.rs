@@ -37,6 +37,7 @@ pub(crate) struct TlsEndpoint {
 }
 
 impl TlsEndpoint {
+    #[expect(deprecated, reason = "decisions.md says why TLS uses ring")]
     pub(crate) fn new(keys: &KeyPair) -> Result<Self, Error> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let mut pkcs8 = zeroize::Zeroizing::new(PKCS8_PREFIX.to_vec());

@@ -301,14 +301,14 @@ impl SealedRoot {
 /// Encrypts the root key's seed; returns the nonce and the ciphertext.
 fn seal(root: &KeyPair, key: &[u8; 32]) -> Result<([u8; NONCE_BYTES], Vec<u8>), Failure> {
     let nonce = random_bytes();
-    let ciphertext = XChaCha20Poly1305::new(key.into()).encrypt(XNonce::from_slice(&nonce), &root.seed()[..]);
+    let ciphertext = XChaCha20Poly1305::new(key.into()).encrypt(&XNonce::from(nonce), &root.seed()[..]);
     Ok((nonce, ciphertext.map_err(|_| Failure::new(Code::Internal, "cannot seal the root key", ""))?))
 }
 
 /// Decrypts the root key; `None` if it was not sealed with this key.
 fn unseal(nonce: &[u8], ciphertext: &[u8], key: &[u8; 32]) -> Option<KeyPair> {
     let nonce: &[u8; NONCE_BYTES] = nonce.try_into().ok()?;
-    let seed = XChaCha20Poly1305::new(key.into()).decrypt(XNonce::from_slice(nonce), ciphertext).ok()?;
+    let seed = XChaCha20Poly1305::new(key.into()).decrypt(nonce.into(), ciphertext).ok()?;
     let seed = Zeroizing::new(seed);
     Some(KeyPair::from_seed(&Zeroizing::new(seed[..].try_into().ok()?)))
 }

@@ -73,7 +73,7 @@ impl Vault {
 
             // Taking the turn is one step, as all vaults of a storage wake up together.
             let take_turn = |last: u64| (!is_away && pace.is_check_due(now, checked_at, last)).then_some(now);
-            if self.storage.checked_at.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take_turn).is_ok() {
+            if self.storage.checked_at.try_update(Ordering::Relaxed, Ordering::Relaxed, take_turn).is_ok() {
                 self.handle.running_commands.wait_for_pause().await;
                 if let Err(failure) = self.check(None).await {
                     tracing::info!("a vault is checked later: {}", failure.message);

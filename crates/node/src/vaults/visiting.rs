@@ -548,7 +548,7 @@ impl Vault {
         }
         self.store_catalog().await?;
         set_aside?;
-        self.state().progress.done = Some(stamp).filter(|_| !has_more);
+        self.state().progress.done = (!has_more).then_some(stamp);
         Ok(has_more)
     }
 

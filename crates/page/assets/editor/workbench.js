@@ -157,7 +157,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
   }
 
   function toggleComparing() {
-    isComparing = preview.element.hidden || !isComparing;
+    isComparing = Boolean(preview.element.hidden) || !isComparing;
     if (preview.element.hidden) tabs.show(GROUPS[0]);
     preview.compare(isComparing);
     showButtons();

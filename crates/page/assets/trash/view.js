@@ -116,7 +116,7 @@ export async function show(root, { api, me, parts, signal }) {
     drawFilter(all);
     drawPhotos(contents);
     albums.draw(wanted.filter((album) => album.card.deleted));
-    isEmptyOfAlbums = photosSection.hidden && albums.element.hidden;
+    isEmptyOfAlbums = Boolean(photosSection.hidden && albums.element.hidden);
 
     // The photos do not wait for these two: one may read files, and the other asks the members.
     const loadedSetAside = only ? Promise.resolve() : setAside.load(known.local);

@@ -18,7 +18,7 @@ fn pack() -> remote::Bytes {
 }
 
 fn etag_of(bytes: &[u8]) -> String {
-    format!("etag: \"{:x}\"", Md5::digest(bytes))
+    format!("etag: \"{:032x}\"", u128::from_be_bytes(Md5::digest(bytes).into()))
 }
 
 fn crc32_of(bytes: &[u8]) -> String {

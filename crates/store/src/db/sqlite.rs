@@ -54,7 +54,7 @@ impl Trouble {
         let Some(&ffi::Error { code, extended_code }) = error.sqlite_error() else { return Trouble::Other };
         // SQLite creates the log and its index when the connection is first used, so even an open one can fail with
         // `CannotOpen`.
-        let may_lack_room = code == ErrorCode::CannotOpen || GROWING_FAILURES.contains(&extended_code);
+        let may_lack_room = code == ErrorCode::CannotOpen || GROWING_FAILURES.contains(&extended_code.get());
         match code {
             ErrorCode::DiskFull => Trouble::NoRoom,
             ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked => Trouble::Busy,

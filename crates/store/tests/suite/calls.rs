@@ -233,7 +233,7 @@ fn child_makes_calls_until_killed() {
     let [begin, last, spins] = numbers[..] else { panic!("{line}") };
     let home = reopen(&path);
     let (db, blobs) = (Db::open(&home).unwrap().0, Blobs::open(&home));
-    for n in begin.. {
+    for n in begin..=u64::MAX {
         if n == last {
             std::thread::spawn(move || {
                 (0..spins).for_each(|_| std::hint::spin_loop());

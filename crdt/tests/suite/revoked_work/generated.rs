@@ -16,7 +16,7 @@ use crate::world::{AT, blob, user};
 
 const PHOTOS: [&str; 3] = ["old", "new", "newer"];
 /// A contributor, a viewer and a stranger.
-const MEMBERS: [u8; 3] = [b'A', b'B', b'E'];
+const MEMBERS: [u8; 3] = *b"ABE";
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Computer {

@@ -19,7 +19,7 @@ use super::History;
 use crate::world::{AT, OpBuilder, album, blob, chat, device, grant, image, rating, role};
 
 const OWNER: u8 = b'O';
-const MEMBERS: [u8; 2] = [b'A', b'B'];
+const MEMBERS: [u8; 2] = *b"AB";
 const ROLES: [Role; 4] = [Role::None, Role::Viewer, Role::Contributor, Role::Curator];
 
 /// There are few files and names, so that they often collide.

@@ -12,7 +12,6 @@ use serde_json::Value;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use tokio_rustls::rustls::crypto::ring::default_provider;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 
@@ -42,16 +41,22 @@ impl ServerCertVerifier for GoesOn {
         Ok(HandshakeSignatureValid::assertion())
     }
 
+    #[expect(deprecated, reason = "decisions.md says why TLS uses ring")]
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        default_provider().signature_verification_algorithms.supported_schemes()
+        tokio_rustls::rustls::crypto::ring::default_provider()
+            .signature_verification_algorithms
+            .supported_schemes()
     }
 }
 
 /// What a phone's browser gets for a request: the answer, and the fingerprint of the certificate that it would warn of.
+#[expect(deprecated, reason = "decisions.md says why TLS uses ring")]
 fn get(host: SocketAddr, request: &str) -> (String, String) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
-        let config = ClientConfig::builder_with_provider(Arc::new(default_provider()));
+        let config = ClientConfig::builder_with_provider(Arc::new(
+            tokio_rustls::rustls::crypto::ring::default_provider(),
+        ));
         let config = config.with_safe_default_protocol_versions().unwrap().dangerous();
         let config = config.with_custom_certificate_verifier(Arc::new(GoesOn)).with_no_client_auth();
         let stream = tokio::net::TcpStream::connect(host).await.unwrap();

@@ -42,7 +42,7 @@ fn check_central(lines: &[u8]) {
         return;
     }
     let desk = Desk::new();
-    let mut connections = [b'1', b'2'].map(|number| {
+    let mut connections = b"12".map(|number| {
         let address = if number == b'1' { [127, 0, 0, 1] } else { [192, 0, 2, 1] };
         desk.connect(address.into(), nonce(number))
     });

@@ -93,8 +93,7 @@ fn receive_blob(blobs: &Blobs, bytes: &[u8], size: u64, steps: &[u8]) {
                 }
                 1 => {
                     let raw = steps.next_bytes();
-                    let list: Vec<Hash> =
-                        raw.chunks_exact(32).filter_map(|value| value.try_into().ok()).collect();
+                    let list: Vec<Hash> = raw.as_chunks().0.to_vec();
                     give_list(&part, &hash, size, &list);
                 }
                 2 => {

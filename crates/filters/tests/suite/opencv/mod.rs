@@ -45,7 +45,7 @@ fn differences_to_opencv(recipe: &str, source: &Raster, opencvs: &[u8]) -> (usiz
         }
         Samples::U16(samples) => {
             assert_eq!(samples.len() * 2, opencvs.len());
-            let words = opencvs.chunks_exact(2).map(|pair| u16::from_le_bytes([pair[0], pair[1]]));
+            let words = opencvs.as_chunks::<2>().0.iter().map(|pair| u16::from_le_bytes([pair[0], pair[1]]));
             samples.iter().zip(words).map(|(a, b)| ((*a).into(), b.into())).collect()
         }
     };

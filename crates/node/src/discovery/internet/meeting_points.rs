@@ -109,8 +109,8 @@ impl MeetingPoint {
     }
 
     fn open(&self, value: &[u8]) -> Option<Whereabouts> {
-        let (nonce, sealed) = value.split_at_checked(NONCE_BYTES)?;
-        let text = self.cipher.decrypt(XNonce::from_slice(nonce), sealed).ok()?;
+        let (nonce, sealed) = value.split_first_chunk::<NONCE_BYTES>()?;
+        let text = self.cipher.decrypt(nonce.into(), sealed).ok()?;
         let mut whereabouts: Whereabouts = serde_json::from_slice(&text).ok()?;
         whereabouts.addresses.truncate(ADDRESSES_MAX);
         whereabouts.relays = allowed_relays(whereabouts.relays);

@@ -81,7 +81,7 @@ pub(crate) fn preview_of_edit(
 ) -> Result<(ImageView, Recipe)> {
     let (source, recipe) = match photo_of(node, album, base.image.hash) {
         Some(photo) => {
-            let with_boxes_of = Some(photo.image.hash).filter(|_| !own_boxes);
+            let with_boxes_of = (!own_boxes).then_some(photo.image.hash);
             one_recipe(album, base, &steps, replacing_for(typed, true)?, with_boxes_of)
         }
         // A video shows no edit. It gets a version, whose steps keep their order.
