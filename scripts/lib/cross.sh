@@ -117,8 +117,8 @@ build_library_apart() {
       RUSTC_BOOTSTRAP=1 rustc --target "$target" -O --emit=obj -o "$library/$part.o" "$source/rust/library/rtstartup/$part.rs"
     done
   fi
-  rm "$work/target/$target"/release/deps/libempty*
-  cp "$work/target/$target"/release/deps/*.{rlib,rmeta} "$library"
+  rm -r "$work/target/$target/release/build/empty"
+  cp "$work/target/$target"/release/build/*/*/out/*.{rlib,rmeta} "$library"
   rm -rf "$work"
 }
 

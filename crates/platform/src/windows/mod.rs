@@ -13,7 +13,7 @@ use std::path::{Component, Path, Prefix};
 use windows_sys::Win32::Foundation::{HANDLE, INVALID_HANDLE_VALUE};
 use windows_sys::core::BOOL;
 
-pub use security::Sid;
+pub(crate) use security::Sid;
 pub(crate) use security::{OnlyThisUser, Rights};
 
 /// A text in UTF-16, with a zero at its end.
