@@ -4,3 +4,6 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod doors;
+
+// It has no code, and only chooses the features of other crates. Cargo would warn that it is unused.
+use features as _;

@@ -81,7 +81,7 @@ fn add_chunks(film: &impl Source, track: Range<u64>, is_played: bool, chunks: &m
     let mut sample_count = 0;
 
     for index in 0..read_number(&positions, 4, 4)? {
-        while let Some(entry) = entries.next_if(|entry| read_number(entry, 0, 4) <= Some(index + 1)) {
+        while let Some(entry) = entries.next_if(|&entry| read_number(entry, 0, 4) <= Some(index + 1)) {
             sample_count = read_number(entry, 4, 4)?;
         }
 
