@@ -27,7 +27,10 @@ const WALLS: [(&str, &[&str]); 9] = [
     ),
     (
         "crates/vault",
-        &["base64", "blake3", "chacha20poly1305", "crdt", "crypto_box", "rand", "serde", "serde_json"],
+        &[
+            "aead-stream", "base64", "blake3", "chacha20poly1305", "crdt", "crypto_box", "rand", "serde",
+            "serde_json",
+        ],
     ),
     (
         "crdt",
