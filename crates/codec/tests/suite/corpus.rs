@@ -152,12 +152,13 @@ fn all_orientations_are_the_same_picture() {
 }
 
 #[test]
-fn cmyk_is_read_and_said_to_be() {
+fn cmyk_is_converted_by_its_profile_or_with_a_warning() {
     for path in folder("cmyk") {
         let result = read(&path);
         assert!(result.is_ok() || name(&path) != "own_cmyk.jpg");
         if let Ok(found) = result {
-            assert!(found.notes.iter().any(|note| note.contains("CMYK")), "{}", path.display());
+            let is_warned_of = found.notes.iter().any(|note| note.contains("CMYK"));
+            assert_ne!(is_warned_of, found.probe.has_ink_profile(), "{}", path.display());
             assert_eq!(found.metadata.icc, None);
         }
     }

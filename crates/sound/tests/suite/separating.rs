@@ -85,9 +85,10 @@ fn the_stems_add_up_do_not_click_and_do_not_depend_on_the_number_of_threads() {
 
 #[test]
 fn silence_stays_silent_and_very_short_songs_are_separated() {
-    let folder = tempfile::tempdir().unwrap();
-    let (path, separator) = (folder.path().join("song.flac"), Separator::load(None).unwrap());
+    let separator = Separator::load(None).unwrap();
     for sound in [vec![[0; 2]; 5000], test_song(0.001)] {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("song.flac");
         write_flac(&path, &sound);
         separate_file(&path, folder.path(), &separator, 2, |_, _| true).unwrap().unwrap();
         for stem in STEMS {
