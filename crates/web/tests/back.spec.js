@@ -30,7 +30,8 @@ test("Back closes a question, the editor, the details and the viewer in turn", a
   await page.goBack();
   await expect(question).toBeVisible();
   await page.goBack();
-  await expect(question).toHaveCount(0);
+  // A dialog is hidden at once, but gives its answer only with the next frame, when it also leaves the page.
+  await expect(page.getByText("Leave without your changes?")).toHaveCount(0);
   await page.goBack();
   await question.getByRole("button", { name: "Leave" }).click();
   await expect(editor).toHaveCount(0);
