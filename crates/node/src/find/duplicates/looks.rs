@@ -25,14 +25,14 @@ type Finding = Option<Likeness>;
 
 pub(super) struct Looks {
     handle: Handle,
-    decoders: Series,
+    decoders: Arc<Series>,
     /// The last used first.
     kept: VecDeque<(BlobHash, Option<Arc<Look>>)>,
 }
 
 impl Looks {
-    pub(super) fn new(handle: &Handle) -> Self {
-        Self { handle: handle.clone(), decoders: handle.decoder.series(), kept: VecDeque::new() }
+    pub(super) fn new(handle: &Handle, decoders: Arc<Series>) -> Self {
+        Self { handle: handle.clone(), decoders, kept: VecDeque::new() }
     }
 
     /// `turn` makes the first lie like the second. Fails if no decoder starts.

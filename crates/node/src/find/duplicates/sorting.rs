@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
+use crdt::id::BlobHash;
 use find::duplicates::{Fingerprint, Sketch};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use messages::{Failure, Progress};
 
 use super::candidate::{Candidate, Outcome};
@@ -18,6 +21,8 @@ use crate::run::Handle;
 const TRIES: usize = 3;
 /// A larger crowd is sorted in parts, as all its sketches are in memory and each is held against each.
 const CROWD_MAX: usize = 2_000;
+/// A look takes one core. Each crowd keeps its decoded pictures in memory, so more at once would need much of it.
+const CROWDS_AT_ONCE: usize = 2;
 
 pub(super) type Crowd = Vec<(Candidate, Fingerprint)>;
 
@@ -29,7 +34,6 @@ pub(super) async fn sort(
     progress: &ProgressSender,
     found: &mut Duplicates,
 ) -> Result<(), Failure> {
-    let (mut looks, mut done) = (Looks::new(handle), 0);
     let total = crowds.iter().map(|crowd| crowd.len() as u64).sum();
     let files: Vec<_> = crowds.iter().flatten().map(|it| it.0.file).collect();
     let _ = progress.try_send(Progress::new("comparing", 0, total, "images"));
@@ -39,25 +43,48 @@ pub(super) async fn sort(
     for ((candidate, _), row) in crowds.iter_mut().flatten().zip(rows) {
         candidate.facts = row.and_then(|row| row.value);
     }
-    for crowd in crowds.iter_mut().flat_map(|crowd| crowd.chunks_mut(CROWD_MAX)) {
-        crowd.sort_by_key(|it| it.0.order());
-        let mut sorter =
-            Sorter { crowd, looks: &mut looks, groups: Vec::new(), doubts: Vec::new(), sketches: Vec::new() };
-        for member in 0..crowd.len() {
-            let _ = progress.try_send(Progress::new("comparing", done, total, "images"));
-            sorter.add(member).await?;
-            done += 1;
-        }
-        found.undecided.extend(sorter.settle_doubts().await?);
-        let groups = sorter.groups.into_iter().filter(|group| group.len() > 1);
-        found.groups.extend(groups.map(|group| group.into_iter().map(|at| crowd[at].0.file).collect()));
+
+    let done = AtomicU64::new(0);
+    let count_file = || {
+        let done = done.fetch_add(1, Ordering::Relaxed);
+        let _ = progress.try_send(Progress::new("comparing", done, total, "images"));
+    };
+
+    let decoders = Arc::new(handle.decoder.series());
+    let parts = crowds.iter_mut().flat_map(|crowd| crowd.chunks_mut(CROWD_MAX));
+    let sorts: Vec<_> =
+        parts.map(|crowd| sort_crowd(crowd, Looks::new(handle, decoders.clone()), &count_file)).collect();
+
+    let mut sorted = stream::iter(sorts).buffered(CROWDS_AT_ONCE);
+    while let Some((groups, undecided)) = sorted.try_next().await? {
+        found.groups.extend(groups);
+        found.undecided.extend(undecided);
     }
     Ok(())
 }
 
+/// Returns the groups of more than one file, and the doubts that are left.
+async fn sort_crowd(
+    crowd: &mut [(Candidate, Fingerprint)],
+    looks: Looks,
+    count_file: &impl Fn(),
+) -> Result<(Vec<Vec<BlobHash>>, Vec<Undecided>), Failure> {
+    crowd.sort_by_key(|it| it.0.order());
+    let mut sorter = Sorter { crowd, looks, groups: Vec::new(), doubts: Vec::new(), sketches: Vec::new() };
+    for member in 0..crowd.len() {
+        count_file();
+        sorter.add(member).await?;
+    }
+
+    let undecided = sorter.settle_doubts().await?;
+    let groups = sorter.groups.into_iter().filter(|group| group.len() > 1);
+    let files = groups.map(|group| group.into_iter().map(|at| crowd[at].0.file).collect());
+    Ok((files.collect(), undecided))
+}
+
 struct Sorter<'a> {
     crowd: &'a [(Candidate, Fingerprint)],
-    looks: &'a mut Looks,
+    looks: Looks,
     /// Positions in the crowd, the best first. Single files are groups too.
     groups: Vec<Vec<usize>>,
     /// Files that may be copies, and came into different groups.
