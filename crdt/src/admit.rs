@@ -77,8 +77,7 @@ fn check_parents(graph: &Graph, op: &Op) -> Result<Parents, Refusal> {
 /// The user who wrote an op, and whether its actor is a root actor: one that signs with the user's root key.
 fn author(graph: &Graph, op: &Op, prev: Option<OpNumber>) -> (UserId, bool) {
     if let Some(prev) = prev {
-        let actor = &graph.actors[graph.node(prev).actor as usize];
-        return (graph.users[actor.user as usize], actor.intro.is_root());
+        return (graph.author(prev), graph.intro(prev).is_root());
     }
     let intro = op.header.intro.expect("an op without prev has an intro, Header::read checked it");
     (intro.user(), intro.is_root())

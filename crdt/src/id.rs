@@ -138,6 +138,9 @@ ids! {
     InviteId: 16,
     /// Random number of a vault. Copies of a vault have the same.
     VaultId: 16,
+    /// Random number that a publisher of gossip draws for an album whenever it loads it, mostly at its start. The numbers of
+    /// its messages begin anew then.
+    Epoch: 8,
     /// BLAKE3 of an op's signed header text.
     HeaderHash: 32,
     /// First 16 bytes of a [`HeaderHash`]. By it an op names those on which it builds (its `deps`).

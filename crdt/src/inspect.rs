@@ -92,9 +92,7 @@ impl Album {
 
     /// The live facts in the total order: the same list on every replica that has them.
     pub fn live_facts(&self) -> Vec<FactId> {
-        let mut facts: Vec<FactPosition> = self.live.tree.all().collect();
-        facts.sort_unstable_by_key(|fact| self.graph.order(*fact));
-        facts.into_iter().map(|fact| self.fact_id(fact)).collect()
+        self.sorted_ids(self.live.tree.all().collect())
     }
 
     /// What was removed, in the total order: facts of valid ops that a valid op's remove names.

@@ -87,7 +87,7 @@ impl Album {
             (node.valid && node.standing > Standing::Member).then_some(Stated {
                 id: self.fact_id(fact),
                 fact: pick(self.graph.read_fact(fact))?,
-                author: self.graph.actors[node.actor as usize].intro.certificate(),
+                author: self.graph.intro(fact.op).certificate(),
                 is_live: self.is_live(fact),
             })
         });

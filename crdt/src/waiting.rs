@@ -17,20 +17,13 @@ use crate::op::Op;
 type Order = (u64, ActorId, HeaderHash);
 
 #[derive(Debug, Clone)]
-struct WaitingOp {
-    op: Arc<Op>,
+pub(crate) struct WaitingOp {
+    pub(crate) op: Arc<Op>,
     /// Whether the signature is verified.
-    is_verified: bool,
+    pub(crate) is_verified: bool,
     /// The missing parent that it waits for; `None` for the album's first op, its *genesis*. An op that lacks several
     /// waits for one after the other.
     missing: Option<HeaderRef>,
-}
-
-/// An op that is taken out of the buffer.
-pub(crate) struct FreedOp {
-    pub(crate) op: Arc<Op>,
-    /// Whether its signature is verified.
-    pub(crate) is_verified: bool,
 }
 
 /// The buffer of one album.
@@ -77,28 +70,29 @@ impl Waiting {
     }
 
     /// Takes out the ops that waited for `received`.
-    pub(crate) fn take_waiting_for(&mut self, received: &Op) -> Vec<FreedOp> {
+    pub(crate) fn take_waiting_for(&mut self, received: &Op) -> Vec<WaitingOp> {
         let mut freed_ops = if received.is_genesis() { self.take_by_missing(None) } else { Vec::new() };
         freed_ops.extend(self.take_by_missing(Some(received.hash.short())));
         freed_ops
     }
 
     /// Takes out the ops with this [`WaitingOp::missing`]. The oldest comes last, as the album pops them from the end.
-    fn take_by_missing(&mut self, missing: Option<HeaderRef>) -> Vec<FreedOp> {
+    fn take_by_missing(&mut self, missing: Option<HeaderRef>) -> Vec<WaitingOp> {
         let orders = self.by_missing.get(&missing).cloned().unwrap_or_default();
         orders.iter().rev().filter_map(|order| self.remove(order)).collect()
     }
 
-    fn remove(&mut self, order: &Order) -> Option<FreedOp> {
-        let WaitingOp { op, is_verified, missing } = self.ops.remove(order)?;
+    fn remove(&mut self, order: &Order) -> Option<WaitingOp> {
+        let waiting = self.ops.remove(order)?;
+        let WaitingOp { op, missing, .. } = &waiting;
         self.bytes -= op.bytes().len();
         self.hashes.remove(&op.hash);
-        if let Some(orders) = self.by_missing.get_mut(&missing) {
+        if let Some(orders) = self.by_missing.get_mut(missing) {
             orders.remove(order);
             if orders.is_empty() {
-                self.by_missing.remove(&missing);
+                self.by_missing.remove(missing);
             }
         }
-        Some(FreedOp { op, is_verified })
+        Some(waiting)
     }
 }

@@ -5,6 +5,7 @@
 #![allow(missing_docs, clippy::unwrap_used)]
 
 pub mod crowd;
+pub mod forks;
 pub mod generate;
 pub mod model;
 pub mod op_builder;

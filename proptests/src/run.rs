@@ -10,6 +10,7 @@ use crdt::fact::{AcceptRun, Fact, Role};
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use engine::{Config, Strategy};
 
+use crate::forks::Forks;
 use crate::scenario::{Act, PEERS_MAX, Quantity, Relation, Scenario, Setting, Step};
 use crate::world::{Copy, PeerIndex, World, people};
 

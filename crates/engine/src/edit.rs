@@ -114,11 +114,6 @@ impl Engine {
     }
 
     /// Takes a command back, or brings images back from the trash, as one command.
-    pub fn revise(&mut self, now: u64, album: AlbumId, revision: &Revision) -> Result<Token, EditError> {
-        Ok(self.write_revision(now, album, revision)?.token)
-    }
-
-    /// As [`Engine::revise`], and tells the id of the command.
     pub fn write_revision(
         &mut self,
         now: u64,

@@ -87,10 +87,10 @@ pub use neighbours::{Activity, LinkPlan};
 use outbox::Outbox;
 use replica::Replica;
 pub use shelves::Shelf;
-pub use status::MissingBlob;
 pub use sync::{Lag, Reception, Standing};
 use tell::Followers;
 pub use traffic::{Flow, Kind, Traffic};
+pub use transfer::MissingBlob;
 use transfer::Transfer;
 pub use transfer::vaults::VaultStock;
 

@@ -93,13 +93,8 @@ impl Engine {
                     .into_iter()
                     .filter(|it| album.names_blob(it) && self.transfer.has_chunks_to_tell(it));
                 self.followers.add_blobs(id, peer, more);
-                self.answer(
-                    call,
-                    peer,
-                    id,
-                    kind,
-                    vec![encode_answer::have_and_declined(&are_here, &declined)],
-                );
+                let answer = encode_answer::have_and_declined(&are_here, &declined);
+                self.answer(call, peer, id, kind, vec![answer]);
             }
             Call::Stock { buckets, .. } => self.answer_stock(now, call, peer, id, buckets),
             Call::Tell { blobs, marks, .. } => {

@@ -13,17 +13,6 @@ use crate::Engine;
 use crate::event::Access;
 use crate::traffic::Traffic;
 
-/// A blob that is not here, and is to come by itself.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct MissingBlob {
-    /// Whether an image has it as its file, and not only as its preview.
-    pub is_original: bool,
-    /// See [`Engine::missing_bytes`].
-    pub bytes: u64,
-    /// See [`Engine::may_come`].
-    pub may_come: bool,
-}
-
 impl Engine {
     /// Who may link and read now, as the albums and the news about their members say.
     pub fn access(&self) -> Access {
@@ -67,39 +56,12 @@ impl Engine {
         self.transfer.may_come(blob)
     }
 
-    /// What is wanted and not here: number of blobs, and their bytes.
-    pub fn pending(&self) -> (u64, u64) {
-        self.transfer.pending()
-    }
-
-    /// What is wanted of these albums, each blob once. Those that are only borrowed are left out.
-    pub fn missing(&self, albums: &[&crdt::Album]) -> impl Iterator<Item = MissingBlob> {
-        self.transfer.missing(albums)
-    }
-
-    /// Bytes of a wanted blob that are not here yet; 0 if it is not wanted.
-    pub fn missing_bytes(&self, blob: &BlobHash) -> u64 {
-        self.transfer.missing_bytes(blob)
-    }
-
     /// Bytes of a blob that is here, of this size, that no member of an album who is online is known to hold. At 0 they have a whole
     /// copy among them, even if none has all of it.
     pub fn bytes_only_here(&self, album: &AlbumId, blob: &BlobHash, size: u64) -> u64 {
         let is_online =
             |device| self.transfer.shares(&device, album) || self.neighbours.hears_of(album, &device);
         if self.copies(blob).any(is_online) { 0 } else { self.transfer.bytes_in_no_part(album, blob, size) }
-    }
-
-    /// Number of wanted originals that are on their way or that a linked peer is known to hold. [`Engine::obtainable`] also
-    /// counts previews, and blobs about which a peer has not answered yet.
-    pub fn images_coming(&self) -> u64 {
-        self.transfer.coming().filter(|want| want.is_original).count() as u64
-    }
-
-    /// Number of an album's wanted blobs that some linked member holds, or may hold as it has not answered yet.
-    pub fn obtainable(&self, album: &AlbumId) -> usize {
-        // More may be about to be wanted.
-        self.transfer.obtainable(album).max(self.is_selecting().into())
     }
 
     /// Whether any linked peer is known to hold these bytes, which are here, as well.

@@ -193,12 +193,6 @@ impl Album {
         &self.refused
     }
 
-    /// Pairs of ops of one actor that both follow the same op. They prove that a device's database was copied, or that
-    /// somebody cheats.
-    pub fn forks(&self) -> Vec<(HeaderHash, HeaderHash)> {
-        self.graph.forks()
-    }
-
     /// A user's present role.
     pub fn role_of(&self, user: &UserId) -> Role {
         match self.graph.user(user) {

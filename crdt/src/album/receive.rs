@@ -20,7 +20,7 @@ use crate::graph::OpNumber;
 use crate::header::OpRef;
 use crate::id::{AlbumId, UserId};
 use crate::op::{Op, Refusal, check_certificate, check_signature};
-use crate::waiting::FreedOp;
+use crate::waiting::WaitingOp;
 
 /// Where an op comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +59,7 @@ impl Album {
         let Receipt::Received(mut received) = receipt else { return receipt };
         // The ops that wait no longer. This is a stack and not a recursion, since a chain of them may be thousands long.
         let mut freed = self.take_waiting_for(&received);
-        while let Some(FreedOp { op, is_verified }) = freed.pop() {
+        while let Some(WaitingOp { op, is_verified, .. }) = freed.pop() {
             if let Receipt::Received(more) = self.receive_one(op, is_verified) {
                 freed.extend(self.take_waiting_for(&more));
                 received.extend(more);
@@ -68,7 +68,7 @@ impl Album {
         Receipt::Received(received)
     }
 
-    fn take_waiting_for(&mut self, received: &[Arc<Op>]) -> Vec<FreedOp> {
+    fn take_waiting_for(&mut self, received: &[Arc<Op>]) -> Vec<WaitingOp> {
         received.iter().flat_map(|op| self.waiting.take_waiting_for(op)).collect()
     }
 
@@ -115,8 +115,7 @@ impl Album {
     fn admit(&mut self, op: &Op) -> Result<(), Refusal> {
         let grants_of = |user: &UserId| self.grants_received.get(user).map_or(&[][..], Vec::as_slice);
         let checked_op = admit::check_op(&self.graph, op, self.owner(), grants_of)?;
-        let number =
-            self.graph.add_op(op, checked_op.parents, checked_op.required_role, checked_op.removed_facts);
+        let number = self.graph.add_op(op, checked_op);
         let user = self.graph.user_of(number);
         if op.is_genesis() {
             self.genesis = Some(number);

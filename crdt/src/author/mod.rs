@@ -145,10 +145,8 @@ impl Album {
         let fact = Fact::Genesis { random, name: name.to_owned(), by: by.to_owned(), at: at_ms };
         let genesis = write_genesis(author, checked_text(&fact)?)?;
         let mut album = Album::empty(AlbumId(genesis.hash.0));
-        match album.receive(genesis.clone(), Trust::Stored) {
-            Receipt::Refused(refusal) => Err(refusal.into()),
-            _ => Ok((album, genesis)),
-        }
+        album.receive_own(vec![genesis.clone()])?;
+        Ok((album, genesis))
     }
 
     /// Writes, signs and receives what `draft` says, all of it or nothing. What does not fit into one op becomes several.

@@ -78,26 +78,22 @@ struct OpWriter<'a> {
     /// `None` for the op that begins an album.
     album: Option<AlbumId>,
     actor: ActorId,
-    prev: Option<LastOp>,
+    /// The actor's last op.
+    prev: Option<HeaderHash>,
+    /// The last sequence number that `prev` takes, or 0. An actor numbers its facts from 1.
+    last_seq: u64,
     /// The highest Lamport clock of the ops on which the next op builds.
     lamport: u64,
 }
 
-/// The last op of the actor that writes.
-#[derive(Clone, Copy)]
-struct LastOp {
-    hash: HeaderHash,
-    /// The last sequence number that it takes. An actor numbers its facts from 1.
-    last_seq: u64,
-}
-
 impl<'a> OpWriter<'a> {
     fn new(author: &'a Author, album: Option<AlbumId>) -> Self {
-        OpWriter { author, album, actor: author.actor(), prev: None, lamport: 0 }
+        OpWriter { author, album, actor: author.actor(), prev: None, last_seq: 0, lamport: 0 }
     }
 
     fn continue_after(&mut self, prev: &Node) {
-        self.prev = Some(LastOp { hash: prev.hash, last_seq: prev.last_seq() });
+        self.prev = Some(prev.hash);
+        self.last_seq = prev.last_seq();
         self.lamport = prev.lamport;
     }
 
@@ -124,10 +120,10 @@ impl<'a> OpWriter<'a> {
         let header = Header {
             album: self.album,
             actor: self.actor,
-            first: self.prev.map_or(1, |prev| prev.last_seq + 1),
+            first: self.last_seq + 1,
             count: content.facts.len() as u64,
             lamport: self.lamport + 1,
-            prev: self.prev.map(|prev| prev.hash),
+            prev: self.prev,
             deps,
             root: (!content.facts.is_empty()).then(|| facts_root(fact_hashes)),
             removes: content.removes,
@@ -136,7 +132,8 @@ impl<'a> OpWriter<'a> {
         };
         let op = Arc::new(Op::sign(&header, &content.facts, &self.author.device)?);
         self.lamport = header.lamport;
-        self.prev = Some(LastOp { hash: op.hash, last_seq: op.last_seq() });
+        self.prev = Some(op.hash);
+        self.last_seq = op.last_seq();
         Ok(op)
     }
 }

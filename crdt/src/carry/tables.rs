@@ -59,6 +59,12 @@ impl Album {
         removed.filter(move |fact| !is_confirmed(fact)).chain(self.withdrawn_by(op))
     }
 
+    /// All that valid ops take out, each with its op, in the order of receipt.
+    pub(crate) fn all_removals(&self) -> impl Iterator<Item = (OpNumber, FactPosition)> + '_ {
+        let valid_ops = self.graph.numbers().filter(|op| self.graph.node(*op).valid);
+        valid_ops.flat_map(|op| self.taken_out_by(op).map(move |fact| (op, fact)))
+    }
+
     /// The valid ops that take a carried fact out in that sense.
     pub(crate) fn takers_of(&self, fact: FactPosition) -> impl Iterator<Item = OpNumber> + '_ {
         let counts =

@@ -7,7 +7,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{AcceptRun, Called, Fact, FactError, Image, MEMBER_KINDS, Preview, Role, Shape, Version};
+use super::{AcceptRun, Called, Fact, FactError, Image, Preview, Role, Shape, Version};
 use crate::id::{ActorId, AlbumSeed, BlobHash, Digest, HeaderRef, InviteId, PublicKey, UserId};
 use crate::limits::{
     ACCEPT_ENTRIES_MAX, ACCEPT_RUN_MAX, CHAT_BYTES_MAX, LATE_PREVIEW_BYTES_MAX, NAME_BYTES_MAX, STARS_MAX,
@@ -69,37 +69,15 @@ json_forms! {
 
 pub(super) fn read_fact(json: &str) -> Result<Fact, FactError> {
     let Object(Kind { kind }) = text::read(json).map_err(|e| FactError::Form(e.to_string()))?;
-    match read_of_kind(&kind, json) {
-        Some(Ok(fact)) => Ok(fact),
-        Some(Err(why)) if MEMBER_KINDS.contains(&kind.as_str()) => Err(FactError::Member { kind, why }),
-        _ => Ok(Fact::Opaque { kind }),
-    }
-}
-
-/// Reads a fact and checks its values. Returns `None` for a kind that this program does not know.
-fn read_of_kind(kind: &str, json: &str) -> Option<Result<Fact, String>> {
-    Some(match kind {
+    let member_fact = match kind.as_str() {
         "genesis" => read_genesis(json),
         "grant" => read_grant(json),
         "role" => read_role(json),
         "accept" => read_accept(json),
         "revoke" => read_json(json).map(|RevokeJson { device, at, .. }| Fact::Revoke { device, at }),
-        "album" => read_album(json),
-        "image" => read_image(json),
-        "preview" => read_preview(json),
-        "rating" => read_rating(json),
-        "chat" => read_chat(json).or_else(|_| read_comment(json)).or_else(|_| read_called(json)),
-        "note" => read_note(json),
-        "vault" => read_json(json).map(Fact::Vault),
-        "invite" => read_json(json).map(Fact::Invite),
-        "purge" => read_json(json).map(|PurgeJson { image, at, expired, .. }| Fact::Purge {
-            image,
-            at,
-            expired: expired == Some(true),
-        }),
-        "expiry" => read_json(json).map(|ExpiryJson { after, at, .. }| Fact::Expiry { after, at }),
-        _ => return None,
-    })
+        _ => return Ok(read_content(&kind, json).unwrap_or(Fact::Opaque { kind })),
+    };
+    member_fact.map_err(|why| FactError::Member { kind, why })
 }
 
 fn read_genesis(json: &str) -> Result<Fact, String> {
@@ -139,84 +117,87 @@ fn read_accept(json: &str) -> Result<Fact, String> {
     Ok(Fact::Accept { ops: runs, at })
 }
 
-fn read_album(json: &str) -> Result<Fact, String> {
-    let AlbumJson { name, at, .. } = read_json(json)?;
-    Ok(Fact::Album { name: require_normal_form(name::album_name(&name), &name)?, at })
-}
-
-fn read_preview(json: &str) -> Result<Fact, String> {
-    let PreviewJson { image, hash, size, at, .. } = read_json(json)?;
-    match size {
-        1..=LATE_PREVIEW_BYTES_MAX => Ok(Fact::Preview { image, preview: Preview { hash, size }, at }),
-        _ => Err(format!("a preview of {size} bytes")),
+/// Reads any other fact and checks its values. `None` if it is malformed, or of a kind that this program does not know.
+fn read_content(kind: &str, json: &str) -> Option<Fact> {
+    match kind {
+        "album" => {
+            let AlbumJson { name, at, .. } = read_json(json).ok()?;
+            let is_in_normal_form = name::album_name(&name).is_ok_and(|normal| normal == name);
+            is_in_normal_form.then_some(Fact::Album { name, at })
+        }
+        "image" => read_image(json),
+        "preview" => {
+            let PreviewJson { image, hash, size, at, .. } = read_json(json).ok()?;
+            let preview = Preview { hash, size };
+            (1..=LATE_PREVIEW_BYTES_MAX).contains(&size).then_some(Fact::Preview { image, preview, at })
+        }
+        "rating" => {
+            let RatingJson { image, stars, at, .. } = read_json(json).ok()?;
+            (stars <= STARS_MAX).then_some(Fact::Rating { image, stars: stars as u8, at })
+        }
+        "chat" => read_chat(json).or_else(|| read_comment(json)).or_else(|| read_called(json)),
+        "note" => read_note(json),
+        "vault" => read_json(json).ok().map(Fact::Vault),
+        "invite" => read_json(json).ok().map(Fact::Invite),
+        "purge" => {
+            let PurgeJson { image, at, expired, .. } = read_json(json).ok()?;
+            Some(Fact::Purge { image, at, expired: expired == Some(true) })
+        }
+        "expiry" => read_json(json).ok().map(|ExpiryJson { after, at, .. }| Fact::Expiry { after, at }),
+        _ => None,
     }
 }
 
-fn read_rating(json: &str) -> Result<Fact, String> {
-    let RatingJson { image, stars, at, .. } = read_json(json)?;
-    match u8::try_from(stars) {
-        Ok(stars) if u64::from(stars) <= STARS_MAX => Ok(Fact::Rating { image, stars, at }),
-        _ => Err(format!("{stars} stars")),
-    }
-}
-
-fn read_chat(json: &str) -> Result<Fact, String> {
-    let ChatJson { text, at, .. } = read_json(json)?;
-    match text.len() {
-        0..=CHAT_BYTES_MAX => Ok(Fact::Chat { text, at }),
-        bytes => Err(format!("a line of {bytes} bytes")),
-    }
+fn read_chat(json: &str) -> Option<Fact> {
+    let ChatJson { text, at, .. } = read_json(json).ok()?;
+    (text.len() <= CHAT_BYTES_MAX).then_some(Fact::Chat { text, at })
 }
 
 /// A comment has no key `text`. So older programs do not take it for a line of chat, which they would prune in time.
-fn read_comment(json: &str) -> Result<Fact, String> {
-    let CommentJson { image, comment, at, .. } = read_json(json)?;
+fn read_comment(json: &str) -> Option<Fact> {
+    let CommentJson { image, comment, at, .. } = read_json(json).ok()?;
     checked_note(Note::of_file(image, Field::Comment, Some(comment), at))
 }
 
-fn read_called(json: &str) -> Result<Fact, String> {
-    let CalledJson { called, at, .. } = read_json(json)?;
-    match called.len() {
-        0..=NAME_BYTES_MAX => Ok(Fact::Called(Called { at, name: called })),
-        bytes => Err(format!("a name of {bytes} bytes")),
-    }
+fn read_called(json: &str) -> Option<Fact> {
+    let CalledJson { called, at, .. } = read_json(json).ok()?;
+    (called.len() <= NAME_BYTES_MAX).then_some(Fact::Called(Called { at, name: called }))
 }
 
-fn read_note(json: &str) -> Result<Fact, String> {
-    match read_json(json)? {
-        NoteJson { field: Field::Comment, .. } => Err("a comment is of the kind chat".to_owned()),
-        NoteJson { image, field, key, value, at, .. } => {
-            checked_note(Note { image, field, key: key.unwrap_or_default(), value, at })
-        }
-    }
+fn read_note(json: &str) -> Option<Fact> {
+    let NoteJson { image, field, key, value, at, .. } = read_json(json).ok()?;
+    // A comment is of the kind `chat`.
+    checked_note(Note { image, field, key: key.unwrap_or_default(), value, at })
+        .filter(|_| field != Field::Comment)
 }
 
-fn checked_note(note: Note) -> Result<Fact, String> {
-    note.is_well_formed().then_some(Fact::Note(note)).ok_or_else(|| "a malformed note".to_owned())
+fn checked_note(note: Note) -> Option<Fact> {
+    note.is_well_formed().then_some(Fact::Note(note))
 }
 
 /// In JSON the keys of a [`Shape`] and of a [`Version`] stand flat among the others. Each group is there whole or not
 /// at all.
-fn read_image(json: &str) -> Result<Fact, String> {
-    let image: ImageJson = read_json(json)?;
+fn read_image(json: &str) -> Option<Fact> {
+    let image: ImageJson = read_json(json).ok()?;
     let shape = match (image.media, image.width, image.height) {
         (None, None, None) => None,
         (Some(media), Some(width), Some(height)) => Some(Shape { media, width, height }),
-        _ => return Err("only some of media, width and height".to_owned()),
+        _ => return None,
     };
     let version = match (image.source, image.recipe, image.pixel_engine, image.encoder, image.pixels) {
         (None, None, None, None, None) => None,
         (Some(source), Some(recipe), Some(pixel_engine), Some(encoder), Some(pixels)) => {
             Some(Box::new(Version { source, recipe, pixel_engine, encoder, pixels }))
         }
-        _ => return Err("only some keys of a version".to_owned()),
+        _ => return None,
     };
+    // The key is written only when it is true.
     if image.damaged == Some(false) {
-        return Err("damaged is written only when true".to_owned());
+        return None;
     }
     let ImageJson { name, hash, size, at, taken, damaged, preview, .. } = image;
     let damaged = damaged.is_some();
-    checked_image(Image { name, hash, size, at, shape, taken, damaged, preview, version }).map(Fact::Image)
+    checked_image(Image { name, hash, size, at, shape, taken, damaged, preview, version })
 }
 
 pub(super) fn write_fact(fact: &Fact) -> String {
@@ -322,25 +303,10 @@ fn checked_label(name: String) -> Result<String, String> {
     Ok(name)
 }
 
-/// Returns a name if it is written in its normal form. `normal_form` is what the rule for names made of `written`.
-fn require_normal_form(
-    normal_form: Result<String, name::NameError>,
-    written: &str,
-) -> Result<String, String> {
-    match normal_form {
-        Ok(name) if name == written => Ok(name),
-        Ok(_) => Err("a name not in normal form".to_owned()),
-        Err(error) => Err(error.to_string()),
-    }
-}
-
 /// Checks what the types of an image's keys do not ensure: the form of its name and of `taken`.
-pub(crate) fn checked_image(image: Image) -> Result<Image, String> {
-    if image.taken.as_deref().is_some_and(|taken| !is_camera_time(taken)) {
-        return Err("taken is no camera time".to_owned());
-    }
-    let name = require_normal_form(name::image_name(&image.name), &image.name)?;
-    Ok(Image { name, ..image })
+pub(crate) fn checked_image(image: Image) -> Option<Fact> {
+    let is_in_normal_form = name::image_name(&image.name).is_ok_and(|normal| normal == image.name);
+    (is_in_normal_form && image.taken.as_deref().is_none_or(is_camera_time)).then_some(Fact::Image(image))
 }
 
 /// Whether a text has the shape `YYYY-MM-DDTHH:MM:SS`. The numbers themselves are not checked.

@@ -354,16 +354,6 @@ impl Fact {
         }
     }
 
-    /// The role needed to remove this fact. `is_own` says whether the user who removes it also wrote it.
-    pub fn remove_need(&self, is_own: bool) -> Role {
-        match self.kind() {
-            "album" => Role::Owner,
-            _ if !is_own => Role::Curator,
-            "rating" | "chat" => Role::Viewer,
-            _ => Role::Contributor,
-        }
-    }
-
     /// Canonical text: the keys in the order of docs/internals/protocol.md §2, without white space. An opaque fact is written
     /// as its kind alone.
     pub fn to_text(&self) -> String {

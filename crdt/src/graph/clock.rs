@@ -30,7 +30,7 @@ pub struct Clock {
     root: Option<Arc<TriePart>>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum TriePart {
     Leaf([u32; LEAF_ENTRIES]),
     /// Boxed, so that a leaf, which most clocks are, is no larger than its entries.
@@ -68,10 +68,7 @@ impl Clock {
         while u64::from(branch) >= self.capacity() {
             self.add_level();
         }
-        match self.root.as_mut().and_then(Arc::get_mut) {
-            Some(part) => raise_in_place(part, self.height, branch, value),
-            None => self.root = Some(copy_with_raised(self.root.as_deref(), self.height, branch, value)),
-        }
+        set_entry(&mut self.root, self.height, branch, value);
     }
 
     /// Becomes the entry-wise maximum of both.
@@ -107,36 +104,17 @@ fn part_index(branch: u32, height: u32) -> usize {
     (u64::from(branch) >> (LEAF_BITS + FORK_BITS * height)) as usize % FORK_PARTS
 }
 
-/// A copy of `part` in which the entry of `branch` is `value`. The recursion goes at most 8 levels down, as branch
-/// numbers have 32 bits.
-fn copy_with_raised(part: Option<&TriePart>, height: u32, branch: u32, value: u32) -> Arc<TriePart> {
-    if height == 0 {
-        let mut entries = match part {
-            Some(TriePart::Leaf(entries)) => *entries,
-            _ => [0; LEAF_ENTRIES],
-        };
-        entries[branch as usize % LEAF_ENTRIES] = value;
-        return Arc::new(TriePart::Leaf(entries));
-    }
-    let mut parts = match part {
-        Some(TriePart::Fork(parts)) => parts.clone(),
-        _ => Default::default(),
-    };
-    let below = &mut parts[part_index(branch, height - 1)];
-    *below = Some(copy_with_raised(below.as_deref(), height - 1, branch, value));
-    Arc::new(TriePart::Fork(parts))
-}
-
-/// Raises an entry of a part that no other clock shares. Below it, parts that are shared are copied.
-fn raise_in_place(part: &mut TriePart, height: u32, branch: u32, value: u32) {
-    match part {
+/// Sets the entry of `branch`, and copies those parts on the way to it that another clock shares. The recursion goes at most 8
+/// levels down, as branch numbers have 32 bits.
+fn set_entry(part: &mut Option<Arc<TriePart>>, height: u32, branch: u32, value: u32) {
+    let part = part.get_or_insert_with(|| match height {
+        0 => Arc::new(TriePart::Leaf([0; LEAF_ENTRIES])),
+        _ => Arc::new(TriePart::Fork(Box::default())),
+    });
+    match Arc::make_mut(part) {
         TriePart::Leaf(entries) => entries[branch as usize % LEAF_ENTRIES] = value,
         TriePart::Fork(parts) => {
-            let below = &mut parts[part_index(branch, height - 1)];
-            match below.as_mut().and_then(Arc::get_mut) {
-                Some(below) => raise_in_place(below, height - 1, branch, value),
-                None => *below = Some(copy_with_raised(below.as_deref(), height - 1, branch, value)),
-            }
+            set_entry(&mut parts[part_index(branch, height - 1)], height - 1, branch, value)
         }
     }
 }

@@ -14,6 +14,7 @@ use super::past::Parents;
 use super::{
     Actor, ActorNumber, BLOCK_NODES, Branch, BranchNumber, FactPosition, Graph, OpNumber, UserNumber,
 };
+use crate::admit::CheckedOp;
 use crate::clock::Clock;
 use crate::deps::Deps;
 use crate::fact::Role;
@@ -39,15 +40,9 @@ pub(crate) struct NewNode {
 
 impl Graph {
     /// Adds a received op that has passed all checks, and returns its number.
-    pub(crate) fn add_op(
-        &mut self,
-        op: &Op,
-        parents: Parents,
-        required_role: Role,
-        removed_facts: Box<[FactPosition]>,
-    ) -> OpNumber {
+    pub(crate) fn add_op(&mut self, op: &Op, checked: CheckedOp) -> OpNumber {
         let number = self.len;
-        let Parents { prev, deps, past } = parents;
+        let CheckedOp { parents: Parents { prev, deps, past }, required_role, removed_facts } = checked;
         self.op_cache.clear();
         let is_genesis = number == 0;
         if is_genesis {

@@ -169,6 +169,11 @@ impl Graph {
         self.actors[self.node(op).actor as usize].id
     }
 
+    /// The keys and the certificate of the actor that wrote an op.
+    pub(crate) fn intro(&self, op: OpNumber) -> &Intro {
+        &self.actors[self.node(op).actor as usize].intro
+    }
+
     /// The number of a known user.
     pub(crate) fn user(&self, id: &UserId) -> Option<UserNumber> {
         self.by_user.get(id).copied()
@@ -187,24 +192,5 @@ impl Graph {
     /// The last op of each branch of an actor.
     pub(crate) fn branch_tips(&self, actor: ActorNumber) -> impl Iterator<Item = OpNumber> + '_ {
         self.actors[actor as usize].branches.iter().map(|branch| self.branches[*branch as usize].tip)
-    }
-
-    /// Pairs of ops of one actor with the same `prev`, which prove forks. They are sorted, so the order of arrival does
-    /// not show.
-    pub(crate) fn forks(&self) -> Vec<(HeaderHash, HeaderHash)> {
-        let mut siblings: BTreeMap<(ActorNumber, Option<OpNumber>), BTreeSet<HeaderHash>> = BTreeMap::new();
-        let forked_actors = (0..).zip(&self.actors).filter(|(_, actor)| actor.branches.len() > 1);
-        for (number, actor) in forked_actors {
-            for op in &actor.ops {
-                let node = self.node(*op);
-                siblings.entry((number, node.prev)).or_default().insert(node.hash);
-            }
-        }
-        let mut pairs = Vec::new();
-        for hashes in siblings.values() {
-            pairs.extend(hashes.iter().zip(hashes.iter().skip(1)).map(|(a, b)| (*a, *b)));
-        }
-        pairs.sort_unstable();
-        pairs
     }
 }

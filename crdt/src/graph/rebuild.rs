@@ -48,7 +48,7 @@ impl Graph {
             removes: rare.map_or(vec![], |rare| rare.removes.to_vec()),
             batch: rare.and_then(|rare| rare.batch),
             // Only an author's first op says who the author is.
-            intro: node.prev.is_none().then(|| self.actors[node.actor as usize].intro),
+            intro: node.prev.is_none().then(|| *self.intro(op)),
         }
     }
 

@@ -152,14 +152,12 @@ impl Album {
         if sums == HeldSums::default() {
             return None;
         }
-        let actor = &self.graph.actors[self.graph.node(first_op).actor as usize];
-        let (user, device) = (self.graph.users[actor.user as usize], actor.intro.device);
         let reason = self.held_reason(*ops.first()?);
-        let accept = self.role_to_accept(actor.user, &ops, reason);
+        let accept = self.role_to_accept(self.graph.user_of(first_op), &ops, reason);
         Some(HeldCommand {
             id: self.graph.node(first_op).hash,
-            user,
-            device,
+            user: self.graph.author(first_op),
+            device: self.graph.intro(first_op).device,
             at: clock,
             reason,
             accept,

@@ -36,7 +36,7 @@ impl Album {
             need: node.required_role,
             have: match node.standing {
                 Standing::Curator => Role::Curator,
-                _ => self.rights.role_at(&self.graph, op),
+                _ => self.rights.plain_role(&self.graph, user, Some(op)),
             },
             limit: limit.map(|(limiting_op, role)| (self.graph.author(limiting_op), role)),
         }

@@ -11,7 +11,7 @@
 //! The mask says which of the two it is, and keeps the value from being read as "this op continues that command". To
 //! read a mark, each mask is tried: the right one gives the hash of a known op.
 
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 
 use super::first_op::{FirstOps, first_op_of};
 use crate::album::Album;
@@ -31,26 +31,19 @@ impl Mark {
     /// The value of the header's `batch`: the op's short hash under a mask. Masking it again gives the hash back.
     pub(crate) fn batch(&self) -> HeaderRef {
         match self {
-            Mark::Undo(header) => masked(header.short(), Mask::Undo),
-            Mark::Restore(header) => masked(header.short(), Mask::Restore),
+            Mark::Undo(header) => masked(header.short(), &UNDO_MASK),
+            Mark::Restore(header) => masked(header.short(), &RESTORE_MASK),
         }
     }
 }
 
-#[derive(Clone, Copy)]
-enum Mask {
-    Undo = 0,
-    Restore = 1,
-}
+static UNDO_MASK: LazyLock<[u8; 32]> = LazyLock::new(|| blake3::derive_key("calotype 1 undo", b""));
+static RESTORE_MASK: LazyLock<[u8; 32]> = LazyLock::new(|| blake3::derive_key("calotype 1 restore", b""));
 
 /// A short hash XOR a mask, see docs/internals/protocol.md §2, Commands.
-fn masked(short: HeaderRef, mask: Mask) -> HeaderRef {
-    static MASKS: OnceLock<[[u8; 32]; 2]> = OnceLock::new();
-    let masks = MASKS.get_or_init(|| {
-        ["calotype 1 undo", "calotype 1 restore"].map(|context| blake3::derive_key(context, b""))
-    });
+fn masked(short: HeaderRef, mask: &[u8; 32]) -> HeaderRef {
     let mut bytes = short.0;
-    bytes.iter_mut().zip(masks[mask as usize]).for_each(|(byte, mask_byte)| *byte ^= mask_byte);
+    bytes.iter_mut().zip(mask).for_each(|(byte, mask_byte)| *byte ^= mask_byte);
     HeaderRef(bytes)
 }
 
@@ -59,12 +52,12 @@ impl Album {
     /// op must be one that the author had received, and for an undo the first op of a command of the same user.
     pub(super) fn mark(&self, first_op: OpNumber, first_ops: &mut FirstOps) -> Option<Mark> {
         let batch = self.graph.node(first_op).batch()?;
-        if let Some(undone_op) = self.find_seen_op(first_op, masked(batch, Mask::Undo)) {
+        if let Some(undone_op) = self.find_seen_op(first_op, masked(batch, &UNDO_MASK)) {
             let is_own = self.graph.user_of(first_op) == self.graph.user_of(undone_op);
             let is_first = first_op_of(&self.graph, undone_op, first_ops) == undone_op;
             return (is_own && is_first).then(|| Mark::Undo(self.graph.node(undone_op).hash));
         }
-        let restored_op = self.find_seen_op(first_op, masked(batch, Mask::Restore))?;
+        let restored_op = self.find_seen_op(first_op, masked(batch, &RESTORE_MASK))?;
         Some(Mark::Restore(self.graph.node(restored_op).hash))
     }
 

@@ -159,13 +159,12 @@ impl Album {
             return None;
         }
         let node = self.graph.node(first_op);
-        let actor = &self.graph.actors[node.actor as usize];
         let held_ops: Vec<OpNumber> = ops.iter().copied().filter(|op| !self.graph.node(*op).valid).collect();
         let held = held_ops.first().map(|op| Held { ops: held_ops.len(), reason: self.held_reason(*op) });
         Some(Command {
             id: node.hash,
-            user: self.graph.users[actor.user as usize],
-            device: actor.intro.device,
+            user: self.graph.author(first_op),
+            device: self.graph.intro(first_op).device,
             actor: self.graph.actor_id(first_op),
             lamport: node.lamport,
             // What an undo or a restore writes again has the time of the original.

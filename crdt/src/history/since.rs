@@ -56,11 +56,9 @@ impl Album {
     /// Images that were here after the first `count` ops and that later ops removed, each once, with the user who
     /// removed it. They come in the order in which the removals were received.
     pub fn images_removed_after(&self, count: u64) -> impl Iterator<Item = (UserId, FactId)> + '_ {
-        let valid_ops = self.graph.numbers().filter(|op| self.graph.node(*op).valid);
-        let removals = valid_ops.flat_map(|op| self.taken_out_by(op).map(move |fact| (op, fact)));
         // Several users may remove an image without knowing of each other. Only the removal received first counts.
         let mut removed_images = std::collections::BTreeSet::new();
-        removals.filter_map(move |(op, fact)| {
+        self.all_removals().filter_map(move |(op, fact)| {
             let was_added = u64::from(fact.op) < count && self.graph.node(fact.op).valid;
             let is_image = self.graph.packed(fact).class() == Class::Image;
             let is_first_removal = was_added && is_image && removed_images.insert(fact);

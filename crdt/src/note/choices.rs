@@ -54,7 +54,7 @@ impl Album {
         let has_own_rival = |photo: &BlobHash| {
             let rivals = self.unreplaced(self.live_choices(*photo));
             let differ = rivals.windows(2).any(|pair| self.chosen_file(pair[0]) != self.chosen_file(pair[1]));
-            differ && rivals.iter().any(|rival| self.device_of(rival.op) == *device)
+            differ && rivals.iter().any(|rival| self.graph.intro(rival.op).device == *device)
         };
         self.photos_chosen_again().into_iter().filter(has_own_rival).collect()
     }
@@ -67,7 +67,7 @@ impl Album {
         }
 
         let mut undone = Vec::new();
-        let is_own = |op: &OpNumber| graph.node(*op).valid && self.device_of(*op) == *device;
+        let is_own = |op: &OpNumber| graph.node(*op).valid && self.graph.intro(*op).device == *device;
         for undo in graph.numbers().filter(is_own) {
             for note in self.taken_out_by(undo) {
                 let keys = graph.packed(note).note_keys();
@@ -174,10 +174,6 @@ impl Album {
 
     fn time_of(&self, fact: FactPosition) -> Option<u64> {
         author_clock(&self.graph.read_fact(fact))
-    }
-
-    pub(crate) fn device_of(&self, op: OpNumber) -> PublicKey {
-        self.graph.actors[self.graph.node(op).actor as usize].intro.device
     }
 }
 

@@ -218,7 +218,7 @@ impl<'a> Reader<'a> {
             version: self.optional(r#","source":"#, Self::version)?.map(Box::new),
         };
         self.expect("}")?;
-        fact::checked_image(image).ok().map(Fact::Image)
+        fact::checked_image(image)
     }
 
     fn shape(&mut self) -> Option<Shape> {
@@ -379,7 +379,13 @@ mod tests {
             assert_eq!(Some(&*packed.text()), op.fact_text(index));
             assert_eq!((packed.fact(), packed.is_without_text()), (fact.fact.clone(), fact.canonical));
             for own in [true, false] {
-                assert_eq!(packed.remove_need(own), fact.fact.remove_need(own));
+                let need = match fact.fact.kind() {
+                    "album" => fact::Role::Owner,
+                    _ if !own => fact::Role::Curator,
+                    "rating" | "chat" => fact::Role::Viewer,
+                    _ => fact::Role::Contributor,
+                };
+                assert_eq!(packed.remove_need(own), need);
             }
             assert_eq!(packed.is_member(), fact.fact.is_member());
             let keys = packed.image_keys().map(|keys| (keys.name, keys.hash, keys.preview));

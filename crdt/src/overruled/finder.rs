@@ -57,7 +57,7 @@ impl<'a> Finder<'a> {
 
         let needed_files = self.needed_files(fact)?;
         let winner = self.winner_over(fact);
-        let Some(file) = needed_files.into_iter().flatten().find(|file| !album.shows_file(file)) else {
+        let Some(file) = needed_files.into_iter().flatten().find(|file| !album.has_file(file)) else {
             return Some(self.describe(fact, album.file_of(fact), Cause::Lost, Some(winner?.op)));
         };
 
@@ -94,7 +94,7 @@ impl<'a> Finder<'a> {
         let album = self.album;
         match album.graph.read_fact(fact) {
             Fact::Preview { .. } | Fact::Called(_) => false,
-            Fact::Image(image) => !album.shows_file(&image.hash),
+            Fact::Image(image) => !album.has_file(&image.hash),
             Fact::Rating { image, stars, .. } => {
                 !album.ratings(&image).any(|rating| rating == (album.user_of(fact), stars))
             }
@@ -184,7 +184,7 @@ impl<'a> Finder<'a> {
 
         let source = self.removed_entries(&keys.file).first().and_then(|(_, entry)| source_of(graph, *entry));
         source.is_some_and(|source| {
-            album.shows_file(&source)
+            album.has_file(&source)
                 && album.live.notes.value(graph, source, keys.field, keys.key) == keys.value
         })
     }
@@ -255,7 +255,7 @@ impl<'a> Finder<'a> {
             _ => packed.image_keys().map(|keys| keys.hash),
         };
 
-        let only_lacks_original = version.is_some_and(|version| self.album.shows_file(&version));
+        let only_lacks_original = version.is_some_and(|version| self.album.has_file(&version));
         Overruled { only_lacks_original, ..self.describe(fact, Some(file), cause, by) }
     }
 }

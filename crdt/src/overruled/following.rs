@@ -22,10 +22,10 @@ impl Album {
         let mut strays = Vec::new();
         for (id, image, _) in self.versions_from(BlobHash([0; 32])) {
             let Some(photo) = image.version.as_ref().map(|version| version.source) else { continue };
-            if !self.shows_file(&photo) && self.was_made_to_show(&photo, &image) {
+            if !self.has_file(&photo) && self.was_made_to_show(&photo, &image) {
                 strays.extend(
                     self.find_fact(&id)
-                        .filter(|entry| self.device_of(entry.op) == *device)
+                        .filter(|entry| self.graph.intro(entry.op).device == *device)
                         .map(|entry| (entry, photo)),
                 );
             }
@@ -54,7 +54,7 @@ impl Album {
         }
 
         let chosen = self.unreplaced_values(photo, Field::Top).into_iter().flatten();
-        let missing = chosen.filter_map(BlobHash::from_hex).filter(|file| !self.shows_file(file));
+        let missing = chosen.filter_map(BlobHash::from_hex).filter(|file| !self.has_file(file));
         let removals = LazyCell::new(|| self.last_removals());
         let mut imports = Imports::new(self);
 
@@ -77,10 +77,10 @@ impl Album {
         let mut entries = Vec::new();
 
         for (file, (removal, entry)) in self.last_removals() {
-            let Some(photo) = source_of(&self.graph, entry).filter(|photo| self.shows_file(photo)) else {
+            let Some(photo) = source_of(&self.graph, entry).filter(|photo| self.has_file(photo)) else {
                 continue;
             };
-            if self.shows_file(&file)
+            if self.has_file(&file)
                 || self.purges.covers(entry)
                 || imports.source_key(removal) != Some(FOLLOWING_KEY)
             {
@@ -93,8 +93,8 @@ impl Album {
                 .images
                 .of_file(&self.graph, &photo)
                 .iter()
-                .any(|entry| self.device_of(entry.op) == *device);
-            if is_chosen && (self.device_of(removal) == *device || has_restored_photo) {
+                .any(|entry| self.graph.intro(entry.op).device == *device);
+            if is_chosen && (self.graph.intro(removal).device == *device || has_restored_photo) {
                 entries.push(self.fact_id(entry));
             }
         }
@@ -106,13 +106,11 @@ impl Album {
         let graph = &self.graph;
         let mut removals: BTreeMap<BlobHash, (OpNumber, FactPosition)> = BTreeMap::new();
 
-        for op in graph.numbers().filter(|op| graph.node(*op).valid) {
-            for entry in self.taken_out_by(op) {
-                let Some(keys) = graph.packed(entry).image_keys() else { continue };
-                let last = removals.entry(keys.hash).or_insert((op, entry));
-                if graph.op_order(op) > graph.op_order(last.0) {
-                    *last = (op, entry);
-                }
+        for (op, entry) in self.all_removals() {
+            let Some(keys) = graph.packed(entry).image_keys() else { continue };
+            let last = removals.entry(keys.hash).or_insert((op, entry));
+            if graph.op_order(op) > graph.op_order(last.0) {
+                *last = (op, entry);
             }
         }
         removals

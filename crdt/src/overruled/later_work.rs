@@ -65,7 +65,7 @@ impl Album {
         }
 
         let files = removed().filter_map(|fact| Some(graph.packed(fact).image_keys()?.hash));
-        let gone_files: BTreeSet<BlobHash> = files.filter(|file| !self.shows_file(file)).collect();
+        let gone_files: BTreeSet<BlobHash> = files.filter(|file| !self.has_file(file)).collect();
         for fact in gone_files.iter().flat_map(|file| self.words_and_stars(*file)) {
             let has_counted =
                 graph.packed(fact).rated().is_some() || self.note_standing(fact) == NoteStanding::Counts;

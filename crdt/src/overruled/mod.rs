@@ -162,8 +162,4 @@ impl Album {
         let awaiting = held_ops.take(self.held_count()).filter(|op| self.awaits_accept(*op));
         awaiting.flat_map(|op| self.graph.facts_of(op))
     }
-
-    fn shows_file(&self, file: &BlobHash) -> bool {
-        self.live.images.has_file(&self.graph, file)
-    }
 }

@@ -52,7 +52,7 @@ impl<'a> Replacements<'a> {
         // All devices must pick the same one, in whatever order they have received the ops.
         let (op, entry) =
             *removals.iter().max_by_key(|(op, entry)| (graph.op_order(*op), graph.order(*entry)))?;
-        if !album.shows_file(&source_of(graph, entry)?) || album.purges.covers(entry) {
+        if !album.has_file(&source_of(graph, entry)?) || album.purges.covers(entry) {
             return None;
         }
 
@@ -63,7 +63,7 @@ impl<'a> Replacements<'a> {
             return None;
         }
 
-        let device = graph.actors[graph.node(op).actor as usize].intro.device;
+        let device = graph.intro(op).device;
         Some(Replacement { device, entry: album.fact_id(entry) })
     }
 

@@ -38,8 +38,7 @@ impl Album {
                 continue;
             }
 
-            let is_own =
-                |op: OpNumber| self.graph.actors[self.graph.node(op).actor as usize].intro.device == *device;
+            let is_own = |op: OpNumber| self.graph.intro(op).device == *device;
             let facts = [Some(entry), self.turn_note(photo), self.turn_note(version)];
             if facts.into_iter().flatten().map(|fact| fact.op).chain(undo).any(is_own) {
                 turns.insert(version, self.noted(&photo, Field::Turn).map(str::to_owned));

@@ -32,13 +32,9 @@ impl Album {
             (self.touched_live_at(&past_from, &recent_ops), self.touched_live_at(&past_to, &recent_ops))
         };
 
-        let sorted_ids = |mut facts: Vec<&FactPosition>| {
-            facts.sort_unstable_by_key(|fact| self.graph.order(**fact));
-            facts.into_iter().map(|fact| self.fact_id(*fact)).collect()
-        };
         Difference {
-            added: sorted_ids(live_to.difference(&live_from).collect()),
-            removed: sorted_ids(live_from.difference(&live_to).collect()),
+            added: self.sorted_ids(live_to.difference(&live_from).copied().collect()),
+            removed: self.sorted_ids(live_from.difference(&live_to).copied().collect()),
         }
     }
 

@@ -100,7 +100,7 @@ impl Album {
                 command: self.graph.node(first_op_of(&self.graph, fact.op, &mut first_ops)).hash,
                 file,
                 user: self.user_of(fact),
-                device: self.graph.actors[self.graph.node(fact.op).actor as usize].intro.device,
+                device: self.graph.intro(fact.op).device,
                 at,
                 is_expiry: expired,
             })

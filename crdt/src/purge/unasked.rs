@@ -106,14 +106,10 @@ struct History<'a> {
 
 impl<'a> History<'a> {
     fn of(album: &'a Album, entries: &'a Entries) -> Self {
-        let graph = &album.graph;
-
         let mut removals: BTreeMap<FactPosition, Vec<OpNumber>> = BTreeMap::new();
-        for op in graph.numbers().filter(|op| graph.node(*op).valid) {
-            // An op that brings the old album's trash is nobody's word on these photos.
-            for fact in album.taken_out_by(op).filter(|fact| fact.op != op) {
-                removals.entry(fact).or_default().push(op);
-            }
+        // An op that brings the old album's trash is nobody's word on these photos.
+        for (op, fact) in album.all_removals().filter(|(op, fact)| fact.op != *op) {
+            removals.entry(fact).or_default().push(op);
         }
         History { album, entries, removals }
     }

@@ -131,14 +131,12 @@ impl RevokedWork {
             own_commands.map(|command| (command, album.held_changes(command))).collect();
 
         let mut work = RevokedWork {
-            changes: Vec::new(),
-            settled: Vec::new(),
-            only_by_id: Vec::new(),
             edited_meanwhile: photos_edited_meanwhile(
                 album,
                 commands.iter().flat_map(|(_, changes)| changes),
             ),
             purged_files: purged_files(commands.iter().rev().flat_map(|(_, changes)| changes).collect()),
+            ..RevokedWork::default()
         };
         commands.retain(|(_, changes)| is_repeatable(changes));
 

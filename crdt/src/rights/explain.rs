@@ -5,21 +5,11 @@
 //! to [`Role::None`]. An op *sees* the ops that its author had received. Where one of several facts must be chosen,
 //! `Graph::op_order` decides, which is the same on all devices.
 
-use super::roles::FactsBy;
 use super::{Rights, RoleFact};
 use crate::fact::Role;
 use crate::graph::{FactPosition, Graph, OpNumber, UserNumber};
 
 impl Rights {
-    /// The role with which `op` was written, for an author who was neither owner nor curator.
-    pub(crate) fn role_at(&self, graph: &Graph, op: OpNumber) -> Role {
-        let user = graph.user_of(op);
-        [Role::Contributor, Role::Viewer]
-            .into_iter()
-            .find(|role| self.has_role(graph, user, Some(op), *role, FactsBy::OwnerAndCurators))
-            .unwrap_or(Role::None)
-    }
-
     /// The op and the role of the limit because of which `op` has no effect: its role is too low for `op`, and neither
     /// saw the other. Of several this is the lowest, and then the first.
     pub(crate) fn limit_on(&self, graph: &Graph, op: OpNumber) -> Option<(OpNumber, Role)> {

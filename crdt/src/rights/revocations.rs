@@ -31,7 +31,7 @@ impl Rights {
     /// Whether `op`, which `user` wrote, is held because its device was revoked.
     pub(crate) fn is_held_by_revoke(&self, graph: &Graph, user: UserNumber, op: OpNumber) -> bool {
         // The *intro* of an op's author says which key signs for it.
-        let intro = &graph.actors[graph.node(op).actor as usize].intro;
+        let intro = graph.intro(op);
         // Ops that the root key itself signed cannot be revoked.
         if intro.is_root() || !self.is_revoked(user, &intro.device) {
             return false;

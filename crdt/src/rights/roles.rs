@@ -62,9 +62,14 @@ impl Rights {
         if self.has_role(graph, user, next_op, Role::Curator, FactsBy::Owner) {
             return Role::Curator;
         }
+        self.plain_role(graph, user, next_op)
+    }
+
+    /// The role with which `op` was written, or without one the present role, of a user who is neither owner nor curator.
+    pub(crate) fn plain_role(&self, graph: &Graph, user: UserNumber, op: Option<OpNumber>) -> Role {
         [Role::Contributor, Role::Viewer]
             .into_iter()
-            .find(|role| self.has_role(graph, user, next_op, *role, FactsBy::OwnerAndCurators))
+            .find(|role| self.has_role(graph, user, op, *role, FactsBy::OwnerAndCurators))
             .unwrap_or(Role::None)
     }
 

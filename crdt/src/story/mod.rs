@@ -195,10 +195,7 @@ impl Album {
         if removed.is_empty() {
             return None;
         }
-        // Neither author had received the other's op.
-        let is_concurrent =
-            |other: OpNumber| !self.graph.sees(op, other) && !self.graph.sees(other, op) && other != op;
-        let missed = entries.iter().copied().filter(|entry| is_concurrent(entry.op)).collect();
+        let missed = entries.iter().copied().filter(|entry| self.graph.are_apart(op, entry.op)).collect();
         Some(SceneAct::Removed { saw: self.sorted_ids(removed), missed: self.sorted_ids(missed) })
     }
 
@@ -220,7 +217,7 @@ impl Album {
     }
 
     /// The ids of facts, in the order on which all devices agree.
-    fn sorted_ids(&self, mut facts: Vec<FactPosition>) -> Vec<FactId> {
+    pub(crate) fn sorted_ids(&self, mut facts: Vec<FactPosition>) -> Vec<FactId> {
         facts.sort_unstable_by_key(|fact| self.graph.order(*fact));
         facts.into_iter().map(|fact| self.fact_id(fact)).collect()
     }
@@ -228,7 +225,6 @@ impl Album {
     /// Adds to an act who did it and when.
     fn scene(&self, op: OpNumber, act: SceneAct) -> Scene {
         let node = self.graph.node(op);
-        let actor = &self.graph.actors[node.actor as usize];
         // The fact whose clock tells when the op was written. Facts that were brought back have an old clock.
         let new_fact = match &act {
             SceneAct::Added { id, again: false, .. }
@@ -243,7 +239,7 @@ impl Album {
         Scene {
             header: node.hash,
             user: fact.map_or(self.graph.author(op), |fact| self.first_author(fact)),
-            device: actor.intro.device,
+            device: self.graph.intro(op).device,
             at: new_fact.and_then(|fact| author_clock(&self.said(fact))),
             held: (!node.valid).then(|| self.held_reason(op)),
             act,

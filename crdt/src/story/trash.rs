@@ -143,12 +143,11 @@ impl Album {
             by_entry.insert(entry, index);
         }
         // Then the last removal of each group. An entry does not know who removed it, so all ops are asked.
-        for op in self.graph.numbers().filter(|op| self.graph.node(*op).valid) {
-            for index in self.taken_out_by(op).filter_map(|fact| by_entry.get(&fact)) {
-                let last_removal = &mut gone_images[*index].removal;
-                if last_removal.is_none_or(|last| self.graph.op_order(last) < self.graph.op_order(op)) {
-                    *last_removal = Some(op);
-                }
+        for (op, fact) in self.all_removals() {
+            let Some(index) = by_entry.get(&fact) else { continue };
+            let last_removal = &mut gone_images[*index].removal;
+            if last_removal.is_none_or(|last| self.graph.op_order(last) < self.graph.op_order(op)) {
+                *last_removal = Some(op);
             }
         }
         gone_images

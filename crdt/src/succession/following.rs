@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Offer;
-use super::records::{Choice, Record, Statement, intro_of};
+use super::records::{Choice, Record, Statement};
 use crate::album::Album;
 use crate::fact::Role;
 use crate::graph::OpNumber;
@@ -53,7 +53,7 @@ impl<'a> Following<'a> {
         for album in albums.values().copied() {
             for (op, choice) in album.choices().filter(|(op, _)| album.graph.author(*op) == user) {
                 // An owner can put any op on hold by a backdated removal, so only the user's own revocation ends a choice.
-                let device = intro_of(&album.graph, op).device;
+                let device = album.graph.intro(op).device;
                 let was_spared = album.device_revoked(&user, &device) && album.graph.node(op).valid;
 
                 if was_spared || !shut_out.contains(&(user, device)) {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::records::{Record, Statement, intro_of};
+use super::records::{Record, Statement};
 use crate::album::Album;
 use crate::fact::{Fact, Role};
 use crate::graph::OpNumber;
@@ -67,17 +67,6 @@ impl Album {
         Statement { facts: facts.collect(), ..Statement::default() }
     }
 
-    /// A member's name as it was written. Cleaning it for display may have made it too long for a grant.
-    fn granted_name(&self, user: &UserId) -> Option<String> {
-        let newest_grant = self.rights.grants(self.graph.user(user)?).max_by_key(|it| self.graph.order(*it));
-        let genesis = self.genesis_fact().filter(|_| self.owner() == Some(*user));
-
-        match self.graph.read_fact(genesis.or(newest_grant)?) {
-            Fact::Genesis { by: name, .. } | Fact::Grant { name, .. } => Some(name),
-            _ => None,
-        }
-    }
-
     /// A proof for each device that was revoked in this album or in an earlier one.
     fn revocation_records(&self) -> BTreeMap<(UserId, PublicKey), Record> {
         let mut records = BTreeMap::new();
@@ -89,7 +78,7 @@ impl Album {
 
         for number in self.graph.numbers().filter(|op| self.graph.node(*op).is_revoke()) {
             let Some(op) = self.op(&self.graph.node(number).hash) else { continue };
-            let root = intro_of(&self.graph, number).root;
+            let root = self.graph.intro(number).root;
 
             if let Some(&Fact::Revoke { device, .. }) = op.facts.first().map(|text| &text.fact) {
                 records.insert(

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::records::{Record, Statement, intro_of};
+use super::records::{Record, Statement};
 use crate::album::Album;
 use crate::id::{PublicKey, UserId};
 
@@ -23,7 +23,7 @@ impl Album {
         let mut devices = BTreeSet::new();
         for (fact, record) in records {
             let Record::Newcomer { in_use, .. } = record else { continue };
-            let writer = (self.graph.author(fact.op), intro_of(&self.graph, fact.op).device);
+            let writer = (self.graph.author(fact.op), self.graph.intro(fact.op).device);
 
             if *in_use {
                 devices.insert(writer);

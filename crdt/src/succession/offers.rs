@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::records::{GENESIS, Record, Statement, hand_over_bytes, intro_of};
+use super::records::{GENESIS, Record, Statement, hand_over_bytes};
 use crate::album::{Album, FactId};
 use crate::fact::{Fact, Role};
 use crate::id::{AlbumId, PublicKey, UserId};
@@ -105,7 +105,7 @@ impl Album {
         for (fact, record) in records {
             let Record::Offer { next, without, .. } = record else { continue };
             let by = self.graph.author(fact.op);
-            let device = intro_of(&self.graph, fact.op).device;
+            let device = self.graph.intro(fact.op).device;
 
             if self.may(&by, Role::Viewer) && !shut_out.contains(&(by, device)) && *next != self.id() {
                 offers.insert(by, Offer { next: *next, by, without: without.clone() });
@@ -140,7 +140,7 @@ impl Album {
         }
 
         // An heir who has replaced that computer since can offer the album again from another one.
-        let founding_device = intro_of(&successor.graph, GENESIS).device;
+        let founding_device = successor.graph.intro(GENESIS).device;
         let is_vouched_for = !self.shut_out_devices().contains(&(heir, founding_device))
             || self.offers().iter().any(|offer| offer.by == heir && offer.next == successor.id());
 

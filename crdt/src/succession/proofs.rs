@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::records::{GENESIS, Record, Statement, continued_album, hand_over_bytes, intro_of};
+use super::records::{GENESIS, Record, Statement, continued_album, hand_over_bytes};
 use crate::album::Album;
 use crate::fact::{Fact, Role};
 use crate::id::{AlbumId, Signature, UserId};
@@ -109,7 +109,7 @@ impl Album {
             return None;
         }
         let mut album = self.id();
-        let mut owners_key = intro_of(&self.graph, GENESIS).root;
+        let mut owners_key = self.graph.intro(GENESIS).root;
 
         // The signature of a genesis needs no check. It counts only through ops that its owner has signed for an album of that id.
         let mut hand_overs = Vec::new();

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use crate::album::{Album, FactId};
 use crate::fact::Fact;
 use crate::graph::{FactPosition, Graph, OpNumber};
-use crate::header::Intro;
 use crate::id::{AlbumId, PublicKey, Signature, UserId};
 use crate::keys::{self, Domain};
 use crate::op::Op;
@@ -140,7 +139,7 @@ fn is_genuine(graph: &Graph, op: OpNumber, record: &Record) -> bool {
         Record::Offer { .. } | Record::Choice(_) | Record::Newcomer { .. } => true,
         Record::HandOver { heir, sig, at } => {
             let signed = hand_over_bytes(AlbumId(graph.node(GENESIS).hash.0), heir, *at);
-            is_by_owner && keys::verify(&intro_of(graph, GENESIS).root, Domain::HandOver, &signed, sig)
+            is_by_owner && keys::verify(&graph.intro(GENESIS).root, Domain::HandOver, &signed, sig)
         }
         Record::Revoked { root, device, op } => is_by_owner && proves_revocation(root, device, op),
     }
@@ -157,10 +156,6 @@ fn proves_revocation(root: &PublicKey, device: &PublicKey, envelope: &str) -> bo
 /// What the owner's root key signs.
 pub(super) fn hand_over_bytes(album: AlbumId, heir: &UserId, at: u64) -> Vec<u8> {
     [album.0.as_slice(), &heir.0, &at.to_be_bytes()].concat()
-}
-
-pub(super) fn intro_of(graph: &Graph, op: OpNumber) -> &Intro {
-    &graph.actors[graph.node(op).actor as usize].intro
 }
 
 impl Album {

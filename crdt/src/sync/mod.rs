@@ -77,11 +77,6 @@ impl Album {
         self.sorted_heads(self.heads.all())
     }
 
-    /// Number of heads.
-    pub fn head_count(&self) -> usize {
-        self.heads.len()
-    }
-
     /// The needed ops as a version vector: the last seq of each actor.
     pub fn clock(&self) -> BTreeMap<ActorId, u64> {
         let mut clock = BTreeMap::new();

@@ -10,7 +10,6 @@
 
 use std::sync::Arc;
 
-use super::Head;
 use crate::album::Album;
 use crate::graph::OpNumber;
 use crate::header::OpRef;
@@ -65,16 +64,6 @@ impl Album {
         (last_seqs.max().unwrap_or(0), is_forked)
     }
 
-    /// The `after` with which to ask a peer for a head that is unknown here: the last seq here of its actor. It is 0,
-    /// which asks for all of the actor's ops, if the actor is forked. An unknown head that is no higher than the ops
-    /// here shows a fork too.
-    pub fn after(&self, head: &Head) -> u64 {
-        match self.last_seq(&head.actor) {
-            (last_seq, false) if last_seq < head.seq => last_seq,
-            _ => 0,
-        }
-    }
-
     /// Answers a peer's request for ops. Each want is (actor, hash of an op, after), and means that op and its
     /// predecessors, as far as their last seq is above `after`. Each op comes once, in the total order. Its text is
     /// written only when the iterator gets to it, since a long answer is cut.
@@ -113,14 +102,6 @@ impl Album {
     /// The op `head` of `actor` and its predecessors whose last seq is above `after`, the oldest first. Nothing if the
     /// op is not here.
     pub fn ops_back(&self, actor: &ActorId, head: &HeaderHash, after: u64) -> Vec<Arc<Op>> {
-        let mut ops = self.numbers_back(actor, head, after);
-        // The lamport clock rises from an op's `prev` to the op, so this is the total order.
-        ops.reverse();
-        ops.into_iter().map(|op| self.graph.op(op)).collect()
-    }
-
-    /// The ops of [`Album::ops_back`], the newest first.
-    fn numbers_back(&self, actor: &ActorId, head: &HeaderHash, after: u64) -> Vec<OpNumber> {
         let mut ops = Vec::new();
         let mut next = self.graph.find(head);
         while let Some(op) = next {
@@ -132,6 +113,7 @@ impl Album {
             ops.push(op);
             next = node.prev;
         }
-        ops
+        // The lamport clock rises from an op's `prev` to the op, so this is the total order.
+        ops.into_iter().rev().map(|op| self.graph.op(op)).collect()
     }
 }

@@ -159,12 +159,10 @@ impl<'a> Removals<'a> {
         let graph = &self.album.graph;
         let mut removals = Vec::new();
 
-        for op in graph.numbers().filter(|op| graph.node(*op).valid) {
-            for entry in self.album.taken_out_by(op) {
-                let packed = graph.packed(entry);
-                if packed.class() == Class::Image && graph.node(entry.op).valid {
-                    removals.push(Removal { file: packed.file(), entry, op });
-                }
+        for (op, entry) in self.album.all_removals() {
+            let packed = graph.packed(entry);
+            if packed.class() == Class::Image && graph.node(entry.op).valid {
+                removals.push(Removal { file: packed.file(), entry, op });
             }
         }
         removals.sort_unstable();

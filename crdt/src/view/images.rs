@@ -1,4 +1,4 @@
-//! The images of an album as commands and the gallery ask for them: all, a page, one by its name, those with one file.
+//! The images of an album as commands and the gallery ask for them: all, one by its name, those with one file.
 //!
 //! An *entry* puts a file into the album under a name; one file may have several. It is *live* while it is in the
 //! album. Files are also called *blobs*, and are known by their hash. If entries have the same name, all but the first
@@ -78,21 +78,6 @@ impl Album {
         self.live.images.by_name.len()
     }
 
-    /// A page of the wanted live entries, in the total order or with `reverse` in the opposite one, and the number of all
-    /// wanted entries. It skips the first `offset` entries and has at most `limit`.
-    pub fn images_where(
-        &self,
-        is_wanted: &dyn Fn(&Glance<'_>) -> bool,
-        reverse: bool,
-        offset: usize,
-        limit: usize,
-    ) -> (Vec<ImageView>, usize) {
-        let mut entries: Vec<_> = self.live.images.by_age.iter().collect();
-        entries.retain(|entry| is_wanted(&self.glance(*entry)));
-        let count = entries.len();
-        (self.page_of(entries.into_iter(), reverse, offset, limit), count)
-    }
-
     /// A glance at each live entry, the oldest first.
     pub fn glances(&self) -> impl Iterator<Item = Glance<'_>> {
         self.live.images.by_age.iter().map(|entry| self.glance(entry))
@@ -135,17 +120,6 @@ impl Album {
         let file = self.graph.packed(entry).file();
         let mended = self.noted(&file, Field::Taken).map(Cow::Borrowed);
         Glance { file, taken: mended.or_else(|| self.graph.packed(entry).taken()) }
-    }
-
-    fn page_of(
-        &self,
-        mut entries: impl DoubleEndedIterator<Item = FactPosition>,
-        reverse: bool,
-        offset: usize,
-        limit: usize,
-    ) -> Vec<ImageView> {
-        let in_order = std::iter::from_fn(|| if reverse { entries.next_back() } else { entries.next() });
-        in_order.skip(offset).take(limit).filter_map(|entry| self.view_of(entry)).collect()
     }
 
     /// Finds a live entry by the name it is shown under, or else by the first digits (6 or more) of its blob hash.

@@ -15,12 +15,9 @@ impl Album {
     /// The users who came in by this invite, sorted. There is more than one where two devices that could not hear each
     /// other both answered.
     pub fn invited(&self, invite: &InviteId) -> Vec<UserId> {
-        let invites = std::slice::from_ref(invite);
-        let let_in = self
-            .grants_received
-            .iter()
-            .filter(|(user, ops)| ops.iter().any(|op| self.lets_in(*op, user, invites)));
-        let_in.map(|(user, _)| *user).collect()
+        let mut users = self.invited_in_order(&[*invite]);
+        users.sort_unstable();
+        users
     }
 
     /// The users who came in by these invites, in the order of their first grants, on which all devices agree.

@@ -48,11 +48,16 @@ impl Album {
 
     /// A member's name, cleaned for display: from the newest grant, or for the owner from the genesis.
     pub fn name_of(&self, user: &UserId) -> Option<String> {
+        self.granted_name(user).map(|name| clean_for_display(&name))
+    }
+
+    /// That name as it was written. Cleaning it for display may have made it too long for a grant.
+    pub(crate) fn granted_name(&self, user: &UserId) -> Option<String> {
         let number = self.graph.user(user)?;
         let newest_grant = self.rights.grants(number).max_by_key(|grant| self.graph.order(*grant));
         let genesis = self.genesis_fact().filter(|_| self.rights.owner == Some(number));
         match self.graph.read_fact(genesis.or(newest_grant)?) {
-            Fact::Genesis { by: name, .. } | Fact::Grant { name, .. } => Some(clean_for_display(&name)),
+            Fact::Genesis { by: name, .. } | Fact::Grant { name, .. } => Some(name),
             _ => None,
         }
     }
@@ -74,9 +79,8 @@ impl Album {
         }
 
         let limit = self.rights.last_limit(&self.graph, self.graph.user(user)?)?;
-        let node = self.graph.node(limit.op);
-        let signer = self.graph.actors[node.actor as usize].intro.certificate();
-        Some((self.op(&node.hash)?.clone(), signer))
+        let op = self.op(&self.graph.node(limit.op).hash)?;
+        Some((op.clone(), self.graph.intro(limit.op).certificate()))
     }
 
     /// The devices that are known to have an op, because they have written another one that builds on it.

@@ -80,7 +80,7 @@ impl Album {
     /// One of these ops, in the form in which it travels alone. `None` if it is too long for that.
     pub fn member_op(&self, hash: &HeaderHash) -> Option<MemberOp> {
         let number = self.graph.find(hash)?;
-        let by = self.graph.actors[self.graph.node(number).actor as usize].intro.certificate();
+        let by = self.graph.intro(number).certificate();
 
         UncheckedOp { op: self.graph.op(number).bytes().to_owned(), by }.trust()
     }
@@ -107,7 +107,7 @@ impl Album {
     /// The user and the device that have signed a received op.
     pub fn signer_of(&self, op: &HeaderHash) -> Option<(UserId, PublicKey)> {
         let op = self.graph.find(op)?;
-        Some((self.graph.author(op), self.graph.actors[self.graph.node(op).actor as usize].intro.device))
+        Some((self.graph.author(op), self.graph.intro(op).device))
     }
 
     /// Whether the author of `later` had received `earlier`.
@@ -129,7 +129,7 @@ impl Album {
     fn role_changes_in(&self, op: OpNumber) -> impl Iterator<Item = RoleChange> + '_ {
         let node = self.graph.node(op);
         let by = self.graph.author(op);
-        let device = self.graph.actors[node.actor as usize].intro.device;
+        let device = self.graph.intro(op).device;
 
         let facts = node.member_facts().iter();
         facts.filter_map(move |(_, fact)| RoleChange::of(fact, (node.hash, node.lamport), by, device))

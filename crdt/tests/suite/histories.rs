@@ -6,6 +6,7 @@ use crdt::{Album, Receipt, Trust};
 use crate::checkpoint::through_a_checkpoint;
 use crate::story::Story;
 use crate::world::fact_id;
+use proptests::forks::Forks;
 use proptests::model::Model;
 
 /// Names of the ops that the plain model holds.

@@ -10,6 +10,7 @@ use crdt::op::Op;
 use crdt::{Album, Draft, FactId};
 use crdts::{CmRDT, CvRDT, Orswot, VClock};
 use proptest::prelude::*;
+use proptests::forks::Forks;
 
 use crate::replica::{Replica, Unfit};
 use crate::world::{Peer, chat, fact_id, grant, image, peers, pull, rating, role};

@@ -123,7 +123,12 @@ impl<const OP_FACTS: usize> Replica for Ours<OP_FACTS> {
             }
         }
         heads.retain(|head| !local.knows(&head.hash));
-        let ops = heads.iter().map(|head| remote.ops_back(&head.actor, &head.hash, local.after(head)));
+        // All ops of a forked actor are asked for. An unknown head that is no higher than the ops here shows a fork too.
+        let after = |head: &crdt::Head| match local.last_seq(&head.actor) {
+            (last_seq, false) if last_seq < head.seq => last_seq,
+            _ => 0,
+        };
+        let ops = heads.iter().map(|head| remote.ops_back(&head.actor, &head.hash, after(head)));
         let mut ops: Vec<Arc<Op>> = ops.flatten().collect();
         ops.sort_unstable_by_key(|op| op.order());
         for op in ops {

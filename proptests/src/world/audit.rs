@@ -10,6 +10,7 @@ use crdt::op::Op;
 use crdt::{Album, FactId};
 
 use super::{PeerIndex, World};
+use crate::forks::Forks;
 use crate::model::Model;
 
 /// Albums with more ops are not compared with the model, as it is slow.

@@ -275,7 +275,7 @@ fn who_first_added_a_photo_purges_it_after_a_restore_and_no_later_restore_shows(
     for restorer in [0, 1] {
         let (now, engine) = (it.world.now, it.world.peers[restorer].engine.as_mut().unwrap());
         let revision = engine.album(&album).unwrap().restore(&[first]).unwrap();
-        engine.revise(now, album, &revision).unwrap();
+        engine.write_revision(now, album, &revision).unwrap();
         it.world.feed(restorer, engine::Event::Tick);
         it.world.settle(album);
         if restorer == 0 {

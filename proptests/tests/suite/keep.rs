@@ -50,8 +50,9 @@ fn advance(world: &mut World, at: PeerIndex, mut freeing: Freeing, step: Step) -
             let prover = world.peers.iter().position(|peer| peer.key() == question.peer).unwrap();
             let peer = &world.peers[prover];
             let proves = |blob: &&BlobHash| {
-                let vouches =
-                    |it: &engine::Engine| it.vouches_for(world.peers[at].key(), &question.album, blob);
+                let vouches = |it: &engine::Engine| {
+                    !it.vouched(world.peers[at].key(), &question.album, &[**blob]).is_empty()
+                };
                 prover != CHEAT && peer.disk.blobs.contains(blob) && peer.engine.as_ref().is_some_and(vouches)
             };
             let proofs = question.blobs.iter().filter(proves).copied().collect();

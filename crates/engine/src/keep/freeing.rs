@@ -305,11 +305,6 @@ impl Engine {
         self.tell_due(now);
     }
 
-    /// Whether this device may prove a file to a peer that asks for that now.
-    pub fn vouches_for(&self, peer: PublicKey, album: &AlbumId, blob: &BlobHash) -> bool {
-        !self.vouched(peer, album, &[*blob]).is_empty()
-    }
-
     /// Those of the files that this device may prove to a peer now. The peer is about to delete them, so its copies stop counting.
     pub fn on_asked_to_prove(
         &mut self,
@@ -322,7 +317,8 @@ impl Engine {
         vouched
     }
 
-    fn vouched(&self, peer: PublicKey, id: &AlbumId, blobs: &[BlobHash]) -> BTreeSet<BlobHash> {
+    /// The same, without any effect.
+    pub fn vouched(&self, peer: PublicKey, id: &AlbumId, blobs: &[BlobHash]) -> BTreeSet<BlobHash> {
         let album = self.album(id).filter(|_| self.may_read(peer, id) && !self.is_quitting(id));
         let Some(album) = album.filter(|_| self.shelf(id).is_none()) else { return BTreeSet::new() };
         let held = blobs.iter().filter(|blob| self.is_here(blob) && !self.being_freed.contains(blob));

@@ -195,12 +195,12 @@ impl Engine {
 
     /// The blobs that are here, sorted.
     pub fn blobs_here(&self) -> impl Iterator<Item = BlobHash> {
-        self.transfer.blobs_here()
+        self.transfer.blobs_here.iter().copied()
     }
 
     /// Number of blobs that are here.
     pub fn blob_count(&self) -> usize {
-        self.transfer.blob_count()
+        self.transfer.blobs_here.len()
     }
 
     /// The originals that may be freed, in the order in which to do that: first those that are not kept, then the oldest photos.

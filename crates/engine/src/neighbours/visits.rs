@@ -54,7 +54,7 @@ impl Engine {
                 let spread = VISIT_CHECK_MS_PER_DEVICE * presence.of_kind(MarkKind::Online).count() as u64;
                 visits.check_at = now + VISIT_CHECK_MS + self.rng.gen_range(0..=spread);
                 let wanted = transfer.wanted_blobs_of(id);
-                let seen = Some((transfer.successes(), wanted.len()));
+                let seen = Some((transfer.successes, wanted.len()));
                 if std::mem::replace(&mut visits.seen, seen) != seen {
                     (visits.in_vain, visits.skips_left) = (0, 0);
                     return;

@@ -18,9 +18,7 @@ use super::pieces::Pieces;
 use super::window::Share;
 use super::{Transfer, WantedBlob};
 use crate::event::{FetchId, Held, Outcome};
-use crate::limits::{
-    FETCH_RETRY_MS, PARTS_MAX, PHOTO_BYTES_MAX, READ_AHEAD_CHUNKS, READ_PLACES_MAX, SLOW_FRAME_MS,
-};
+use crate::limits::{PARTS_MAX, PHOTO_BYTES_MAX, READ_AHEAD_CHUNKS, READ_PLACES_MAX, SLOW_FRAME_MS};
 use crate::wire::{Bits, Holding};
 use crate::{Action, Engine};
 
@@ -265,16 +263,8 @@ impl Transfer {
         holder.window.give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
         // A fetch of the whole blob may have begun meanwhile, or another fetch may have shown that the peer lies.
         if let Some(want) = self.wants.get(&blob).filter(|_| !holder.is_fetched_or_banned(&blob)) {
-            match outcome {
-                Outcome::Done => {}
-                Outcome::NotThere => {
-                    holder.note_missing(now, blob, want);
-                    // The album may state a false size. A fetch of the whole blob finds the true one.
-                    holder.set_by_itself(&blob, true);
-                }
-                Outcome::Wrong => holder.set_state(blob, want, State::Banned),
-                Outcome::Broken | Outcome::NoRoom => holder.ask_at(now + FETCH_RETRY_MS, blob, want),
-            }
+            let may_be_false_size = true;
+            holder.plan_after_fetch(now, blob, want, outcome, may_be_false_size);
         }
         Some(blob)
     }

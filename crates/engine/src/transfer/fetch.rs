@@ -12,7 +12,7 @@ use crdt::id::{BlobHash, PublicKey};
 use super::chunks::ChunkFetch;
 use super::holder::{Holder, State};
 use super::named::Class;
-use super::{Fetch, Transfer, WantedBlob};
+use super::{Fetch, Transfer};
 use crate::event::{FetchId, Outcome};
 use crate::limits::{
     CHOICE_CHUNKS, CHOICE_CHUNKS_PER_RIVAL, FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, SLOW_FRAME_MS,
@@ -174,7 +174,7 @@ impl Transfer {
         let want = self.wants.get_mut(&blob)?;
         // There always is one: a holder forgets a blob when no album that the peer may read names it (`Holder::recheck`).
         let album = holder.common_album(want)?;
-        // The size that the album states, unless this peer has left the blob out before (see `plan_after_fetch`).
+        // The size that the album states, unless this peer has left the blob out before (see `end_fetch`).
         let size = holder.size_to_fetch(&blob, want.size);
         let (max_from_peer, max_in_all) = match size <= SMALL_BYTES {
             true => (SMALL_FETCHES_PER_PEER, SMALL_FETCHES_MAX),
@@ -215,7 +215,9 @@ impl Transfer {
                 .window
                 .give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
             if let Some(want) = self.wants.get(&blob) {
-                plan_after_fetch(holder, now, blob, size, want, outcome);
+                // A blob that is larger than stated is left out of an answer with small ones.
+                let may_be_false_size = size <= SMALL_BYTES;
+                holder.plan_after_fetch(now, blob, want, outcome, may_be_false_size);
             }
         }
         if let Some(want) = self.wants.get_mut(&blob) {
@@ -239,27 +241,5 @@ impl Transfer {
         let end_of_pause = (self.paused_until > 0 && has_held_blobs).then_some(self.paused_until);
         let overdue = self.chunk_fetches.values().filter_map(ChunkFetch::overdue_at);
         next_question.into_iter().chain(end_of_pause).chain(overdue).chain(self.passes.next_due()).min()
-    }
-}
-
-/// Plans whether and when to ask a peer again about a wanted blob whose fetch has ended.
-fn plan_after_fetch(
-    holder: &mut Holder,
-    now: u64,
-    blob: BlobHash,
-    size: u64,
-    want: &WantedBlob,
-    outcome: Outcome,
-) {
-    match outcome {
-        Outcome::Done => {}
-        Outcome::NotThere => {
-            // Either the peer lacks the blob, so it is asked again later.
-            holder.note_missing(now, blob, want);
-            // Or the blob is larger than stated and was left out of an answer with small ones, so it is next fetched by itself.
-            holder.set_by_itself(&blob, size <= SMALL_BYTES);
-        }
-        Outcome::Wrong => holder.set_state(blob, want, State::Banned),
-        Outcome::Broken | Outcome::NoRoom => holder.ask_at(now + FETCH_RETRY_MS, blob, want),
     }
 }

@@ -21,7 +21,8 @@ use super::named::Rank;
 use super::stock::OpenStock;
 use super::window::Window;
 use super::{FetchCounts, WantedBlob};
-use crate::limits::{HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES};
+use crate::event::Outcome;
+use crate::limits::{FETCH_RETRY_MS, HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES};
 use crate::wire::Holding;
 
 /// What is known of one peer.
@@ -244,9 +245,27 @@ impl Holder {
         }
     }
 
-    pub(super) fn set_by_itself(&mut self, blob: &BlobHash, is_by_itself: bool) {
-        if let Some(record) = self.records.get_mut(blob) {
-            record.is_by_itself = is_by_itself;
+    /// Plans whether and when to ask the peer again about a wanted blob whose fetch has ended.
+    pub(super) fn plan_after_fetch(
+        &mut self,
+        now: u64,
+        blob: BlobHash,
+        want: &WantedBlob,
+        outcome: Outcome,
+        may_be_false_size: bool,
+    ) {
+        match outcome {
+            Outcome::Done => {}
+            Outcome::NotThere => {
+                // Either the peer lacks the blob, so it is asked again later.
+                self.note_missing(now, blob, want);
+                // Or the album states a false size. A fetch of the whole blob by itself finds the true one.
+                if let Some(record) = self.records.get_mut(&blob) {
+                    record.is_by_itself = may_be_false_size;
+                }
+            }
+            Outcome::Wrong => self.set_state(blob, want, State::Banned),
+            Outcome::Broken | Outcome::NoRoom => self.ask_at(now + FETCH_RETRY_MS, blob, want),
         }
     }
 

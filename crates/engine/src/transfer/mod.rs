@@ -28,11 +28,11 @@ use std::num::NonZeroU64;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use crdt::shared::{SharedMap, SharedSet};
 
+use crate::Engine;
 use crate::event::FetchId;
 use crate::keep::Receipts;
 use crate::limits::{PARTS_MAX, SMALL_BYTES, UNLINKED_COPIES_MAX};
 use crate::small_set::SmallSet;
-use crate::status::MissingBlob;
 use crate::wire::Bits;
 use chunks::ChunkFetch;
 use holder::{Holder, State};
@@ -44,7 +44,7 @@ use window::Share;
 #[derive(Default, Clone)]
 pub(crate) struct Transfer {
     /// Blobs that are here.
-    blobs_here: SharedSet<BlobHash>,
+    pub(crate) blobs_here: SharedSet<BlobHash>,
     wants: SharedMap<BlobHash, WantedBlob>,
     /// Those of them for which room is set aside.
     booked_wants: SharedSet<BlobHash>,
@@ -60,7 +60,7 @@ pub(crate) struct Transfer {
     /// The number of the last fetch that was started.
     last_fetch: u64,
     /// Number of fetches that have brought what they asked for.
-    successes: u64,
+    pub(crate) successes: u64,
     /// Shuffles the blobs of one day.
     salt: u16,
     /// For blobs of which no other copy is known: the pieces that peers have asked for.
@@ -340,14 +340,6 @@ impl Transfer {
             })
     }
 
-    pub(crate) fn missing_bytes(&self, blob: &BlobHash) -> u64 {
-        self.wants.get(blob).map_or(0, WantedBlob::missing_bytes)
-    }
-
-    pub(crate) fn successes(&self) -> u64 {
-        self.successes
-    }
-
     /// Whether a linked peer holds a wanted blob of an album, or may hold one.
     pub(crate) fn may_get_from(&self, peer: &PublicKey, album: &AlbumId) -> bool {
         let Some(holder) = self.holders.get(peer) else { return false };
@@ -368,40 +360,6 @@ impl Transfer {
             || (self.passes.will_ask() && self.wants.contains_key(blob))
     }
 
-    /// Number of an album's wanted blobs that are being fetched, or that a linked peer holds or may hold.
-    pub(crate) fn obtainable(&self, album: &AlbumId) -> usize {
-        let wants = self.wants.iter().filter(|(_, want)| want.albums.contains(album));
-        wants.filter(|(blob, _)| self.may_come(blob)).count()
-    }
-
-    /// Number of wanted blobs, and their bytes.
-    pub(crate) fn pending(&self) -> (u64, u64) {
-        (self.wants.len() as u64, u64::try_from(self.pending_bytes).unwrap_or(u64::MAX))
-    }
-
-    /// See [`crate::Engine::missing`].
-    pub(crate) fn missing(&self, albums: &[&crdt::Album]) -> impl Iterator<Item = MissingBlob> {
-        let ids: BTreeSet<AlbumId> = albums.iter().map(|album| album.id()).collect();
-        let wants = self.wants.iter().filter(move |(blob, want)| {
-            let is_named =
-                want.albums.iter().any(|id| ids.contains(id)) || albums.iter().any(|it| it.names_blob(blob));
-            is_named && !self.selection.borrowed.contains(blob)
-        });
-        wants.map(|(blob, want)| MissingBlob {
-            is_original: want.is_original,
-            bytes: want.missing_bytes(),
-            may_come: self.may_come(blob),
-        })
-    }
-
-    /// The wanted blobs that a linked peer holds or that are being fetched.
-    pub(crate) fn coming(&self) -> impl Iterator<Item = &WantedBlob> {
-        let held_blobs = self.holders.values().flat_map(Holder::held_blobs).map(|(_, blob)| blob);
-        let fetched_blobs = self.fetches.values().map(|fetch| fetch.blob);
-        let coming: BTreeSet<BlobHash> = held_blobs.chain(fetched_blobs).collect();
-        coming.into_iter().filter_map(|blob| self.wants.get(&blob))
-    }
-
     /// The devices, linked or not, that are known to hold a blob that is here.
     pub(crate) fn copies(&self, blob: &BlobHash) -> impl Iterator<Item = PublicKey> {
         self.copies.get(blob).into_iter().flat_map(|holders| holders.iter().copied())
@@ -417,5 +375,59 @@ impl Transfer {
         self.copies
             .get(blob)
             .is_some_and(|holders| holders.iter().any(|peer| self.holders.contains_key(peer)))
+    }
+}
+
+/// A blob that is not here, and is to come by itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct MissingBlob {
+    /// Whether an image has it as its file, and not only as its preview.
+    pub is_original: bool,
+    /// See [`Engine::missing_bytes`].
+    pub bytes: u64,
+    /// See [`Engine::may_come`].
+    pub may_come: bool,
+}
+
+impl Engine {
+    /// What is wanted and not here: number of blobs, and their bytes.
+    pub fn pending(&self) -> (u64, u64) {
+        (self.transfer.wants.len() as u64, u64::try_from(self.transfer.pending_bytes).unwrap_or(u64::MAX))
+    }
+
+    /// What is wanted of these albums, each blob once. Those that are only borrowed are left out.
+    pub fn missing(&self, albums: &[&crdt::Album]) -> impl Iterator<Item = MissingBlob> {
+        let ids: BTreeSet<AlbumId> = albums.iter().map(|album| album.id()).collect();
+        let wants = self.transfer.wants.iter().filter(move |(blob, want)| {
+            let is_named =
+                want.albums.iter().any(|id| ids.contains(id)) || albums.iter().any(|it| it.names_blob(blob));
+            is_named && !self.transfer.selection.borrowed.contains(blob)
+        });
+        wants.map(|(blob, want)| MissingBlob {
+            is_original: want.is_original,
+            bytes: want.missing_bytes(),
+            may_come: self.may_come(blob),
+        })
+    }
+
+    /// Bytes of a wanted blob that are not here yet; 0 if it is not wanted.
+    pub fn missing_bytes(&self, blob: &BlobHash) -> u64 {
+        self.transfer.wants.get(blob).map_or(0, WantedBlob::missing_bytes)
+    }
+
+    /// Number of wanted originals that are on their way or that a linked peer is known to hold. [`Engine::obtainable`] also
+    /// counts previews, and blobs about which a peer has not answered yet.
+    pub fn images_coming(&self) -> u64 {
+        let Transfer { holders, fetches, wants, .. } = &self.transfer;
+        let held_blobs = holders.values().flat_map(Holder::held_blobs).map(|(_, blob)| blob);
+        let coming: BTreeSet<BlobHash> = held_blobs.chain(fetches.values().map(|fetch| fetch.blob)).collect();
+        coming.iter().filter_map(|blob| wants.get(blob)).filter(|want| want.is_original).count() as u64
+    }
+
+    /// Number of an album's wanted blobs that some linked member holds, or may hold as it has not answered yet.
+    pub fn obtainable(&self, album: &AlbumId) -> usize {
+        let wants = self.transfer.wants.iter().filter(|(_, want)| want.albums.contains(album));
+        // More may be about to be wanted.
+        wants.filter(|(blob, _)| self.may_come(blob)).count().max(self.is_selecting().into())
     }
 }

@@ -195,14 +195,6 @@ impl Transfer {
         self.blobs_here.iter().chain(self.left_chunks.keys()).copied()
     }
 
-    pub(crate) fn blobs_here(&self) -> impl Iterator<Item = BlobHash> {
-        self.blobs_here.iter().copied()
-    }
-
-    pub(crate) fn blob_count(&self) -> usize {
-        self.blobs_here.len()
-    }
-
     /// Plans to ask an album's linked members for a receipt of a blob that is not wanted. If it is here, they tell by themselves
     /// when they get it; but they may have lost it while the album did not name it.
     pub(crate) fn ask_for_receipts(&mut self, album: AlbumId, blob: BlobHash) {

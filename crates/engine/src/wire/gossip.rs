@@ -7,9 +7,7 @@
 //! *Ops* are the signed edits of the album. The other keys let a receiver notice that it has missed something. A
 //! message of the kind `digest` has no ops, and only hints that its sender has something new.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use crdt::id::Digest;
+use crdt::id::{Digest, Epoch};
 use crdt::limits::MESSAGE_DEPTH_MAX;
 use crdt::op::Op;
 use serde::{Deserialize, Serialize};
@@ -18,13 +16,8 @@ use serde_json::value::RawValue;
 use super::{checked_text, parse};
 use crate::limits::{GOSSIP_BYTES_MAX, OPS_PER_CHUNK_MAX};
 
-/// Eight random bytes that a publisher draws for an album whenever it loads it, mostly at its start. The numbers of its
-/// messages begin anew then.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Epoch(pub [u8; 8]);
-
 /// A gossip message as received. Its ops are not decoded yet.
-#[derive(Debug)]
+#[derive(Debug, Deserialize)]
 pub struct Message {
     /// Which numbering of the publisher `seq` belongs to.
     pub epoch: Epoch,
@@ -33,6 +26,7 @@ pub struct Message {
     /// A hash of which ops the publisher has, these included. If ours differs, one of us lacks something.
     pub heads: Digest,
     /// Texts of ops; empty for a message of the kind `digest`, a hint that something is new.
+    #[serde(default, deserialize_with = "read_ops")]
     pub ops: Vec<Box<RawValue>>,
 }
 
@@ -67,58 +61,29 @@ struct VersionAndKind {
     kind: String,
 }
 
-#[derive(Deserialize)]
-struct ReceivedMessage {
-    epoch: Epoch,
-    seq: u64,
-    heads: Digest,
-    #[serde(default)]
-    ops: Ops,
-}
-
-/// Texts of ops, no more than a message may carry. Reading stops at one too many, since a list of a million tiny
+/// Reads texts of ops, no more than a message may carry. Reading stops at one too many, since a list of a million tiny
 /// values takes thirty times the memory of its text.
-#[derive(Default)]
-struct Ops(Vec<Box<RawValue>>);
+fn read_ops<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<Box<RawValue>>, D::Error> {
+    struct List;
+    impl<'de> serde::de::Visitor<'de> for List {
+        type Value = Vec<Box<RawValue>>;
 
-impl<'de> Deserialize<'de> for Ops {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct List;
-        impl<'de> serde::de::Visitor<'de> for List {
-            type Value = Ops;
-
-            fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                write!(f, "at most {OPS_PER_CHUNK_MAX} ops")
-            }
-
-            fn visit_seq<A: serde::de::SeqAccess<'de>>(self, mut items: A) -> Result<Ops, A::Error> {
-                let mut ops = Vec::new();
-                while let Some(op) = items.next_element()? {
-                    if ops.len() == OPS_PER_CHUNK_MAX {
-                        return Err(serde::de::Error::invalid_length(ops.len() + 1, &self));
-                    }
-                    ops.push(op);
-                }
-                Ok(Ops(ops))
-            }
+        fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            write!(f, "at most {OPS_PER_CHUNK_MAX} ops")
         }
-        deserializer.deserialize_seq(List)
-    }
-}
 
-/// As unpadded base64url.
-impl Serialize for Epoch {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&URL_SAFE_NO_PAD.encode(self.0))
+        fn visit_seq<A: serde::de::SeqAccess<'de>>(self, mut items: A) -> Result<Self::Value, A::Error> {
+            let mut ops = Vec::new();
+            while let Some(op) = items.next_element()? {
+                if ops.len() == OPS_PER_CHUNK_MAX {
+                    return Err(serde::de::Error::invalid_length(ops.len() + 1, &self));
+                }
+                ops.push(op);
+            }
+            Ok(ops)
+        }
     }
-}
-
-impl<'de> Deserialize<'de> for Epoch {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        let bytes = URL_SAFE_NO_PAD.decode(text).map_err(serde::de::Error::custom)?;
-        bytes.try_into().map(Epoch).map_err(|_| serde::de::Error::custom("wrong length"))
-    }
+    deserializer.deserialize_seq(List)
 }
 
 /// The text of a message: `ops` if there are any, else `digest`.
@@ -154,10 +119,9 @@ pub fn decode_message(payload: &[u8]) -> Result<Message, Unreadable> {
     if header.v != 1 || !matches!(header.kind.as_str(), "ops" | "digest") {
         return Err(Unreadable::Unknown);
     }
-    let message: ReceivedMessage = parse(text)?;
-    let ops = message.ops.0;
-    if message.seq == 0 || (header.kind == "digest") != ops.is_empty() {
+    let message: Message = parse(text)?;
+    if message.seq == 0 || (header.kind == "digest") != message.ops.is_empty() {
         return Err(Unreadable::Form);
     }
-    Ok(Message { epoch: message.epoch, seq: message.seq, heads: message.heads, ops })
+    Ok(message)
 }

@@ -13,8 +13,9 @@ mod swarm;
 
 pub use answer::{Answer, Head, RefusalCode, Refused, decode_answer, decode_declined, encode_answer};
 pub use bits::Bits;
+pub use crdt::id::Epoch;
 pub(crate) use gossip::message_len;
-pub use gossip::{Epoch, Message, Unreadable, decode_message, encode_message};
+pub use gossip::{Message, Unreadable, decode_message, encode_message};
 pub use request::{Call, Want, decode_call, encode_call};
 pub use swarm::{BucketStock, Holding, Mark, MarkKind, MarkNews};
 pub(crate) use swarm::{Short, short};

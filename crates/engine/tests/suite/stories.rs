@@ -10,6 +10,7 @@ use engine::limits::OPS_ANSWER_BYTES;
 use engine::wire::{Call, encode_call};
 use engine::{Config, Event, Lag, Standing, Strategy};
 
+use proptests::forks::Forks;
 use proptests::world::{Disk, World, Write, people};
 
 const ALL: [Strategy; 3] = [Strategy::Op, Strategy::Delta, Strategy::State];
@@ -370,7 +371,7 @@ fn ten_thousand_past_actors_and_a_hello_of_a_kilobyte() {
         world.feed(0, Event::Gossip { album, from, payload });
     }
     let here = world.album(0, album);
-    assert!(here.head_count() >= 10_000);
+    assert!(here.heads().len() >= 10_000);
     let hello = Call::Hello { album, heads: here.heads_root(), facts: here.facts_root() };
     assert!(encode_call(&hello).len() <= 1_024);
     assert!(encode_call(&Call::Tree { album, node: None }).len() <= 1_024);

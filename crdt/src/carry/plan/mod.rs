@@ -472,7 +472,7 @@ impl Planner<'_> {
     fn is_of_revoked_device(&self, op: OpNumber) -> bool {
         let Carrying { from, .. } = *self.job;
         let user = from.graph.author(op);
-        let device = &from.graph.actors[from.graph.node(op).actor as usize].intro.device;
+        let device = &from.graph.intro(op).device;
 
         !self.is_first_run && self.revoked.contains(&(user, *device)) && !from.device_revoked(&user, device)
     }

@@ -9,6 +9,7 @@ use crdt::id::{HeaderRef, Incarnation};
 use crdt::limits::{ADD_OVERHEAD_BYTES_MAX, DEPS_INTRO_MAX, DEPS_MAX};
 use crdt::op::{Op, Refusal};
 use crdt::{Album, Author, AuthorError, Draft, Receipt, Trust};
+use proptests::forks::Forks;
 
 use super::refusal;
 use crate::world::{
@@ -372,7 +373,6 @@ fn what_a_peer_lacks_is_found_through_the_tree() {
     let head = wanted[0];
     assert_eq!((head.actor, head.seq), (all[1].author.actor(), 10));
     assert_eq!(ahead.heads().iter().filter(|other| **other == head).count(), 1);
-    assert_eq!(ahead.head_count(), ahead.heads().len());
     let seqs = |after| {
         ahead.ops_back(&head.actor, &head.hash, after).iter().map(|op| op.last_seq()).collect::<Vec<_>>()
     };
@@ -380,7 +380,6 @@ fn what_a_peer_lacks_is_found_through_the_tree() {
     assert_eq!(seqs(0), (1..=10).collect::<Vec<u64>>());
     // The head itself always comes: to an asker with another branch its seq says nothing.
     assert_eq!(seqs(10), [10]);
-    assert_eq!((behind.after(&head), ahead.after(&head)), (0, 0));
     assert!(behind.ops_back(&head.actor, &head.hash, 0).is_empty());
     assert!(ahead.ops_back(&all[2].author.actor(), &head.hash, 0).is_empty());
     let reference = ahead.op(&head.hash).unwrap().reference();
@@ -408,17 +407,11 @@ pub(crate) fn the_shorter_branch_of_a_fork_is_found() {
     let head = copy.album.heads().into_iter().find(|head| head.actor == copy.author.actor()).unwrap();
     let asker = &mut all[1].album;
     assert!(!asker.knows(&head.hash));
-    assert_eq!((asker.last_seq(&head.actor), head.seq, asker.after(&head)), ((5, false), 1, 0));
-    for op in copy.album.ops_back(&head.actor, &head.hash, asker.after(&head)) {
+    assert_eq!((asker.last_seq(&head.actor), head.seq), ((5, false), 1));
+    for op in copy.album.ops_back(&head.actor, &head.hash, 0) {
         assert!(matches!(asker.receive(op, Trust::Verify), Receipt::Received(_)));
     }
     assert_eq!(asker.last_seq(&head.actor), (5, true));
     copy.pull(&all[1]);
     assert_eq!(copy.album.digest(), all[1].album.digest());
-    // A longer head of an unforked actor is asked for above what is here.
-    all[0].pull(&copy);
-    let mut ahead = all[0].clone();
-    ahead.say(chat("more"));
-    let head = ahead.album.heads().into_iter().find(|head| head.actor == ahead.author.actor()).unwrap();
-    assert_eq!(all[0].album.after(&head), head.seq - 1);
 }

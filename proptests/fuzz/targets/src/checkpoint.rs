@@ -66,7 +66,6 @@ fn try_checkpoint(id: AlbumId, bytes: Vec<u8>) -> bool {
 fn read_everything(album: &Album) {
     album.digest();
     album.heads();
-    album.forks();
     album.roles();
     album.live_heap();
     // These checks may find something wrong, as a checkpoint is not checked in every detail when it is loaded. They only must not panic.

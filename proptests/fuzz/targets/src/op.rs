@@ -131,7 +131,6 @@ pub(crate) fn read_everything(album: &mut Album) {
     }
     album.revoked_devices().count();
     album.missing();
-    album.forks();
     album.blobs().count();
     for head in album.heads() {
         album.ops_back(&head.actor, &head.hash, 0);

@@ -283,7 +283,7 @@ impl Family {
                 self.model.give_up(user, |_| command == Command::Undo);
                 return self
                     .world
-                    .with_engine(at, |engine, now| engine.revise(now, id, &revision))
+                    .with_engine(at, |engine, now| engine.write_revision(now, id, &revision))
                     .ok()
                     .map(drop);
             }

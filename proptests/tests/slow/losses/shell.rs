@@ -181,8 +181,8 @@ impl Family {
             if !is_released {
                 return engine.on_asked_to_prove(key, album, blobs);
             }
-            let vouched = blobs.iter().filter(|blob| engine.vouches_for(key, album, blob));
-            vouched.filter(|blob| engine.album(album).unwrap().names_blob(blob)).copied().collect()
+            let vouched = engine.vouched(key, album, blobs).into_iter();
+            vouched.filter(|blob| engine.album(album).unwrap().names_blob(blob)).collect()
         });
         vouched.into_iter().filter(|blob| self.holds(at, blob)).collect()
     }
