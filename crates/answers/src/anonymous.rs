@@ -35,7 +35,7 @@ impl Response {
 
 impl Visitor {
     /// A visitor of any address. The system's certificates are read only when a connection needs them.
-    pub(crate) fn of(_addresses: &[&str]) -> Self {
+    pub(crate) fn new() -> Self {
         Visitor { client: http::system_client() }
     }
 

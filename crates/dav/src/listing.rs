@@ -188,12 +188,8 @@ pub(crate) fn list(
     describe(address, entries, wanted, fingerprint)
 }
 
-/// The paths of `results` begin at `address`.
-pub(crate) fn search_results(address: String, results: Vec<Found>, wanted: Vec<Property>) -> Answer {
-    describe(address, results.into_iter(), wanted, 0)
-}
-
-fn describe(
+/// The paths of `entries` begin at `address`.
+pub(crate) fn describe(
     address: String,
     mut entries: impl Iterator<Item = Found> + Send + 'static,
     wanted: Vec<Property>,

@@ -58,7 +58,7 @@ impl Share<'_> {
         for found in &mut results {
             self.give_id_ending(&mut found.resource);
         }
-        Ok(listing::search_results(listing::href(root), results, wanted))
+        Ok(listing::describe(listing::href(root), results.into_iter(), wanted, 0))
     }
 
     /// The file or folder with this `oc:fileid`.

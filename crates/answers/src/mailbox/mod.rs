@@ -169,7 +169,7 @@ impl Storage {
     /// The storage's clock in seconds since 1970. Signatures and the times of pieces go by it, and this computer's may be wrong.
     async fn seconds(&self, own_clock_ms: u64) -> Result<u64> {
         let url = self.bucket.as_ref().map_or_else(|| self.public_url(ROOT), |(url, _)| url.to_string());
-        let answered = Visitor::of(&[&url]).send("HEAD", &url, &[], Bytes::new()).await;
+        let answered = Visitor::new().send("HEAD", &url, &[], Bytes::new()).await;
 
         let date = match answered {
             Ok(response) => response.date(),

@@ -26,8 +26,7 @@ impl Storage {
             return Err(not_set_up(Code::Usage, why, SECOND_KEY));
         }
 
-        let visitor = Visitor::of(&[&self.setup.address, &self.store.location()]);
-        let mut probe = Probe { storage: self, visitor, signer: None, made: Vec::new() };
+        let mut probe = Probe { storage: self, visitor: Visitor::new(), signer: None, made: Vec::new() };
         let found = probe.run().await;
 
         let deleted = self.delete(probe.made).await;
@@ -36,8 +35,7 @@ impl Storage {
 
     /// Writes one small piece as a visitor does. A key may have been disabled since the probe, or a server's rule removed.
     pub(super) async fn send_test_piece(&self) -> Result<()> {
-        let visitor = Visitor::of(&[&self.setup.address, &self.store.location()]);
-        let mut probe = Probe { storage: self, visitor, signer: None, made: Vec::new() };
+        let mut probe = Probe { storage: self, visitor: Visitor::new(), signer: None, made: Vec::new() };
 
         let sent = match probe.send_one_piece().await {
             // Many routers do not let a computer reach its own public address.
