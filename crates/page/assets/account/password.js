@@ -1,6 +1,6 @@
 // Changes the account's password.
 
-import { dialog } from "../core/dialogs.js";
+import { tell } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { toast } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
@@ -20,5 +20,5 @@ export async function changePassword({ isForgotten = false } = {}) {
   const title = t("The password is changed");
   if (!changed.other_devices.length) return toast(title);
   const text = t("Change it in the same way on your other computers: {names}.", { names: listed(changed.other_devices) });
-  dialog({ title, body: h("p", null, text), buttons: [{ label: t("OK"), kind: "primary" }] });
+  tell(title, h("p", null, text), t("OK"));
 }

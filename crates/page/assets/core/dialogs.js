@@ -103,6 +103,12 @@ export function dialog({ title, subject, body, buttons = [] }) {
 export const closed = (element) => new Promise((resolve) => element.addEventListener("close", resolve));
 
 /**
+ * Opens a dialog that asks nothing, and resolves when it is closed.
+ * @type {(title: string, body: Child, label?: string) => Promise<unknown>}
+ */
+export const tell = (title, body, label = t("Done")) => closed(dialog({ title, body, buttons: [{ label, kind: "primary" }] }));
+
+/**
  * Asks a question. The focus is on Cancel if the answer can do harm.
  * @param {{title: string, text?: Child, yes?: string, danger?: boolean}} options
  */

@@ -180,7 +180,6 @@
 /** @typedef {Rust.HomeAnswer} Home */
 /** @typedef {Home["albums"][number]} Album */
 /** @typedef {Album["members"][number]} Member */
-/** @typedef {Member["machines"][number]} Machine */
 
 /** @typedef {{hash: string, name: string}} ImageId */
 /** @typedef {{kind: string, album?: string, album_id?: string} & Record<string, any>} Notice As `watch --json` prints it. */

@@ -2,7 +2,7 @@
 
 import { folderField } from "../account/folders.js";
 import { home } from "../core/api.js";
-import { closed, dialog } from "../core/dialogs.js";
+import { closed, dialog, tell } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { progress } from "../core/feedback.js";
 import { copyButton, formDialog } from "../core/forms.js";
@@ -39,17 +39,12 @@ async function askForCopy(title) {
 
 /** @param {import("../../replies.js").RemovedPerson} removed */
 function showRemoved({ name, backup, recovery_words: words }) {
-  const element = dialog({
-    title: t("{name} was removed from this computer", { name: nameOf(name) }),
-    body: [
-      backup && h("p", null, t("Their account and their photos are in {folder}.", { folder: backup })),
-      words && h("p", null, t("They have not kept their recovery words yet. Pass these on:")),
-      words && h("div", { class: "column" }, h("p", { class: "card", lang: "en", translate: "no" }, words), copyButton(t("Copy the words"), words)),
-      h("p", { class: "muted" }, t("They are still a member of your albums.")),
-    ],
-    buttons: [{ label: t("Done"), kind: "primary" }],
-  });
-  return closed(element);
+  return tell(t("{name} was removed from this computer", { name: nameOf(name) }), [
+    backup && h("p", null, t("Their account and their photos are in {folder}.", { folder: backup })),
+    words && h("p", null, t("They have not kept their recovery words yet. Pass these on:")),
+    words && h("div", { class: "column" }, h("p", { class: "card", lang: "en", translate: "no" }, words), copyButton(t("Copy the words"), words)),
+    h("p", { class: "muted" }, t("They are still a member of your albums.")),
+  ]);
 }
 
 /** @param {string} name */

@@ -2,7 +2,7 @@
 
 import { section } from "../account/fields.js";
 import { home } from "../core/api.js";
-import { closed, dialog } from "../core/dialogs.js";
+import { tell } from "../core/dialogs.js";
 import { button, fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
@@ -12,7 +12,7 @@ import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { ago, bytes } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
-import { qrCode } from "../sharing/parts.js";
+import { pairingAdvice, qrCode } from "../sharing/parts.js";
 import { removePerson } from "./remove.js";
 
 /** @typedef {import("../core/types.js").Routes} Routes */
@@ -22,28 +22,14 @@ import { removePerson } from "./remove.js";
 async function showCode({ name, url, phone, served, vault_error: vaultError }) {
   await useStyle(import.meta.url, "../sharing/sharing.css");
 
-  const element = dialog({
-    title: t("Scan this with the phone of {name}", { name: nameOf(name) }),
-    body: [
-      h("div", { class: "qr-box" }, qrCode(phone?.lasting_url ?? url), copyButton(t("Copy the link"), url)),
-      !phone && h("p", { class: "problem" }, t("No phone can reach it: this computer is in no network, or keeps out of it.")),
-      !served && h("p", { class: "problem" }, t("Nothing answers at {address} now.", { address: new URL(url).origin })),
-      vaultError && h("p", { class: "problem" }, t("Their albums are in no vault yet: {why}. Add the vault for all albums again.", { why: vaultError })),
-      h("p", null, h("strong", null, t("It works once, for ten minutes."))),
-      h("p", null, t("The phone must be in the same network. It will warn that it does not know the certificate: go on by “Advanced” or “Show details”. Then bookmark the page.")),
-      phone?.lasting_url && h("details", { class: "muted" }, h("summary", null, t("The phone does not find this computer")), h("p", null, t("This code has its address in place of its name:")), qrCode(url)),
-      phone &&
-        h(
-          "details",
-          { class: "muted" },
-          h("summary", null, t("Be sure that nobody is in between")),
-          h("p", null, t("The warning's details must have this SHA-256 fingerprint:")),
-          h("p", { class: "secret-text" }, phone.fingerprint),
-        ),
-    ],
-    buttons: [{ label: t("Done"), kind: "primary" }],
-  });
-  await closed(element);
+  await tell(t("Scan this with the phone of {name}", { name: nameOf(name) }), [
+    h("div", { class: "qr-box" }, qrCode(phone?.lasting_url ?? url), copyButton(t("Copy the link"), url)),
+    !phone && h("p", { class: "problem" }, t("No phone can reach it: this computer is in no network, or keeps out of it.")),
+    !served && h("p", { class: "problem" }, t("Nothing answers at {address} now.", { address: new URL(url).origin })),
+    vaultError && h("p", { class: "problem" }, t("Their albums are in no vault yet: {why}. Add the vault for all albums again.", { why: vaultError })),
+    h("p", null, h("strong", null, t("It works once, for ten minutes."))),
+    pairingAdvice(url, phone),
+  ]);
 }
 
 /** @param {import("../core/types.js").Home} me */

@@ -7,21 +7,7 @@ import { tilesOf } from "../timeline/tiles.js";
  * @typedef {import("../core/types.js").Api} Api
  * @typedef {import("../core/types.js").Tile} Tile
  * @typedef {import("../timeline/tiles.js").Listing} Listing
- * @typedef {{model: boolean, images: number, of: number}} Indexed Whether the model is here, and how many photos it has seen.
- * @typedef {object} Hits The answer of the page's command `find`.
- * @property {number} total May be more than the files that are named.
- * @property {string[]} files
- * @property {import("../timeline/tiles.js").Month[] | null} months
- * @property {string | null} title Of the photo or the place that was asked for.
- * @property {import("../../replies.js").PlaceNames | null} places Those of a mark.
- * @property {number} weaker How many more there are with `more`.
- * @property {Indexed | null} indexed
- * @property {number} model_bytes
- * @property {string | null} content_failure
- * @property {string[]} [unreadable_words] Those that the model cannot read.
- * @property {{words: string, meaning: string}[]} [read] What words were taken for.
- * @property {string[]} [unwanted] What the words leave out.
- * @property {string[]} [unmatched] The words that no photo has.
+ * @typedef {import("../core/types.js").Commands["find"]} Hits
  */
 
 const IMAGES_MAX = 200; // in one answer of `api/images`

@@ -17,15 +17,12 @@ export const LIMIT_DEFAULT = 10 * GB;
 
 /** The switches of a form. @param {Partial<import("../../replies.js").LinkAnswers>} [answers] What the link takes now. */
 export function answerRights(answers) {
-  const add = right("add", t("They may add photos"), t("Also while this computer is off. The web space must be set up for that."));
+  const add = right("add", t("They may add photos"), t("Also while this computer is off. The web space must be set up for that."), Boolean(answers?.up_to));
   const limit = field(t("How much altogether, in GB"), "up_to", { type: "number", inputmode: "decimal", min: 1 / GB, max: 1_000_000, step: "any", value: (answers?.up_to ?? LIMIT_DEFAULT) / GB });
-  const show = right("show_answers", t("Show their photos at once"), t("Otherwise a member approves them first."));
-  const comment = right("comment", t("They may comment and give hearts"), t("Only members see what they write."));
+  const show = right("show_answers", t("Show their photos at once"), t("Otherwise a member approves them first."), answers?.show);
+  const comment = right("comment", t("They may comment and give hearts"), t("Only members see what they write."), answers?.comment);
 
   const inputOf = (/** @type {HTMLElement} */ label) => /** @type {HTMLInputElement} */ (label.querySelector("input"));
-  inputOf(add).checked = Boolean(answers?.up_to);
-  inputOf(show).checked = Boolean(answers?.show);
-  inputOf(comment).checked = Boolean(answers?.comment);
 
   function follow() {
     const isOff = !inputOf(add).checked;

@@ -7,13 +7,12 @@ import { chosenPasswordField, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { dateTime } from "../core/text.js";
 import { answerRights, answerTerms, withAnswersSetUp } from "./answers.js";
-import { namesRight, originalsRight } from "./parts.js";
+import { LIVES, namesRight, originalsRight } from "./parts.js";
 
 /** @typedef {import("../../replies.js").PublishedLink} Link */
 /** @typedef {import("../../replies.js").ChangedLink} ChangedLink */
 /** @typedef {[string, object][]} Choices Each label with the fields of the request that it stands for. */
 
-const DAY_SECONDS = 24 * 60 * 60;
 const WIDENINGS = {
   "whole-album": t("All photos, also those that are added later"),
   "later-photos": t("Later photos that fit the selection"),
@@ -40,12 +39,6 @@ function choiceField(label, name, choices) {
   return h("label", { class: "field" }, label, h("select", { name }, options));
 }
 
-/** @type {(right: HTMLElement, isOn: boolean) => HTMLElement} */
-function checkedIf(right, isOn) {
-  /** @type {HTMLInputElement} */ (right.querySelector("input")).checked = isOn;
-  return right;
-}
-
 /** Resolves to whether the change is to be made. @param {ChangedLink} trial */
 async function confirmWidening({ gained, widened }) {
   const gains = [gained > 0 && tn(gained, "{n} more photo", "{n} more photos"), ...widened.map((kind) => WIDENINGS[kind])].filter(Boolean);
@@ -70,13 +63,8 @@ export async function changeLink(api, link) {
 
   const life = link.until ? t("Until {time}", { time: dateTime(link.until) }) : t("Until I end it");
   /** @type {Choices} */
-  const lives = [
-    [t("As it is: {what}", { what: life }), {}],
-    [t("A day"), { seconds: DAY_SECONDS }],
-    [t("A week"), { seconds: 7 * DAY_SECONDS }],
-    [t("A month"), { seconds: 30 * DAY_SECONDS }],
-    [t("A year"), { seconds: 365 * DAY_SECONDS }],
-  ];
+  const lives = [[t("As it is: {what}", { what: life }), {}]];
+  for (const [label, seconds] of LIVES) lives.push([label, { seconds }]);
   if (link.until) lives.push([t("Until I end it"), { forever: true }]);
 
   const changed = await formDialog({
@@ -87,8 +75,8 @@ export async function changeLink(api, link) {
       choiceField(t("Which photos"), "which", selections),
       choiceField(t("How long it works"), "life", lives),
       answerRights(link.answers),
-      checkedIf(originalsRight(), link.originals),
-      checkedIf(namesRight(), link.names),
+      originalsRight(link.originals),
+      namesRight(link.names),
       chosenPasswordField(t("A new password (optional)"), "password", { required: false, autocapitalize: "none", spellcheck: false }),
       link.has_password && h("label", { class: "guest-right" }, h("input", { type: "checkbox", name: "no_password" }), t("No password")),
       h("p", { class: "muted" }, t("With another password the link gets a new address, and the old one ends.")),

@@ -1,12 +1,12 @@
 // Makes a guest link, and lists an album's links beneath the choices of Share.
 
-import { closed, confirm, dialog } from "../core/dialogs.js";
-import { button, fillList, h, icon } from "../core/dom.js";
-import { change, showError } from "../core/feedback.js";
+import { tell } from "../core/dialogs.js";
+import { fillList, h } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { bytes, dateTime } from "../core/text.js";
-import { elsewhereRow, linksOf, publishedRow } from "./link_rows.js";
+import { elsewhereRow, guestRow, linksOf, publishedRow } from "./link_rows.js";
 import { lifeField, linkBox, namesRight, originalsRight, right } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
@@ -27,17 +27,12 @@ function termsOf({ bytes_left: room, may_download: mayDownload, may_comment: may
 
 /** @param {Link} link */
 function showLink(link) {
-  const element = dialog({
-    title: link.label ? t("Link for {name}", { name: link.label }) : t("Send them this link"),
-    body: [
-      linkBox(link.url),
-      h("p", null, termsOf(link)),
-      link.served ? h("p", { class: "muted" }, t("Whoever has the link is let in."), " ", REACH[link.reach]) : h("p", { class: "problem" }, t("The gallery is not at this address now. If that stays so, make a new link.")),
-      link.lacks_ffmpeg && h("p", { class: "problem" }, t("Some videos may not play for guests: the program ffmpeg, which converts them, is not installed on the album's computer.")),
-    ],
-    buttons: [{ label: t("Done"), kind: "primary" }],
-  });
-  return closed(element);
+  return tell(link.label ? t("Link for {name}", { name: link.label }) : t("Send them this link"), [
+    linkBox(link.url),
+    h("p", null, termsOf(link)),
+    link.served ? h("p", { class: "muted" }, t("Whoever has the link is let in."), " ", REACH[link.reach]) : h("p", { class: "problem" }, t("The gallery is not at this address now. If that stays so, make a new link.")),
+    link.lacks_ffmpeg && h("p", { class: "problem" }, t("Some videos may not play for guests: the program ffmpeg, which converts them, is not installed on the album's computer.")),
+  ]);
 }
 
 /** @param {import("./share.js").Shared} shared */
@@ -65,21 +60,9 @@ export async function makeGuestLink({ api, me, images }) {
 }
 
 /** @type {(api: Api, link: Link, reload: () => unknown) => HTMLElement} */
-function guestRow(api, link, reload) {
-  const name = link.label ?? link.id;
-  const end = async () => {
-    const text = t("Its guests lose the album at once. What they have added stays, and they keep what they have downloaded.");
-    if (!(await confirm({ title: t("End this link?"), text, yes: t("End the link"), danger: true }))) return;
-    if (await change(api, api.post("api/guest-links/end", { id: link.id }), t("The link works no more"))) reload();
-  };
-  return h(
-    "li",
-    { class: "guest-link" },
-    icon("link"),
-    h("div", { class: "grows" }, h("p", null, h("strong", null, h("bdi", null, name))), h("small", { class: "muted" }, termsOf(link))),
-    button({ label: t("Show {name}", { name }), icon: "eye", iconOnly: true, kind: "plain", onClick: () => showLink(link) }),
-    button({ label: t("End {name}", { name }), icon: "close", iconOnly: true, kind: "plain", onClick: end }),
-  );
+function rowOf(api, link, reload) {
+  const look = { label: t("Show {name}", { name: link.label ?? link.id }), onClick: () => showLink(link) };
+  return guestRow(api, link, { terms: termsOf(link), look }, reload);
 }
 
 /** @param {import("./share.js").Shared} album */
@@ -90,7 +73,7 @@ export function linkLists({ api, me }) {
 
   async function load() {
     const [guests, published] = await Promise.all([api.get("api/guest-links"), api.run("published")]);
-    fillList(guestList, /** @type {Link[]} */ (guests.links), (link) => guestRow(api, link, reload));
+    fillList(guestList, /** @type {Link[]} */ (guests.links), (link) => rowOf(api, link, reload));
     fillList(publishedList, linksOf(published), (link) => publishedRow(api, link, reload));
     fillList(ofOthers, published.elsewhere, (link) => elsewhereRow({ api, me }, link, reload));
   }

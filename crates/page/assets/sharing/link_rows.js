@@ -1,7 +1,7 @@
 // The rows of an album's links: those that this computer has published, and those that all members are told of.
 
-import { closed, confirm, dialog, menu } from "../core/dialogs.js";
-import { button, fillList, h, icon, useStyle } from "../core/dom.js";
+import { closed, confirm, dialog, menu, tell } from "../core/dialogs.js";
+import { button, fillList, h, useStyle } from "../core/dom.js";
 import { change, errorText, showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
@@ -10,11 +10,12 @@ import { go } from "../core/router.js";
 import { bytes, dateTime } from "../core/text.js";
 import { cautionLines } from "../storage/guide.js";
 import { changeLink, selectionText } from "./change_link.js";
-import { linkBox } from "./parts.js";
+import { linkBox, linkRow } from "./parts.js";
 import { tvRow } from "./tv.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").PublishedLink} Link */
+/** @typedef {import("../../replies.js").GuestLinkEntry} GuestLink */
 /** @typedef {import("../../replies.js").Publication} Publication */
 /** @typedef {{api: Api, me: import("../core/types.js").Me}} Album */
 
@@ -24,15 +25,14 @@ const STATES = { current: t("Up to date"), sending: t("Sending…"), waiting: t(
 
 /** @param {Link} link */
 export function showLink({ url, problem, has_password: hasPassword, left_out: leftOut, cautions }) {
-  const body = [
+  return tell(t("Send them this link"), [
     linkBox(url),
     problem && h("p", { class: "problem" }, t("The link does not work yet."), " ", errorText(problem)),
     cautionLines(cautions),
     h("p", null, hasPassword ? t("Tell them the password another way.") : t("Whoever has the link is let in.")),
     h("p", { class: "muted" }, t("Photos are sent and removed while calotype runs on this computer.")),
     leftOut.length > 0 && h("p", { class: "muted" }, t("Not shown in full: {names}", { names: leftOut.map(({ name }) => name).join(", ") })),
-  ];
-  return closed(dialog({ title: t("Send them this link"), body, buttons: [{ label: t("Done"), kind: "primary" }] }));
+  ]);
 }
 
 /** @param {Link} link */
@@ -110,15 +110,8 @@ export function publishedRow(api, link, reload) {
     error && h("p", null, h("small", { class: "problem" }, errorText(error))),
     overLimit && isOpen && button({ label: t("Take in {size}", { size: bytes(overLimit.bytes) }), onClick: takeIn }),
   ];
-  return h(
-    "li",
-    { class: "guest-link" },
-    icon("cloud"),
-    h("div", { class: "grows" }, words),
-    button({ label: t("Show {name}", { name }), icon: "link", iconOnly: true, kind: "plain", onClick: () => showLink(link) }),
-    more,
-    button({ label: t("End {name}", { name }), icon: "close", iconOnly: true, kind: "plain", onClick: end }),
-  );
+  const show = { label: t("Show {name}", { name }), icon: "link", onClick: () => showLink(link) };
+  return linkRow("cloud", words, show, more, { label: t("End {name}", { name }), icon: "close", onClick: end });
 }
 
 /** @param {Publication} link */
@@ -157,20 +150,15 @@ export function elsewhereRow({ api, me }, link, reload) {
   const mayEnd = isAtLeast(me, "curator") || link.by === me.user;
   const action = link.is_ending ? { label: t("Take it off"), icon: "trash", onClick: forget } : { label: t("End the link"), icon: "close", onClick: end };
   const remark = link.is_ending ? waiting : link.is_selection && t("Some photos");
-  return h(
-    "li",
-    { class: "guest-link" },
-    icon(link.is_guest_link ? "link" : "cloud"),
-    h("div", { class: "grows" }, h("p", null, publicationText(link)), remark && h("small", { class: link.is_ending ? "problem" : "muted" }, remark)),
-    mayEnd && button({ ...action, iconOnly: true, kind: "plain" }),
-  );
+  const words = [h("p", null, publicationText(link)), remark && h("small", { class: link.is_ending ? "problem" : "muted" }, remark)];
+  return linkRow(link.is_guest_link ? "link" : "cloud", words, mayEnd && action);
 }
 
 /**
  * The row of a guest link of this computer.
- * @type {(api: Api, link: import("../../replies.js").GuestLinkEntry, reload: () => unknown) => HTMLElement}
+ * @type {(api: Api, link: GuestLink, about: {terms: string, look: {label: string, onClick: () => unknown}}, reload: () => unknown) => HTMLElement}
  */
-function ownGuestRow(api, link, reload) {
+export function guestRow(api, link, { terms, look }, reload) {
   const name = link.label ?? link.id;
 
   async function end() {
@@ -180,18 +168,17 @@ function ownGuestRow(api, link, reload) {
     reload();
   }
 
+  const words = [h("p", null, h("strong", null, h("bdi", null, name))), h("small", { class: "muted" }, terms)];
+  return linkRow("link", words, { ...look, icon: "eye" }, { label: t("End {name}", { name }), icon: "close", onClick: end });
+}
+
+/** @type {(api: Api, link: GuestLink, reload: () => unknown) => HTMLElement} */
+function ownGuestRow(api, link, reload) {
   // This computer serves the guests' own page, so nothing has to stand in for it.
-  const view = () => window.open(link.url, "_blank", "noreferrer");
+  const look = { label: t("View as a visitor"), onClick: () => window.open(link.url, "_blank", "noreferrer") };
   const terms = [link.may_download ? t("With originals") : t("No originals"), t("Until {time}", { time: dateTime(link.until) })];
   if (link.chosen) terms.unshift(tn(link.chosen, "{n} chosen photo", "{n} chosen photos"));
-  return h(
-    "li",
-    { class: "guest-link" },
-    icon("link"),
-    h("div", { class: "grows" }, h("p", null, h("strong", null, h("bdi", null, name))), h("small", { class: "muted" }, terms.join(" · "))),
-    button({ label: t("View as a visitor"), icon: "eye", iconOnly: true, kind: "plain", onClick: view }),
-    button({ label: t("End {name}", { name }), icon: "close", iconOnly: true, kind: "plain", onClick: end }),
-  );
+  return guestRow(api, link, { terms: terms.join(" · "), look }, reload);
 }
 
 /** Lists all links of an album, whoever has made them. @param {Album} album */

@@ -11,6 +11,7 @@ import { cautionLines } from "../storage/guide.js";
 import { answersSection } from "./answers.js";
 import { getsNote } from "./audience.js";
 import { linkLists, makeGuestLink } from "./guests.js";
+import { shareWay } from "./parts.js";
 import { publishAtOnce, publishWithOptions } from "./publish.js";
 import { tvSection } from "./tv.js";
 import { setUpWebSpace, showWebSpace } from "./web_space.js";
@@ -41,28 +42,25 @@ const FOR_ALBUM = [
 /** A choice belongs here only if it shows no more than `images`. @type {Choice[]} */
 const FOR_CHOSEN_PHOTOS = [otherAlbumSection, hereSection, farSection];
 
-/** @type {(title: string, text: string, ...rest: import("../core/dom.js").Child[]) => HTMLElement} */
-const section = (title, text, ...rest) => h("section", { class: "share-way" }, h("h3", null, title), h("p", { class: "muted" }, text), ...rest);
-
 /** @param {Shared} shared */
 function memberSection(shared) {
   const invite = isAtLeast(shared.me, "curator")
     ? button({ label: t("Invite"), icon: "invite", onClick: () => openInvite(shared).catch(showError) })
     : h("p", null, t("Ask the album’s owner to invite them."));
 
-  return section(t("A member"), t("They install calotype, and keep the whole album on their own computer."), invite);
+  return shareWay(t("A member"), t("They install calotype, and keep the whole album on their own computer."), invite);
 }
 
 /** @param {Shared} shared */
 function otherAlbumSection({ addToAlbum }) {
   const text = t("Members always see a whole album. To give them only these photos, add them to an album of their own, and invite them there.");
-  return section(t("A member"), text, button({ label: t("Add to an album"), icon: "albums", onClick: () => addToAlbum?.().catch(showError) }));
+  return shareWay(t("A member"), text, button({ label: t("Add to an album"), icon: "albums", onClick: () => addToAlbum?.().catch(showError) }));
 }
 
 /** @param {Shared} shared */
 function hereSection(shared) {
   const make = button({ label: t("New link"), icon: "link", onClick: () => makeGuestLink(shared).then(shared.reload, showError) });
-  return section(t("Somebody here"), t("For a visit or a party, while this computer is on."), make);
+  return shareWay(t("Somebody here"), t("For a visit or a party, while this computer is on."), make);
 }
 
 /** @param {Shared} shared */
@@ -102,7 +100,7 @@ async function farSection(shared) {
   }
 
   await load();
-  return section(t("Somebody far away"), t("The link opens anywhere, also while all computers are off."), content);
+  return shareWay(t("Somebody far away"), t("The link opens anywhere, also while all computers are off."), content);
 }
 
 /** @param {Shared} album */

@@ -1,12 +1,12 @@
 // The part of an album's Share that lets a television in, and lists and ends the TVs that see the album.
 
 import { confirm } from "../core/dialogs.js";
-import { button, fillList, h, icon } from "../core/dom.js";
+import { button, fillList, h } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { dateTime } from "../core/text.js";
-import { lifeField } from "./parts.js";
+import { lifeField, linkRow, shareWay } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").TvEntry} Tv */
@@ -44,13 +44,8 @@ export function tvRow(api, tv, reload) {
 
   const facts = h("small", { class: "muted" }, tv.url, " · ", t("Until {time}", { time: dateTime(tv.until) }));
   const problem = !tv.served && h("p", { class: "problem" }, t("The gallery is not at {address} now. If that stays so, pair it again.", { address: tv.url }));
-  return h(
-    "li",
-    { class: "guest-link" },
-    icon("slideshow"),
-    h("div", { class: "grows" }, h("p", null, h("strong", null, h("bdi", null, name))), facts, problem),
-    button({ label: t("End {name}", { name }), icon: "close", iconOnly: true, kind: "plain", onClick: end }),
-  );
+  const words = [h("p", null, h("strong", null, h("bdi", null, name))), facts, problem];
+  return linkRow("slideshow", words, { label: t("End {name}", { name }), icon: "close", onClick: end });
 }
 
 /** @param {{api: Api, me: {album: string}}} album */
@@ -64,12 +59,6 @@ export function tvSection({ api, me }) {
   const reload = () => load().catch(showError);
   reload();
 
-  return h(
-    "section",
-    { class: "share-way" },
-    h("h3", null, t("TV")),
-    h("p", { class: "muted" }, t("For the sofa, in the TV's own browser, while this computer is on.")),
-    list,
-    button({ label: t("Show on a TV"), icon: "plus", onClick: () => admitTv(api, me.album).then(reload, showError) }),
-  );
+  const admit = button({ label: t("Show on a TV"), icon: "plus", onClick: () => admitTv(api, me.album).then(reload, showError) });
+  return shareWay(t("TV"), t("For the sofa, in the TV's own browser, while this computer is on."), list, admit);
 }

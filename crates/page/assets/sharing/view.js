@@ -10,7 +10,7 @@ import { keepCurrent } from "../core/news.js";
 import { ago, dateTime } from "../core/text.js";
 import { awaySection } from "./away.js";
 import { connectionsSection } from "./connections.js";
-import { qrCode } from "./parts.js";
+import { pairingAdvice, qrCode } from "./parts.js";
 
 /** @typedef {{id: string, name: string, phone: boolean, address: string, served: boolean, first_seen: string, last_seen: string, until: string | null}} Browser */
 
@@ -31,15 +31,7 @@ const pairPhone = oneAtATime(async () => {
     body: [
       h("div", { class: "qr-box" }, qrCode(phone.lasting_url ?? url), copyButton(t("Copy the link"), url)),
       h("p", null, h("strong", null, t("Keep this open. It works once, for ten minutes."))),
-      h("p", null, t("The phone must be in the same network. It will warn that it does not know the certificate: go on by “Advanced” or “Show details”. Then bookmark the page.")),
-      phone.lasting_url && h("details", { class: "muted" }, h("summary", null, t("The phone does not find this computer")), h("p", null, t("This code has its address in place of its name:")), qrCode(url)),
-      h(
-        "details",
-        { class: "muted" },
-        h("summary", null, t("Be sure that nobody is in between")),
-        h("p", null, t("The warning's details must have this SHA-256 fingerprint:")),
-        h("p", { class: "secret-text" }, phone.fingerprint),
-      ),
+      pairingAdvice(url, phone),
     ],
   });
   const shownAt = Date.now();

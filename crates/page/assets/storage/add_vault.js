@@ -1,6 +1,6 @@
 // The form for a vault's place and credentials, and what to know once it is added.
 
-import { dialog } from "../core/dialogs.js";
+import { tell } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
@@ -112,15 +112,11 @@ async function askAndAdd(api, { requestOf, ...form }) {
   if (closedCount > 0) closedCount = await openClosedFiles(api, request, closedCount);
 
   const { title, body } = "vault" in reply ? vaultResult(reply) : libraryResult(reply);
-  dialog({
-    title,
-    body: [
-      reply.moved_from && h("p", { class: "vault-moved" }, t("This computer no longer looks for it at {place}.", { place: reply.moved_from })),
-      closedCount > 0 && h("p", { class: "problem" }, closedText(closedCount)),
-      body,
-    ],
-    buttons: [{ label: t("Done"), kind: "primary" }],
-  });
+  tell(title, [
+    reply.moved_from && h("p", { class: "vault-moved" }, t("This computer no longer looks for it at {place}.", { place: reply.moved_from })),
+    closedCount > 0 && h("p", { class: "problem" }, closedText(closedCount)),
+    body,
+  ]);
 }
 
 /** @type {(api: Api, me: {role?: string}) => Promise<void>} */

@@ -1,6 +1,6 @@
 // Reads vaults back, and tells what was repaired and what is lost.
 
-import { dialog } from "../core/dialogs.js";
+import { tell } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { errorText, toast, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
@@ -69,14 +69,10 @@ export async function checkVaults(api, { allAlbums = false } = {}) {
 
   const hasLoss = troubled.some((vault) => vault.lost_files > 0);
   const isExplained = hasLoss || troubled.some((vault) => vault.error);
-  dialog({
-    title: t("What the check has found"),
-    body: [
-      Boolean(failure) && !isExplained && h("p", { class: "problem" }, errorText(failure)),
-      troubled.map(findingsSection),
-      hasLoss && h("p", null, lossAdvice()),
-      soundCount > 0 && h("p", { class: "muted" }, tn(soundCount, "{n} other vault has no damage.", "{n} other vaults have no damage.")),
-    ],
-    buttons: [{ label: t("Done"), kind: "primary" }],
-  });
+  tell(t("What the check has found"), [
+    Boolean(failure) && !isExplained && h("p", { class: "problem" }, errorText(failure)),
+    troubled.map(findingsSection),
+    hasLoss && h("p", null, lossAdvice()),
+    soundCount > 0 && h("p", { class: "muted" }, tn(soundCount, "{n} other vault has no damage.", "{n} other vaults have no damage.")),
+  ]);
 }

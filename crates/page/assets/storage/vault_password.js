@@ -2,7 +2,7 @@
 
 import { passwordField } from "../account/fields.js";
 import { home } from "../core/api.js";
-import { closed, dialog } from "../core/dialogs.js";
+import { tell } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
@@ -29,7 +29,7 @@ export async function openClosedFiles(api, { command, fields }, closedCount) {
   const { local: isLocal } = await home.get("api/home");
   if (!isLocal) {
     const advice = h("p", null, t("Open this page on the computer that runs calotype, and enter your password there."));
-    await closed(dialog({ title, body: [problem, advice], buttons: [{ label: t("OK"), kind: "primary" }] }));
+    await tell(title, [problem, advice], t("OK"));
     return closedCount;
   }
 

@@ -2,7 +2,7 @@
 
 import { passwordField } from "../account/fields.js";
 import { albumApi, home } from "../core/api.js";
-import { dialog } from "../core/dialogs.js";
+import { tell } from "../core/dialogs.js";
 import { h, useStyle } from "../core/dom.js";
 import { toast, withProgress } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
@@ -25,9 +25,7 @@ const checkbox = (name, label, checked) => h("label", { class: "succession-choic
 const namesOf = (users) => listed(users.map(nameOf));
 
 /** @type {(title: string, text: string) => void} */
-function explain(title, text) {
-  dialog({ title, body: h("p", null, text), buttons: [{ label: t("OK"), kind: "primary" }] });
-}
+const explain = (title, text) => void tell(title, h("p", null, text), t("OK"));
 
 /** Its class keeps the dialog open when the page moves to the first successor. Closing it would stop the work on the other albums. */
 const whatComesAlong = (text = t("Photos, stars, comments and chat all come along.")) => h("p", { class: "outlasts-view" }, text);

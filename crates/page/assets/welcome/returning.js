@@ -3,7 +3,7 @@
 import { EXACT, accountName, newPassword, newPasswordFields, run, wordsField } from "../account/fields.js";
 import { folderField } from "../account/folders.js";
 import { home } from "../core/api.js";
-import { closed, confirm, dialog } from "../core/dialogs.js";
+import { confirm, tell } from "../core/dialogs.js";
 import { fill, h } from "../core/dom.js";
 import { errorText, progress } from "../core/feedback.js";
 import { field } from "../core/forms.js";
@@ -21,7 +21,7 @@ import { noteWordsKept } from "./words.js";
 /** @typedef {{title: string, text: string, icon: string, fields: () => import("../core/dom.js").Child, submit: Submit}} WayBack */
 
 /** @param {import("../core/dom.js").Child} body */
-const tellOfReturn = (body) => closed(dialog({ title: t("Your account is back"), body, buttons: [{ label: t("Go on"), kind: "primary" }] }));
+const tellOfReturn = (body) => tell(t("Your account is back"), body, t("Go on"));
 
 function recoveryFields() {
   const server = field(t("Server, if one is written beside the words"), "host", { ...EXACT, required: false });
