@@ -80,6 +80,11 @@ pub fn segments<S: Source + ?Sized>(file: &S, start: u64) -> impl Iterator<Item 
     })
 }
 
+/// The segments of the picture that begins at `start`, as far as they stand before its pixels.
+pub fn headers<S: Source + ?Sized>(file: &S, start: u64) -> impl Iterator<Item = Segment> {
+    segments(file, start).take_while(|segment| segment.marker != SCAN)
+}
+
 /// Where the next marker that counts begins. 0xff 0xff is padding, and 0xff 0x00 a byte of the coded pixels.
 fn next_marker(file: &(impl Source + ?Sized), mut start: u64, counts: impl Fn(u8) -> bool) -> Option<u64> {
     loop {

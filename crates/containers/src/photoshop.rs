@@ -39,6 +39,11 @@ pub fn resources(bytes: &[u8]) -> impl Iterator<Item = Resource> {
     })
 }
 
+/// The data of the first resource with this number.
+pub fn resource(bytes: &[u8], number: u16) -> Option<&[u8]> {
+    resources(bytes).find(|it| it.number == number).map(|it| &bytes[it.data])
+}
+
 /// A data set of IPTC.
 pub struct DataSet<'a> {
     /// Its record and its number.

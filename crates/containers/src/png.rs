@@ -31,6 +31,11 @@ pub fn chunks<S: Source + ?Sized>(file: &S, start: u64) -> impl Iterator<Item = 
     })
 }
 
+/// The chunks that stand before the pixels.
+pub fn headers<S: Source + ?Sized>(file: &S) -> impl Iterator<Item = Part> {
+    chunks(file, CHUNKS_START).take_while(|chunk| chunk.kind != *b"IDAT")
+}
+
 /// A text chunk of any of the three kinds.
 pub struct TextChunk<'a> {
     /// Says what the text is, such as `Author`.

@@ -35,6 +35,13 @@ pub fn keyed_value<'a>(index: &'a [u8], key: &[u8]) -> Option<&'a [u8]> {
     })
 }
 
+/// The values for these keys, with Apple's prefix and without, as ffmpeg writes them. Then the texts with these names.
+pub fn texts<'a>(index: &'a [u8], keys: &[&str], names: &[&[u8; 4]]) -> Vec<&'a [u8]> {
+    let keys = keys.iter().flat_map(|key| [format!("com.apple.quicktime.{key}"), (*key).to_owned()]);
+    let keyed = keys.filter_map(|key| keyed_value(index, key.as_bytes()));
+    keyed.chain(names.iter().filter_map(|name| named_text(index, name))).collect()
+}
+
 /// The text that four letters name.
 pub fn named_text<'a>(index: &'a [u8], name: &[u8; 4]) -> Option<&'a [u8]> {
     let in_user_data = || match (name, find_box_by_path(index, &[b"udta", name])?) {

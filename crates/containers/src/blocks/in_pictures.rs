@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::{Block, Reach, Search};
 use crate::jpeg::{
-    self, APP1, APP13, PHOTOSHOP_HEAD, SCAN, Segment, XMP_EXTENSION_HEAD, XMP_EXTENSION_HEAD_LEN, XMP_HEAD,
+    self, APP1, APP13, PHOTOSHOP_HEAD, Segment, XMP_EXTENSION_HEAD, XMP_EXTENSION_HEAD_LEN, XMP_HEAD,
 };
 use crate::png::{self, HEX_KEYWORD_HEAD, TextChunk, XMP_KEYWORD};
 use crate::{Part, Section, Source, tiff, webp};
@@ -18,7 +18,7 @@ const XMP_EXTENSION_BYTES_MAX: u64 = 1 << 20;
 impl Search<'_> {
     pub(super) fn jpeg(&mut self, file: &dyn Source, start: u64) {
         let mut extension = Vec::new();
-        let headers = jpeg::segments(file, start).take_while(|segment| segment.marker != SCAN);
+        let headers = jpeg::headers(file, start);
         for Segment { marker, body } in headers.filter(|segment| matches!(segment.marker, APP1 | APP13)) {
             let content = Section::new(file, body.clone());
             let Some(head) = content.up_to(0, XMP_EXTENSION_HEAD_LEN as u64) else { break };
