@@ -2,9 +2,8 @@
 
 use std::ops::Range;
 
-use containers::Source;
-use containers::quicktime::{keyed_value, named_text};
 use containers::tiff::{self, Entry, Tiff};
+use containers::{Source, quicktime};
 
 /// `Artist` and the author of Windows are in the first directory of EXIF, and `CameraOwnerName` is in the one with most fields.
 const ARTIST: u16 = 0x013b;
@@ -39,12 +38,9 @@ pub(crate) fn is_png_keyword(keyword: &[u8]) -> bool {
 }
 
 pub(crate) fn is_in_film_index(index: &[u8]) -> bool {
-    // ffmpeg writes keys without Apple's prefix.
-    let keys = FILM_KEYS.iter().flat_map(|key| [format!("com.apple.quicktime.{key}"), (*key).to_owned()]);
-    let keyed = keys.filter_map(|key| keyed_value(index, key.as_bytes()));
-    let named = FILM_NAMES.iter().filter_map(|name| named_text(index, name));
-
-    keyed.chain(named).any(|text| text.iter().any(|byte| !matches!(byte, 0 | b' ')))
+    quicktime::texts(index, &FILM_KEYS, &FILM_NAMES)
+        .iter()
+        .any(|text| text.iter().any(|byte| !matches!(byte, 0 | b' ')))
 }
 
 /// The ranges of an EXIF block that have such names. They may lie beyond its end.

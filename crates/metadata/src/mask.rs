@@ -238,7 +238,7 @@ impl NameMask {
     /// It is known by its hash, and so stays or goes as a whole.
     fn cover_extended_xmp(&mut self, file: &Pieces<'_>, start: u64) -> Option<()> {
         let (mut text, mut covers) = (Vec::new(), Vec::new());
-        for segment in jpeg::segments(file, start).take_while(|it| it.marker != jpeg::SCAN) {
+        for segment in jpeg::headers(file, start) {
             let head = file.up_to(segment.body.start, jpeg::XMP_EXTENSION_HEAD.size());
             if segment.marker == jpeg::APP1 && head.is_some_and(|head| *head == *jpeg::XMP_EXTENSION_HEAD) {
                 let body = file.bytes_at(segment.body.clone())?;

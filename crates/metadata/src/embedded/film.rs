@@ -1,7 +1,7 @@
 //! The words in the index of an MP4 or MOV. Comments are left out: cameras and encoders keep their settings there.
 
 use containers::boxes::{boxes, find_box_by_path};
-use containers::quicktime::{keyed_value, named_text};
+use containers::quicktime::{self, keyed_value};
 
 use super::{keywords, plain_text, wide_text};
 use crate::Words;
@@ -10,10 +10,7 @@ use crate::words::written_by_a_person;
 
 pub(super) fn read(index: &[u8]) -> Words {
     let texts = |keys: &[&str], names: &[&[u8; 4]]| -> Vec<String> {
-        // ffmpeg writes keys without Apple's prefix.
-        let keys = keys.iter().flat_map(|key| [format!("com.apple.quicktime.{key}"), (*key).to_owned()]);
-        let keyed = keys.filter_map(|key| keyed_value(index, key.as_bytes()));
-        keyed.chain(names.iter().filter_map(|name| named_text(index, name))).map(plain_text).collect()
+        quicktime::texts(index, keys, names).into_iter().map(plain_text).collect()
     };
     let first = |texts: Vec<String>| texts.iter().find_map(|text| written_by_a_person(text));
     let mut tags = keywords(&texts(&["keywords"], &[b"keyw", b"\xa9key"]).join(","), &[',', ';']);

@@ -124,11 +124,7 @@ impl Found {
 
     fn into_words(self) -> Words {
         let xmp = self.xmp.unwrap_or_default().or(self.more_xmp.unwrap_or_default());
-        let resource = |number| {
-            photoshop::resources(&self.resources)
-                .find(|it| it.number == number)
-                .map(|it| &self.resources[it.data])
-        };
+        let resource = |number| photoshop::resource(&self.resources, number);
         let sets = self.iptc.as_deref().or_else(|| resource(photoshop::IPTC)).unwrap_or_default();
         let iptc = iptc::without_cut_copies(iptc::read(sets), &xmp);
         let is_iptc_newer =

@@ -85,10 +85,8 @@ pub(super) fn with_xmp(file: &[u8], packet: &[u8]) -> Option<Vec<u8>> {
 
 /// The content of the first segment of EXIF or XMP that begins so.
 fn jpeg_segment(file: &[u8], head: &[u8]) -> Option<std::ops::Range<usize>> {
-    let headers = jpeg::segments(file, 0).take_while(|segment| segment.marker != jpeg::SCAN);
-    let mut bodies =
-        headers.filter(|segment| segment.marker == jpeg::APP1).map(|segment| in_memory(&segment.body));
-    bodies.find(|body| file[body.clone()].starts_with(head))
+    let segments = jpeg::headers(file, 0).filter(|segment| segment.marker == jpeg::APP1);
+    segments.map(|segment| in_memory(&segment.body)).find(|body| file[body.clone()].starts_with(head))
 }
 
 fn jpeg_with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {

@@ -42,9 +42,7 @@ impl ForOthers {
                 Block::Xmp => of_xmp.push(xmp::read_credits(&content.whole()?)?),
                 Block::Iptc => of_iptc.push(credits_in_iptc(&content.whole()?)),
                 Block::Resources => {
-                    let resources = content.whole()?;
-                    let iptc = photoshop::resources(&resources).find(|it| it.number == photoshop::IPTC)?;
-                    of_iptc.push(credits_in_iptc(&resources[iptc.data]));
+                    of_iptc.push(credits_in_iptc(photoshop::resource(&content.whole()?, photoshop::IPTC)?));
                 }
                 Block::Exif => of_exif.push(credits_in_exif(content)?),
                 _ => {}

@@ -175,8 +175,7 @@ pub(super) fn iptc_in_jpeg(file: &[u8]) -> Option<std::ops::Range<usize>> {
         return None;
     }
 
-    let headers = jpeg::segments(file, 0).take_while(|segment| segment.marker != jpeg::SCAN);
-    headers.filter(|segment| segment.marker == jpeg::APP13).find_map(|segment| {
+    jpeg::headers(file, 0).filter(|segment| segment.marker == jpeg::APP13).find_map(|segment| {
         let body = in_memory(&segment.body);
         let start = body.start + jpeg::PHOTOSHOP_HEAD.len();
         let resources = file[body].strip_prefix(jpeg::PHOTOSHOP_HEAD)?;

@@ -1,6 +1,6 @@
 //! The dots per inch of a scan, which say how large it is printed.
 
-use std::io::{Read, Seek, SeekFrom};
+use std::io::{Read, Seek};
 
 use containers::blocks::{Block, Container, Reach};
 use containers::tiff::Tiff;
@@ -26,13 +26,8 @@ pub struct Resolution(pub u16);
 
 impl Resolution {
     /// Reads it from the headers of a file. `None` if it states none, or its pixels are not square.
-    pub fn read(mut file: impl Read + Seek) -> Option<Resolution> {
-        let size = file.seek(SeekFrom::End(0)).ok()?;
-        let file = Pieces::new(size, Budget::METADATA, |start, len| {
-            let mut piece = vec![0; len];
-            file.seek(SeekFrom::Start(start))?;
-            file.read_exact(&mut piece).map(|()| piece)
-        });
+    pub fn read(file: impl Read + Seek) -> Option<Resolution> {
+        let file = Pieces::of_file(file, Budget::METADATA).ok()?;
 
         let mut stated = Vec::from_iter(in_header(&file));
         if let Some(container) = Container::of(&file) {
@@ -105,8 +100,7 @@ fn in_header(file: &dyn Source) -> Option<Resolution> {
             Resolution::new(number(14, 2)?, number(16, 2)?, units_per_inch)
         }
         Container::Png => {
-            let mut headers = png::chunks(file, png::CHUNKS_START).take_while(|chunk| chunk.kind != *b"IDAT");
-            let start = headers.find(|chunk| chunk.kind == *b"pHYs")?.body.start;
+            let start = png::headers(file).find(|chunk| chunk.kind == *b"pHYs")?.body.start;
             let is_per_metre = file.number_at(start + 8, 1)? == 1;
             Resolution::new(number(start, 4)?, number(start + 4, 4)?, METRES_PER_INCH)
                 .filter(|_| is_per_metre)

@@ -53,7 +53,6 @@ pub(super) fn replacements(
 ) -> Vec<(u64, Vec<u8>)> {
     match Container::of(file) {
         Some(Container::Jpeg(start)) => {
-            let headers = jpeg::segments(file, start).take_while(|segment| segment.marker != jpeg::SCAN);
             let cover = |segment: jpeg::Segment| {
                 let body = file.bytes_at(segment.body.clone())?;
                 let clean = match body.strip_prefix(jpeg::XMP_HEAD) {
@@ -62,7 +61,10 @@ pub(super) fn replacements(
                 };
                 Some((segment.body.start, clean))
             };
-            headers.filter(|segment| segment.marker == jpeg::APP1).filter_map(cover).collect()
+            jpeg::headers(file, start)
+                .filter(|segment| segment.marker == jpeg::APP1)
+                .filter_map(cover)
+                .collect()
         }
         Some(Container::Png) => {
             let cover = |chunk: containers::Part| {
@@ -79,10 +81,7 @@ pub(super) fn replacements(
                 };
                 Some((chunk.start, png_chunk(&chunk.kind, &clean)))
             };
-            png::chunks(file, png::CHUNKS_START)
-                .take_while(|chunk| chunk.kind != *b"IDAT")
-                .filter_map(cover)
-                .collect()
+            png::headers(file).filter_map(cover).collect()
         }
         Some(Container::Webp) => {
             let cover = |chunk: containers::Part| match &chunk.kind {
