@@ -59,7 +59,7 @@ pub struct SelfTest(Vec<Inexact>);
 impl SelfTest {
     /// Tests all filters, encoders and decoders, in one or two tenths of a second.
     pub fn run() -> SelfTest {
-        SelfTest::against(GOLDEN, GOLDEN_FILES)
+        SelfTest::against(&GOLDEN, GOLDEN_FILES)
     }
 
     /// Tests only what a single picture needs: the filters of `recipe`, and the types of `files` that are read and written. It is

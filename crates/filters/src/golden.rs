@@ -20,10 +20,10 @@ use crate::step::{self, Step};
 pub type Golden = (&'static str, [u64; 3]);
 
 /// The recipes of all filters that are quick to test, and one of several steps.
-pub const GOLDEN: &[Golden] = &concatenated::<{ count(step::GOLDEN) }>(step::GOLDEN);
+pub static GOLDEN: LazyLock<Vec<Golden>> = LazyLock::new(|| step::GOLDEN.concat());
 
 /// The recipes of filters that take too long to test at each start. [`late_filters_differ`] tests them.
-pub(crate) const GOLDEN_LATE: &[Golden] = &concatenated::<{ count(step::GOLDEN_LATE) }>(step::GOLDEN_LATE);
+pub(crate) static GOLDEN_LATE: LazyLock<Vec<Golden>> = LazyLock::new(|| step::GOLDEN_LATE.concat());
 
 /// A recipe of several steps. `step::GOLDEN` has it behind the recipes of the filters.
 pub(crate) const CHAIN: &[Golden] = &[(
@@ -98,31 +98,6 @@ pub fn head(hash: &[u8; 32]) -> u64 {
     hash[..8].iter().fold(0, |head, byte| head << 8 | u64::from(*byte))
 }
 
-/// How many recipes there are in all lists together.
-const fn count(lists: &[&[Golden]]) -> usize {
-    let (mut count, mut list) = (0, 0);
-    while list < lists.len() {
-        count += lists[list].len();
-        list += 1;
-    }
-    count
-}
-
-/// The recipes of all lists in one array. `N` must be their [`count`].
-const fn concatenated<const N: usize>(lists: &[&[Golden]]) -> [Golden; N] {
-    let mut all = [("", [0; 3]); N];
-    let (mut filled, mut list) = (0, 0);
-    while list < lists.len() {
-        let mut index = 0;
-        while index < lists[list].len() {
-            all[filled] = lists[list][index];
-            (filled, index) = (filled + 1, index + 1);
-        }
-        list += 1;
-    }
-    all
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -133,14 +108,14 @@ mod tests {
     fn every_filter_is_held_against_its_pixels() {
         let pictures = KINDS.map(|(channels, deep)| picture(channels, deep));
         let mut wrong = String::new();
-        for (recipe, hashes) in GOLDEN.iter().chain(GOLDEN_LATE) {
+        for (recipe, hashes) in GOLDEN.iter().chain(&*GOLDEN_LATE) {
             let found_hashes = pictures.each_ref().map(|source| hash_of_result(recipe, source).unwrap());
             if found_hashes != *hashes {
                 wrong += &format!("(\"{recipe}\", {found_hashes:#x?}),\n");
             }
         }
         assert!(wrong.is_empty(), "the hashes are now\n{wrong}");
-        assert_eq!(differs(GOLDEN), None);
+        assert_eq!(differs(&GOLDEN), None);
         // Each filter has its recipes in one of the two tables, and an empty list in the other. `zip` leaves out `CHAIN`,
         // which stands at the end of the first table only.
         let mut both = step::GOLDEN.iter().zip(step::GOLDEN_LATE);

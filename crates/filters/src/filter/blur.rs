@@ -134,6 +134,7 @@ fn blur_band<T: Sample, D: BlurSample>(
 }
 
 /// Rows that the first pass made, and buffers for making more. The next band needs many of these rows again.
+#[derive(Default)]
 pub(crate) struct FirstPassRows<D: BlurSample> {
     /// The rows of the picture that `mid_samples` holds.
     held_rows: Range<u32>,
@@ -142,17 +143,6 @@ pub(crate) struct FirstPassRows<D: BlurSample> {
     /// One source row, with as many mirrored pixels at both ends as the kernel reaches.
     padded: Vec<D>,
     box_sums: boxes::RowSums,
-}
-
-impl<D: BlurSample> Default for FirstPassRows<D> {
-    fn default() -> FirstPassRows<D> {
-        FirstPassRows {
-            held_rows: 0..0,
-            mid_samples: Vec::new(),
-            padded: Vec::new(),
-            box_sums: boxes::RowSums::default(),
-        }
-    }
 }
 
 impl<D: BlurSample> FirstPassRows<D> {

@@ -57,29 +57,25 @@ impl Filter for BoxMean {
         self.radius
     }
 
+    /// Makes the result rows `rows`. `source` must hold the rows `radius` above and below them, as far as there are any.
     #[inline(always)]
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(self.radius, source, rows, out);
-    }
-}
-
-/// Makes the result rows `rows`. `source` must hold the rows `radius` above and below them, as far as there are any.
-#[inline(always)]
-pub(crate) fn apply<T: Sample>(radius: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    let row_len = source.shape.row_len();
-    match source.shape.channels {
-        Channels::Gray => make_means::<T, T, 1>(radius, source, rows, |row, _| row, out),
-        Channels::Rgb => make_means::<T, T, 3>(radius, source, rows, |row, _| row, out),
-        Channels::GrayAlpha | Channels::Rgba => {
-            let channels = source.shape.channels.count();
-            let mut band = vec![0; out.len()];
-            if channels == 2 {
-                make_means::<T, u16, 2>(radius, source, rows, premultiplied::<T, 2>, &mut band);
-            } else {
-                make_means::<T, u16, 4>(radius, source, rows, premultiplied::<T, 4>, &mut band);
-            }
-            for (to, from) in out.chunks_exact_mut(row_len).zip(band.chunks_exact(row_len)) {
-                unpremultiply(channels, from, to);
+        let radius = self.radius;
+        let row_len = source.shape.row_len();
+        match source.shape.channels {
+            Channels::Gray => make_means::<T, T, 1>(radius, source, rows, |row, _| row, out),
+            Channels::Rgb => make_means::<T, T, 3>(radius, source, rows, |row, _| row, out),
+            Channels::GrayAlpha | Channels::Rgba => {
+                let channels = source.shape.channels.count();
+                let mut band = vec![0; out.len()];
+                if channels == 2 {
+                    make_means::<T, u16, 2>(radius, source, rows, premultiplied::<T, 2>, &mut band);
+                } else {
+                    make_means::<T, u16, 4>(radius, source, rows, premultiplied::<T, 4>, &mut band);
+                }
+                for (to, from) in out.chunks_exact_mut(row_len).zip(band.chunks_exact(row_len)) {
+                    unpremultiply(channels, from, to);
+                }
             }
         }
     }
@@ -249,7 +245,7 @@ mod tests {
                 let samples: Vec<u16> = (0..width * height).map(|i| noise(i) as u16).collect();
                 let shape = Shape { width, height, channels: Channels::Gray };
                 let mut out = vec![0; samples.len()];
-                apply(radius, &View::new(shape, 0, &samples), 0..height, &mut out);
+                BoxMean { radius }.make_band(&(), &View::new(shape, 0, &samples), 0..height, &mut out);
                 let found: Vec<u64> = out.into_iter().map(u64::from).collect();
                 assert_eq!(
                     found,
@@ -265,10 +261,10 @@ mod tests {
         let shape = Shape { width: 3, height: 2, channels: Channels::Gray };
         for radius in [90, 91, 140, RADIUS_MAX] {
             let mut out = [0_u16; 6];
-            apply(radius, &View::new(shape, 0, &[u16::MAX; 6]), 0..2, &mut out);
+            BoxMean { radius }.make_band(&(), &View::new(shape, 0, &[u16::MAX; 6]), 0..2, &mut out);
             assert_eq!(out, [u16::MAX; 6], "{radius}");
             let mut out = [0_u8; 6];
-            apply(radius, &View::new(shape, 0, &[u8::MAX; 6]), 0..2, &mut out);
+            BoxMean { radius }.make_band(&(), &View::new(shape, 0, &[u8::MAX; 6]), 0..2, &mut out);
             assert_eq!(out, [u8::MAX; 6], "{radius}");
         }
     }
@@ -277,7 +273,7 @@ mod tests {
     fn known_pictures_give_known_pixels() {
         let shape = Shape { width: 5, height: 1, channels: Channels::Gray };
         let mut out = [0_u8; 5];
-        apply(1, &View::new(shape, 0, &[0, 9, 0, 0, 0]), 0..1, &mut out);
+        BoxMean { radius: 1 }.make_band(&(), &View::new(shape, 0, &[0, 9, 0, 0, 0]), 0..1, &mut out);
         assert_eq!(out, [6, 3, 3, 0, 0]);
     }
 

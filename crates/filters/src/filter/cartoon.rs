@@ -12,7 +12,7 @@
 //! up. Alpha is kept. Borders are [mirrored](reflect).
 
 use crate::filter::*;
-use crate::grayscale::luma;
+use crate::grayscale::{colors, luma_of};
 use crate::limits::PAINT_RADIUS_MAX;
 
 /// The radius if R is left out, in pixels.
@@ -55,9 +55,14 @@ impl Filter for Cartoon {
         reach(self.radius)
     }
 
-    #[inline(always)]
+    /// Makes the result rows `rows`. The view must hold the [`reach`] above and below them, as far as there are any.
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(self.radius, source, rows, out);
+        match source.shape.channels.count() {
+            1 => draw_cartoon::<T, 1>(self.radius, source, rows, out),
+            2 => draw_cartoon::<T, 2>(self.radius, source, rows, out),
+            3 => draw_cartoon::<T, 3>(self.radius, source, rows, out),
+            _ => draw_cartoon::<T, 4>(self.radius, source, rows, out),
+        }
     }
 }
 
@@ -75,22 +80,7 @@ pub(crate) fn reach(radius: u32) -> u32 {
     radius + 1
 }
 
-/// Makes the result rows `rows`. The view must hold the [`reach`] above and below them, as far as there are any.
-pub(crate) fn apply<T: Sample>(radius: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    match source.shape.channels.count() {
-        1 => draw_cartoon::<T, 1>(radius, source, rows, out),
-        2 => draw_cartoon::<T, 2>(radius, source, rows, out),
-        3 => draw_cartoon::<T, 3>(radius, source, rows, out),
-        _ => draw_cartoon::<T, 4>(radius, source, rows, out),
-    }
-}
-
-/// How many of `N` samples are colours: alpha is the last if `N` is even.
-const fn colors(n: usize) -> usize {
-    if n % 2 == 1 { n } else { n - 1 }
-}
-
-/// [`apply`] for pixels of `N` samples.
+/// Makes a band of pixels of `N` samples.
 fn draw_cartoon<T: Sample, const N: usize>(radius: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
     let shape = source.shape;
     let rows_around = |more: u32| rows.start.saturating_sub(more)..(rows.end + more).min(shape.height);
@@ -203,13 +193,6 @@ fn mean_of_similar<'a, T: Sample, const N: usize>(
     result
 }
 
-fn luma_of<T: Sample, const N: usize>(pixel: &[T; N]) -> T {
-    match colors(N) {
-        1 => pixel[0],
-        _ => luma(pixel[0], pixel[1], pixel[2]),
-    }
-}
-
 /// The luma times alpha, so that what is invisible counts as black.
 fn visible_luma<T: Sample, const N: usize>(pixel: &[T; N]) -> i32 {
     let luma: u32 = luma_of(pixel).into();
@@ -250,9 +233,9 @@ mod tests {
     use super::*;
     use crate::raster::{Channels, Shape};
 
-    fn cartoon_of<T: Sample>(radius: u32, shape: Shape, samples: &[T]) -> Vec<T> {
+    fn cartoon_of<T: Depth>(radius: u32, shape: Shape, samples: &[T]) -> Vec<T> {
         let mut out = vec![T::default(); samples.len()];
-        apply(radius, &View::new(shape, 0, samples), 0..shape.height, &mut out);
+        Cartoon { radius }.make_band(&(), &View::new(shape, 0, samples), 0..shape.height, &mut out);
         out
     }
 

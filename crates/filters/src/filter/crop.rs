@@ -43,23 +43,8 @@ impl Filter for Crop {
         format!("{x},{y},{width},{height}")
     }
 
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        self.within(source)
-    }
-
-    fn source_rows(&self, _: &(), _: Shape, rows: Range<u32>) -> Range<u32> {
-        self.y + rows.start..self.y + rows.end
-    }
-
-    #[inline(always)]
-    fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        self.apply(source, rows, out);
-    }
-}
-
-impl Crop {
     /// The shape of the result, if the rectangle is inside the picture.
-    fn within(self, source: Shape) -> Result<Shape, FilterError> {
+    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
         let fits = |from: u32, len: u32, side: u32| u64::from(from) + u64::from(len) <= u64::from(side);
         if fits(self.x, self.width, source.width) && fits(self.y, self.height, source.height) {
             return Ok(Shape { width: self.width, height: self.height, ..source });
@@ -74,8 +59,12 @@ impl Crop {
         })
     }
 
+    fn source_rows(&self, _: &(), _: Shape, rows: Range<u32>) -> Range<u32> {
+        self.y + rows.start..self.y + rows.end
+    }
+
     /// Copies the rows `rows` of the rectangle to `out`.
-    fn apply<T: Copy>(self, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
+    fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
         let count = source.shape.channels.count();
         let (start, len) = (self.x as usize * count, self.width as usize * count);
         for (y, out) in rows.zip(out.chunks_exact_mut(len)) {
@@ -94,7 +83,7 @@ mod tests {
         let shape = Shape { width: 3, height: 3, channels: Channels::Gray };
         let crop = Crop { x: 1, y: 1, width: 2, height: 2 };
         let mut out = [0; 4];
-        crop.apply(&View::new(shape, 0, &[1, 2, 3, 4, 5, 6, 7, 8, 9]), 0..2, &mut out);
+        crop.make_band(&(), &View::new(shape, 0, &[1_u8, 2, 3, 4, 5, 6, 7, 8, 9]), 0..2, &mut out);
         assert_eq!(out, [5, 6, 8, 9]);
         assert!(crop.shape(shape).is_ok());
         assert!(Crop { width: 3, ..crop }.shape(shape).is_err());

@@ -17,62 +17,55 @@ impl Filter for Edges {
     // Hashes of its results for RGB, RGBA and 16-bit RGB. A test prints them for a new filter; then they never change.
     const GOLDEN: &'static [Golden] =
         &[("edges", [0x1b69_2411_764c_592c, 0x5f96_968e_5e45_10e6, 0xa3de_f3e9_d1f3_c9af])];
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_gray;
     type Tables = ();
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
         parameters.expect_none().map(|()| Self)
     }
 
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_gray()))
-    }
-
     fn radius(&self) -> u32 {
         RADIUS
     }
 
+    /// Makes the result rows `rows`, with `channels.to_gray()`.
+    ///
+    /// gx = the columns right minus left weighted 1 2 1, gy = the rows below minus above weighted 1 2 1 (Sobel
+    /// and Feldman 1968), and the result is |gx| + |gy|, saturated: the L1 magnitude that OpenCV's `Canny` has
+    /// by default. Borders are [mirrored](reflect).
     #[inline(always)]
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(source, rows, out);
+        let width = source.shape.width as usize;
+        let channels = source.shape.channels;
+        let result_channels = channels.to_gray().count();
+        let mut gray = vec![T::default(); width * result_channels];
+        // Three rows of luma, each with one reflected column at either side.
+        let mut lumas = [0; 3].map(|_| vec![T::Wide::default(); width + 2]);
+        let first = i64::from(rows.start) - 1;
+        // Source row y is loaded in turn i, in place of the oldest of the three. From the third turn on, that completes the result
+        // row y − 1, which is row i − 2 of `out`.
+        for (y, i) in (first..=i64::from(rows.end)).zip(0_usize..) {
+            load_luma(source, y, &mut gray, &mut lumas[i % 3]);
+            let Some(result_row) = i.checked_sub(2) else { continue };
+            let three_rows = [i - 2, i - 1, i].map(|i| &lumas[i % 3][..]);
+            let out = &mut out[result_row * gray.len()..][..gray.len()];
+            if channels.has_alpha() {
+                // `gray` is free until the next row is loaded. It takes the magnitudes, which are then paired with alpha.
+                gradient(three_rows, &mut gray[..width]);
+                let source_pixels = source.row(y as u32 - 1).chunks_exact(channels.count());
+                for ((to, magnitude), pixel) in out.as_chunks_mut().0.iter_mut().zip(&gray).zip(source_pixels)
+                {
+                    *to = [*magnitude, pixel[channels.colors()]];
+                }
+            } else {
+                gradient(three_rows, out);
+            }
+        }
     }
 }
 
 /// Rows above and below that a result row depends on.
 pub(crate) const RADIUS: u32 = 1;
-
-/// Makes the result rows `rows`, with `channels.to_gray()`.
-///
-/// gx = the columns right minus left weighted 1 2 1, gy = the rows below minus above weighted 1 2 1 (Sobel
-/// and Feldman 1968), and the result is |gx| + |gy|, saturated: the L1 magnitude that OpenCV's `Canny` has
-/// by default. Borders are [mirrored](reflect).
-#[inline(always)]
-pub(crate) fn apply<T: Sample>(source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    let width = source.shape.width as usize;
-    let channels = source.shape.channels;
-    let result_channels = channels.to_gray().count();
-    let mut gray = vec![T::default(); width * result_channels];
-    // Three rows of luma, each with one reflected column at either side.
-    let mut lumas = [0; 3].map(|_| vec![T::Wide::default(); width + 2]);
-    let first = i64::from(rows.start) - 1;
-    // Source row y is loaded in turn i, in place of the oldest of the three. From the third turn on, that completes the result
-    // row y − 1, which is row i − 2 of `out`.
-    for (y, i) in (first..=i64::from(rows.end)).zip(0_usize..) {
-        load_luma(source, y, &mut gray, &mut lumas[i % 3]);
-        let Some(result_row) = i.checked_sub(2) else { continue };
-        let three_rows = [i - 2, i - 1, i].map(|i| &lumas[i % 3][..]);
-        let out = &mut out[result_row * gray.len()..][..gray.len()];
-        if channels.has_alpha() {
-            // `gray` is free until the next row is loaded. It takes the magnitudes, which are then paired with alpha.
-            gradient(three_rows, &mut gray[..width]);
-            let source_pixels = source.row(y as u32 - 1).chunks_exact(channels.count());
-            for ((to, magnitude), pixel) in out.as_chunks_mut().0.iter_mut().zip(&gray).zip(source_pixels) {
-                *to = [*magnitude, pixel[channels.colors()]];
-            }
-        } else {
-            gradient(three_rows, out);
-        }
-    }
-}
 
 /// Writes the luma of row `y` to `luma`. A row outside the picture is reflected. `gray` is a buffer for the row without
 /// colour.
@@ -120,7 +113,7 @@ mod tests {
         let height = samples.len() as u32 / width;
         let shape = Shape { width, height, channels: Channels::Gray };
         let mut out = vec![0; samples.len()];
-        apply(&View::new(shape, 0, samples), 0..height, &mut out);
+        Edges.make_band(&(), &View::new(shape, 0, samples), 0..height, &mut out);
         out
     }
 

@@ -48,14 +48,7 @@ impl Filter for Flip {
         }
     }
 
-    #[inline(always)]
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        self.apply(source, rows, out);
-    }
-}
-
-impl Flip {
-    pub(crate) fn apply<T: Copy>(self, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
         let shape = source.shape;
         let count = shape.channels.count();
         for (y, out) in rows.zip(out.chunks_exact_mut(shape.row_len())) {
@@ -79,7 +72,7 @@ mod tests {
         let shape = Shape { width: 2, height: 2, channels: Channels::GrayAlpha };
         let flipped = |flip: Flip| {
             let mut out = [0; 8];
-            flip.apply(&View::new(shape, 0, &[1, 2, 3, 4, 5, 6, 7, 8]), 0..2, &mut out);
+            flip.make_band(&(), &View::new(shape, 0, &[1_u8, 2, 3, 4, 5, 6, 7, 8]), 0..2, &mut out);
             out
         };
         assert_eq!(flipped(Flip::Horizontal), [3, 4, 1, 2, 7, 8, 5, 6]);

@@ -18,14 +18,11 @@ impl Filter for Grayscale {
     const GOLDEN: &'static [Golden] =
         &[("grayscale", [0x8af5_b291_4442_abb1, 0xe7ab_0772_8ca7_e3a9, 0x946d_ddfc_c0ab_1e93])];
     const SHOWS_SMALL: bool = true;
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_gray;
     type Tables = ();
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
         parameters.expect_none().map(|()| Self)
-    }
-
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_gray()))
     }
 
     #[inline(always)]
@@ -42,6 +39,18 @@ impl Filter for Grayscale {
 pub(crate) fn luma<T: Sample>(r: T, g: T, b: T) -> T {
     let (r, g, b): (u32, u32, u32) = (r.into(), g.into(), b.into());
     T::clamp(((r * 9798 + g * 19235 + b * 3735 + 16384) >> 15) as i32)
+}
+
+/// How many of a pixel's `n` samples are colours: alpha is the last if `n` is even.
+#[inline(always)]
+pub(crate) fn colors(n: usize) -> usize {
+    n - usize::from(n.is_multiple_of(2))
+}
+
+/// The luma of a pixel of `N` samples.
+#[inline(always)]
+pub(crate) fn luma_of<T: Sample, const N: usize>(pixel: &[T; N]) -> T {
+    if colors(N) == 1 { pixel[0] } else { luma(pixel[0], pixel[1], pixel[2]) }
 }
 
 /// Turns pixels of `channels` into pixels of `channels.to_gray()`.

@@ -56,20 +56,16 @@ impl Filter for Kuwahara {
         self.radius
     }
 
-    #[inline(always)]
+    /// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(self.radius, source, rows, out);
-    }
-}
-
-/// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
-pub(crate) fn apply<T: Sample>(radius: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    let copy_row = |row: &[T], to: &mut [T]| to.copy_from_slice(row);
-    match source.shape.channels.count() {
-        1 => paint_calmest::<T, T, 1>(radius, source, rows, out, copy_row, copy_row),
-        3 => paint_calmest::<T, T, 3>(radius, source, rows, out, copy_row, copy_row),
-        2 => paint_premultiplied::<T, 2>(radius, source, rows, out),
-        _ => paint_premultiplied::<T, 4>(radius, source, rows, out),
+        let radius = self.radius;
+        let copy_row = |row: &[T], to: &mut [T]| to.copy_from_slice(row);
+        match source.shape.channels.count() {
+            1 => paint_calmest::<T, T, 1>(radius, source, rows, out, copy_row, copy_row),
+            3 => paint_calmest::<T, T, 3>(radius, source, rows, out, copy_row, copy_row),
+            2 => paint_premultiplied::<T, 2>(radius, source, rows, out),
+            _ => paint_premultiplied::<T, 4>(radius, source, rows, out),
+        }
     }
 }
 
@@ -282,12 +278,12 @@ mod tests {
                 let bytes: Vec<u8> = (0..shape.row_len() as u32 * height).map(noise).collect();
                 let words: Vec<u16> = bytes.iter().map(|b| u16::from(*b) * 257).collect();
                 let mut out = vec![0; bytes.len()];
-                apply(radius, &View::new(shape, 0, &bytes), 0..height, &mut out);
+                Kuwahara { radius }.make_band(&(), &View::new(shape, 0, &bytes), 0..height, &mut out);
                 let plain = bytes.iter().map(|b| u16::from(*b)).collect::<Vec<_>>();
                 let found: Vec<u16> = out.into_iter().map(u16::from).collect();
                 assert_eq!(found, reference(i64::from(radius), shape, &plain), "{radius} {shape:?}");
                 let mut out = vec![0; words.len()];
-                apply(radius, &View::new(shape, 0, &words), 0..height, &mut out);
+                Kuwahara { radius }.make_band(&(), &View::new(shape, 0, &words), 0..height, &mut out);
                 assert_eq!(out, reference(i64::from(radius), shape, &words), "{radius} {shape:?}, deep");
             }
         }
@@ -298,7 +294,7 @@ mod tests {
         let shape = Shape { width: 8, height: 1, channels: Channels::Gray };
         let mut out = [0_u8; 8];
         let row = [10, 12, 10, 12, 200, 202, 200, 202];
-        apply(1, &View::new(shape, 0, &row), 0..1, &mut out);
+        Kuwahara { radius: 1 }.make_band(&(), &View::new(shape, 0, &row), 0..1, &mut out);
         assert_eq!(out, [11, 11, 11, 11, 201, 201, 201, 201]);
     }
 }

@@ -62,6 +62,7 @@ impl Filter for Look {
     ];
     const CHOICES: &'static [Choice] = &NAMES;
     const SHOWS_SMALL: bool = true;
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_rgb;
     /// The curves of red, green and blue.
     type Tables = [Vec<u16>; 3];
 
@@ -79,10 +80,6 @@ impl Filter for Look {
     fn parameters_text(&self) -> String {
         let name = NAMES[self.index].name;
         if self.percent == 100 { name.to_owned() } else { format!("{name},{}", self.percent) }
-    }
-
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_rgb()))
     }
 
     fn make_tables(&self, picture: &Picture) -> [Vec<u16>; 3] {

@@ -5,7 +5,7 @@
 //! weighs as much as its alpha, so that invisible pixels do not count. Alpha itself is an ordinary median. If no pixel
 //! around is visible, the colour is 0. Borders are [mirrored](reflect).
 //!
-//! Nothing is sorted: the median is read from a histogram of the square, which is updated as the square moves. [`apply`] goes
+//! Nothing is sorted: the median is read from a histogram of the square, which is updated as the square moves. `make_band` goes
 //! through the channels and cuts each into *tiles* of a few hundred columns. It passes these to [`median_8_bits`] or
 //! [`median_16_bits`]. Counts are exact, so no result depends on where a tile begins.
 
@@ -52,37 +52,32 @@ impl Filter for Median {
         self.radius
     }
 
-    #[inline(always)]
+    /// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(self.radius, source, rows, out);
+        let shape = source.shape;
+        let channels = shape.channels;
+        let alpha = channels.has_alpha().then(|| channels.colors());
+        for channel in 0..channels.count() {
+            let weight_channel = alpha.filter(|alpha| *alpha != channel);
+            let window = Window { radius: self.radius, source, channel, weight_channel };
+            for left in (0..shape.width).step_by(TILE_WIDTH as usize) {
+                let columns = left..(left + TILE_WIDTH).min(shape.width);
+                if T::MAX != u32::from(u8::MAX) {
+                    median_16_bits::filter_tile(&window, columns, rows.clone(), out);
+                } else if weight_channel.is_some() {
+                    // Sums of alpha need 32 bits; for plain counts 16 are enough.
+                    median_8_bits::filter_tile::<T, u32>(&window, columns, rows.clone(), out);
+                } else {
+                    median_8_bits::filter_tile::<T, u16>(&window, columns, rows.clone(), out);
+                }
+            }
+        }
     }
 }
 
 /// Result columns in a tile. `median_8_bits` keeps a histogram for each column, so this bounds its memory,
 /// however wide the picture is.
 const TILE_WIDTH: u32 = 256;
-
-/// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
-pub(crate) fn apply<T: Sample>(radius: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    let shape = source.shape;
-    let channels = shape.channels;
-    let alpha = channels.has_alpha().then(|| channels.colors());
-    for channel in 0..channels.count() {
-        let weight_channel = alpha.filter(|alpha| *alpha != channel);
-        let window = Window { radius, source, channel, weight_channel };
-        for left in (0..shape.width).step_by(TILE_WIDTH as usize) {
-            let columns = left..(left + TILE_WIDTH).min(shape.width);
-            if T::MAX != u32::from(u8::MAX) {
-                median_16_bits::filter_tile(&window, columns, rows.clone(), out);
-            } else if weight_channel.is_some() {
-                // Sums of alpha need 32 bits; for plain counts 16 are enough.
-                median_8_bits::filter_tile::<T, u32>(&window, columns, rows.clone(), out);
-            } else {
-                median_8_bits::filter_tile::<T, u16>(&window, columns, rows.clone(), out);
-            }
-        }
-    }
-}
 
 #[cfg(test)]
 mod tests {
@@ -130,7 +125,12 @@ mod tests {
                 let words: Vec<u16> = bytes.iter().map(|b| u16::from(*b)).collect();
                 let expected = reference(radius, shape, &words);
                 let mut out = vec![0; bytes.len()];
-                apply(radius as u32, &View::new(shape, 0, &bytes), 0..height, &mut out);
+                Median { radius: radius as u32 }.make_band(
+                    &(),
+                    &View::new(shape, 0, &bytes),
+                    0..height,
+                    &mut out,
+                );
                 let found: Vec<u16> = out.into_iter().map(u16::from).collect();
                 assert_eq!(found, expected, "{radius} {shape:?}");
                 // 16-bit samples: the colours are stretched over the whole range in the same order, so the same medians
@@ -142,7 +142,12 @@ mod tests {
                 let stretched =
                     |v: &[u16]| v.iter().enumerate().map(|(i, v)| deep(i, *v)).collect::<Vec<_>>();
                 let mut out = vec![0; words.len()];
-                apply(radius as u32, &View::new(shape, 0, &stretched(&words)), 0..height, &mut out);
+                Median { radius: radius as u32 }.make_band(
+                    &(),
+                    &View::new(shape, 0, &stretched(&words)),
+                    0..height,
+                    &mut out,
+                );
                 assert_eq!(out, stretched(&expected), "{radius} {shape:?}, deep");
             }
         }
@@ -156,7 +161,7 @@ mod tests {
             (0..width * height).map(|i| (i.wrapping_mul(2_654_435_761) >> 24) as u16).collect();
         let bytes: Vec<u8> = samples.iter().map(|s| *s as u8).collect();
         let mut out = vec![0; bytes.len()];
-        apply(radius, &View::new(shape, 0, &bytes), 0..height, &mut out);
+        Median { radius }.make_band(&(), &View::new(shape, 0, &bytes), 0..height, &mut out);
         let found: Vec<u16> = out.into_iter().map(u16::from).collect();
         assert_eq!(found, reference(i64::from(radius), shape, &samples));
     }
@@ -165,10 +170,10 @@ mod tests {
     fn the_largest_window_of_the_heaviest_samples_is_counted() {
         let shape = Shape { width: 2, height: 2, channels: Channels::GrayAlpha };
         let mut out = [0_u16; 8];
-        apply(RADIUS_MAX, &View::new(shape, 0, &[u16::MAX; 8]), 0..2, &mut out);
+        Median { radius: RADIUS_MAX }.make_band(&(), &View::new(shape, 0, &[u16::MAX; 8]), 0..2, &mut out);
         assert_eq!(out, [u16::MAX; 8]);
         let mut out = [0_u8; 8];
-        apply(RADIUS_MAX, &View::new(shape, 0, &[u8::MAX; 8]), 0..2, &mut out);
+        Median { radius: RADIUS_MAX }.make_band(&(), &View::new(shape, 0, &[u8::MAX; 8]), 0..2, &mut out);
         assert_eq!(out, [u8::MAX; 8]);
     }
 
@@ -176,7 +181,7 @@ mod tests {
     fn known_pictures_give_known_pixels() {
         let shape = Shape { width: 5, height: 1, channels: Channels::Gray };
         let mut out = [0_u8; 5];
-        apply(1, &View::new(shape, 0, &[9, 0, 7, 1, 8]), 0..1, &mut out);
+        Median { radius: 1 }.make_band(&(), &View::new(shape, 0, &[9, 0, 7, 1, 8]), 0..1, &mut out);
         assert_eq!(out, [0, 7, 1, 7, 1]);
     }
 }

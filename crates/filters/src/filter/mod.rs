@@ -90,6 +90,9 @@ pub(crate) trait Filter: Copy {
     /// Whether it maps each pixel by itself, and similar colours to similar ones. Then a small copy of a picture shows
     /// what it does.
     const SHOWS_SMALL: bool = false;
+    /// The channels of its result, for a source with these.
+    const RESULT_CHANNELS: fn(Channels) -> Channels = |channels| channels;
+
     /// What is computed once for a picture; `()` if nothing is.
     type Tables: Default + Send + Sync;
 
@@ -103,7 +106,7 @@ pub(crate) trait Filter: Copy {
 
     /// The shape of its result for a picture of shape `source`.
     fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source)
+        Ok(source.with_channels(Self::RESULT_CHANNELS(source.channels)))
     }
 
     /// How far from its own position a result pixel looks, in pixels.

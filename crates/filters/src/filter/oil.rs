@@ -7,7 +7,7 @@
 //! Alpha itself is kept. If no pixel around is visible, the colour is 0. Borders are [mirrored](reflect).
 
 use crate::filter::*;
-use crate::grayscale::luma;
+use crate::grayscale::{colors, luma_of};
 use crate::limits::PAINT_RADIUS_MAX;
 
 /// Fewest bins.
@@ -59,19 +59,15 @@ impl Filter for Oil {
         self.radius
     }
 
-    #[inline(always)]
+    /// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(self.radius, self.levels, source, rows, out);
-    }
-}
-
-/// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
-pub(crate) fn apply<T: Sample>(radius: u32, levels: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    match source.shape.channels.count() {
-        1 => paint::<T, 1>(radius, levels, source, rows, out),
-        2 => paint::<T, 2>(radius, levels, source, rows, out),
-        3 => paint::<T, 3>(radius, levels, source, rows, out),
-        _ => paint::<T, 4>(radius, levels, source, rows, out),
+        let Oil { radius, levels } = *self;
+        match source.shape.channels.count() {
+            1 => paint::<T, 1>(radius, levels, source, rows, out),
+            2 => paint::<T, 2>(radius, levels, source, rows, out),
+            3 => paint::<T, 3>(radius, levels, source, rows, out),
+            _ => paint::<T, 4>(radius, levels, source, rows, out),
+        }
     }
 }
 
@@ -80,7 +76,7 @@ pub(crate) fn apply<T: Sample>(radius: u32, levels: u32, source: &View<T>, rows:
 type Bin = [u64; 4];
 const WEIGHT: usize = 3;
 
-/// [`apply`] for pixels of `N` samples, the last of which is alpha if `N` is even.
+/// Makes a band of pixels of `N` samples, the last of which is alpha if `N` is even.
 ///
 /// The square around a pixel is the *window*. It slides along each row: one column of pixels is added to its bins, the
 /// result pixel is made, and the leftmost column is taken out again.
@@ -134,20 +130,10 @@ fn paint<T: Sample, const N: usize>(
     }
 }
 
-/// How many of a pixel's `n` samples are colours.
-#[inline(always)]
-fn colors(n: usize) -> usize {
-    n - usize::from(n.is_multiple_of(2))
-}
-
 /// Which of the `levels` bins a pixel belongs in.
 #[inline(always)]
 fn bin_number<T: Sample, const N: usize>(pixel: &[T; N], levels: u32) -> u8 {
-    let luma = match colors(N) {
-        1 => pixel[0],
-        _ => luma(pixel[0], pixel[1], pixel[2]),
-    };
-    (Into::<u32>::into(luma) * levels / (T::MAX + 1)) as u8
+    (Into::<u32>::into(luma_of(pixel)) * levels / (T::MAX + 1)) as u8
 }
 
 /// What a pixel adds to its bin. Its weight is its alpha, or 1 if it has none.
@@ -186,6 +172,7 @@ fn write_mean_color<T: Sample>(bin: &Bin, color: &mut [T]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::grayscale::luma;
     use crate::raster::{Channels, Shape};
 
     /// The definition of the module's head, computed directly.
@@ -241,14 +228,14 @@ mod tests {
                 };
                 let words: Vec<u16> = bytes.iter().map(|b| u16::from(*b)).collect();
                 let mut out = vec![0_u8; bytes.len()];
-                apply(radius, levels, &View::new(shape, 0, &bytes), 0..height, &mut out);
+                Oil { radius, levels }.make_band(&(), &View::new(shape, 0, &bytes), 0..height, &mut out);
                 let found: Vec<u16> = out.into_iter().map(u16::from).collect();
                 check(&words, &found, 255);
                 let alpha = |i: usize| channels.has_alpha() && i % channels.count() == channels.colors();
                 let deep: Vec<u16> =
                     (0..words.len()).map(|i| if alpha(i) { words[i] } else { words[i] * 257 }).collect();
                 let mut out = vec![0; deep.len()];
-                apply(radius, levels, &View::new(shape, 0, &deep), 0..height, &mut out);
+                Oil { radius, levels }.make_band(&(), &View::new(shape, 0, &deep), 0..height, &mut out);
                 check(&deep, &out, 65_535);
             }
         }
@@ -259,7 +246,12 @@ mod tests {
         let shape = Shape { width: 5, height: 1, channels: Channels::Gray };
         let mut out = [0_u8; 5];
         // Two bins, dark and bright.
-        apply(1, 2, &View::new(shape, 0, &[10, 20, 200, 230, 30]), 0..1, &mut out);
+        Oil { radius: 1, levels: 2 }.make_band(
+            &(),
+            &View::new(shape, 0, &[10, 20, 200, 230, 30]),
+            0..1,
+            &mut out,
+        );
         assert_eq!(out, [17, 15, 215, 215, 230]);
     }
 }

@@ -34,6 +34,7 @@ impl Filter for Pencil {
     // Hashes of its results for RGB, RGBA and 16-bit RGB. A test prints them for a new filter; then they never change.
     const GOLDEN: &'static [Golden] =
         &[("pencil", [0xa205_b82e_fb35_37cc, 0x327d_cf83_a68b_397a, 0x5f6e_0c35_f278_5044])];
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_gray;
     type Tables = Kernel;
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
@@ -50,10 +51,6 @@ impl Filter for Pencil {
         }
     }
 
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_gray()))
-    }
-
     fn radius(&self) -> u32 {
         Kernel::new(self.sigma).radius()
     }
@@ -62,6 +59,7 @@ impl Filter for Pencil {
         Kernel::new(self.sigma)
     }
 
+    /// Makes the result rows `rows`, with `channels.to_gray()`; the view must hold the rows of the kernel's radius around them.
     #[inline(always)]
     fn make_band_with_memory<T: Depth>(
         &self,
@@ -71,34 +69,22 @@ impl Filter for Pencil {
         memory: &mut Memory<T>,
         out: &mut [T],
     ) {
-        apply(kernel, source, rows, memory, out);
-    }
-}
-
-/// Makes the result rows `rows`, with `channels.to_gray()`; the view must hold the rows of the kernel's radius around them.
-#[inline(always)]
-pub(crate) fn apply<T: Depth>(
-    kernel: &Kernel,
-    source: &View<T>,
-    rows: Range<u32>,
-    memory: &mut Memory<T>,
-    out: &mut [T],
-) {
-    let channels = source.shape.channels;
-    let shape = Shape { channels: channels.to_gray(), ..source.shape };
-    let radius = kernel.radius();
-    let available_rows = rows.start.saturating_sub(radius)..(rows.end + radius).min(shape.height);
-    let mut gray = vec![T::default(); available_rows.len() * shape.row_len()];
-    grayscale::apply(channels, source.rows(available_rows.clone()), &mut gray);
-    let mut negative = vec![T::default(); gray.len()];
-    tone::apply(shape.channels, invert::curve, &gray, &mut negative);
-    blur::apply(kernel, &View::new(shape, available_rows.start, &negative), rows.clone(), memory, out);
-    let count = shape.channels.count();
-    let gray_rows = View::new(shape, available_rows.start, &gray).rows(rows);
-    for (to, from) in out.chunks_exact_mut(count).zip(gray_rows.chunks_exact(count)) {
-        to[0] = dodge(from[0], to[0]);
-        if count == 2 {
-            to[1] = from[1];
+        let channels = source.shape.channels;
+        let shape = Shape { channels: channels.to_gray(), ..source.shape };
+        let radius = kernel.radius();
+        let available_rows = rows.start.saturating_sub(radius)..(rows.end + radius).min(shape.height);
+        let mut gray = vec![T::default(); available_rows.len() * shape.row_len()];
+        grayscale::apply(channels, source.rows(available_rows.clone()), &mut gray);
+        let mut negative = vec![T::default(); gray.len()];
+        tone::apply(shape.channels, invert::curve, &gray, &mut negative);
+        blur::apply(kernel, &View::new(shape, available_rows.start, &negative), rows.clone(), memory, out);
+        let count = shape.channels.count();
+        let gray_rows = View::new(shape, available_rows.start, &gray).rows(rows);
+        for (to, from) in out.chunks_exact_mut(count).zip(gray_rows.chunks_exact(count)) {
+            to[0] = dodge(from[0], to[0]);
+            if count == 2 {
+                to[1] = from[1];
+            }
         }
     }
 }
@@ -127,7 +113,13 @@ mod tests {
         let shape = Shape { width: 7, height: 1, channels: Channels::Gray };
         let row = [200, 200, 200, 100, 200, 200, 200_u8];
         let mut out = [0; 7];
-        apply(&Kernel::new(1000), &View::new(shape, 0, &row), 0..1, &mut Memory::default(), &mut out);
+        Pencil { sigma: 1000 }.make_band_with_memory(
+            &Kernel::new(1000),
+            &View::new(shape, 0, &row),
+            0..1,
+            &mut Memory::default(),
+            &mut out,
+        );
         // The blurred negative is 56 60 79 95 79 60 56: weights 13076 7931 1770 145 of 32768 on a step of 100.
         assert_eq!(out, [255, 255, 255, 159, 255, 255, 255]);
     }
@@ -142,7 +134,13 @@ mod tests {
             .collect();
         let kernel = Kernel::new(1700);
         let mut found = vec![0; 132];
-        apply(&kernel, &View::new(shape, 0, &samples), 0..6, &mut Memory::default(), &mut found);
+        Pencil { sigma: 1700 }.make_band_with_memory(
+            &kernel,
+            &View::new(shape, 0, &samples),
+            0..6,
+            &mut Memory::default(),
+            &mut found,
+        );
         let mut gray = vec![0; 132];
         grayscale::apply(Channels::Rgba, &samples, &mut gray);
         let negative: Vec<u16> =

@@ -43,40 +43,35 @@ impl Filter for Pixelate {
         self.0 - 1
     }
 
+    /// The rows of whole blocks.
     fn source_rows(&self, _: &(), source: Shape, rows: Range<u32>) -> Range<u32> {
-        source_rows(self.0, source, rows)
+        rows.start / self.0 * self.0..rows.end.next_multiple_of(self.0).min(source.height)
     }
 
-    #[inline(always)]
+    /// Makes the result rows `rows`, in blocks of N pixels.
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(self.0, source, rows, out);
-    }
-}
-
-/// Source rows that the result rows `rows` depend on: those of whole blocks.
-fn source_rows(side: u32, source: Shape, rows: Range<u32>) -> Range<u32> {
-    rows.start / side * side..rows.end.next_multiple_of(side).min(source.height)
-}
-
-/// Makes the result rows `rows`, in blocks of `side` pixels. `T` is `u8` or `u16`; of a `Depth` it needs only the `Sample`.
-fn apply<T: Sample>(side: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    let shape = source.shape;
-    let (channels, row_len) = (shape.channels.count(), shape.row_len());
-    // One pixel for each block in a row of blocks.
-    let mut means = vec![T::default(); row_len.div_ceil(side as usize * channels) * channels];
-    let mut y = rows.start;
-    // Each turn does one row of blocks. `rows` may begin and end within one; its means still come from all its rows.
-    while y < rows.end {
-        let block_rows = source_rows(side, shape, y..y + 1);
-        average_blocks(side, source.rows(block_rows.clone()), shape, &mut means);
-        let end = block_rows.end.min(rows.end);
-        let results = &mut out[(y - rows.start) as usize * row_len..(end - rows.start) as usize * row_len];
-        for row in results.chunks_exact_mut(row_len) {
-            for (block, mean) in row.chunks_mut(side as usize * channels).zip(means.chunks_exact(channels)) {
-                block.chunks_exact_mut(channels).for_each(|pixel| pixel.copy_from_slice(mean));
+        let side = self.0;
+        let shape = source.shape;
+        let (channels, row_len) = (shape.channels.count(), shape.row_len());
+        // One pixel for each block in a row of blocks.
+        let mut means = vec![T::default(); row_len.div_ceil(side as usize * channels) * channels];
+        let mut y = rows.start;
+        // Each turn does one row of blocks. `rows` may begin and end within one; its means still come from all its rows.
+        while y < rows.end {
+            let block_rows = self.source_rows(&(), shape, y..y + 1);
+            average_blocks(side, source.rows(block_rows.clone()), shape, &mut means);
+            let end = block_rows.end.min(rows.end);
+            let results =
+                &mut out[(y - rows.start) as usize * row_len..(end - rows.start) as usize * row_len];
+            for row in results.chunks_exact_mut(row_len) {
+                for (block, mean) in
+                    row.chunks_mut(side as usize * channels).zip(means.chunks_exact(channels))
+                {
+                    block.chunks_exact_mut(channels).for_each(|pixel| pixel.copy_from_slice(mean));
+                }
             }
+            y = end;
         }
-        y = end;
     }
 }
 
@@ -124,14 +119,14 @@ mod tests {
         let shape = Shape { width: 3, height: 3, channels: Channels::Gray };
         let samples = [0, 10, 100, 20, 31, 101, 7, 8, 255_u8];
         let mut out = [0; 9];
-        apply(2, &View::new(shape, 0, &samples), 0..3, &mut out);
+        Pixelate(2).make_band(&(), &View::new(shape, 0, &samples), 0..3, &mut out);
         // The means are 61 / 4 = 15.25, 201 / 2 and 15 / 2, rounded half up.
         assert_eq!(out, [15, 15, 101, 15, 15, 101, 8, 8, 255]);
         // A visible pixel among three invisible ones keeps its colour. A block of invisible ones gets 0.
         let shape = Shape { width: 4, height: 2, channels: Channels::GrayAlpha };
         let samples = [200, 100, 9, 0, 50, 0, 60, 0, 9, 0, 9, 0, 70, 0, 80, 0_u8];
         let mut out = [9; 16];
-        apply(2, &View::new(shape, 0, &samples), 0..2, &mut out);
+        Pixelate(2).make_band(&(), &View::new(shape, 0, &samples), 0..2, &mut out);
         assert_eq!(out, [[200, 25, 200, 25, 0, 0, 0, 0]; 2].concat()[..]);
     }
 
@@ -140,7 +135,7 @@ mod tests {
         let shape = Shape { width: 1000, height: 1000, channels: Channels::GrayAlpha };
         let samples = vec![u16::MAX; 2_000_000];
         let mut out = vec![0; 2000];
-        apply(1000, &View::new(shape, 0, &samples), 500..501, &mut out);
+        Pixelate(1000).make_band(&(), &View::new(shape, 0, &samples), 500..501, &mut out);
         assert!(out.iter().all(|sample| *sample == u16::MAX));
     }
 }

@@ -45,8 +45,21 @@ impl Filter for Fit {
         if width == height { width.to_string() } else { format!("{width}x{height}") }
     }
 
+    /// The shape of the result: one side exactly as asked, the other rounded half up and never 0.
+    ///
+    /// Small pictures are enlarged. A result beyond the limits is an error.
     fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        self.within(source)
+        let (w, h) = (u64::from(source.width), u64::from(source.height));
+        let (fit_w, fit_h) = (u64::from(self.width), u64::from(self.height));
+        let scaled = |side: u64, to: u64, from: u64| ((2 * side * to + from) / (2 * from)).max(1) as u32;
+        // The side with the smaller factor decides; this compares fit_w / w with fit_h / h.
+        let (width, height) = if fit_w * h <= fit_h * w {
+            (self.width, scaled(h, fit_w, w))
+        } else {
+            (scaled(w, fit_h, h), self.height)
+        };
+        let shape = Shape { width, height, ..source };
+        shape.check().map(|()| shape)
     }
 
     /// `None` for a picture that has the size already. It is copied, invisible colours included.
@@ -74,25 +87,6 @@ impl Filter for Fit {
             Some(axes) => resample::apply(axes, source, rows, out),
             None => out.copy_from_slice(source.rows(rows)),
         }
-    }
-}
-
-impl Fit {
-    /// The shape of the result: one side exactly as asked, the other rounded half up and never 0.
-    ///
-    /// Small pictures are enlarged. A result beyond the limits is an error.
-    pub(crate) fn within(self, source: Shape) -> Result<Shape, FilterError> {
-        let (w, h) = (u64::from(source.width), u64::from(source.height));
-        let (fit_w, fit_h) = (u64::from(self.width), u64::from(self.height));
-        let scaled = |side: u64, to: u64, from: u64| ((2 * side * to + from) / (2 * from)).max(1) as u32;
-        // The side with the smaller factor decides; this compares fit_w / w with fit_h / h.
-        let (width, height) = if fit_w * h <= fit_h * w {
-            (self.width, scaled(h, fit_w, w))
-        } else {
-            (scaled(w, fit_h, h), self.height)
-        };
-        let shape = Shape { width, height, ..source };
-        shape.check().map(|()| shape)
     }
 }
 

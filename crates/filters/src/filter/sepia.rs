@@ -18,14 +18,11 @@ impl Filter for Sepia {
     const GOLDEN: &'static [Golden] =
         &[("sepia", [0x7159_9252_a7b0_11db, 0x2b43_ff5f_1061_17a9, 0xbeeb_171b_835b_da99])];
     const SHOWS_SMALL: bool = true;
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_rgb;
     type Tables = ();
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
         parameters.expect_none().map(|()| Self)
-    }
-
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_rgb()))
     }
 
     #[inline(always)]

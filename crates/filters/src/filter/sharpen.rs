@@ -58,6 +58,8 @@ impl Filter for Sharpen {
         Kernel::new(self.sigma)
     }
 
+    /// Makes the result rows `rows`: sample + ⌊((sample − blurred)·amount + 500) / 1000⌋, saturated. `amount` is in
+    /// thousandths, and `blurred` is the sample that [`blur`] gives, already rounded.
     #[inline(always)]
     fn make_band_with_memory<T: Depth>(
         &self,
@@ -67,45 +69,31 @@ impl Filter for Sharpen {
         memory: &mut Memory<T>,
         out: &mut [T],
     ) {
-        apply(self.amount, kernel, source, rows, memory, out);
-    }
-}
-
-/// Makes the result rows `rows`: sample + ⌊((sample − blurred)·amount + 500) / 1000⌋, saturated. `amount` is in
-/// thousandths, and `blurred` is the sample that [`blur`] gives, already rounded.
-#[inline(always)]
-pub(crate) fn apply<T: Depth>(
-    amount: u32,
-    kernel: &Kernel,
-    source: &View<T>,
-    rows: Range<u32>,
-    memory: &mut Memory<T>,
-    out: &mut [T],
-) {
-    blur::apply(kernel, source, rows.clone(), memory, out);
-    let channels = source.shape.channels;
-    let (count, colors) = (channels.count(), channels.colors());
-    let amount = amount as i32;
-    let samples = source.rows(rows);
-    // `out` has the blurred samples, which are replaced by the sharpened ones.
-    if !channels.has_alpha() && amount % 1000 == 0 {
-        // For a whole amount there is nothing to round, so no division is needed. Without alpha all samples are
-        // colours.
-        let times = amount / 1000;
-        for (out, sample) in out.iter_mut().zip(samples) {
-            let detail = sample.signed() - out.signed();
-            *out = T::clamp(sample.signed() + detail * times);
+        blur::apply(kernel, source, rows.clone(), memory, out);
+        let channels = source.shape.channels;
+        let (count, colors) = (channels.count(), channels.colors());
+        let amount = self.amount as i32;
+        let samples = source.rows(rows);
+        // `out` has the blurred samples, which are replaced by the sharpened ones.
+        if !channels.has_alpha() && amount % 1000 == 0 {
+            // For a whole amount there is nothing to round, so no division is needed. Without alpha all samples are
+            // colours.
+            let times = amount / 1000;
+            for (out, sample) in out.iter_mut().zip(samples) {
+                let detail = sample.signed() - out.signed();
+                *out = T::clamp(sample.signed() + detail * times);
+            }
+            return;
         }
-        return;
-    }
-    for (out, pixel) in out.chunks_exact_mut(count).zip(samples.chunks_exact(count)) {
-        for (out, sample) in out[..colors].iter_mut().zip(pixel) {
-            let detail = sample.signed() - out.signed();
-            // The product is at most 65535 · 10000, which fits an i32.
-            *out = T::clamp(sample.signed() + (detail * amount + 500).div_euclid(1000));
-        }
-        if channels.has_alpha() {
-            out[colors] = pixel[colors];
+        for (out, pixel) in out.chunks_exact_mut(count).zip(samples.chunks_exact(count)) {
+            for (out, sample) in out[..colors].iter_mut().zip(pixel) {
+                let detail = sample.signed() - out.signed();
+                // The product is at most 65535 · 10000, which fits an i32.
+                *out = T::clamp(sample.signed() + (detail * amount + 500).div_euclid(1000));
+            }
+            if channels.has_alpha() {
+                out[colors] = pixel[colors];
+            }
         }
     }
 }
@@ -121,8 +109,7 @@ mod tests {
         let source = [100, 100, 100, 200, 100, 100, 100_u8];
         let sharpened = |amount| {
             let mut out = [0; 7];
-            apply(
-                amount,
+            Sharpen { amount, sigma: 1000 }.make_band_with_memory(
                 &Kernel::new(1000),
                 &View::new(shape, 0, &source),
                 0..1,

@@ -63,6 +63,7 @@ impl Filter for Style {
     ];
     const TESTED_LATE: bool = true;
     const CHOICES: &'static [Choice] = &painting::STYLES;
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_rgb;
     type Tables = CurrentLook;
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
@@ -77,10 +78,6 @@ impl Filter for Style {
 
     fn parameters_text(&self) -> String {
         self.0.to_string()
-    }
-
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_rgb()))
     }
 
     fn radius(&self) -> u32 {

@@ -19,6 +19,7 @@ impl Filter for Threshold {
     // Hashes of its results for RGB, RGBA and 16-bit RGB. A test prints them for a new filter; then they never change.
     const GOLDEN: &'static [Golden] =
         &[("threshold:100", [0x5a0e_2fd1_28a0_044e, 0xf609_c684_33c9_250b, 0x6429_53db_9f69_acb0])];
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_gray;
     type Tables = ();
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
@@ -27,10 +28,6 @@ impl Filter for Threshold {
 
     fn parameters_text(&self) -> String {
         self.0.to_string()
-    }
-
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_gray()))
     }
 
     #[inline(always)]

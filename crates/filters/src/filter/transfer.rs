@@ -33,6 +33,7 @@ impl Filter for Palette {
     const GOLDEN: &'static [Golden] =
         &[("transfer:60,-2,5,20,3,5", [0x7d5a_43e8_8e59_6d51, 0xd2a3_e8a1_57fd_80d0, 0xb23e_3bfa_a317_7f4f])];
     const SHOWS_SMALL: bool = true;
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_rgb;
     /// `None` until the survey has seen the picture.
     type Tables = Option<Mapping>;
 
@@ -51,10 +52,6 @@ impl Filter for Palette {
 
     fn parameters_text(&self) -> String {
         self.to_string()
-    }
-
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_rgb()))
     }
 
     fn new_survey(&self, _: &Picture) -> Option<Survey> {

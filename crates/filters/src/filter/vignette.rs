@@ -34,26 +34,21 @@ impl Filter for Vignette {
         self.0.to_string()
     }
 
-    #[inline(always)]
+    /// Makes the result rows `rows`.
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-        apply(self.0, source, rows, out);
-    }
-}
-
-/// Makes the result rows `rows`.
-fn apply<T: Sample>(percent: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    let shape = source.shape;
-    let (count, colors) = (shape.channels.count(), shape.channels.colors());
-    let column_squares: Vec<u32> = (0..shape.width).map(|x| squared_distance(x, shape.width)).collect();
-    for (y, out) in rows.zip(out.chunks_exact_mut(shape.row_len())) {
-        let row_square = squared_distance(y, shape.height);
-        let pixels = out.chunks_exact_mut(count).zip(source.row(y).chunks_exact(count));
-        for ((to, from), column_square) in pixels.zip(&column_squares) {
-            let gain = gain(percent, (column_square + row_square) / 2);
-            to.copy_from_slice(from);
-            for sample in &mut to[..colors] {
-                // The sum is at most 65535·2¹⁶ + 2¹⁵, which fits a u32.
-                *sample = T::saturate(i64::from((Into::<u32>::into(*sample) * gain + (1 << 15)) >> 16));
+        let shape = source.shape;
+        let (count, colors) = (shape.channels.count(), shape.channels.colors());
+        let column_squares: Vec<u32> = (0..shape.width).map(|x| squared_distance(x, shape.width)).collect();
+        for (y, out) in rows.zip(out.chunks_exact_mut(shape.row_len())) {
+            let row_square = squared_distance(y, shape.height);
+            let pixels = out.chunks_exact_mut(count).zip(source.row(y).chunks_exact(count));
+            for ((to, from), column_square) in pixels.zip(&column_squares) {
+                let gain = gain(self.0, (column_square + row_square) / 2);
+                to.copy_from_slice(from);
+                for sample in &mut to[..colors] {
+                    // The sum is at most 65535·2¹⁶ + 2¹⁵, which fits a u32.
+                    *sample = T::saturate(i64::from((Into::<u32>::into(*sample) * gain + (1 << 15)) >> 16));
+                }
             }
         }
     }
@@ -75,9 +70,9 @@ mod tests {
     use super::*;
     use crate::raster::{Channels, Shape};
 
-    fn vignette<T: Sample>(percent: u32, shape: Shape, samples: &[T]) -> Vec<T> {
+    fn vignette<T: Depth>(percent: u32, shape: Shape, samples: &[T]) -> Vec<T> {
         let mut out = vec![T::default(); samples.len()];
-        apply(percent, &View::new(shape, 0, samples), 0..shape.height, &mut out);
+        Vignette(percent).make_band(&(), &View::new(shape, 0, samples), 0..shape.height, &mut out);
         out
     }
 

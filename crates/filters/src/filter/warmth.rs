@@ -20,6 +20,7 @@ impl Filter for Warmth {
     const GOLDEN: &'static [Golden] =
         &[("warmth:30", [0xecc2_9481_32e5_8db1, 0xee50_5a92_bb65_97d9, 0x5db2_8336_5b69_0db2])];
     const SHOWS_SMALL: bool = true;
+    const RESULT_CHANNELS: fn(Channels) -> Channels = Channels::to_rgb;
     type Tables = ();
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
@@ -28,10 +29,6 @@ impl Filter for Warmth {
 
     fn parameters_text(&self) -> String {
         self.0.to_string()
-    }
-
-    fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-        Ok(source.with_channels(source.channels.to_rgb()))
     }
 
     #[inline(always)]

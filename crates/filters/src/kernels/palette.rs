@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use crate::decimal::Thousandths;
+use crate::decimal::{Thousandths, signed_text};
 use crate::error::FilterError;
 use crate::oklab::{Lab, ONE, Space};
 use crate::raster::{Channels, Raster, Samples};
@@ -49,12 +49,9 @@ impl Palette {
 /// The parameters of `transfer`, such as `60,-2,5,20,3,5`.
 impl fmt::Display for Palette {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for mean in self.mean {
-            let sign = if mean < 0 { "-" } else { "" };
-            write!(f, "{sign}{},", Thousandths(mean.unsigned_abs()))?;
-        }
+        let means = self.mean.map(signed_text).join(",");
         let [l, a, b] = self.deviation.map(Thousandths);
-        write!(f, "{l},{a},{b}")
+        write!(f, "{means},{l},{a},{b}")
     }
 }
 

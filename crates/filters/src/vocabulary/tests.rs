@@ -271,7 +271,7 @@ fn every_name_of_the_editor_can_be_typed() {
 
 #[test]
 fn stored_recipes_and_names_of_pictures_stay_as_they_are() {
-    let golden = crate::golden::GOLDEN.iter().chain(crate::golden::GOLDEN_LATE).map(|(recipe, _)| *recipe);
+    let golden = crate::golden::GOLDEN.iter().chain(&*crate::golden::GOLDEN_LATE).map(|(recipe, _)| *recipe);
     let described = format!("backdrop:style:{}", "aB".repeat(50));
     let others = [
         "transfer:60.5,-2,5,20,3.125,0",
