@@ -30,6 +30,7 @@ mod error;
 mod exif;
 mod face_boxes;
 mod frames;
+#[cfg(feature = "heic")]
 mod heic;
 mod instruction_sets;
 mod jpeg;
@@ -71,7 +72,6 @@ pub use encode::{
 };
 pub use error::CodecError;
 pub use exif::Camera;
-pub use heic::THREADS_MAX as HEIC_THREADS_MAX;
 pub use large_size::long_side_for;
 pub use location::{FilmChanges, FilmNotes, Stripped, strip_location, without_location};
 pub use media::{HEAD_BYTES, Media, file_name_endings, refused_media_name};
@@ -86,3 +86,6 @@ pub use undecoded::{
     FilmOutline, UndecodedFile, UndecodedHeader, UndecodedMedia, probe_undecoded, read_undecoded_header,
 };
 pub use xmp::capture_time as capture_time_in_xmp;
+
+/// Most threads that decode one HEIC.
+pub const HEIC_THREADS_MAX: usize = 4;

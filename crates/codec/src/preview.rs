@@ -50,9 +50,11 @@ pub fn preview_with_profile(
 
 /// Scales a picture so that its long side has `side` pixels.
 fn shrink(raster: &Raster, side: u32) -> Result<Raster, EncodeError> {
-    let to_error = EncodeError::from_encoder(NAME_IN_ERRORS);
-    let recipe: Recipe = format!("resize:{side}").parse().map_err(|error| to_error(&error))?;
-    recipe.apply(raster, &mut |_| ControlFlow::Continue(())).map_err(|error| to_error(&error))
+    let recipe: Recipe =
+        format!("resize:{side}").parse().map_err(|error| EncodeError::of_encoder(NAME_IN_ERRORS, error))?;
+    recipe
+        .apply(raster, &mut |_| ControlFlow::Continue(()))
+        .map_err(|error| EncodeError::of_encoder(NAME_IN_ERRORS, error))
 }
 
 #[cfg(test)]

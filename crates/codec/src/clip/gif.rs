@@ -9,39 +9,28 @@ use gif::{ColorOutput, DecodeOptions, Decoder, DisposalMethod};
 use super::canvas::{Area, Canvas, Disposal, Mode};
 use super::{ClipFrame, ClipInfo};
 use crate::CodecError;
-use crate::frames::{gif_colour_table_len, gif_data_end};
+use crate::frames::{GIF_EXTENSION, GIF_FRAME, gif_blocks};
 
 /// Counts the frames and adds up their time, without decoding any.
 pub(crate) fn read_info(bytes: &[u8]) -> ClipInfo {
     let mut info = ClipInfo { frames: 0, length_ms: 0, plays: Some(1) };
-    let Some(flags) = bytes.get(10) else { return info };
-    // The header has 13 bytes; a colour table may follow.
-    let mut position = 13 + gif_colour_table_len(*flags);
-    loop {
-        match bytes.get(position..) {
+    for block in gif_blocks(bytes) {
+        match block {
             // Graphic control extension: flags, then the time of the next frame in hundredths of a second.
-            Some([0x21, 0xf9, 4, _, low, high, ..]) => {
+            [GIF_EXTENSION, 0xf9, 4, _, low, high, ..] => {
                 info.length_ms += 10 * u64::from(u16::from_le_bytes([*low, *high]));
-                position = gif_data_end(bytes, position + 2);
             }
             // Application extension: a name of 11 bytes, then its data. Netscape's says how often the clip is repeated.
-            Some([0x21, 0xff, 11, rest @ ..]) => {
+            [GIF_EXTENSION, 0xff, 11, rest @ ..] => {
                 let data = rest.strip_prefix(b"NETSCAPE2.0").and_then(|data| data.get(..4));
                 if let Some([3, 1, low, high]) = data {
                     // Players take the number for the repeats after the first time; 0 means for ever.
                     let repeats = u32::from(u16::from_le_bytes([*low, *high]));
                     info.plays = (repeats > 0).then_some(repeats + 1);
                 }
-                position = gif_data_end(bytes, position + 2);
             }
-            Some([0x21, ..]) => position = gif_data_end(bytes, position + 2),
-            // A frame: 10 bytes with its position, size and flags, a colour table, the width of the codes, then the data.
-            Some([0x2c, ..]) => {
-                info.frames += 1;
-                let Some(flags) = bytes.get(position + 9) else { break };
-                position = gif_data_end(bytes, position + 11 + gif_colour_table_len(*flags));
-            }
-            _ => break,
+            [GIF_FRAME, ..] => info.frames += 1,
+            _ => {}
         }
     }
     info

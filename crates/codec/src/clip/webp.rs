@@ -11,6 +11,8 @@
 
 use std::io::Cursor;
 
+use containers::webp::{self, CHUNKS_START};
+use containers::{Part, in_memory};
 use image_webp::WebPDecoder;
 
 use super::canvas::{Area, Canvas, Disposal, Mode};
@@ -18,32 +20,9 @@ use super::write_webp::{HAS_ALPHA, extended_header};
 use super::{ClipFrame, ClipInfo};
 use crate::CodecError;
 
-const CHUNKS_START: usize = containers::webp::CHUNKS_START as usize;
-
-/// A chunk of a RIFF file.
-struct Chunk<'a> {
-    /// Four letters, such as `ANMF`.
-    name: &'a [u8],
-    body: &'a [u8],
-    /// Where the next chunk begins.
-    next_start: usize,
-}
-
-/// The chunk that begins at `start`. `None` if it is cut off.
-fn chunk_at(bytes: &[u8], start: usize) -> Option<Chunk<'_>> {
-    let chunk = containers::webp::chunks(bytes, start as u64).next().filter(|chunk| chunk.is_whole)?;
-    let body = containers::in_memory(&chunk.body);
-    // A chunk is padded to an even length.
-    Some(Chunk { name: &bytes[start..start + 4], next_start: body.end + body.len() % 2, body: &bytes[body] })
-}
-
-/// The chunks from `start` on.
-fn chunks(bytes: &[u8], mut start: usize) -> impl Iterator<Item = Chunk<'_>> {
-    std::iter::from_fn(move || {
-        let chunk = chunk_at(bytes, start)?;
-        start = chunk.next_start;
-        Some(chunk)
-    })
+/// The chunks from `start` on, up to the first that is cut off.
+fn whole_chunks(bytes: &[u8], start: u64) -> impl Iterator<Item = Part> {
+    webp::chunks(bytes, start).take_while(|chunk| chunk.is_whole)
 }
 
 /// A little-endian number of three bytes.
@@ -55,9 +34,10 @@ fn number_of_3_bytes(bytes: &[u8]) -> u32 {
 pub(crate) fn read_info(bytes: &[u8]) -> ClipInfo {
     let mut info = ClipInfo { frames: 0, length_ms: 0, plays: None };
     let mut position = CHUNKS_START;
-    for chunk in chunks(bytes, CHUNKS_START) {
-        position = chunk.next_start;
-        match (chunk.name, chunk.body) {
+    for chunk in whole_chunks(bytes, CHUNKS_START) {
+        // A chunk is padded to an even length.
+        position = chunk.body.end.next_multiple_of(2);
+        match (&chunk.kind, &bytes[in_memory(&chunk.body)]) {
             // The background colour, then how often the clip plays; 0 means for ever.
             (b"ANIM", [_, _, _, _, low, high, ..]) => {
                 let plays = u32::from(u16::from_le_bytes([*low, *high]));
@@ -71,7 +51,7 @@ pub(crate) fn read_info(bytes: &[u8]) -> ClipInfo {
         }
     }
     // A frame that is cut off counts too. It cannot be read, so the clip is reported as damaged.
-    if bytes.get(position..).is_some_and(|rest| rest.starts_with(b"ANMF")) {
+    if bytes.get(position as usize..).is_some_and(|rest| rest.starts_with(b"ANMF")) {
         info.frames += 1;
     }
     info
@@ -82,25 +62,20 @@ const FRAME_HEAD_LEN: usize = 16;
 
 /// Reads a WebP frame by frame.
 pub(crate) struct Reader<'a> {
-    bytes: &'a [u8],
-    /// Where the next chunk begins.
-    position: usize,
+    /// The content of each frame that is still to come.
+    frames: Box<dyn Iterator<Item = &'a [u8]> + Send + 'a>,
 }
 
 impl<'a> Reader<'a> {
     pub(crate) fn new(bytes: &'a [u8]) -> Reader<'a> {
-        Reader { bytes, position: CHUNKS_START }
+        let chunks = whole_chunks(bytes, CHUNKS_START).filter(|chunk| chunk.kind == *b"ANMF");
+        let frames = chunks.map(|chunk| &bytes[in_memory(&chunk.body)]);
+        Reader { frames: Box::new(frames.filter(|frame| frame.len() >= FRAME_HEAD_LEN)) }
     }
 
     /// Draws the next frame on the canvas. `None` after the last one.
     pub(crate) fn draw_next(&mut self, canvas: &mut Canvas) -> Result<Option<ClipFrame>, CodecError> {
-        let frame = loop {
-            let Some(chunk) = chunk_at(self.bytes, self.position) else { return Ok(None) };
-            self.position = chunk.next_start;
-            if chunk.name == b"ANMF" && chunk.body.len() >= FRAME_HEAD_LEN {
-                break chunk.body;
-            }
-        };
+        let Some(frame) = self.frames.next() else { return Ok(None) };
         let [left, top, width, height] = [0, 3, 6, 9].map(|start| number_of_3_bytes(&frame[start..]));
         // The file counts left and top in units of two pixels, and stores width and height less 1.
         let area = Area { left: 2 * left, top: 2 * top, width: width + 1, height: height + 1 };
@@ -126,7 +101,7 @@ fn decode_frame(
     frame_chunks: &[u8],
     (width, height): (u32, u32),
 ) -> Result<Option<Vec<u8>>, image_webp::DecodingError> {
-    let has_alpha = chunks(frame_chunks, 0).any(|chunk| chunk.name == b"ALPH");
+    let has_alpha = whole_chunks(frame_chunks, 0).any(|chunk| chunk.kind == *b"ALPH");
     // The head of a file goes before the chunks; its length is filled in below. A chunk of alpha needs the extended header.
     let mut file = b"RIFF\0\0\0\0WEBP".to_vec();
     if has_alpha {

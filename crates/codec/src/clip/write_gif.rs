@@ -50,23 +50,6 @@ struct PendingFrame {
     ms: u32,
 }
 
-/// An area of a frame as a GIF stores it.
-struct IndexedPixels {
-    /// For each pixel the number of its colour.
-    numbers: Vec<u8>,
-    /// The palette: red, green and blue for each number.
-    colors: Vec<u8>,
-    /// The number that stands for transparent pixels.
-    transparent: u8,
-}
-
-/// What happens to the screen after a frame.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum ScreenAfter {
-    Kept,
-    Cleared,
-}
-
 impl<W: Write> GifWriter<W> {
     /// Writes a GIF that plays `plays` times, or for ever if that is `None`.
     pub fn new(output: W, plays: Option<u32>) -> GifWriter<W> {
@@ -107,10 +90,10 @@ impl<W: Write> ClipWriter for GifWriter<W> {
                 // If a pixel becomes transparent, the whole screen must be cleared: drawing a frame cannot remove a pixel.
                 let mut alphas = last_frame.pixels.iter().zip(&pixels).skip(3).step_by(RGBA);
                 if alphas.any(|(last, new)| last > new) {
-                    self.write_frame(&last_frame, ScreenAfter::Cleared)?;
+                    self.write_frame(&last_frame, DisposalMethod::Background)?;
                     self.screen = vec![0; pixels.len()];
                 } else {
-                    self.write_frame(&last_frame, ScreenAfter::Kept)?;
+                    self.write_frame(&last_frame, DisposalMethod::Keep)?;
                     self.screen = last_frame.pixels;
                 }
             }
@@ -121,9 +104,9 @@ impl<W: Write> ClipWriter for GifWriter<W> {
 
     fn finish(&mut self) -> Result<(), ClipError> {
         let Some(last_frame) = self.pending_frame.take() else {
-            return Err(EncodeError::from_encoder(ENCODER_GIF)(&"there is no frame").into());
+            return Err(EncodeError::of_encoder(ENCODER_GIF, "there is no frame").into());
         };
-        self.write_frame(&last_frame, ScreenAfter::Kept)?;
+        self.write_frame(&last_frame, DisposalMethod::Keep)?;
         if let Some(encoder) = self.encoder.take() {
             encoder.into_inner().map_err(to_clip_error)?.flush()?;
         }
@@ -156,31 +139,15 @@ impl<W: Write> GifWriter<W> {
         Ok(())
     }
 
-    fn write_frame(&mut self, frame: &PendingFrame, screen_after: ScreenAfter) -> Result<(), ClipError> {
-        let (frame_width, frame_height) = self.size;
-        let area = match screen_after {
-            ScreenAfter::Cleared => Area { left: 0, top: 0, width: frame_width, height: frame_height },
-            ScreenAfter::Kept => {
-                // A frame needs at least one pixel, even if nothing changed.
-                let one_pixel = Area { left: 0, top: 0, width: 1, height: 1 };
-                changed_area(&self.screen, &frame.pixels, frame_width).unwrap_or(one_pixel)
-            }
+    /// `dispose` says whether the screen is kept after the frame, or cleared.
+    fn write_frame(&mut self, frame: &PendingFrame, dispose: DisposalMethod) -> Result<(), ClipError> {
+        let (width, height) = self.size;
+        let area = match dispose {
+            DisposalMethod::Background => Area { left: 0, top: 0, width, height },
+            _ => changed_area(&self.screen, &frame.pixels, width),
         };
-        let IndexedPixels { numbers, colors, transparent } = self.index_pixels(&frame.pixels, area);
-        let delay = self.take_delay(frame.ms);
-        let is_cleared = screen_after == ScreenAfter::Cleared;
-        let frame = Frame {
-            delay,
-            dispose: if is_cleared { DisposalMethod::Background } else { DisposalMethod::Keep },
-            transparent: Some(transparent),
-            left: area.left as u16,
-            top: area.top as u16,
-            width: area.width as u16,
-            height: area.height as u16,
-            palette: Some(colors),
-            buffer: numbers.into(),
-            ..Frame::default()
-        };
+        let frame =
+            Frame { delay: self.take_delay(frame.ms), dispose, ..self.index_pixels(&frame.pixels, area) };
         match &mut self.encoder {
             Some(encoder) => encoder.write_frame(&frame).map_err(to_clip_error),
             // Only after `finish`.
@@ -189,7 +156,7 @@ impl<W: Write> GifWriter<W> {
     }
 
     /// Makes a palette for the pixels of `area` that differ from the screen, and finds the number of each.
-    fn index_pixels(&self, pixels: &[u8], Area { left, top, width, height }: Area) -> IndexedPixels {
+    fn index_pixels(&self, pixels: &[u8], Area { left, top, width, height }: Area) -> Frame<'static> {
         let frame_width = self.size.0;
         let rows = (top..top + height).map(|y| {
             let start = (y as usize * frame_width as usize + left as usize) * RGBA;
@@ -212,7 +179,16 @@ impl<W: Write> GifWriter<W> {
             new_colors.map(|color| color.map_or(transparent, |color| palette.number_of(color))).collect();
         let mut colors = palette.colors.concat();
         colors.extend([0; 3]);
-        IndexedPixels { numbers, colors, transparent }
+        Frame {
+            transparent: Some(transparent),
+            left: left as u16,
+            top: top as u16,
+            width: width as u16,
+            height: height as u16,
+            palette: Some(colors),
+            buffer: numbers.into(),
+            ..Frame::default()
+        }
     }
 
     /// How long a frame of `frame_ms` is shown, in hundredths of a second. What is left over is kept for the next frame.
@@ -229,6 +205,6 @@ impl<W: Write> GifWriter<W> {
 fn to_clip_error(error: gif::EncodingError) -> ClipError {
     match error {
         gif::EncodingError::Io(error) => error.into(),
-        error => EncodeError::from_encoder(ENCODER_GIF)(&error).into(),
+        error => EncodeError::of_encoder(ENCODER_GIF, error).into(),
     }
 }

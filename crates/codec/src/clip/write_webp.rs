@@ -147,7 +147,7 @@ impl<W: Write + Seek> WebpWriter<W> {
             (opaque.collect(), ColorType::Rgb8)
         };
         let encoded = WebPEncoder::new(&mut file).encode(&samples, width, height, color);
-        encoded.map_err(|error| EncodeError::from_encoder(ENCODER_CLIP)(&error))?;
+        encoded.map_err(|error| EncodeError::of_encoder(ENCODER_CLIP, error))?;
 
         let mut body = Vec::new();
         for number in [left / 2, top / 2, width - 1, height - 1, ms.min(MS_MAX)] {
@@ -170,9 +170,7 @@ impl<W: Write + Seek> ClipWriter for WebpWriter<W> {
         let area = if self.last_frame.is_empty() {
             Area { left: 0, top: 0, width: frame_width, height: frame_height }
         } else {
-            // A frame needs at least one pixel, even if nothing changed.
-            let one_pixel = Area { left: 0, top: 0, width: 1, height: 1 };
-            changed_area(&self.last_frame, &pixels, frame_width).unwrap_or(one_pixel)
+            changed_area(&self.last_frame, &pixels, frame_width)
         };
         self.write_frame(&pixels, area, ms)?;
         self.last_frame = pixels;
@@ -181,14 +179,14 @@ impl<W: Write + Seek> ClipWriter for WebpWriter<W> {
 
     fn finish(&mut self) -> Result<(), ClipError> {
         if self.len == 0 {
-            return Err(EncodeError::from_encoder(ENCODER_CLIP)(&"there is no frame").into());
+            return Err(EncodeError::of_encoder(ENCODER_CLIP, "there is no frame").into());
         }
         for (name, body) in std::mem::take(&mut self.last_chunks) {
             self.write_chunk(name, &body)?;
         }
         // The length of the file stands at byte 4, and counts from byte 8. The first chunk, with the flags, begins at byte 12.
         let len = u32::try_from(self.len - 8)
-            .map_err(|_| EncodeError::from_encoder(ENCODER_CLIP)(&"it has more than 4 GB"))?;
+            .map_err(|_| EncodeError::of_encoder(ENCODER_CLIP, "it has more than 4 GB"))?;
         let (width, height) = self.size;
         self.output.seek(SeekFrom::Start(self.start + 4))?;
         self.output.write_all(&len.to_le_bytes())?;

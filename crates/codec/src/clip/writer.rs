@@ -42,8 +42,8 @@ pub enum ClipError {
     Io(#[from] io::Error),
 }
 
-/// The smallest area that has all changes since the frame before. `None` if nothing changed. Both pictures are `width` pixels wide.
-pub(super) fn changed_area(previous: &[u8], current: &[u8], width: u32) -> Option<Area> {
+/// The smallest area that has all changes since the frame before. Both pictures are `width` pixels wide.
+pub(super) fn changed_area(previous: &[u8], current: &[u8], width: u32) -> Area {
     let row_len = width as usize * RGBA;
     // The columns `left..right` begin empty, with `left` at the right edge and `right` at the left one.
     let (mut left, mut right, mut rows) = (width, 0, None::<Range<u32>>);
@@ -61,5 +61,7 @@ pub(super) fn changed_area(previous: &[u8], current: &[u8], width: u32) -> Optio
         right = (right..width).rev().find(differs).map_or(right, |x| x + 1);
         rows = Some(rows.map_or(y, |rows| rows.start)..y + 1);
     }
-    rows.map(|rows| Area { left, top: rows.start, width: right - left, height: rows.end - rows.start })
+    // A frame needs at least one pixel, even if nothing changed.
+    let Some(rows) = rows else { return Area { left: 0, top: 0, width: 1, height: 1 } };
+    Area { left, top: rows.start, width: right - left, height: rows.end - rows.start }
 }

@@ -60,8 +60,7 @@ fn only_chunk<'a>(file: &'a [u8], kind: &[u8; 4]) -> Option<&'a [u8]> {
         return None;
     }
 
-    let headers = png::chunks(file, png::CHUNKS_START).take_while(|chunk| chunk.kind != *b"IDAT");
-    let mut of_kind = headers.filter(|chunk| chunk.kind == *kind);
+    let mut of_kind = png::headers(file).filter(|chunk| chunk.kind == *kind);
     let first = of_kind.next()?;
     if of_kind.next().is_some() {
         return None;

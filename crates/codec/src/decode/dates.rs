@@ -1,6 +1,7 @@
 //! Chooses among the dates in a picture's metadata. A scan has up to three: when the photo was taken, when it became a file, and
 //! when that was last changed. They count in this order, wherever they stand.
 
+use containers::Source;
 use containers::blocks::{Block, Container, Reach};
 use containers::photoshop::{self, data_sets};
 
@@ -47,21 +48,21 @@ impl Dates<'_> {
     }
 }
 
-/// The first block of each kind in a PNG, in whichever chunk it stands. Captions and places are found by the same search. The
-/// decoder knows fewer chunks, and has to stay so: what it finds goes into the bytes of versions.
+/// The first block of each kind in a file, wherever it stands. Captions and places are found by the same search. The
+/// decoder of PNG knows fewer chunks, and has to stay so: what it finds goes into the bytes of versions.
 #[derive(Default)]
-pub(super) struct PngBlocks {
+pub(crate) struct FirstBlocks {
     exif: Option<Vec<u8>>,
     xmp: Option<Vec<u8>>,
     iptc: Option<Vec<u8>>,
     resources: Option<Vec<u8>>,
 }
 
-impl PngBlocks {
-    pub(super) fn of(png: &[u8]) -> PngBlocks {
-        let mut found = PngBlocks::default();
+impl FirstBlocks {
+    pub(crate) fn of(container: Container, file: &(impl Source + ?Sized)) -> FirstBlocks {
+        let mut found = FirstBlocks::default();
         // A block that cannot be unpacked has no date.
-        let _ = Container::Png.blocks(png, Reach::Whole, |block, content| {
+        let _ = container.blocks(file, Reach::Whole, |block, content| {
             let first = match block {
                 Block::Exif => &mut found.exif,
                 Block::Xmp => &mut found.xmp,
@@ -76,13 +77,12 @@ impl PngBlocks {
         found
     }
 
-    pub(super) fn dates(&self) -> Dates<'_> {
+    pub(crate) fn dates(&self) -> Dates<'_> {
         let resources = self.resources.as_deref().unwrap_or_default();
-        let iptc_resource = photoshop::resources(resources).find(|it| it.number == photoshop::IPTC);
         Dates {
             exif: self.exif.as_deref().and_then(Exif::new),
             xmp: self.xmp.as_deref(),
-            iptc: self.iptc.as_deref().or(iptc_resource.map(|it| &resources[it.data])),
+            iptc: self.iptc.as_deref().or(photoshop::resource(resources, photoshop::IPTC)),
         }
     }
 }
@@ -92,7 +92,7 @@ pub fn is_dated_by_last_change(file: &[u8], Decoded { probe, metadata, .. }: &De
     let png_blocks;
     let dates = match probe.media {
         Media::Png => {
-            png_blocks = PngBlocks::of(file);
+            png_blocks = FirstBlocks::of(Container::Png, file);
             png_blocks.dates()
         }
         Media::Tiff => Dates { exif: Exif::new(file), xmp: tiff::xmp(file), iptc: None },

@@ -230,8 +230,7 @@ fn exp(x: f64) -> f64 {
 
 /// Where the chunk `cICP` of a PNG begins. It stands before the pixels.
 fn png_colour_chunk(png: &[u8]) -> Option<usize> {
-    let chunks = png.starts_with(b"\x89PNG").then(|| png::chunks(png, png::CHUNKS_START))?;
-    let mut headers = chunks.take_while(|chunk| chunk.kind != *b"IDAT");
+    let mut headers = png.starts_with(b"\x89PNG").then(|| png::headers(png))?;
     let chunk = headers.find(|chunk| chunk.kind == *b"cICP" && chunk.body.end - chunk.body.start == 4)?;
     Some(chunk.start as usize)
 }

@@ -27,7 +27,7 @@ pub const DECODERS: &[&str] = &[
     GIF_CLIP_DECODER,
     WEBP_CLIP_DECODER,
     #[cfg(feature = "heic")]
-    crate::heic::DECODER,
+    decoder_id(Media::Heic),
     MORE_RAW_DECODER,
     EARLIER_HDR_PNG_DECODER,
     #[cfg(feature = "heic")]
@@ -104,7 +104,7 @@ pub(crate) const fn decoder_id(media: Media) -> &'static str {
         Media::Webp => "image-webp-0.2.4",
         Media::Bmp => "image-0.25.10",
         Media::Tiff => "tiff-0.11.3",
-        Media::Heic => crate::heic::DECODER,
+        Media::Heic => "heic-decoder-0.1.1",
         Media::Dng | Media::Cr2 | Media::Cr3 | Media::Nef | Media::Arw | Media::Raf => RAW_DECODER,
         Media::Orf | Media::Rw2 | Media::Pef | Media::Srw | Media::Crw | Media::OtherRaw => MORE_RAW_DECODER,
     }

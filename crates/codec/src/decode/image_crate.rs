@@ -38,8 +38,8 @@ impl<'a> Opened<'a> {
             CodecError::check_size(limits, size, 1)?;
         }
         if media == Media::Tiff {
-            let damaged = |reason| CodecError::Damaged { media: media.name(), reason };
-            tiff_directory::check_directory(bytes).map_err(damaged)?;
+            tiff_directory::check_directory(bytes)
+                .map_err(|reason| CodecError::damaged(media.name(), reason))?;
             // The crate does not know the colours of some files that scanners write.
             if let Some(scanned) = ScannedTiff::read(bytes) {
                 return Opened::scanned_tiff(bytes, scanned, limits);
@@ -49,8 +49,7 @@ impl<'a> Opened<'a> {
         let (mut decoder, frames_ignored) = image_decoder(media, bytes).map_err(to_error)?;
         let size = decoder.dimensions();
         if size.0 == 0 || size.1 == 0 {
-            let reason = format!("its size is {}x{}", size.0, size.1);
-            return Err(CodecError::Damaged { media: media.name(), reason });
+            return Err(CodecError::damaged(media.name(), format!("its size is {}x{}", size.0, size.1)));
         }
         let color = decoder.color_type();
         CodecError::check_size(limits, size, u64::from(color.bytes_per_pixel()))?;
@@ -59,7 +58,7 @@ impl<'a> Opened<'a> {
         decoder.set_limits(decoder_limits).map_err(to_error)?;
         let channels = channels(media, color)?;
 
-        let FoundMetadata { exif, icc, xmp, decoder_id } = read_metadata(media, bytes, &mut *decoder);
+        let (Metadata { exif, icc, xmp, .. }, decoder_id) = read_metadata(media, bytes, &mut *decoder);
         let is_cmyk = matches!(
             decoder.original_color_type(),
             image::ExtendedColorType::Cmyk8 | image::ExtendedColorType::Cmyk16
@@ -99,18 +98,10 @@ impl<'a> Opened<'a> {
     }
 }
 
-/// The metadata of a file, whatever its length.
-struct FoundMetadata {
-    exif: Option<Vec<u8>>,
-    icc: Option<Vec<u8>>,
-    xmp: Option<Vec<u8>>,
-    /// The id of the decoder, which filtered pictures name. It is a special one if earlier releases of calotype read this metadata
-    /// differently.
-    decoder_id: &'static str,
-}
-
 /// Asks the decoder for the metadata, and adds what it cannot find: what follows the pixels of a PNG, and the profile of a TIFF.
-fn read_metadata(media: Media, bytes: &[u8], decoder: &mut dyn ImageDecoder) -> FoundMetadata {
+/// Its length is not limited yet. Also returns the id of the decoder, which filtered pictures name. That is a special one if earlier
+/// releases of calotype read this metadata differently.
+fn read_metadata(media: Media, bytes: &[u8], decoder: &mut dyn ImageDecoder) -> (Metadata, &'static str) {
     let mut exif = decoder.exif_metadata().ok().flatten().map(|exif| strip_prefix(&exif).to_vec());
     let icc = match media {
         Media::Tiff => tiff_directory::profile(bytes).map(<[u8]>::to_vec),
@@ -128,7 +119,7 @@ fn read_metadata(media: Media, bytes: &[u8], decoder: &mut dyn ImageDecoder) -> 
     if media == Media::Tiff && tiff_directory::has_long_profile(bytes) {
         decoder_id = SCANNED_TIFF_DECODER;
     }
-    FoundMetadata { exif, icc, xmp, decoder_id }
+    (Metadata { exif, icc, xmp, iptc: None }, decoder_id)
 }
 
 /// The size in the first bytes of a PNG, GIF or BMP, read before the decoder sees them.
@@ -214,8 +205,7 @@ fn from_image_error(media: Media, error: &ImageError) -> CodecError {
             CodecError::Unsupported { what: format!("this {} ({reason})", media.name()) }
         }
         ImageError::Limits(limit) if matches!(limit.kind(), LimitErrorKind::InsufficientMemory) => {
-            let reason = "it would need more memory than its size explains".to_owned();
-            CodecError::Damaged { media: media.name(), reason }
+            CodecError::damaged(media.name(), "it would need more memory than its size explains")
         }
         _ => CodecError::Damaged { media: media.name(), reason },
     }

@@ -25,8 +25,8 @@ use filters::{Raster, Samples};
 
 use crate::media::Media;
 use crate::{CodecError, jpeg, orient};
-pub(crate) use dates::Dates;
 pub use dates::is_dated_by_last_change;
+pub(crate) use dates::{Dates, FirstBlocks};
 pub use earlier::{for_earlier_decoder, for_earlier_releases, forget_found_colour_space};
 pub use hdr::{Hdr, has_hdr_mark, png_without_colour_codes, without_hdr_mark};
 pub use ids::{DECODERS, pixel_engine, pixel_engines};
@@ -45,37 +45,29 @@ pub const PREVIEW_PIXELS_FACTOR: u64 = 8;
 
 /// Reads the header: the type and the size. No memory is allocated for the size that it claims.
 pub fn probe(bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
-    probe_for(Purpose::Pixels, bytes, limits)
+    with_opened(Purpose::Pixels, bytes, limits, |opened| Ok(opened.probe))
 }
 
 /// The same for [`decode_for_preview`]: a large JPEG or HEIC may have more pixels than the limits allow.
 pub fn probe_for_preview(bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
-    probe_for(Purpose::Preview, bytes, limits)
-}
-
-fn probe_for(purpose: Purpose, bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
-    let media = sniff(bytes, limits)?;
-    catch_panics(media, || Ok(Opened::new(purpose, media, bytes, limits)?.probe))
+    with_opened(Purpose::Preview, bytes, limits, |opened| Ok(opened.probe))
 }
 
 /// Reads all that [`decode()`] would give but the pixels. It does not notice damage behind the header.
 pub fn describe(bytes: &[u8], limits: &Limits) -> Result<Description, CodecError> {
-    let media = sniff(bytes, limits)?;
-    catch_panics(media, || Ok(Opened::new(Purpose::Pixels, media, bytes, limits)?.describe()))
+    with_opened(Purpose::Pixels, bytes, limits, |opened| Ok(opened.describe()))
 }
 
 /// Decodes the first picture of a file and turns it upright.
 /// A damaged JPEG still gives the pixels that it has; then [`Decoded::damaged`] says what is wrong.
 pub fn decode(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
-    let media = sniff(bytes, limits)?;
-    catch_panics(media, || Opened::new(Purpose::Pixels, media, bytes, limits)?.decode())
+    with_opened(Purpose::Pixels, bytes, limits, Opened::decode)
 }
 
 /// Decodes a whole file to check it and to make a preview. A JPEG or HEIC with more pixels than the limits allow is decoded at a smaller
 /// size.
 pub fn decode_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
-    let media = sniff(bytes, limits)?;
-    catch_panics(media, || Opened::new(Purpose::Preview, media, bytes, limits)?.decode())
+    with_opened(Purpose::Preview, bytes, limits, Opened::decode)
 }
 
 /// As [`decode_for_preview`], but a large ordinary JPEG without any fault comes out at a quarter of its width and height, and a
@@ -83,9 +75,7 @@ pub fn decode_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, Code
 pub fn check_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
     /// The quarter must be larger than a preview by a half, so that scaling it down smooths its edges.
     const SIDE_MIN: u32 = 6 * crate::PREVIEW_SIDE_MAX;
-    let media = sniff(bytes, limits)?;
-    catch_panics(media, || {
-        let opened = Opened::new(Purpose::Preview, media, bytes, limits)?;
+    with_opened(Purpose::Preview, bytes, limits, |opened| {
         if let Reader::Jpeg(jpeg, jpeg::Headers { size, channels, .. }) = opened.reader
             && size.0.max(size.1) >= SIDE_MIN
             && !opened.probe.only_small
@@ -109,9 +99,7 @@ pub fn check_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, Codec
 /// of its size, all other files as [`decode()`] does. Of a HEIC with a thumbnail that is as large as a preview, only that is decoded.
 /// The size and the pixels may change with any release of this program.
 pub fn decode_small(bytes: &[u8], limits: &Limits) -> Result<Raster, CodecError> {
-    let media = sniff(bytes, limits)?;
-    catch_panics(media, || {
-        let opened = Opened::new(Purpose::Preview, media, bytes, limits)?;
+    with_opened(Purpose::Preview, bytes, limits, |opened| {
         if let Reader::Jpeg(jpeg, headers) = &opened.reader
             && let Some(raster) = jpeg::reduced(jpeg, headers, REDUCED_SIDE_MIN)
         {
@@ -138,6 +126,17 @@ fn reduced_heic(opened: &Opened) -> Option<Result<Raster, CodecError>> {
     }
 }
 
+/// Reads the header of a file, and calls `then` with it. A panic in either step becomes an error.
+fn with_opened<'a, T>(
+    purpose: Purpose,
+    bytes: &'a [u8],
+    limits: &Limits,
+    then: impl FnOnce(Opened<'a>) -> Result<T, CodecError>,
+) -> Result<T, CodecError> {
+    let media = sniff(bytes, limits)?;
+    catch_panics(media, || then(Opened::new(purpose, media, bytes, limits)?))
+}
+
 /// Tells the type of a file, if it is not too long.
 pub(crate) fn sniff(bytes: &[u8], limits: &Limits) -> Result<Media, CodecError> {
     let len = bytes.len() as u64;
@@ -154,7 +153,6 @@ pub(crate) fn catch_panics<T>(
     media: Media,
     decode: impl FnOnce() -> Result<T, CodecError>,
 ) -> Result<T, CodecError> {
-    catch_unwind(AssertUnwindSafe(decode)).unwrap_or_else(|_| {
-        Err(CodecError::Damaged { media: media.name(), reason: "it upsets the decoder".to_owned() })
-    })
+    catch_unwind(AssertUnwindSafe(decode))
+        .unwrap_or_else(|_| Err(CodecError::damaged(media.name(), "it upsets the decoder")))
 }

@@ -5,11 +5,13 @@
 //! people, and a [`Reader`] for the second step. The function for PNG, GIF, WebP, BMP and most TIFFs is in
 //! [`super::image_crate`].
 
+use containers::blocks::Container;
 use filters::{Channels, Raster, Samples};
 use image::ImageDecoder;
+use tiff::decoder::DecodingResult;
 
 use super::cmyk::InkTable;
-use super::dates::PngBlocks;
+use super::dates::FirstBlocks;
 use super::earlier::Reading;
 use super::ids::{
     CMYK_JPEG_DECODER, CMYK_TIFF_DECODER, EARLIER_HDR_PNG_DECODER, OTHER_RAW_JPEG_DECODER,
@@ -163,7 +165,7 @@ impl<'a> Opened<'a> {
             *hdr = hdr.with_reading(reading);
             opened.probe.decoder = EARLIER_HDR_PNG_DECODER;
         }
-        if let Some(Moment { second, micros }) = PngBlocks::of(bytes).dates().best() {
+        if let Some(Moment { second, micros }) = FirstBlocks::of(Container::Png, bytes).dates().best() {
             (opened.probe.taken, opened.probe.taken_micros) = (Some(second), micros);
         }
         Ok(opened)
@@ -381,16 +383,17 @@ impl<'a> Opened<'a> {
                 (stored(Channels::Rgb, Samples::U8(table.convert(inks.samples))), inks.damaged)
             }
             Reader::CmykTiff(bytes, limits, table) => {
-                match crate::scanned_tiff::unpack(bytes.to_vec(), &limits)? {
-                    tiff::decoder::DecodingResult::U8(inks)
+                let inks = match crate::scanned_tiff::unpack(bytes.to_vec(), &limits)? {
+                    DecodingResult::U8(inks)
                         if inks.len() as u64 == 4 * u64::from(width) * u64::from(height) =>
                     {
-                        (stored(Channels::Rgb, Samples::U8(table.convert(inks))), None)
+                        inks
                     }
                     _ => {
                         return Err(CodecError::damaged("TIFF", "it does not have four inks for each pixel"));
                     }
-                }
+                };
+                (stored(Channels::Rgb, Samples::U8(table.convert(inks))), None)
             }
             #[cfg(feature = "heic")]
             Reader::Heic(bytes, _, limits) if probe.only_small => (crate::heic::small(bytes, &limits)?, None),

@@ -5,8 +5,8 @@ use std::io;
 
 use filters::Channels;
 
-use super::opened::{Opened, Purpose, Reader};
-use super::{Limits, Metadata, catch_panics, sniff};
+use super::opened::{Purpose, Reader};
+use super::{Limits, Metadata, with_opened};
 use crate::baseline_decoder::RowDecoder;
 use crate::media::Media;
 use crate::png_rows::PngRows;
@@ -14,14 +14,13 @@ use crate::png_rows::PngRows;
 /// Opens a picture to take its pixels row by row. `None` if the file must be decoded as a whole: only the HEICs of phones,
 /// and ordinary JPEGs and PNGs that need no turning, can be read in rows.
 pub fn open_rows<'a>(bytes: &'a [u8], limits: &Limits) -> Option<PictureRows<'a>> {
-    let media = sniff(bytes, limits).ok()?;
-    let opened = catch_panics(media, || Opened::new(Purpose::Pixels, media, bytes, limits)).ok()?;
+    let opened = with_opened(Purpose::Pixels, bytes, limits, Ok).ok()?;
     let (channels, decoder) = match opened.reader {
         _ if opened.probe.orientation != 1 => return None,
         Reader::Jpeg(jpeg, headers) => {
             (headers.channels, RowReader::Jpeg(RowDecoder::new(jpeg, headers.size)?.into()))
         }
-        Reader::Image(_, channels, None) if media == Media::Png => {
+        Reader::Image(_, channels, None) if opened.probe.media == Media::Png => {
             (channels, RowReader::Png(PngRows::new(bytes)?.into()))
         }
         #[cfg(feature = "heic")]
@@ -61,7 +60,7 @@ impl PictureRows<'_> {
             RowReader::Jpeg(decoder) => decoder.decode(take),
             RowReader::Png(decoder) => decoder.decode(take),
             #[cfg(feature = "heic")]
-            RowReader::Heic(grid) => match catch_panics(Media::Heic, || grid.decode_rows(take)) {
+            RowReader::Heic(grid) => match super::catch_panics(Media::Heic, || grid.decode_rows(take)) {
                 Ok(taken) => taken.map(|()| true),
                 Err(_) => Ok(false),
             },

@@ -42,8 +42,8 @@ pub enum EncodeError {
 }
 
 impl EncodeError {
-    /// A function that turns any error of this encoder into an [`EncodeError`].
-    pub(crate) fn from_encoder(encoder: &'static str) -> impl Fn(&dyn std::fmt::Display) -> EncodeError {
-        move |error| EncodeError::Encoder { encoder, reason: error.to_string() }
+    /// Any error of this encoder.
+    pub(crate) fn of_encoder(encoder: &'static str, error: impl ToString) -> EncodeError {
+        EncodeError::Encoder { encoder, reason: error.to_string() }
     }
 }

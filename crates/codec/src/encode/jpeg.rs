@@ -21,6 +21,10 @@ const JPEG_EXIF_MAX: usize = 65_533 - 6;
 /// and which of how many segments it is (2) (ICC.1:2022, annex B.4).
 const JPEG_ICC_CHUNK: usize = 65_535 - 2 - 12 - 2;
 
+fn to_error(error: impl ToString) -> EncodeError {
+    EncodeError::of_encoder(ENCODER_JPEG, error)
+}
+
 /// Writes a JPEG. `colors` is the number of samples in a pixel: 1 for gray, 3 for red, green and blue.
 pub(crate) fn write_jpeg(
     samples: &[u8],
@@ -42,16 +46,15 @@ pub(super) fn write_subsampled_jpeg(
     quality: u8,
     metadata: &Metadata,
 ) -> Result<Vec<u8>, EncodeError> {
-    let to_error = EncodeError::from_encoder(ENCODER_JPEG);
     let mut bytes = Vec::new();
     let mut encoder = jpeg_encoder::Encoder::new(&mut bytes, quality);
     encoder.set_sampling_factor(jpeg_encoder::SamplingFactor::R_4_2_0);
     encoder.set_chroma_subsampling_method(jpeg_encoder::ChromaSubsamplingMethod::Average);
 
     for (number, content) in metadata_segments(metadata)? {
-        encoder.add_app_segment(number, content).map_err(|error| to_error(&error))?;
+        encoder.add_app_segment(number, content).map_err(to_error)?;
     }
-    encoder.encode(samples, width, height, jpeg_encoder::ColorType::Rgb).map_err(|error| to_error(&error))?;
+    encoder.encode(samples, width, height, jpeg_encoder::ColorType::Rgb).map_err(to_error)?;
     Ok(bytes)
 }
 
@@ -72,8 +75,7 @@ fn start_jpeg(
     quality: u8,
     metadata: &Metadata,
 ) -> Result<(JpegWriter, &'static str), EncodeError> {
-    let to_error = EncodeError::from_encoder(ENCODER_JPEG);
-    let to_u16 = |side: u32| u16::try_from(side).map_err(|error| to_error(&error));
+    let to_u16 = |side: u32| u16::try_from(side).map_err(to_error);
     let size = (to_u16(size.0)?, to_u16(size.1)?);
     let colors = if colors == 1 { Colors::Gray } else { Colors::Rgb };
     Ok((
@@ -84,7 +86,6 @@ fn start_jpeg(
 
 /// Application segments, each with its number: 1 (APP1) for EXIF and XMP, 13 for IPTC, 2 for the colour profile.
 fn metadata_segments(metadata: &Metadata) -> Result<Vec<(u8, Vec<u8>)>, EncodeError> {
-    let to_error = EncodeError::from_encoder(ENCODER_JPEG);
     let mut segments = Vec::new();
     let exif = metadata.exif.as_deref().filter(|exif| exif.len() <= JPEG_EXIF_MAX);
     segments.extend(exif.map(|exif| (1, [b"Exif\0\0", exif].concat())));
@@ -94,7 +95,7 @@ fn metadata_segments(metadata: &Metadata) -> Result<Vec<(u8, Vec<u8>)>, EncodeEr
     segments.extend(iptc.map(|sets| (13, jpeg_metadata::iptc_segment(sets))));
     if let Some(icc) = &metadata.icc {
         let chunks = icc.chunks(JPEG_ICC_CHUNK);
-        let count = u8::try_from(chunks.len()).map_err(|_| to_error(&"the colour profile is too long"))?;
+        let count = u8::try_from(chunks.len()).map_err(|_| to_error("the colour profile is too long"))?;
         let segment =
             |(number, chunk): (u8, &[u8])| (2, [&b"ICC_PROFILE\0"[..], &[number, count], chunk].concat());
         segments.extend((1..=count).zip(chunks).map(segment));

@@ -105,18 +105,14 @@ fn encode_version_with(
     source: Media,
     metadata: &Metadata,
 ) -> Result<Encoded, EncodeError> {
-    let KeptMetadata { metadata, needs_meta_3_id } = kept_metadata(raster, metadata, xmp_rules)?;
     let side = raster.width.max(raster.height);
-    let encoded = match &raster.samples {
-        Samples::U8(samples)
-            if source.is_coded_as_jpeg() && !raster.channels.has_alpha() && side <= JPEG_SIDE_MAX =>
-        {
-            write_jpeg(samples, (raster.width, raster.height), raster.channels.colors(), QUALITY, &metadata)
-        }
-        Samples::U8(samples) if side <= WEBP_SIDE_MAX => write_webp(raster, samples, metadata),
-        _ => write_png(raster, metadata, Compression::ForVersions),
-    }?;
-    Ok(if needs_meta_3_id { with_meta_3_id(encoded) } else { encoded })
+    let fits_jpeg = source.is_coded_as_jpeg() && !raster.channels.has_alpha() && side <= JPEG_SIDE_MAX;
+    let media = match raster.samples {
+        Samples::U8(_) if fits_jpeg => Media::Jpeg,
+        Samples::U8(_) if side <= WEBP_SIDE_MAX => Media::Webp,
+        _ => Media::Png,
+    };
+    write_as(media, raster, metadata, xmp_rules, Compression::ForVersions)
 }
 
 /// Writes a version with the bytes that the id `encoder` stands for, so that a peer can compare them. Earlier releases of
@@ -148,13 +144,13 @@ pub fn encode_version_by(
 /// Writes a picture as a PNG, WebP or JPEG. A PNG holds everything; a WebP is lossless, but has 8 bits; a JPEG has 8 bits and
 /// white in place of transparency. Metadata is kept as in [`encode_version`].
 pub fn encode_as(media: Media, raster: &Raster, metadata: &Metadata) -> Result<Encoded, EncodeError> {
-    write_as(media, raster, metadata, Compression::ForVersions)
+    write_as(media, raster, metadata, XmpRules::Meta3, Compression::ForVersions)
 }
 
 /// Writes a picture like [`encode_as`], but for a file that leaves the album. A PNG takes a fifth of the time, and photos become
 /// no larger. A later release of this program may write other bytes, so no album may refer to them.
 pub fn encode_file(media: Media, raster: &Raster, metadata: &Metadata) -> Result<Encoded, EncodeError> {
-    write_as(media, raster, metadata, Compression::Quick)
+    write_as(media, raster, metadata, XmpRules::Meta3, Compression::Quick)
 }
 
 /// Writes a JPEG like [`encode_file`], with a quality from 1 to 100 on the scale of libjpeg.
@@ -176,9 +172,10 @@ fn write_as(
     media: Media,
     raster: &Raster,
     metadata: &Metadata,
+    xmp_rules: XmpRules,
     compression: Compression,
 ) -> Result<Encoded, EncodeError> {
-    let KeptMetadata { metadata, needs_meta_3_id } = kept_metadata(raster, metadata, XmpRules::Meta3)?;
+    let KeptMetadata { metadata, needs_meta_3_id } = kept_metadata(raster, metadata, xmp_rules)?;
     let check_side = |most: u32| match raster.width.max(raster.height) {
         side if side > most => Err(EncodeError::Side { media, side, most }),
         _ => Ok(()),
@@ -196,12 +193,8 @@ fn write_as(
         Media::Png => write_png(raster, metadata, compression),
         other => Err(EncodeError::NotWritten { media: other }),
     }?;
-    Ok(if needs_meta_3_id { with_meta_3_id(encoded) } else { encoded })
-}
-
-/// Marks in the encoder's id that the newest rules for XMP made a difference to this file.
-fn with_meta_3_id(encoded: Encoded) -> Encoded {
-    Encoded { encoder: meta_3_id(encoded.encoder), ..encoded }
+    // The encoder's id says if the newest rules for XMP made a difference to this file.
+    Ok(if needs_meta_3_id { Encoded { encoder: meta_3_id(encoded.encoder), ..encoded } } else { encoded })
 }
 
 /// Checks that a picture of this size has as many samples as it needs.

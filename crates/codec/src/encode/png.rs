@@ -40,7 +40,7 @@ pub(super) fn write_png(
         Compression::ForVersions => (compress_for_version(info, &samples), encoder_id(ENCODER_PNG, has_xmp)),
         Compression::Quick => (compress_quickly(info, &samples), ENCODER_PNG_QUICK),
     };
-    let bytes = bytes.map_err(|error| EncodeError::from_encoder(ENCODER_PNG)(&error))?;
+    let bytes = bytes.map_err(|error| EncodeError::of_encoder(ENCODER_PNG, error))?;
     Ok(Encoded { bytes, media: Media::Png, encoder })
 }
 

@@ -33,6 +33,6 @@ pub(super) fn write_webp(
     };
     writer
         .encode(samples, raster.width, raster.height, color)
-        .map_err(|error| EncodeError::from_encoder(ENCODER_WEBP)(&error))?;
+        .map_err(|error| EncodeError::of_encoder(ENCODER_WEBP, error))?;
     Ok(Encoded { bytes, media: Media::Webp, encoder: encoder_id(ENCODER_WEBP, has_xmp) })
 }

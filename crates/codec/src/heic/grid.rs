@@ -13,7 +13,7 @@ use heic_decoder::{ChromaSampling, DecodedImage, RgbOptions};
 
 use filters::{Channels, Raster, Samples};
 
-use super::with_decoder::{hdr_of, rgb_options, to_codec_error};
+use super::{hdr_of, rgb_options, to_codec_error};
 use crate::error::CodecError;
 use crate::orient;
 
@@ -128,7 +128,7 @@ impl Grid {
             cb_height: height.div_ceil(sampling.sub_y as usize),
             metadata: heic_decoder::Metadata::default(),
         };
-        let rgb = image.to_rgb8_with_options(&self.rgb_options).map_err(|error| to_codec_error(&error))?;
+        let rgb = image.to_rgb8_with_options(&self.rgb_options).map_err(to_codec_error)?;
         let samples = Samples::U8(rgb.data);
         Ok(Raster { width: width as u32, height: height as u32, channels: Channels::Rgb, samples })
     }
@@ -152,7 +152,7 @@ impl TileFormat {
 
 /// Decodes a tile exactly.
 pub(super) fn decode_tile(tile: &ResolvedImage) -> Result<Planes, CodecError> {
-    let (_, picture) = heic_decoder::decode_one_image(tile).map_err(|error| to_codec_error(&error))?;
+    let (_, picture) = heic_decoder::decode_one_image(tile).map_err(to_codec_error)?;
     Ok(planes_of(picture))
 }
 

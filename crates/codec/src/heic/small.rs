@@ -6,7 +6,7 @@ use containers::heif::Heif;
 use filters::{Channels, Raster, Samples};
 
 use super::threads::on_threads;
-use super::with_decoder::{decode, stated_colours, to_codec_error, without_empty_properties};
+use super::{decode, stated_colours, to_codec_error, without_empty_properties};
 use crate::decode::Limits;
 use crate::error::CodecError;
 use crate::orient;
@@ -24,11 +24,11 @@ pub(crate) fn small(bytes: &[u8], limits: &Limits) -> Result<Raster, CodecError>
     let misfit = || CodecError::damaged("HEIC", "its tiles do not fit together");
     let heif = Heif::new(bytes).ok_or_else(misfit)?;
     let mut copy = without_empty_properties(bytes, &heif).into_owned();
-    let whole = heic_decoder::probe(&copy).map_err(|error| to_codec_error(&error))?;
+    let whole = heic_decoder::probe(&copy).map_err(to_codec_error)?;
     let colours = stated_colours(&copy);
     let mut decode_item = |item, colours| {
         heif.set_primary_item(&mut copy, item).ok_or_else(misfit)?;
-        let info = heic_decoder::probe(&copy).map_err(|error| to_codec_error(&error))?;
+        let info = heic_decoder::probe(&copy).map_err(to_codec_error)?;
         CodecError::check_size(limits, (info.width as u32, info.height as u32), 4)?;
         decode(&copy, colours)
     };

@@ -1,6 +1,6 @@
 //! How many threads decode a HEIC. Each takes address space, which is limited in a decoder process.
 
-use super::THREADS_MAX;
+use crate::HEIC_THREADS_MAX;
 use crate::error::CodecError;
 
 /// Up to so many pixels one thread does all. A process that decodes many small pictures would keep the address space of further
@@ -19,7 +19,7 @@ pub(super) fn on_threads<T: Send>(
 }
 
 fn thread_count(pixel_count: u64, processors: usize) -> usize {
-    if pixel_count <= ONE_THREAD_PIXELS_MAX { 1 } else { processors.min(THREADS_MAX) }
+    if pixel_count <= ONE_THREAD_PIXELS_MAX { 1 } else { processors.min(HEIC_THREADS_MAX) }
 }
 
 /// Makes glibc use the memory of one tile for a later one. Otherwise it gives each back to the system, which must clear it again.
@@ -39,6 +39,6 @@ mod tests {
     fn only_large_pictures_get_further_threads() {
         assert_eq!(thread_count(ONE_THREAD_PIXELS_MAX, 8), 1);
         assert_eq!(thread_count(ONE_THREAD_PIXELS_MAX + 1, 2), 2);
-        assert_eq!(thread_count(u64::MAX, THREADS_MAX + 1), THREADS_MAX);
+        assert_eq!(thread_count(u64::MAX, HEIC_THREADS_MAX + 1), HEIC_THREADS_MAX);
     }
 }

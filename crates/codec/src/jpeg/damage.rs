@@ -27,25 +27,7 @@ pub(crate) fn damage(bytes: &[u8], strict_error: Option<String>) -> Option<Strin
 /// Whether the file has the marker that ends a picture. A marker is the byte after a 0xff; most begin a segment, whose content
 /// is not searched (ITU-T T.81, annex B).
 fn has_end_marker(bytes: &[u8]) -> bool {
-    let mut position = 2;
-    let next_marker = |start: usize| bytes.get(start..)?.iter().position(|byte| *byte == 0xff);
-    while let Some(distance) = next_marker(position) {
-        position += distance;
-        match bytes.get(position + 1) {
-            None => return false,
-            Some(&END_OF_PICTURE) => return true,
-            // A fill byte: the marker may begin with the next.
-            Some(0xff) => position += 1,
-            // A byte 0xff of the coded data, which a zero follows; or a marker without content.
-            Some(0x00 | 0x01 | 0xd0..=0xd8) => position += 2,
-            // A segment says how long it is, so it is skipped. The data after the header of a scan is searched for the next marker.
-            Some(_) => match bytes.get(position + 2..position + 4) {
-                Some(len) => position += 2 + usize::from(u16::from_be_bytes([len[0], len[1]])).max(2),
-                None => return false,
-            },
-        }
-    }
-    false
+    scan_check::all_markers(bytes).any(|marker| marker == END_OF_PICTURE)
 }
 
 /// Removes bytes between the segments that belong to none, so that the caller can ask the strict mode again. `None` if there are

@@ -11,7 +11,7 @@
 //! This file walks through the *segments* of the JPEG, each a marker with its content, and works out from the headers what each
 //! scan must contain. `scan_data` then reads the scan.
 
-use super::huffman::HuffmanTable;
+use super::huffman::{HuffmanTable, Tables, define_tables};
 use super::scan_data::{Scan, ScanReader};
 use crate::jpeg_markers as markers;
 
@@ -42,11 +42,16 @@ pub(crate) fn check(bytes: &[u8]) -> ScanCheck {
 /// Whether the file codes each block in one piece. Then a decoder can turn a block into pixels at once, and needs little memory
 /// for a smaller picture. Of a progressive file it must keep all blocks until the last scan.
 pub(crate) fn is_sequential(bytes: &[u8]) -> bool {
-    let mut file = FileReader::new(bytes);
-    let mut all_markers = std::iter::from_fn(|| file.next_segment()).map(|(marker, _)| marker);
     // The first frame header, or the first scan (0xda) if there is none. 0xc4 and 0xcc in that range begin tables.
-    let kind = all_markers.find(|marker| matches!(marker, 0xc0..=0xc3 | 0xc5..=0xcb | 0xcd..=0xcf | 0xda));
+    let kind =
+        all_markers(bytes).find(|marker| matches!(marker, 0xc0..=0xc3 | 0xc5..=0xcb | 0xcd..=0xcf | 0xda));
     matches!(kind, Some(markers::BASELINE_FRAME | markers::EXTENDED_FRAME))
+}
+
+/// The markers of a file. The content of a segment is skipped, and the coded data behind it is searched for the next marker.
+pub(super) fn all_markers(bytes: &[u8]) -> impl Iterator<Item = u8> {
+    let mut file = FileReader::new(bytes);
+    std::iter::from_fn(move || file.next_segment()).map(|(marker, _)| marker)
 }
 
 /// A component of the picture, such as its brightness, and how many of its blocks an MCU has across and down.
@@ -67,8 +72,7 @@ struct FileReader<'a> {
     bytes: &'a [u8],
     position: usize,
     frame: Option<Frame>,
-    /// By class (0 for DC, the mean of a block; 1 for AC, its other values) and number.
-    tables: [[Option<HuffmanTable>; 4]; 2],
+    tables: Tables<HuffmanTable>,
     /// MCUs between restart markers; 0 if there are none.
     restart_interval: u32,
     /// Components whose data was found whole.
@@ -101,7 +105,7 @@ impl<'a> FileReader<'a> {
                     self.frame = None;
                     return None;
                 }
-                markers::HUFFMAN_TABLES => self.define_tables(body)?,
+                markers::HUFFMAN_TABLES => define_tables(&mut self.tables, body, Some)?,
                 markers::RESTART_INTERVAL => {
                     self.restart_interval = u16::from_be_bytes([*body.first()?, *body.get(1)?]).into()
                 }
@@ -135,18 +139,6 @@ impl<'a> FileReader<'a> {
         let len = u16::from_be_bytes(self.bytes.get(body_start..body_start + 2)?.try_into().ok()?);
         self.position = body_start + usize::from(len).max(2);
         Some((marker, self.bytes.get(body_start + 2..self.position)?))
-    }
-
-    /// Reads a segment of Huffman tables. Each has its class and number in one byte, 16 counts of codes, and its symbols.
-    fn define_tables(&mut self, mut body: &[u8]) -> Option<()> {
-        while let [class_and_number, rest @ ..] = body {
-            let (counts, symbols) = rest.split_at_checked(16)?;
-            let table = HuffmanTable::new(counts, symbols)?;
-            body = &symbols[table.symbols.len()..];
-            let (class, number) = (usize::from(class_and_number >> 4), usize::from(class_and_number & 15));
-            *self.tables.get_mut(class)?.get_mut(number)? = Some(table);
-        }
-        Some(())
     }
 
     /// Reads the header of a scan: its components, each with the numbers of its tables.

@@ -8,7 +8,7 @@
 //! A *marker* is a byte 0xff and one that is not 0. It ends the data; or, as a *restart marker*, it stands between two MCUs, and
 //! the data goes on with the next whole byte.
 
-use super::huffman::{CodesOfLength, HuffmanTable, LOOKUP_BITS};
+use super::huffman::{HuffmanTable, LOOKUP_BITS};
 
 const TOO_SHORT: &str = "its data ends before the picture does";
 const TOO_LONG: &str = "there is data left when the picture is complete";
@@ -131,13 +131,9 @@ impl<'a> ScanReader<'a> {
             self.skip_bits(u32::from(entry >> 8))?;
             return Ok(entry as u8);
         }
-        for length in LOOKUP_BITS + 1..=16 {
-            let CodesOfLength { first, count, symbols_start } = table.codes[length as usize];
-            let code = (self.buffer >> (64 - length)) as u32;
-            if code >= first && code - first < count {
-                self.skip_bits(length)?;
-                return Ok(table.symbols[symbols_start + (code - first) as usize]);
-            }
+        if let Some((length, symbol)) = table.find_long(self.buffer) {
+            self.skip_bits(length)?;
+            return Ok(symbol);
         }
         Err(if self.buffered_bits < 16 { TOO_SHORT } else { NO_CODE })
     }

@@ -130,7 +130,7 @@ impl Stripper {
 }
 
 /// Overwrites a box, and renames it to `free`, which marks unused space.
-fn drop_box(out: &mut [u8], kind_start: usize, body: Range<usize>) {
+pub(super) fn drop_box(out: &mut [u8], kind_start: usize, body: Range<usize>) {
     out[kind_start..kind_start + 4].copy_from_slice(b"free");
     out[body].fill(0);
 }

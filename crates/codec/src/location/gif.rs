@@ -5,11 +5,8 @@
 //! unwanted ones are left out.
 
 use super::{Stripper, find, names};
-use crate::frames::{gif_colour_table_len, gif_data_end};
+use crate::frames::{GIF_EXTENSION, gif_block_end, gif_header_end};
 
-// The first byte of a block.
-const EXTENSION: u8 = 0x21;
-const FRAME: u8 = 0x2c;
 /// The last block of the file.
 const TRAILER: u8 = 0x3b;
 // The second byte of an extension.
@@ -24,26 +21,26 @@ const GIF_PLAIN: [&[u8]; 3] = [b"NETSCAPE2.0", b"ANIMEXTS1.0", b"ICCRGBG1012"];
 impl Stripper {
     /// Returns the file without the location, up to its trailer. `None` if its header is cut off.
     pub(super) fn strip_gif(&mut self, bytes: &[u8]) -> Option<Vec<u8>> {
-        // The header, and the colour table that may follow it.
-        let mut start = 13 + gif_colour_table_len(*bytes.get(10)?);
+        let mut start = gif_header_end(bytes)?;
         let mut out = bytes.get(..start)?.to_vec();
-        while let Some(end) = block_end(bytes, start) {
+        while let Some(end) = gif_block_end(bytes, start) {
             let block = &bytes[start..end];
             let application_id = block
                 .get(3..APPLICATION_DATA_START)
-                .filter(|_| block.starts_with(&[EXTENSION, APPLICATION, 11]));
+                .filter(|_| block.starts_with(&[GIF_EXTENSION, APPLICATION, 11]));
             match application_id {
                 Some(b"XMP DataXMP") => self.copy_gif_xmp(block, &mut out),
                 Some(id) if GIF_PLAIN.contains(&id) && !names::mentions_location(block) => out.extend(block),
                 // Other extensions and comments are left out.
                 Some(_) => {}
-                None if block.starts_with(&[EXTENSION, COMMENT]) => {}
+                None if block.starts_with(&[GIF_EXTENSION, COMMENT]) => {}
                 None => out.extend(block),
             }
             start = end;
-            if block[0] == TRAILER {
-                break;
-            }
+        }
+        if bytes.get(start) == Some(&TRAILER) {
+            out.push(TRAILER);
+            start += 1;
         }
         // Zeros behind the end stay, so that a file without a location is not changed.
         out.extend(bytes[start..].iter().take_while(|byte| **byte == 0));
@@ -60,16 +57,5 @@ impl Stripper {
             self.strip_xmp(&data[..len], &mut stripped[APPLICATION_DATA_START..][..len]);
             out.extend(stripped);
         }
-    }
-}
-
-/// Where the block that begins at `start` ends. `None` if no block begins there.
-fn block_end(bytes: &[u8], start: usize) -> Option<usize> {
-    match *bytes.get(start)? {
-        EXTENSION => Some(gif_data_end(bytes, start + 2)),
-        // 10 bytes with the flags at their end, a colour table, the width of the codes (1 byte), then the data.
-        FRAME => Some(gif_data_end(bytes, start + 11 + gif_colour_table_len(*bytes.get(start + 9)?))),
-        TRAILER => Some(start + 1),
-        _ => None,
     }
 }

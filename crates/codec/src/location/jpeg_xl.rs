@@ -42,8 +42,7 @@ impl Stripper {
         // `jbrd` has all else of the JPEG that the file was made of, such as its IPTC and the film of a motion photo. It is not read.
         // The picture does not need it.
         for (kind_start, body) in jpeg_remains {
-            out[kind_start..kind_start + 4].copy_from_slice(b"free");
-            out[body].fill(0);
+            super::boxed::drop_box(&mut out, kind_start, body);
         }
         out
     }

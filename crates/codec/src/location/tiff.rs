@@ -13,6 +13,7 @@ use std::ops::Range;
 use containers::tiff::{GPS_IFD, IPTC, MAKE, PHOTOSHOP, XMP};
 
 use super::maker_notes::ADOBE_HEAD;
+use super::names::mentions_location;
 use super::{Stripper, photoshop};
 use crate::exif::{Entry, Exif};
 
@@ -114,51 +115,35 @@ impl Stripper {
         out: &mut [u8],
     ) -> bool {
         let Structure { bytes, exif, maker, guard } = *tiff;
-        match (entry.tag, value) {
-            (GPS_IFD, _) => {
-                wipe_gps_directory(exif, entry, guard, out);
-                true
-            }
-            (CREDENTIALS, _) => true,
-            (tag, _) if EARTH_AREA.contains(&tag) => true,
-            // The value fits the entry itself, which is too short for a location, or it is not where the entry says.
-            (_, None) => false,
-            (XMP, Some(range)) => {
-                self.strip_xmp(&bytes[range.clone()], &mut out[range.clone()]);
-                false
-            }
-            (IPTC, Some(range)) => {
-                photoshop::strip_data_sets(&bytes[range.clone()], &mut out[range.clone()]);
-                false
-            }
-            (PHOTOSHOP, Some(range)) => {
-                self.strip_resources(&bytes[range.clone()], &mut out[range.clone()]);
-                false
-            }
-            (PRIVATE_DATA, Some(range)) if bytes[range.clone()].starts_with(ADOBE_HEAD) => {
-                self.strip_adobe_data(&bytes[range.clone()], maker, &mut out[range.clone()]);
-                false
-            }
-            (MAKER_NOTES | PRIVATE_DATA, Some(range)) => {
-                let notes = exif.with_bytes(&bytes[range.clone()]);
-                self.strip_maker_notes(&notes, range.start, maker, &mut out[range.clone()]);
-                false
+        if entry.tag == GPS_IFD {
+            wipe_gps_directory(exif, entry, guard, out);
+        }
+        if matches!(entry.tag, GPS_IFD | CREDENTIALS) || EARTH_AREA.contains(&entry.tag) {
+            return true;
+        }
+        // Without a range the value fits the entry itself, which is too short for a location, or it is not where the entry says.
+        let Some(range) = value else { return false };
+        let (data, data_out) = (&bytes[range.clone()], &mut out[range.clone()]);
+        match entry.tag {
+            XMP => self.strip_xmp(data, data_out),
+            IPTC => photoshop::strip_data_sets(data, data_out),
+            PHOTOSHOP => self.strip_resources(data, data_out),
+            PRIVATE_DATA if data.starts_with(ADOBE_HEAD) => self.strip_adobe_data(data, maker, data_out),
+            MAKER_NOTES | PRIVATE_DATA => {
+                self.strip_maker_notes(&exif.with_bytes(data), range.start, maker, data_out)
             }
             // It is stripped as the JPEGs of all RAW files are.
-            (RW2_JPEG, Some(_)) if bytes.starts_with(b"IIU\0") => false,
-            (ORIGINAL_FILE, Some(_)) => {
-                self.unread.insert("the original RAW file in it".to_owned());
-                false
-            }
-            (tag, Some(range)) if entry.is_text() && !PERSONAL_TEXTS.contains(&tag) => {
-                let mentions_location = super::names::mentions_location(&bytes[range.clone()]);
-                if mentions_location && tag == LAYERS {
-                    self.unread.insert("Photoshop's layers".to_owned());
+            RW2_JPEG if bytes.starts_with(b"IIU\0") => {}
+            ORIGINAL_FILE => _ = self.unread.insert("the original RAW file in it".to_owned()),
+            tag if entry.is_text() && !PERSONAL_TEXTS.contains(&tag) && mentions_location(data) => {
+                if tag != LAYERS {
+                    return true;
                 }
-                mentions_location && tag != LAYERS
+                self.unread.insert("Photoshop's layers".to_owned());
             }
-            _ => false,
+            _ => {}
         }
+        false
     }
 
     /// Strips the thumbnail of a directory, which may have metadata of its own.

@@ -54,24 +54,17 @@ pub(crate) struct ScannedTiff {
     colors: StoredColors,
 }
 
-/// How the file stores the colour of a pixel.
+/// How the file stores the colour of a pixel. Gray is *inverted* if a sample of 0 stands for white.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum StoredColors {
     /// As its number in a palette.
     Palette { bits: u8, palette: Vec<[u8; 3]> },
     /// As gray of 2 or 4 bits.
-    Gray { bits: u8, zero: Zero },
+    Gray { bits: u8, is_inverted: bool },
     /// As gray of 8 or 16 bits, and further samples, of which the first may be alpha.
-    GrayAndMore { samples: usize, zero: Zero },
+    GrayAndMore { samples: usize, is_inverted: bool },
     /// As YCbCr: its brightness, and a colour that `across` × `down` neighbours share (subsampling).
     YCbCr { across: usize, down: usize },
-}
-
-/// The shade that a gray sample of 0 stands for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Zero {
-    White,
-    Black,
 }
 
 impl ScannedTiff {
@@ -89,17 +82,19 @@ impl ScannedTiff {
             return None;
         }
         let photometric = tiff.value(PHOTOMETRIC)?;
-        let zero = if photometric == GRAY_ZERO_IS_WHITE { Zero::White } else { Zero::Black };
+        let is_inverted = photometric == GRAY_ZERO_IS_WHITE;
         let (colors, channels) = match (photometric, samples, bits) {
             (PALETTE, 1, 1 | 2 | 4 | 8) => {
                 (StoredColors::Palette { bits, palette: palette(&tiff, bits)? }, Channels::Rgb)
             }
-            (GRAY_ZERO_IS_WHITE | GRAY, 1, 2 | 4) => (StoredColors::Gray { bits, zero }, Channels::Gray),
+            (GRAY_ZERO_IS_WHITE | GRAY, 1, 2 | 4) => {
+                (StoredColors::Gray { bits, is_inverted }, Channels::Gray)
+            }
             (GRAY_ZERO_IS_WHITE | GRAY, 2..=8, 8 | 16) if has_one_plane => {
                 // The entry says whether the further sample is alpha (1 or 2) or other data.
                 let is_alpha = matches!(tiff.value(EXTRA), Some(1 | 2));
                 let channels = if is_alpha { Channels::GrayAlpha } else { Channels::Gray };
-                (StoredColors::GrayAndMore { samples: samples as usize, zero }, channels)
+                (StoredColors::GrayAndMore { samples: samples as usize, is_inverted }, channels)
             }
             (YCBCR, 3, 8) if has_one_plane => {
                 let subsampling = tiff.values(SUBSAMPLING);
@@ -150,22 +145,21 @@ impl ScannedTiff {
                 let color = |number: u8| palette.get(usize::from(number)).copied().unwrap_or_default();
                 Samples::U8(unpack_bits(&numbers, *bits, width).flat_map(color).collect())
             }
-            StoredColors::Gray { bits, zero } => {
+            StoredColors::Gray { bits, is_inverted } => {
                 let shades = with_8_bits(stored)?;
                 let max = (1 << bits) - 1;
-                let to_8_bits =
-                    |value: u8| (if *zero == Zero::White { max - value } else { value }) * (255 / max);
+                let to_8_bits = |value: u8| (if *is_inverted { max - value } else { value }) * (255 / max);
                 Samples::U8(unpack_bits(&shades, *bits, width).map(to_8_bits).collect())
             }
-            StoredColors::GrayAndMore { samples: stored_count, zero } => {
-                let (count, is_inverted) = (self.channels.count(), *zero == Zero::White);
+            StoredColors::GrayAndMore { samples: stored_count, is_inverted } => {
+                let count = self.channels.count();
                 match stored {
                     DecodingResult::U8(samples) => {
-                        let shade = |gray: u8| if is_inverted { !gray } else { gray };
+                        let shade = |gray: u8| if *is_inverted { !gray } else { gray };
                         Samples::U8(first_samples(&samples, *stored_count, count, shade))
                     }
                     DecodingResult::U16(samples) => {
-                        let shade = |gray: u16| if is_inverted { !gray } else { gray };
+                        let shade = |gray: u16| if *is_inverted { !gray } else { gray };
                         Samples::U16(first_samples(&samples, *stored_count, count, shade))
                     }
                     _ => return Err(ends_early()),

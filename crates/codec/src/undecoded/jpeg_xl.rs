@@ -3,13 +3,12 @@
 //! The coded picture is the *codestream*, whose header has the size. A file is either the bare codestream, or a sequence of
 //! *boxes*, each named by four letters: these hold the codestream, and EXIF or XMP with the date.
 
-use containers::blocks::{Block, Container, Reach};
+use containers::blocks::Container;
 use containers::boxes::find_box;
 use containers::{Budget, Pieces};
 
 use super::{UndecodedFile, UndecodedMedia, cut_off_message};
-use crate::decode::Dates;
-use crate::exif::Exif;
+use crate::decode::FirstBlocks;
 use crate::moment::Moment;
 
 /// How a codestream begins.
@@ -33,14 +32,8 @@ pub(super) fn probe_jpeg_xl(bytes: &[u8]) -> Result<UndecodedFile, &'static str>
 
 fn date(bytes: &[u8]) -> Option<Moment> {
     let file = Pieces::of_file(std::io::Cursor::new(bytes), Budget::METADATA).ok()?;
-    let (mut exif, mut xmp) = (None, None);
     // A picture is good without its metadata. The reader of its words names what cannot be unpacked.
-    _ = Container::JpegXl.blocks(&file, Reach::Whole, |block, content| match block {
-        Block::Exif if exif.is_none() => exif = content.whole().map(Vec::from),
-        Block::Xmp if xmp.is_none() => xmp = content.whole().map(Vec::from),
-        _ => {}
-    });
-    Dates { exif: exif.as_deref().and_then(Exif::new), xmp: xmp.as_deref(), iptc: None }.best()
+    FirstBlocks::of(Container::JpegXl, &file).dates().best()
 }
 
 /// Width and height from the header of a codestream, as the picture is shown. `None` if the header ends early, or is none.

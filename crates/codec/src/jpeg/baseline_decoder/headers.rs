@@ -11,6 +11,7 @@
 //! An *MCU* is the smallest set of blocks that covers the same pixels in all components.
 
 use super::huffman::HuffmanTable;
+use crate::jpeg::huffman::define_tables;
 use crate::jpeg_markers as markers;
 use crate::jpeg_tables::ZIGZAG;
 
@@ -75,7 +76,7 @@ impl Picture<'_> {
                 (markers::BASELINE_FRAME | markers::EXTENDED_FRAME, _) if frame.is_none() => {
                     frame = Some(read_frame(body)?)
                 }
-                (markers::HUFFMAN_TABLES, _) => tables.define_codes(body)?,
+                (markers::HUFFMAN_TABLES, _) => define_tables(&mut tables.codes, body, HuffmanTable::new)?,
                 (markers::QUANTIZATION_STEPS, _) => tables.define_steps(body)?,
                 (markers::RESTART_INTERVAL, [high, low]) => {
                     restart_interval = u16::from_be_bytes([*high, *low]).into()
@@ -165,19 +166,6 @@ fn read_frame(body: &[u8]) -> Option<((usize, usize), Vec<FrameComponent>)> {
 }
 
 impl Tables {
-    /// Reads Huffman tables (B.2.4.2).
-    fn define_codes(&mut self, mut body: &[u8]) -> Option<()> {
-        while let [class_and_number, rest @ ..] = body {
-            let (counts, rest) = rest.split_first_chunk()?;
-            let symbol_count = counts.iter().map(|count| usize::from(*count)).sum();
-            let (symbols, rest) = rest.split_at_checked(symbol_count)?;
-            let (class, number) = (usize::from(class_and_number >> 4), usize::from(class_and_number & 15));
-            *self.codes.get_mut(class)?.get_mut(number)? = Some(HuffmanTable::new(counts, symbols)?);
-            body = rest;
-        }
-        Some(())
-    }
-
     /// Reads quantization steps (B.2.4.1).
     fn define_steps(&mut self, mut body: &[u8]) -> Option<()> {
         while let [bytes_and_number, rest @ ..] = body {

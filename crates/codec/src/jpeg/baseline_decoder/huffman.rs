@@ -4,13 +4,10 @@
 //! A JPEG stores each block of 8 × 8 samples as 64 numbers (*coefficients*), most of which are 0. A code stands for a *symbol*,
 //! a byte such as 0x23: "skip 2 zeros; a number of 3 bits follows this code".
 //!
-//! A file states only how many codes there are of each length, and their symbols. The codes of one length count upwards, and for
-//! the next length a 0 is appended: two codes of 2 bits and two of 3 bits are 00, 01, 100 and 101.
+//! A table is made of the plain one in [`crate::jpeg::huffman`], which says how a file states its codes.
 
-/// Codes of up to this many bits are found with a table; longer ones, which are rare, are searched.
-const LOOKUP_BITS: u32 = 10;
-/// Longest code in bits.
-const CODE_BITS_MAX: usize = 16;
+use crate::jpeg::huffman::{self, LOOKUP_BITS};
+
 /// Longest number in bits. With 8 bits a sample no encoder needs more (T.81, F.1.2.1), and two of them with their codes fit 56 bits.
 const NUMBER_BITS_MAX: u8 = 11;
 /// The distance of the code that ends a block. It leads far beyond the 64 coefficients, so the loop that reads them ends without
@@ -24,9 +21,8 @@ pub(super) struct HuffmanTable {
     lookup: Box<[Code; 1 << LOOKUP_BITS]>,
     /// By the same index.
     pairs: Box<[Pair; 1 << LOOKUP_BITS]>,
-    /// By length.
-    long_codes: [LongCodes; CODE_BITS_MAX + 1],
-    symbols: Vec<u8>,
+    /// For the longer codes, which are rare.
+    plain: huffman::HuffmanTable,
 }
 
 /// What a code stands for: some zeros, then a number whose bits follow. It is packed into one integer, because looking up codes
@@ -54,48 +50,18 @@ pub(super) struct Pair {
     pub first_distance: u8,
 }
 
-/// The codes of one length that are too long for the table.
-#[derive(Clone, Copy, Default)]
-struct LongCodes {
-    /// The code that would follow the last of them, filled up with zeros to 16 bits. If the next 16 bits of the data are below
-    /// it, they begin with a code of this length or a shorter one.
-    end: u32,
-    /// Added to one of these codes, it gives the index of its symbol. It wraps around if it is below 0.
-    symbol_minus_code: u32,
-}
-
 impl HuffmanTable {
-    /// `counts` says how many codes there are of each length from 1. `None` if there are more than can be told apart, or if one
-    /// stands for a number that is too long.
-    pub(crate) fn new(counts: &[u8; CODE_BITS_MAX], symbols: &[u8]) -> Option<HuffmanTable> {
-        if symbols.iter().any(|symbol| symbol & 15 > NUMBER_BITS_MAX) {
+    /// `None` if a code stands for a number that is too long.
+    pub(super) fn new(plain: huffman::HuffmanTable) -> Option<HuffmanTable> {
+        if plain.symbols.iter().any(|symbol| symbol & 15 > NUMBER_BITS_MAX) {
             return None;
         }
-        let mut lookup = Box::new([Code::default(); 1 << LOOKUP_BITS]);
-        let mut long_codes = [LongCodes::default(); CODE_BITS_MAX + 1];
-        let (mut code, mut symbol_number) = (0_u32, 0_u32);
-        for (length, count) in (1_u32..).zip(counts) {
-            let count = u32::from(*count);
-            if code + count > 1 << length {
-                return None;
-            }
-            // A short code fills all entries that begin with it, whatever bits follow.
-            if let Some(free_bits) = LOOKUP_BITS.checked_sub(length) {
-                for i in 0..count {
-                    let entry = Code::new(length, *symbols.get((symbol_number + i) as usize)?);
-                    let (start, end) = ((code + i) << free_bits, (code + i + 1) << free_bits);
-                    lookup[start as usize..end as usize].fill(entry);
-                }
-            }
-            long_codes[length as usize] = LongCodes {
-                end: (code + count) << (CODE_BITS_MAX as u32 - length),
-                symbol_minus_code: symbol_number.wrapping_sub(code),
-            };
-            code = (code + count) << 1;
-            symbol_number += count;
-        }
+        let lookup = Box::new(std::array::from_fn(|bits| match plain.lookup[bits].to_be_bytes() {
+            [0, _] => Code::default(),
+            [length, symbol] => Code::new(length.into(), symbol),
+        }));
         let pairs = Box::new(std::array::from_fn(|bits| Pair::new(&lookup, bits)));
-        Some(HuffmanTable { lookup, pairs, long_codes, symbols: symbols.to_vec() })
+        Some(HuffmanTable { lookup, pairs, plain })
     }
 
     /// The pair with which `bits` begin. `None` before a long code.
@@ -113,12 +79,7 @@ impl HuffmanTable {
 
     #[cold]
     fn find_long(&self, bits: u64) -> Option<Code> {
-        let next_16_bits = (bits >> 48) as u32;
-        let is_found = |length: &usize| next_16_bits < self.long_codes[*length].end;
-        let length = (LOOKUP_BITS as usize + 1..=CODE_BITS_MAX).find(is_found)?;
-        let code = next_16_bits >> (CODE_BITS_MAX - length);
-        let symbol_number = code.wrapping_add(self.long_codes[length].symbol_minus_code);
-        Some(Code::new(length as u32, *self.symbols.get(symbol_number as usize)?))
+        self.plain.find_long(bits).map(|(length, symbol)| Code::new(length, symbol))
     }
 }
 
