@@ -37,20 +37,18 @@ pub(crate) struct PictureAnswer {
 }
 
 impl Decoder {
-    /// Asks a question that a single frame answers, without a picture.
+    /// Sends a question and its file to a running decoder, and reads the first frame of its answer.
     pub(crate) async fn ask_for_frame<T: DeserializeOwned>(
         &self,
         file: &[u8],
         question: Question,
-    ) -> Result<T, DecodeError> {
-        let conversation = async |decoder: &mut DecoderProcess| {
-            let answer = async {
-                send_question(&mut decoder.stdin, question, file).await?;
-                read_answer::<T>(&mut decoder.stdout).await
-            };
-            within(self.limits.patience, answer).await?
+        process: &mut DecoderProcess,
+    ) -> Result<T, AnswerFailure> {
+        let answer = async {
+            send_question(&mut process.stdin, question, file).await?;
+            read_answer(&mut process.stdout).await
         };
-        self.with_new_process(file, conversation).await
+        within(self.limits.patience, answer).await?
     }
 
     /// Asks a new decoder for a picture or a preview.
@@ -101,13 +99,9 @@ impl Decoder {
         file: &[u8],
         question: Question,
         reservation: MemoryReservation,
-        DecoderProcess { stdin, stdout, .. }: &mut DecoderProcess,
+        process: &mut DecoderProcess,
     ) -> Result<(Probe, OwnedSemaphorePermit), AnswerFailure> {
-        let header = async {
-            send_question(stdin, question, file).await?;
-            read_answer::<SentHeader>(stdout).await
-        };
-        let header = within(self.limits.patience, header).await??;
+        let header: SentHeader = self.ask_for_frame(file, question, process).await?;
         let probe = header.check(&self.limits, question)?;
         // The picture takes memory in the decoder and in this process, so wait until there is room for both.
         let times = if probe.media == Media::Heic { ADMITTED_TIMES_HEIC } else { ADMITTED_TIMES };
@@ -122,7 +116,7 @@ pub(crate) async fn send_question(
     question: Question,
     file: &[u8],
 ) -> std::io::Result<()> {
-    let mut head = vec![question.byte()];
+    let mut head = vec![question as u8];
     head.extend((file.len() as u64).to_le_bytes());
     stdin.write_all(&head).await?;
     stdin.write_all(file).await

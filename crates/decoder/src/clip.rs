@@ -9,16 +9,14 @@ use codec::clip::{ClipInfo, frame};
 use codec::{ClipLimits, Metadata, Probe};
 use filters::{Raster, Samples};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::process::{Child, ChildStdin, ChildStdout};
 use tokio::sync::OwnedSemaphorePermit;
 
 use crate::Decoder;
-use crate::ask::send_question;
 use crate::error::{AnswerFailure, DecodeError};
 use crate::limits::{ADMITTED_TIMES_CLIP, CLIP_TIMES, METADATA_BYTES_MAX};
-use crate::process::{DecoderProcess, Lifetime, end_process, within};
+use crate::process::{DecoderProcess, within};
 use crate::receive::{read_answer, read_metadata};
-use crate::wire::{ClipHeader, FrameHeader, GO, Question, bytes_of_rows, clean_text, frame_bytes};
+use crate::wire::{ARGUMENT, ClipHeader, FrameHeader, GO, Question, bytes_of_rows, clean_text, frame_bytes};
 
 /// A clip that is being read. Dropping it ends the decoder.
 #[derive(Debug)]
@@ -33,10 +31,7 @@ pub struct Clip {
     frames_read: u64,
     /// How long to wait for a frame.
     patience: std::time::Duration,
-    child: platform::process::Tied<Child>,
-    /// Only kept open: the decoder reads nothing after `GO`. Dropping `child` ends it.
-    _stdin: ChildStdin,
-    stdout: ChildStdout,
+    process: DecoderProcess,
     /// The permit for an open clip, and the memory for its frames.
     _permits: [OwnedSemaphorePermit; 2],
 }
@@ -57,43 +52,35 @@ impl Decoder {
         let clip_permit = self.clip_permits.clone().acquire_owned().await.expect("never closed");
         let mut decoder = self.clone();
         decoder.limits.cpu_seconds *= CLIP_TIMES;
-        let DecoderProcess { mut child, mut stdin, mut stdout } = decoder.start(Lifetime::OneFile)?;
-        match self.read_clip_start(file, &mut stdin, &mut stdout).await {
-            Ok(ClipStart { probe, info, metadata, reserved_memory }) => {
-                let frame = frame((probe.width, probe.height), vec![0; frame_bytes(&probe) as usize]);
-                Ok(Clip {
-                    probe,
-                    info,
-                    metadata,
-                    damaged: None,
-                    frame,
-                    frames_read: 0,
-                    patience: self.limits.patience,
-                    child,
-                    _stdin: stdin,
-                    stdout,
-                    _permits: [clip_permit, reserved_memory],
-                })
-            }
-            Err(failure) => Err(failure.into_error(end_process(&mut child).await)),
-        }
+        let mut process = decoder.start(ARGUMENT)?;
+        let ClipStart { probe, info, metadata, reserved_memory } =
+            match self.read_clip_start(file, &mut process).await {
+                Ok(start) => start,
+                Err(failure) => return Err(process.end_after(failure).await),
+            };
+        let frame = frame((probe.width, probe.height), vec![0; frame_bytes(&probe) as usize]);
+        Ok(Clip {
+            probe,
+            info,
+            metadata,
+            damaged: None,
+            frame,
+            frames_read: 0,
+            patience: self.limits.patience,
+            process,
+            _permits: [clip_permit, reserved_memory],
+        })
     }
 
     /// Sends the file, checks the header of its clip, reserves the memory for it, and reads its metadata.
     async fn read_clip_start(
         &self,
         file: &[u8],
-        stdin: &mut ChildStdin,
-        stdout: &mut ChildStdout,
+        process: &mut DecoderProcess,
     ) -> Result<ClipStart, AnswerFailure> {
-        let (limits, patience) = (&self.limits, self.limits.patience);
-        let header = async {
-            send_question(stdin, Question::Clip, file).await?;
-            read_answer::<ClipHeader>(stdout).await
-        };
-        let header = within(patience, header).await??;
+        let header: ClipHeader = self.ask_for_frame(file, Question::Clip, process).await?;
         // Checked like the header of a picture whose pixels are wanted: one that can only be decoded small is refused.
-        let probe = header.head.check(limits, Question::Pixels)?;
+        let probe = header.head.check(&self.limits, Question::Pixels)?;
         let info = ClipInfo { frames: header.frames, length_ms: header.length_ms, plays: header.plays };
         let size = (probe.width, probe.height);
         ClipLimits::default().check(size, &info).map_err(|_| "a clip beyond the limits")?;
@@ -102,10 +89,10 @@ impl Decoder {
         }
         let reserved_memory = self.reserve_memory(frame_bytes(&probe) * ADMITTED_TIMES_CLIP).await;
         let metadata = async {
-            stdin.write_all(&[GO]).await?;
-            read_metadata(stdout, header.blocks).await
+            process.stdin.write_all(&[GO]).await?;
+            read_metadata(&mut process.stdout, header.blocks).await
         };
-        let metadata = within(patience, metadata).await??;
+        let metadata = within(self.limits.patience, metadata).await??;
         Ok(ClipStart { probe, info, metadata, reserved_memory })
     }
 }
@@ -115,7 +102,7 @@ impl Clip {
     /// frame.
     pub async fn next(&mut self) -> Result<Option<u32>, DecodeError> {
         let frame = async {
-            let (ms, rows) = match read_answer::<FrameHeader>(&mut self.stdout).await? {
+            let (ms, rows) = match read_answer::<FrameHeader>(&mut self.process.stdout).await? {
                 FrameHeader::Frame { ms, rows } => (ms, rows),
                 FrameHeader::End { damaged } => {
                     self.damaged = damaged.as_deref().map(clean_text);
@@ -130,16 +117,13 @@ impl Clip {
             // It always has samples of 8 bits: `codec::clip::frame` made it.
             if let Samples::U8(samples) = &mut self.frame.samples {
                 let changed_pixels = &mut samples[bytes_of_rows(&rows, self.probe.width)];
-                self.stdout.read_exact(changed_pixels).await?;
+                self.process.stdout.read_exact(changed_pixels).await?;
             }
             Ok(Some(ms))
         };
-        match within(self.patience, frame).await {
-            Ok(Ok(ms)) => Ok(ms),
-            Ok(Err(failure)) | Err(failure) => {
-                let status = end_process(&mut self.child).await;
-                Err(failure.into_error(status))
-            }
+        match within(self.patience, frame).await.flatten() {
+            Ok(ms) => Ok(ms),
+            Err(failure) => Err(self.process.end_after(failure).await),
         }
     }
 

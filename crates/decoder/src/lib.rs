@@ -49,6 +49,7 @@ pub use described::DescribedFile;
 pub use error::DecodeError;
 pub(crate) use limits::ADMITTED_BYTES;
 pub use limits::{AT_ONCE_MAX, Limits};
+use process::DecoderProcess;
 pub use rows::{Decoding, PictureRows, RowsPiece};
 pub use series::Series;
 use wire::{Question, SentUndecodedFile};
@@ -167,7 +168,10 @@ impl Decoder {
     /// Reads size and date of a file that albums store without decoding it, such as a film. Dropping the future ends the
     /// decoder.
     pub async fn probe_undecoded(&self, file: &[u8]) -> Result<UndecodedHeader, DecodeError> {
-        let answer: SentUndecodedFile = self.ask_for_frame(file, Question::UndecodedFile).await?;
+        let conversation = async |process: &mut DecoderProcess| {
+            self.ask_for_frame(file, Question::UndecodedFile, process).await
+        };
+        let answer: SentUndecodedFile = self.with_new_process(file, conversation).await?;
         answer.check().map_err(DecodeError::Disbelieved)
     }
 

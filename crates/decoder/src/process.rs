@@ -11,7 +11,7 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::Decoder;
 use crate::error::{AnswerFailure, DecodeError};
-use crate::wire::{self, ARGUMENT, ARGUMENT_SERIES};
+use crate::wire::{self, ARGUMENT};
 
 /// The unit in which waiting time is counted.
 const TICK: Duration = Duration::from_millis(100);
@@ -19,17 +19,18 @@ const TICK: Duration = Duration::from_millis(100);
 const PIPE_BYTES: usize = 512 << 10;
 
 /// A running decoder process and its pipes.
+#[derive(Debug)]
 pub(crate) struct DecoderProcess {
     pub child: platform::process::Tied<Child>,
     pub stdin: ChildStdin,
     pub stdout: ChildStdout,
 }
 
-/// How long a decoder process lives.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lifetime {
-    OneFile,
-    ManyFiles,
+impl DecoderProcess {
+    /// Ends the decoder after a failure, which its exit status may explain.
+    pub(crate) async fn end_after(&mut self, failure: AnswerFailure) -> DecodeError {
+        failure.into_error(end_process(&mut self.child).await)
+    }
 }
 
 impl Decoder {
@@ -51,7 +52,7 @@ impl Decoder {
         conversation: impl AsyncFnOnce(&mut DecoderProcess) -> Result<T, AnswerFailure>,
     ) -> Result<T, DecodeError> {
         self.check_file_size(file)?;
-        let mut decoder = self.start(Lifetime::OneFile)?;
+        let mut decoder = self.start(ARGUMENT)?;
         let answer = conversation(&mut decoder).await;
         let DecoderProcess { mut child, stdin, stdout } = decoder;
         // The decoder ends when its pipes are closed.
@@ -66,11 +67,11 @@ impl Decoder {
         if bytes > limit { Err(CodecError::FileTooLarge { bytes, limit }) } else { Ok(()) }
     }
 
-    /// Starts a decoder process.
-    pub(crate) fn start(&self, lifetime: Lifetime) -> Result<DecoderProcess, DecodeError> {
+    /// Starts a decoder process. `argument` is [`ARGUMENT`] for one file, or [`wire::ARGUMENT_SERIES`] for many.
+    pub(crate) fn start(&self, argument: &str) -> Result<DecoderProcess, DecodeError> {
         let mut command = Command::from(platform::process::own_child(&self.program));
         command
-            .arg(if lifetime == Lifetime::ManyFiles { ARGUMENT_SERIES } else { ARGUMENT })
+            .arg(argument)
             .args(wire::arguments(&self.limits))
             .current_dir("/")
             .stdin(Stdio::piped())

@@ -11,9 +11,9 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use crate::ask::{MemoryReservation, PictureAnswer};
 use crate::error::{AnswerFailure, DecodeError};
-use crate::process::{DecoderProcess, Lifetime, end_process, within};
+use crate::process::{DecoderProcess, within};
 use crate::receive::{read_answer, read_description, read_raster};
-use crate::wire::{GO, Question, RowsEnd, SampleLayout};
+use crate::wire::{ARGUMENT, GO, Question, RowsEnd, SampleLayout};
 use crate::{Decoder, Picture};
 
 /// A picture that is decoded, or is being decoded.
@@ -51,10 +51,10 @@ impl Decoder {
     pub async fn start_decoding(&self, file: &[u8]) -> Result<Decoding, DecodeError> {
         self.check_file_size(file)?;
         let permit = self.process_permits.clone().acquire_owned().await.expect("never closed");
-        let mut process = self.start(Lifetime::OneFile)?;
+        let mut process = self.start(ARGUMENT)?;
         let (answer, layout) = match self.read_until_rows(file, &mut process).await {
             Ok(found) => found,
-            Err(failure) => return Err(failure.into_error(end_process(&mut process.child).await)),
+            Err(failure) => return Err(process.end_after(failure).await),
         };
         if answer.content.raster.is_some() {
             return answer.into_picture().map(Decoding::Whole);
@@ -96,11 +96,9 @@ impl Decoder {
 impl PictureRows {
     /// Reads the next piece. Only the time within this call counts against the decoder, so the caller may be slow.
     pub async fn next(&mut self) -> Result<RowsPiece, DecodeError> {
-        match within(self.patience, self.read_piece()).await {
-            Ok(Ok(piece)) => Ok(piece),
-            Ok(Err(failure)) | Err(failure) => {
-                Err(failure.into_error(end_process(&mut self.process.child).await))
-            }
+        match within(self.patience, self.read_piece()).await.flatten() {
+            Ok(piece) => Ok(piece),
+            Err(failure) => Err(self.process.end_after(failure).await),
         }
     }
 

@@ -10,7 +10,7 @@ use codec::{ClipLimits, Metadata};
 use super::confine::limit_memory;
 use super::wait_for_go;
 use crate::limits::{Limits, METADATA_BYTES_MAX};
-use crate::wire::{self, ClipHeader, FrameHeader, SentHeader, bytes_of_rows, frame_bytes};
+use crate::wire::{ClipHeader, FrameHeader, SentHeader, bytes_of_rows, frame_bytes, send_error, send_frame};
 
 /// Sends the header of the clip in `file`, waits until the parent has memory for it, then sends its metadata and its frames.
 pub(super) fn send_clip(
@@ -21,7 +21,7 @@ pub(super) fn send_clip(
 ) -> io::Result<()> {
     let mut clip = match codec::Clip::open(file, &limits.codec, &ClipLimits::default()) {
         Ok(clip) => clip,
-        Err(error) => return stdout.write_all(&wire::encode_frame::<ClipHeader>(&Err(error.into()))),
+        Err(error) => return send_error(stdout, error),
     };
     let Metadata { exif, icc, xmp, iptc } = std::mem::take(&mut clip.metadata);
     let is_sent = |block: &Vec<u8>| block.len() as u64 <= METADATA_BYTES_MAX;
@@ -29,7 +29,7 @@ pub(super) fn send_clip(
     let ClipInfo { frames, length_ms, plays } = clip.info;
     let lengths = blocks.each_ref().map(|block| block.as_ref().map(|block| block.len() as u64));
     let header = ClipHeader { head: SentHeader::new(&clip.probe), frames, length_ms, plays, blocks: lengths };
-    stdout.write_all(&wire::encode_frame(&Ok(header)))?;
+    send_frame(stdout, Ok(header))?;
     wait_for_go(stdin)?;
     let memory = limits.for_clip(file.len() as u64, frame_bytes(&clip.probe));
     // The soft and the hard limit are the same, because this process reads no other file.
@@ -45,14 +45,11 @@ fn send_frames(mut clip: codec::Clip<'_>, stdout: &mut impl Write) -> io::Result
     loop {
         match clip.next_frame() {
             Ok(Some(codec::ClipFrame { ms, rows })) => {
-                stdout.write_all(&wire::encode_frame(&Ok(FrameHeader::Frame { ms, rows: rows.clone() })))?;
+                send_frame(stdout, Ok(FrameHeader::Frame { ms, rows: rows.clone() }))?;
                 stdout.write_all(&clip.pixels()[bytes_of_rows(&rows, clip.probe.width)])?;
             }
-            Ok(None) => {
-                let end = FrameHeader::End { damaged: clip.damaged };
-                return stdout.write_all(&wire::encode_frame(&Ok(end)));
-            }
-            Err(error) => return stdout.write_all(&wire::encode_frame::<FrameHeader>(&Err(error.into()))),
+            Ok(None) => return send_frame(stdout, Ok(FrameHeader::End { damaged: clip.damaged })),
+            Err(error) => return send_error(stdout, error),
         }
     }
 }

@@ -35,25 +35,21 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     }
     let limits: Option<Vec<String>> = arguments.map(|argument| argument.into_string().ok()).collect();
     let result = match limits.and_then(|limits| wire::limits(&limits)) {
-        Some(limits) if has_many_files => decode_many_files(&limits),
-        Some(limits) => decode_one_file(&limits),
+        Some(limits) => decode_files(&limits, has_many_files),
         None => Err(ErrorKind::InvalidInput.into()),
     };
     // Nobody reads error messages of a decoder; its parent only sees the exit code.
     Some(if result.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn decode_one_file(limits: &Limits) -> io::Result<()> {
-    let (mut stdout, memory) = (unbuffered_stdout()?, Memory::of_this_process());
-    confine(limits)?;
-    answer_question(limits, &memory, &mut io::stdin().lock(), &mut stdout, None)
-}
-
-/// Decodes one file after the other until the parent closes the pipe, which makes the next read fail.
-fn decode_many_files(limits: &Limits) -> io::Result<()> {
+/// Decodes a single file, or else one after the other until the parent closes the pipe, which makes the next read fail.
+fn decode_files(limits: &Limits, has_many_files: bool) -> io::Result<()> {
     let (mut stdout, memory) = (unbuffered_stdout()?, Memory::of_this_process());
     confine(limits)?;
     let stdin = &mut io::stdin().lock();
+    if !has_many_files {
+        return answer_question(limits, &memory, stdin, &mut stdout, None);
+    }
     let largest_picture = limits.for_largest_picture();
     loop {
         // Each picture lowers the memory limit to what it needs; this resets it. The hard limit, up to which the process may
@@ -109,8 +105,7 @@ fn send_undecoded_file(file: &[u8], stdout: &mut impl Write) -> io::Result<()> {
         Ok(_) => CodecError::Unsupported { what: "a picture".into() },
     };
     let found = codec::read_undecoded_header(file).unwrap_or_else(|| Err(other_type()));
-    let answer = found.as_ref().map(SentUndecodedFile::new).map_err(|error| error.clone().into());
-    stdout.write_all(&wire::encode_frame(&answer))
+    wire::send_frame(stdout, found.map(|header| SentUndecodedFile::new(&header)).map_err(Into::into))
 }
 
 /// Waits until the parent has reserved memory for the picture or clip whose header it got.

@@ -11,13 +11,13 @@
 use std::borrow::Cow;
 use std::io::{self, Read, Write};
 
-use codec::{CodecError, Decoded, Description, Metadata, PictureRows};
+use codec::{Decoded, Description, Metadata, PictureRows};
 use filters::{Raster, Samples};
 
 use super::confine::limit_memory;
 use super::{Memory, wait_for_go};
 use crate::limits::{Limits, METADATA_BYTES_MAX, is_its_own_preview};
-use crate::wire::{self, PictureSummary, Question, RowsEnd, SentHeader};
+use crate::wire::{self, PictureSummary, Question, RowsEnd, SentHeader, send_error, send_frame};
 
 /// Answers `question` about the picture in `file`. `later_memory` is the address space in bytes that later pictures may need;
 /// `None` if this decoder ends after this file.
@@ -34,28 +34,28 @@ pub(super) fn send_picture(
     // A decoder for many files refuses pictures that are too large for it, instead of decoding them at a smaller size.
     let must_be_whole = question.is_for_filters() || later_memory.is_some();
     let probe = if must_be_whole { codec::probe } else { codec::probe_for_preview };
-    let header = probe(&file, &limits.codec);
-    let answer = header.as_ref().map(SentHeader::new).map_err(|error| error.clone().into());
-    stdout.write_all(&wire::encode_frame(&answer))?;
-    let Ok(header) = header else { return Ok(()) };
+    let header = match probe(&file, &limits.codec) {
+        Ok(header) => header,
+        Err(error) => return send_error(stdout, error),
+    };
+    send_frame(stdout, Ok(SentHeader::new(&header)))?;
 
     wait_for_go(stdin)?;
     // From here on the process may only take the memory that a picture of this size needs.
     let picture_memory = limits.after_header(file_bytes, &header);
     limit_memory(picture_memory, later_memory.unwrap_or(picture_memory))?;
 
-    let error_frame = |error: CodecError| wire::encode_frame::<PictureSummary>(&Err(error.into()));
     if question == Question::Preview {
         return match codec::decode_small(&file, &limits.codec) {
             // This preview is for the search index, which reads no colour profiles.
             Ok(raster) => send_preview(&raster, None, PictureSummary::default(), memory, stdout),
-            Err(error) => stdout.write_all(&error_frame(error)),
+            Err(error) => send_error(stdout, error),
         };
     }
     if question == Question::Description {
         return match codec::describe(&file, &limits.codec) {
             Ok(description) => send_description(description, stdout),
-            Err(error) => stdout.write_all(&error_frame(error)),
+            Err(error) => send_error(stdout, error),
         };
     }
     // Ordinary files are sent while they are decoded. If one turns out to have a fault, it is decoded as a whole below.
@@ -68,7 +68,7 @@ pub(super) fn send_picture(
     let decode = if must_be_whole { codec::decode } else { codec::check_for_preview };
     let decoded = match decode(&file, &limits.codec) {
         Ok(decoded) => decoded,
-        Err(error) => return stdout.write_all(&error_frame(error)),
+        Err(error) => return send_error(stdout, error),
     };
     let is_dated_by_last_change = codec::is_dated_by_last_change(&file, &decoded);
     drop(file);
@@ -79,7 +79,7 @@ pub(super) fn send_picture(
     let summary = PictureSummary { damaged, notes, is_dated_by_last_change, ..PictureSummary::default() };
     if question == Question::Check && summary.damaged.is_none() && is_its_own_preview(&header, file_bytes) {
         // An empty preview: the file serves as its own.
-        return stdout.write_all(&wire::encode_frame(&Ok(PictureSummary { preview: Some(0), ..summary })));
+        return send_frame(stdout, Ok(PictureSummary { preview: Some(0), ..summary }));
     }
     send_preview(&raster, metadata.icc.as_deref(), summary, memory, stdout)
 }
@@ -96,7 +96,7 @@ fn send_preview(
     let preview = preview.map_err(io::Error::other)?;
     let preview_len = Some(preview.len() as u64);
     let summary = PictureSummary { preview: preview_len, peak_bytes: memory.peak(), ..summary };
-    stdout.write_all(&wire::encode_frame(&Ok(summary)))?;
+    send_frame(stdout, Ok(summary))?;
     stdout.write_all(&preview)
 }
 
@@ -122,7 +122,7 @@ fn send_rows(mut rows: PictureRows, memory: &Memory, stdout: &mut (impl Write + 
         stdout.write_all(samples)
     })?;
     stdout.write_all(&wire::NO_MORE_ROWS)?;
-    stdout.write_all(&wire::encode_frame(&Ok(RowsEnd { is_whole, peak_bytes: memory.peak() })))?;
+    send_frame(stdout, Ok(RowsEnd { is_whole, peak_bytes: memory.peak() }))?;
     Ok(is_whole)
 }
 
@@ -166,7 +166,7 @@ fn send_summary_and_metadata(
     let len = |block: &Option<Vec<u8>>| block.as_ref().map(|block| block.len() as u64);
     summary =
         PictureSummary { exif: len(&exif), icc: len(&icc), xmp: len(&xmp), iptc: len(&iptc), ..summary };
-    stdout.write_all(&wire::encode_frame(&Ok(summary)))?;
+    send_frame(stdout, Ok(summary))?;
     for block in [exif, icc, xmp, iptc].into_iter().flatten() {
         stdout.write_all(&block)?;
     }

@@ -1,7 +1,7 @@
 //! What a decoder process says about a file before it decodes any pixels: the header of a picture, the description of a file
 //! that is not decoded (such as a film), and the time when a photo was taken.
 //!
-//! Each `Sent…` type is a type of the crate `codec` in the form in which it is sent. The decoder makes it with `new` or `from`;
+//! Each `Sent…` type is a type of the crate `codec` in the form in which it is sent. The decoder makes it with `new`;
 //! the process that started the decoder turns it back with `check`. A hostile file may have taken over the decoder, so `check`
 //! accepts only values that an honest decoder can send. Its error says what was sent, and ends the sentence "the decoder cannot
 //! be believed: it gave …".
@@ -109,7 +109,7 @@ impl SentUndecodedFile {
             media: kind.mime().to_owned(),
             width,
             height,
-            taken: taken.map(SentMoment::from),
+            taken: taken.map(|Moment { second, micros }| SentMoment { second, micros }),
             damaged,
             is_utc: header.is_utc,
             stated_bytes: header.stated_bytes,
@@ -133,12 +133,6 @@ impl SentUndecodedFile {
 struct SentMoment {
     second: String,
     micros: u32,
-}
-
-impl From<Moment> for SentMoment {
-    fn from(Moment { second, micros }: Moment) -> SentMoment {
-        SentMoment { second, micros }
-    }
 }
 
 impl SentMoment {

@@ -24,13 +24,15 @@ mod header;
 mod shot;
 mod summary;
 
+use std::io::{self, Write};
+
+use codec::CodecError;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{ANSWER_BYTES_MAX, Limits, TEXT_MAX};
 pub(crate) use clip::{ClipHeader, FrameHeader, bytes_of_rows, frame_bytes};
 pub(crate) use error::SentError;
-pub(crate) use header::SentHeader;
-pub(crate) use header::SentUndecodedFile;
+pub(crate) use header::{SentHeader, SentUndecodedFile};
 pub(crate) use shot::ShotAnswer;
 pub(crate) use summary::{PictureSummary, RowsEnd, SampleLayout, chunk_ranges};
 
@@ -44,45 +46,32 @@ pub(crate) const GO: u8 = b'!';
 /// Ends the samples that come row by row: it is the length of an empty piece.
 pub(crate) const NO_MORE_ROWS: [u8; 4] = [0; 4];
 
-/// What the parent wants to know about a file.
+/// What the parent wants to know about a file, and the byte that stands for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
 pub(crate) enum Question {
     /// The pixels, and the metadata that a filtered picture takes over: EXIF, colour profile, XMP and IPTC.
-    Pixels,
+    Pixels = b'p',
     /// The same answer, but it ends before the first sample. So nothing is decoded.
-    Description,
+    Description = b'h',
     /// Whether the file can be decoded, and a preview.
-    CheckAndPreview,
+    CheckAndPreview = b'v',
     /// The same, but the preview is empty if the file is small enough to serve as its own.
-    Check,
+    Check = b'c',
     /// Only a preview, from as little of the file as will do.
-    Preview,
+    Preview = b'g',
     /// Size and date of a file that is stored without being decoded, such as a film: a [`SentUndecodedFile`].
-    UndecodedFile,
+    UndecodedFile = b'o',
     /// All pictures of an animation, one after the other: see [`clip`].
-    Clip,
+    Clip = b'm',
     /// Where and with which camera it was taken. In place of the file goes only its length: see [`shot`].
-    Shot,
+    Shot = b's',
 }
 
 impl Question {
     /// Whether it is about the picture in its full size, as filters need it, and not about a preview.
     pub(crate) fn is_for_filters(self) -> bool {
         matches!(self, Question::Pixels | Question::Description)
-    }
-
-    /// The byte that stands for this question.
-    pub(super) fn byte(self) -> u8 {
-        match self {
-            Question::Pixels => b'p',
-            Question::Description => b'h',
-            Question::CheckAndPreview => b'v',
-            Question::Check => b'c',
-            Question::Preview => b'g',
-            Question::UndecodedFile => b'o',
-            Question::Clip => b'm',
-            Question::Shot => b's',
-        }
     }
 
     /// The question for which this byte stands.
@@ -97,7 +86,7 @@ impl Question {
             Question::Clip,
             Question::Shot,
         ];
-        all.into_iter().find(|question| question.byte() == byte)
+        all.into_iter().find(|question| *question as u8 == byte)
     }
 }
 
@@ -125,11 +114,16 @@ pub(crate) fn limits(arguments: &[String]) -> Option<Limits> {
 /// The content of a frame: an answer, or why there is none.
 pub(crate) type Answer<T> = Result<T, SentError>;
 
-/// The bytes of a frame: the length of the JSON as a little-endian number of four bytes, then the JSON.
-pub(crate) fn encode_frame<T: Serialize>(answer: &Answer<T>) -> Vec<u8> {
-    let json = serde_json::to_vec(answer).expect("plain data has a JSON text");
+/// Sends a frame: the length of the JSON as a little-endian number of four bytes, then the JSON.
+pub(crate) fn send_frame<T: Serialize>(stdout: &mut impl Write, answer: Answer<T>) -> io::Result<()> {
+    let json = serde_json::to_vec(&answer).expect("plain data has a JSON text");
     let len = u32::try_from(json.len()).expect("answers are short");
-    [&len.to_le_bytes()[..], &json].concat()
+    stdout.write_all(&[&len.to_le_bytes()[..], &json].concat())
+}
+
+/// Sends an error in place of any answer.
+pub(crate) fn send_error(stdout: &mut impl Write, error: CodecError) -> io::Result<()> {
+    send_frame::<()>(stdout, Err(error.into()))
 }
 
 /// The length of the JSON, from the first four bytes of a frame.
@@ -152,8 +146,6 @@ pub(super) fn clean_text(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use codec::CodecError;
-
     use super::*;
 
     #[test]
