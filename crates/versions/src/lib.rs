@@ -40,7 +40,7 @@ pub fn make(
     let mut report =
         |filtered: filters::Progress| progress(filtered.done * total / filtered.total.max(1), total);
     let raster = recipe.apply(&original.raster, &mut report)?;
-    let version = encode(self_test, &original.probe, &original.metadata, &raster, Some(recipe), encoder)?;
+    let version = encode(self_test, &original.probe, &original.metadata, &raster, recipe, encoder)?;
     Ok(Version { damaged: original.damaged.is_some(), ..version })
 }
 
@@ -54,7 +54,7 @@ pub fn from_pixels_of_recipe(
     filtered: &filters::Raster,
 ) -> Result<Version, VersionError> {
     let newest_encoder = None;
-    encode(self_test, &original.probe, &original.metadata, filtered, Some(recipe), newest_encoder)
+    encode(self_test, &original.probe, &original.metadata, filtered, recipe, newest_encoder)
 }
 
 /// Encodes the filtered pixels of an original that has this header and this metadata, and makes their preview.
@@ -63,13 +63,12 @@ fn encode(
     probe: &codec::Probe,
     metadata: &codec::Metadata,
     filtered: &filters::Raster,
-    recipe: Option<&filters::Recipe>,
+    recipe: &filters::Recipe,
     encoder: Option<&str>,
 ) -> Result<Version, VersionError> {
-    let encoded = match (encoder, recipe) {
-        (Some(id), _) => codec::encode_version_by(id, filtered, probe.media, metadata)?,
-        (None, Some(recipe)) => codec::encode_filtered(filtered, recipe, probe, metadata)?,
-        (None, None) => codec::encode_version(filtered, probe.media, metadata)?,
+    let encoded = match encoder {
+        Some(id) => codec::encode_version_by(id, filtered, probe.media, metadata)?,
+        None => codec::encode_filtered(filtered, recipe, probe, metadata)?,
     };
     self_test.check(encoded.encoder)?;
     Ok(Version {
