@@ -1,6 +1,6 @@
 //! Writes the filtered frames of a clip as an MP4 video. An `ffmpeg` process does the encoding.
 //!
-//! [`VideoWriter::new`] starts ffmpeg, `add` sends it one frame, and `finish` closes the pipe and waits for the file.
+//! [`VideoWriter::with_origin`] starts ffmpeg, `add` sends it one frame, and `finish` closes the pipe and waits for the file.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
@@ -52,11 +52,7 @@ struct Frame {
 
 impl VideoWriter {
     /// Writes into the file at `path`. The caller has created it as a temporary file, so ffmpeg is told to overwrite it (`-y`).
-    pub fn new(path: &Path, sound: Option<SoundSource>) -> Result<VideoWriter> {
-        VideoWriter::with_origin(path, sound, &FilmOrigin::default())
-    }
-
-    /// The same for a film that states when and where it was taken.
+    /// The film states when and where it was taken, as far as `origin` knows.
     pub fn with_origin(path: &Path, sound: Option<SoundSource>, origin: &FilmOrigin) -> Result<VideoWriter> {
         let mut command = installed_program("ffmpeg");
         command.args(["-y", "-v", "error", "-f", "matroska", "-i", "pipe:0"]);
