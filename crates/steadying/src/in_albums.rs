@@ -4,10 +4,9 @@
 //! engine*, which names the code that made it, says so: `gif-0.14.2+clip/calotype-2/steady-1`. The recipe stays the usual one, which
 //! earlier releases can show and vote on. They do not know this engine, and so call such a version neither right nor wrong.
 
-use filters::Raster;
-use versions::VersionError;
-use versions::clip::{Frames, OpenedClip, is_clip_engine};
+use versions::clip::{OpenedClip, is_clip_engine};
 
+use crate::SteadyFrames;
 use crate::steadier::Steadier;
 
 /// Ends the pixel engine of a steadied version. Steadying that gives other pixels needs another number, and this one must stay.
@@ -15,7 +14,7 @@ const ENGINE_SUFFIX: &str = "/steady-1";
 
 /// The same clip with steadied frames, and with a pixel engine that says so.
 pub fn steady_clip(clip: OpenedClip) -> OpenedClip {
-    let frames = SteadiedClipFrames { source: clip.frames, steadier: Steadier::default() };
+    let frames = SteadyFrames { source: clip.frames, steadier: Some(Steadier::default()) };
     let pixel_engine = format!("{}{ENGINE_SUFFIX}", clip.pixel_engine);
 
     OpenedClip { frames: Box::new(frames), pixel_engine, ..clip }
@@ -32,21 +31,4 @@ pub fn with_steady_engines(engines: Vec<String>) -> Vec<String> {
     let steady_engines = clip_engines.map(|engine| format!("{engine}{ENGINE_SUFFIX}")).collect();
 
     [engines, steady_engines].concat()
-}
-
-struct SteadiedClipFrames {
-    source: Box<dyn Frames + Send>,
-    steadier: Steadier,
-}
-
-impl Frames for SteadiedClipFrames {
-    fn next(&mut self) -> Result<Option<(&Raster, u32)>, VersionError> {
-        let Some((frame, frame_ms)) = self.source.next()? else { return Ok(None) };
-
-        Ok(Some((self.steadier.steady(frame), frame_ms)))
-    }
-
-    fn damaged(&self) -> Option<String> {
-        self.source.damaged()
-    }
 }

@@ -31,7 +31,7 @@ mod steadier;
 mod tests;
 mod verdict;
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, DerefMut};
 
 use codec::ClipWriter;
 use filters::{ClipFilter, Progress, Raster, Recipe, Step};
@@ -43,20 +43,21 @@ use steadier::Steadier;
 pub use in_albums::{clip_for_engine, steady_clip, with_steady_engines};
 
 /// The frames of a film or a clip, as a recipe should get them: steadied if the recipe paints, and otherwise unchanged.
-pub struct SteadyFrames<'a> {
-    source: &'a mut dyn Frames,
+pub struct SteadyFrames<S> {
+    /// A reference or a box.
+    source: S,
     /// `None` if the recipe does not paint.
     steadier: Option<Steadier>,
 }
 
-impl<'a> SteadyFrames<'a> {
+impl<'a> SteadyFrames<&'a mut dyn Frames> {
     /// Reads the frames of `source` for `recipe`.
-    pub fn new(source: &'a mut dyn Frames, recipe: &Recipe) -> SteadyFrames<'a> {
+    pub fn new(source: &'a mut dyn Frames, recipe: &Recipe) -> Self {
         SteadyFrames { source, steadier: is_painting(recipe).then(Steadier::default) }
     }
 }
 
-impl Frames for SteadyFrames<'_> {
+impl<S: DerefMut<Target: Frames>> Frames for SteadyFrames<S> {
     fn next(&mut self) -> Result<Option<(&Raster, u32)>, VersionError> {
         let Some((frame, frame_ms)) = self.source.next()? else { return Ok(None) };
 
