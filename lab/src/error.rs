@@ -5,7 +5,7 @@ use jobs::DbError;
 use jobs::queue::LeaseError;
 use messages::{Code, Failure};
 
-pub(crate) type Result<T> = std::result::Result<T, Error>;
+pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Error(pub Failure);

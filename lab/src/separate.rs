@@ -214,7 +214,7 @@ fn watch_for_ctrl_c() -> CancellationToken {
     ctrl_c
 }
 
-/// Writes the stems, and shows how far that is, behind `label`.
+/// Writes the stems, and shows how far that is behind `label`, if standard error is a terminal.
 fn separate_with_progress(
     song: &Path,
     outputs: Outputs<'_>,
@@ -223,15 +223,23 @@ fn separate_with_progress(
     ctrl_c: &CancellationToken,
 ) -> sound::Result<Option<Separated>> {
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(THREADS_MAX);
-    let progress_line =
-        ProgressLine { label, started: Instant::now(), is_terminal: std::io::stderr().is_terminal() };
+    let (started, is_terminal) = (Instant::now(), std::io::stderr().is_terminal());
     // The work goes on while the callback returns true.
     sound::separate_file_into(song, outputs, separator, threads, |blocks_done, block_count| {
         let stop = ctrl_c.is_cancelled();
-        if stop || blocks_done == block_count {
-            progress_line.clear();
+        let line = if stop || blocks_done == block_count {
+            // This wipes the line.
+            format!("\r{:50}\r", "")
+        } else if blocks_done == 0 {
+            format!("\r{label}  0 % ")
         } else {
-            progress_line.show(blocks_done, block_count);
+            let seconds_left =
+                started.elapsed().as_secs_f64() * (block_count - blocks_done) as f64 / blocks_done as f64;
+            let percent = blocks_done * 100 / block_count;
+            format!("\r{label}{percent:3} %, {seconds_left:.0} s left    ")
+        };
+        if is_terminal {
+            let _ = std::io::stderr().write_all(line.as_bytes());
         }
         !stop
     })
@@ -243,38 +251,6 @@ fn error_with_song_name(Error(mut failure): Error, song: &Path) -> Error {
         failure.message = format!("{}: {}", song.display(), failure.message);
     }
     Error(failure)
-}
-
-/// Shows the progress on one line of standard error, if that is a terminal.
-struct ProgressLine {
-    /// Which song it is, if there are several.
-    label: String,
-    started: Instant,
-    is_terminal: bool,
-}
-
-impl ProgressLine {
-    fn show(&self, blocks_done: u64, block_count: u64) {
-        if blocks_done == 0 {
-            return self.write(&format!("\r{}  0 % ", self.label));
-        }
-        let seconds_left =
-            self.started.elapsed().as_secs_f64() * (block_count - blocks_done) as f64 / blocks_done as f64;
-        let percent = blocks_done * 100 / block_count;
-        self.write(&format!("\r{}{percent:3} %, {seconds_left:.0} s left    ", self.label));
-    }
-
-    fn clear(&self) {
-        self.write(&format!("\r{:50}\r", ""));
-    }
-
-    fn write(&self, text: &str) {
-        if self.is_terminal {
-            let mut output = std::io::stderr();
-            let _ = output.write_all(text.as_bytes());
-            let _ = output.flush();
-        }
-    }
 }
 
 fn cannot_write(folder: &Path, error: &std::io::Error) -> Error {

@@ -67,39 +67,25 @@ impl Lab {
         storage: Storage,
         bells: broadcast::Sender<Arc<str>>,
     ) -> Result<Lab> {
-        let password_checks = Arc::new(Semaphore::new(PASSWORD_CHECKS_MAX));
-        let upload_memory = Arc::new(Semaphore::new(UPLOAD_MEMORY_MIB));
-        let own_workers_token = accounts::random_token();
-        let stopping = CancellationToken::new();
-        let lab = Lab {
+        let db_to_migrate = Arc::clone(&db);
+        blocking(move || migrate(&*db_to_migrate)).await??;
+        Ok(Lab {
             db,
             storage,
             bells,
-            password_checks,
-            upload_memory,
-            own_workers_token,
-            stopping,
+            password_checks: Arc::new(Semaphore::new(PASSWORD_CHECKS_MAX)),
+            upload_memory: Arc::new(Semaphore::new(UPLOAD_MEMORY_MIB)),
+            own_workers_token: accounts::random_token(),
+            stopping: CancellationToken::new(),
             folders: None,
             retry_time: Duration::ZERO,
-        };
-        let db = Arc::clone(&lab.db);
-        blocking(move || {
-            jobs::queue::prepare(&*db)?;
-            accounts::prepare(&*db)?;
-            worker_list::prepare(&*db)?;
-            records::prepare(&*db)?;
-            songs::prepare(&*db)?;
-            folders::prepare(&*db)?;
-            storage::prepare(&*db)
         })
-        .await??;
-        Ok(lab)
     }
 
     /// Runs a transaction. `work` may be called twice: see [`Db::transact`].
     pub(crate) async fn run<T, E>(
         &self,
-        work: impl FnMut(&mut dyn Sql) -> std::result::Result<T, E> + Send + 'static,
+        work: impl FnMut(&mut dyn Sql) -> Result<T, E> + Send + 'static,
     ) -> Result<T>
     where
         T: Send + 'static,
@@ -118,6 +104,17 @@ impl Lab {
     pub(crate) fn listen_to_bells(&self) -> broadcast::Receiver<Arc<str>> {
         self.bells.subscribe()
     }
+}
+
+/// The database knows each group of tables by its name here, so no name may change.
+fn migrate(db: &dyn Db) -> Result<(), DbError> {
+    jobs::queue::prepare(db)?;
+    db.migrate("accounts", accounts::MIGRATIONS)?;
+    db.migrate("workers", worker_list::MIGRATIONS)?;
+    db.migrate("records", records::MIGRATIONS)?;
+    db.migrate("songs", songs::MIGRATIONS)?;
+    db.migrate("folders", folders::MIGRATIONS)?;
+    db.migrate("bytes", storage::MIGRATIONS)
 }
 
 /// Runs something slow on a thread that may block.

@@ -46,21 +46,18 @@ impl User {
         let (lab, _) = self.location.open(OpenedBy::OtherCommand).await?;
         match self.action {
             Action::Add { name, password_file } => {
-                let (password, is_made_up) = match password_file {
+                let password = Secret(match &password_file {
                     Some(file) => {
-                        let text = lab_client::read_text_file(&file)?;
-                        let line = text.lines().next().unwrap_or_default();
-                        (line.to_owned(), false)
+                        lab_client::read_text_file(file)?.lines().next().unwrap_or_default().to_owned()
                     }
-                    None => (new_password(), true),
-                };
-                let password = Secret(password);
+                    None => new_password(),
+                });
                 lab.add_account(&name, password.clone()).await?;
                 if let Some(remark) = password.remark() {
                     eprintln!("warning: {remark}");
                 }
                 println!("{name} can log in");
-                if is_made_up {
+                if password_file.is_none() {
                     println!("password (shown only now): {}", password.0);
                 }
             }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use jobs::{Db, DbError, Sql, Value, queue};
+use jobs::{DbError, Sql, Value, queue};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Result;
@@ -23,7 +23,7 @@ const ABANDONED_AFTER_MS: i64 = 3_600_000;
 pub(crate) const FAILURES_OF_SICK_WORKER: u32 = 3;
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
-const MIGRATIONS: &[&str] = &[
+pub(crate) const MIGRATIONS: &[&str] = &[
     "
     CREATE TABLE worker (id TEXT PRIMARY KEY, seen BIGINT NOT NULL, info TEXT NOT NULL);
     CREATE INDEX worker_seen ON worker (seen)
@@ -33,10 +33,6 @@ const MIGRATIONS: &[&str] = &[
     ALTER TABLE worker ADD COLUMN memory BIGINT
 ",
 ];
-
-pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
-    db.migrate("workers", MIGRATIONS)
-}
 
 /// What `/status` says about a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -56,6 +52,12 @@ pub(crate) struct WorkerInfo {
     pub memory_for_jobs: u64,
     #[serde(flatten)]
     pub tally: JobTally,
+}
+
+impl WorkerInfo {
+    fn for_queue(&self, id: String, memory: u64) -> queue::Worker {
+        queue::Worker { name: id, memory, tags: needs::tags_of(self), machine: String::new() }
+    }
 }
 
 /// How a worker's jobs have ended since it connected.
@@ -82,7 +84,7 @@ pub(crate) fn refresh(
     info: &WorkerInfo,
     busy: u8,
     memory: u64,
-) -> std::result::Result<(), DbError> {
+) -> Result<(), DbError> {
     let insert_or_update =
         "INSERT INTO worker (id, seen, info, busy, memory) VALUES ($1, now_ms(), $2, $3, $4)
         ON CONFLICT (id) DO UPDATE SET seen = now_ms(), info = $2, busy = $3, memory = $4";
@@ -103,11 +105,7 @@ pub(crate) struct OtherWorker {
 }
 
 /// The healthy workers other than `id` whose machines are at most `busy_max` percent busy.
-pub(crate) fn less_busy(
-    sql: &mut dyn Sql,
-    id: &str,
-    busy_max: i64,
-) -> std::result::Result<Vec<OtherWorker>, DbError> {
+pub(crate) fn less_busy(sql: &mut dyn Sql, id: &str, busy_max: i64) -> Result<Vec<OtherWorker>, DbError> {
     let select = "SELECT worker.id, worker.info, worker.busy, worker.memory, count(job.id), COALESCE(now_ms() - max(job.begun), 0)
         FROM worker LEFT JOIN job ON job.worker = worker.id AND job.state = 0 AND job.worker IS NOT NULL
         WHERE worker.id <> $1 AND worker.busy <= $2 AND worker.seen > now_ms() - $3 GROUP BY worker.id";
@@ -117,9 +115,9 @@ pub(crate) fn less_busy(
         if info.tally.is_sick() {
             continue;
         }
-        let (name, memory, tags) = (row.text(0)?, row.int(3)? as u64, needs::tags_of(&info));
+
         others.push(OtherWorker {
-            worker: queue::Worker { name, memory, tags, machine: String::new() },
+            worker: info.for_queue(row.text(0)?, row.int(3)? as u64),
             busy: row.int(2)?,
             has_room: row.int(4)? < info.jobs_max as i64,
             last_job_ms: row.int(5)?,
@@ -129,32 +127,27 @@ pub(crate) fn less_busy(
 }
 
 /// Removes the row of this worker, and those that crashed services have left.
-pub(crate) fn remove(sql: &mut dyn Sql, id: &str) -> std::result::Result<(), DbError> {
+pub(crate) fn remove(sql: &mut dyn Sql, id: &str) -> Result<(), DbError> {
     let delete = "DELETE FROM worker WHERE id = $1 OR seen < now_ms() - $2";
     sql.execute(delete, &[id.into(), ABANDONED_AFTER_MS.into()]).map(drop)
 }
 
 /// The workers that are connected to any of the services on this database.
-pub(crate) fn list(sql: &mut dyn Sql) -> std::result::Result<Vec<WorkerInfo>, DbError> {
+pub(crate) fn list(sql: &mut dyn Sql) -> Result<Vec<WorkerInfo>, DbError> {
     let rows =
         sql.query("SELECT info FROM worker WHERE seen > now_ms() - $1 ORDER BY id", &[SILENT_MS_MAX.into()])?;
     Ok(rows.iter().filter_map(|row| serde_json::from_str(&row.text(0).ok()?).ok()).collect())
 }
 
 /// The connected workers as the queue would see them if they were idle.
-pub(crate) fn list_for_queue(sql: &mut dyn Sql) -> std::result::Result<Vec<queue::Worker>, DbError> {
+pub(crate) fn list_for_queue(sql: &mut dyn Sql) -> Result<Vec<queue::Worker>, DbError> {
     let rows =
         sql.query("SELECT id, info FROM worker WHERE seen > now_ms() - $1", &[SILENT_MS_MAX.into()])?;
 
     let mut workers = Vec::new();
     for row in rows {
         let Ok(info) = serde_json::from_str::<WorkerInfo>(&row.text(1)?) else { continue };
-        workers.push(queue::Worker {
-            name: row.text(0)?,
-            memory: info.memory_for_jobs,
-            tags: needs::tags_of(&info),
-            machine: String::new(),
-        });
+        workers.push(info.for_queue(row.text(0)?, info.memory_for_jobs));
     }
     Ok(workers)
 }

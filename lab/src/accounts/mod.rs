@@ -6,7 +6,7 @@ mod tokens;
 use argon2::Argon2;
 use argon2::password_hash::rand_core::OsRng;
 use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
-use jobs::{Db, DbError, Value};
+use jobs::Value;
 use messages::{Code, Secret};
 
 use crate::error::{self, Error, Result, internal};
@@ -26,7 +26,7 @@ const PASSWORD_MAX: usize = 1_024;
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
 /// `account.wrong` counts the wrong passwords in a row, and `wrong_at` is when a password was last checked.
-const MIGRATIONS: &[&str] = &["
+pub(crate) const MIGRATIONS: &[&str] = &["
     CREATE TABLE account (
         name TEXT PRIMARY KEY, password TEXT NOT NULL, created BIGINT NOT NULL,
         wrong BIGINT NOT NULL, wrong_at BIGINT NOT NULL
@@ -40,10 +40,6 @@ const MIGRATIONS: &[&str] = &["
 /// Takes the values of [`account_values`].
 const INSERT_ACCOUNT: &str =
     "INSERT INTO account (name, password, created, wrong, wrong_at) VALUES ($1, $2, now_ms(), 0, 0)";
-
-pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
-    db.migrate("accounts", MIGRATIONS)
-}
 
 struct StoredAccount {
     password_hash: String,

@@ -80,17 +80,13 @@ impl Lab {
 }
 
 /// Revokes the tokens of an account's logins. Workers' tokens stay, also if a user has the name under which they are stored.
-pub(super) fn end_logins(sql: &mut dyn Sql, account: &str) -> std::result::Result<(), DbError> {
+pub(super) fn end_logins(sql: &mut dyn Sql, account: &str) -> Result<(), DbError> {
     let delete = "DELETE FROM token WHERE account = $1 AND purpose = $2";
     sql.execute(delete, &[account.into(), Purpose::Pictures.name().into()]).map(drop)
 }
 
 /// Makes a token valid for `validity_ms` from now, also if it has expired. One that was revoked stays revoked.
-pub(crate) fn renew_token(
-    sql: &mut dyn Sql,
-    token: &Secret,
-    validity_ms: i64,
-) -> std::result::Result<(), DbError> {
+pub(crate) fn renew_token(sql: &mut dyn Sql, token: &Secret, validity_ms: i64) -> Result<(), DbError> {
     let update = "UPDATE token SET ends = now_ms() + $2 WHERE hash = $1";
     sql.execute(update, &[hash_of(&token.0), validity_ms.into()]).map(drop)
 }

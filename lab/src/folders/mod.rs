@@ -16,8 +16,8 @@ use jobs::{Row, Value};
 use messages::Code;
 use tokio::sync::Mutex;
 
+pub(crate) use self::names::MIGRATIONS;
 use self::names::Stamp;
-pub(crate) use self::names::prepare;
 use crate::error::{self, Error, Result};
 use crate::kinds::ending_for;
 use crate::state::{Lab, blocking};

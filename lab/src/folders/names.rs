@@ -8,7 +8,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use jobs::{Db, DbError, Sql, Value};
+use jobs::{DbError, Sql, Value};
 use platform::deleting::{Permit, Reason};
 
 /// Longest name without its number and its ending, in bytes. File systems take 255 in all.
@@ -18,7 +18,7 @@ const STEM_BYTES_MAX: usize = 200;
 ///
 /// `id` is that of a workload, whose `parent` is empty, or of a result, whose `parent` is its workload. `wanted` is the name without
 /// its `number`. It and `folded` are in small letters, as some file systems take capitals for the same. `size` and `created` are a result's [`Stamp`].
-const MIGRATIONS: &[&str] = &["
+pub(crate) const MIGRATIONS: &[&str] = &["
     CREATE TABLE place (
         id TEXT PRIMARY KEY, parent TEXT NOT NULL, name TEXT NOT NULL, folded TEXT NOT NULL, wanted TEXT NOT NULL, number BIGINT NOT NULL,
         size BIGINT NOT NULL, created BIGINT NOT NULL
@@ -26,10 +26,6 @@ const MIGRATIONS: &[&str] = &["
     CREATE UNIQUE INDEX place_folded ON place (parent, folded);
     CREATE INDEX place_wanted ON place (parent, wanted, number)
 "];
-
-pub(crate) fn prepare(db: &dyn Db) -> Result<(), DbError> {
-    db.migrate("folders", MIGRATIONS)
-}
 
 /// By this the service knows the file that it has written for a result: it has the result's size, and was given its time.
 #[derive(Clone, Copy)]

@@ -97,9 +97,13 @@ pub(crate) fn token_in_cookie(headers: &HeaderMap) -> Option<&str> {
 
 /// The token in the Authorization header.
 pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
-    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
-    let (scheme, token) = value.trim().split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+    credentials(headers, "bearer")
+}
+
+/// What follows this scheme in the Authorization header.
+pub(super) fn credentials<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<&'a str> {
+    let (sent_scheme, rest) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.trim().split_once(' ')?;
+    sent_scheme.eq_ignore_ascii_case(scheme).then(|| rest.trim())
 }
 
 /// Whether requests from this machine may do some things without a token: the option `--trust-local`.

@@ -1,23 +1,14 @@
 //! The picture that a workload puts behind the people in its uploads. It comes as a file in the form that creates the workload:
 //! `-F filter=background:beach.jpg -F background=@beach.jpg`. The stored recipe names it by its hash, by which workers fetch it.
 
-use axum::http::header::HeaderMap;
 use filters::vocabulary::{self, Lengths};
 use filters::{Draft, Recipe, RecipeError};
 use messages::Code;
 
-use super::upload::{Form, FormContent, media_type, read_picture_header};
+use super::upload::{Form, read_picture_header};
 use crate::error::{self, Result};
 use crate::records::Background;
 use crate::state::Lab;
-
-/// What a request for a new workload may contain. Only a multipart form has a file: any other body is its fields.
-pub(crate) fn form_content(headers: &HeaderMap) -> FormContent {
-    match media_type(headers) == "multipart/form-data" {
-        true => FormContent::FieldsAndFile,
-        false => FormContent::FieldsOnly,
-    }
-}
 
 /// If the form's recipe has a picture as its background, stores the form's file, and returns it with the recipe
 /// that names it. `None` for all other recipes.

@@ -4,13 +4,12 @@
 
 use std::ops::Bound::{Included, Unbounded};
 use std::ops::Range;
-use std::pin::Pin;
-use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use axum::http::header::{self, HeaderMap};
 use axum::response::{IntoResponse as _, Response};
+use futures_util::stream;
 use headers::HeaderMapExt as _;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::sync::mpsc;
@@ -120,18 +119,8 @@ pub(crate) fn percent_encode(text: &str) -> String {
 
 /// A body that is sent piece by piece, as the pieces come through the channel. An error breaks the answer off, so that the client
 /// does not take the part that it has for the whole file.
-pub(crate) fn body_from_pieces(pieces: mpsc::Receiver<std::io::Result<Bytes>>) -> Body {
-    Body::from_stream(ReceiverStream(pieces))
-}
-
-struct ReceiverStream(mpsc::Receiver<std::io::Result<Bytes>>);
-
-impl futures_core::Stream for ReceiverStream {
-    type Item = std::io::Result<Bytes>;
-
-    fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.get_mut().0.poll_recv(context)
-    }
+pub(crate) fn body_from_pieces(mut pieces: mpsc::Receiver<std::io::Result<Bytes>>) -> Body {
+    Body::from_stream(stream::poll_fn(move |context| pieces.poll_recv(context)))
 }
 
 #[cfg(test)]

@@ -6,14 +6,13 @@
 //! long.
 
 use std::convert::Infallible;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use axum::extract::{Path, State};
 use axum::response::sse::{Event, Sse};
 use axum::response::{IntoResponse as _, Response};
+use futures_util::{StreamExt, stream};
 use lab_client::{File, FileNews, FileStatus, WaitReason};
 use tokio::sync::{broadcast, mpsc};
 
@@ -33,10 +32,9 @@ pub(crate) async fn events(
     Account(account): Account,
     Path(id): Path<String>,
 ) -> Result<Response> {
-    let (checked_account, checked_id) = (account.clone(), id.clone());
     // For a wrong id, answer with an error instead of a stream.
-    lab.run(move |sql| records::find_file(sql, &checked_account, &checked_id)).await?;
-    let (events, received_events) = mpsc::channel(4);
+    lab.file(&account, &id).await?;
+    let (events, mut received_events) = mpsc::channel(4);
     tokio::spawn(async move {
         let client = events.clone();
         tokio::select! {
@@ -47,8 +45,9 @@ pub(crate) async fn events(
             () = client.closed() => {}
         }
     });
+    let stream = stream::poll_fn(move |context| received_events.poll_recv(context)).map(Ok::<_, Infallible>);
     // Without this header nginx holds events back until its buffer is full.
-    Ok(([("x-accel-buffering", "no")], Sse::new(ReceiverStream(received_events))).into_response())
+    Ok(([("x-accel-buffering", "no")], Sse::new(stream)).into_response())
 }
 
 async fn send_progress(lab: &Lab, account: &str, id: &str, events: &mpsc::Sender<Event>) -> Result<()> {
@@ -59,8 +58,7 @@ async fn send_progress(lab: &Lab, account: &str, id: &str, events: &mpsc::Sender
     let mut reason = WaitReason::default();
     let mut reason_read_at = Instant::now();
     loop {
-        let (owner, picture_id) = (account.to_owned(), id.to_owned());
-        let file = lab.run(move |sql| records::find_file(sql, &owner, &picture_id)).await?;
+        let file = lab.file(account, id).await?;
 
         if !matches!(file.status, FileStatus::Queued | FileStatus::Running) {
             reason = WaitReason::default();
@@ -96,8 +94,7 @@ async fn send_progress(lab: &Lab, account: &str, id: &str, events: &mpsc::Sender
 pub(crate) async fn wait_for_end(lab: &Lab, account: &str, id: &str) -> Result<File> {
     let mut bells = lab.listen_to_bells();
     loop {
-        let (account, id) = (account.to_owned(), id.to_owned());
-        let file = lab.run(move |sql| records::find_file(sql, &account, &id)).await?;
+        let file = lab.file(account, id).await?;
         if !matches!(file.status, FileStatus::Queued | FileStatus::Running) {
             return Ok(file);
         }
@@ -112,16 +109,5 @@ async fn wait_for_bell(bells: &mut broadcast::Receiver<Arc<str>>, picture: &str)
         if topic.is_empty() || &*topic == picture {
             return;
         }
-    }
-}
-
-/// Hands the events from the channel to axum.
-struct ReceiverStream(mpsc::Receiver<Event>);
-
-impl futures_core::Stream for ReceiverStream {
-    type Item = std::result::Result<Event, Infallible>;
-
-    fn poll_next(self: Pin<&mut Self>, at: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.get_mut().0.poll_recv(at).map(|event| event.map(Ok))
     }
 }

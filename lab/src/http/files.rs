@@ -10,7 +10,7 @@ use lab_client::File;
 use messages::Code;
 use serde::Deserialize;
 
-use super::images::{UploadOptions, id_for_request, missing_file, picture_answer};
+use super::images::{UploadOptions, id_for_request, picture_answer};
 use super::upload::{Form, FormContent};
 use super::workloads::CancelQuery;
 use super::{Account, download};
@@ -21,6 +21,14 @@ use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, id_of_key};
 /// Most pictures that [`list_named`] lists.
 const NAMED_MAX: i64 = 100;
 
+impl Lab {
+    /// Describes one of the account's pictures.
+    pub(super) async fn file(&self, account: &str, id: &str) -> Result<File> {
+        let (account, id) = (account.to_owned(), id.to_owned());
+        self.run(move |sql| records::find_file(sql, &account, &id)).await
+    }
+}
+
 /// `POST /equalize`: queues the work and answers at once. The field `parts` may say into how many bands of rows the picture
 /// is cut, for different workers.
 pub(crate) async fn equalize(
@@ -30,14 +38,9 @@ pub(crate) async fn equalize(
 ) -> Result<Response> {
     let id = id_for_request(&account, request.headers());
     let mut form = Form::read(&lab, request, FormContent::FieldsAndFile).await?;
-    let bands = match form.get("parts").map(str::parse) {
-        None => None,
-        Some(Ok(bands)) => Some(bands),
-        Some(Err(_)) => {
-            return Err(error::new(Code::Usage, "parts must be a number", "use 1 to 64, or leave it out"));
-        }
-    };
-    let file = form.file.take().ok_or_else(missing_file)?;
+    let no_number = |_| error::new(Code::Usage, "parts must be a number", "use 1 to 64, or leave it out");
+    let bands = form.get("parts").map(str::parse).transpose().map_err(no_number)?;
+    let file = form.take_file()?;
     // Every picture must be in a workload: a group of pictures with one recipe. All that an account equalises share one, whose
     // id follows from the account's name.
     let workload = id_of_key(&account, "equalize");
@@ -57,7 +60,7 @@ pub(crate) async fn equalize(
     let options =
         UploadOptions { id: id.clone(), account: account.clone(), workload, bands, is_awaited: true };
     lab.store_picture(options, file).await?;
-    let file = lab.run(move |sql| records::find_file(sql, &account, &id)).await?;
+    let file = lab.file(&account, &id).await?;
     Ok((StatusCode::ACCEPTED, Json(file)).into_response())
 }
 
@@ -81,7 +84,7 @@ pub(crate) async fn show(
     Account(account): Account,
     Path(id): Path<String>,
 ) -> Result<Json<File>> {
-    lab.run(move |sql| records::find_file(sql, &account, &id)).await.map(Json)
+    lab.file(&account, &id).await.map(Json)
 }
 
 /// `DELETE /files/ID`: cancels the work on one picture. The other pictures of its workload go on.
@@ -138,8 +141,7 @@ pub(crate) async fn content(
     Path(id): Path<String>,
     headers: HeaderMap,
 ) -> Result<Response> {
-    let owner = account.clone();
-    let file = lab.run(move |sql| records::find_file(sql, &owner, &id)).await?;
+    let file = lab.file(&account, &id).await?;
     let result = file.result_id.ok_or_else(|| {
         let why = file.error.unwrap_or_else(|| "it is not done yet".into());
         error::new(

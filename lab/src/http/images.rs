@@ -10,9 +10,9 @@ use axum::response::Response;
 use lab_client::Image;
 use messages::Code;
 
-use super::upload::{Form, FormContent, UploadedFile, read_picture_header};
+use super::upload::{Form, FormContent, UploadedFile, header_text, read_picture_header};
 use super::{Account, download};
-use crate::error::{self, Error, Result};
+use crate::error::{self, Result};
 use crate::kinds::frames::MP4;
 use crate::records::{self, Upload};
 use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, id_of_key, new_id};
@@ -42,7 +42,7 @@ pub(crate) async fn upload(
     })?;
     let workload = workload.to_owned();
     let image_type = ImageType::read(&form)?;
-    let file = form.file.take().ok_or_else(missing_file)?;
+    let file = form.take_file()?;
     let options =
         UploadOptions { id: id.clone(), account, workload: workload.clone(), bands: None, is_awaited: false };
 
@@ -174,10 +174,5 @@ pub(crate) async fn picture_answer(
 /// The id for whatever a request creates. A request that is repeated with the same Idempotency-Key header gets the same id,
 /// and so creates nothing new.
 pub(crate) fn id_for_request(account: &str, headers: &HeaderMap) -> String {
-    let key = headers.get("idempotency-key").and_then(|key| key.to_str().ok());
-    key.map_or_else(new_id, |key| id_of_key(account, key))
-}
-
-pub(crate) fn missing_file() -> Error {
-    error::new(Code::Usage, "the file is missing", "send it as the field data: curl -F data=@photo.jpg")
+    header_text(headers, "idempotency-key").map_or_else(new_id, |key| id_of_key(account, key))
 }

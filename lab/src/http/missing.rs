@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use messages::Code;
 
 use super::Account;
-use super::images::{UploadOptions, missing_file, stored_name};
+use super::images::{UploadOptions, stored_name};
 use super::upload::{FILES_FIELD, Form, FormContent, UploadedFile};
 use crate::error::{self, Error, Result};
 use crate::records::{self, MissingFile};
@@ -63,7 +63,7 @@ pub(crate) async fn upload(
 
 async fn store(lab: &Lab, options: UploadOptions, name: String, number: i64, request: Request) -> Result<()> {
     let mut form = Form::read(lab, request, FormContent::FieldsAndFile).await?;
-    let bytes = form.file.take().ok_or_else(missing_file)?.bytes;
+    let bytes = form.take_file()?.bytes;
     let upload = lab.store_upload(options, UploadedFile { name, bytes }).await?;
 
     lab.run(move |sql| records::record_arrival(sql, &upload, number)).await?;

@@ -12,7 +12,7 @@ use messages::Code;
 
 use super::Account;
 use super::events::wait_for_end;
-use super::images::{UploadOptions, missing_file, picture_answer};
+use super::images::{UploadOptions, picture_answer};
 use super::upload::{Form, FormContent, UploadedFile};
 use super::workloads::read_recipe;
 use crate::error::{self, Result, internal};
@@ -30,7 +30,7 @@ pub(crate) async fn preview(
     let headers = request.headers().clone();
     let mut form = Form::read(&lab, request, FormContent::FieldsAndFile).await?;
     let recipe = read_recipe(&lab, form.get("filter")).await?;
-    let file = form.file.take().ok_or_else(missing_file)?;
+    let file = form.take_file()?;
     // In a task of its own: if the user closes the connection, this function ends, and the picture must be removed all the same.
     let preview = tokio::spawn(make_preview(lab, account, recipe, file, headers));
     preview.await.map_err(|error| internal(format!("a task failed: {error}")))?

@@ -54,6 +54,11 @@ impl Form {
         self.fields.get(name).map(|text| text.trim()).filter(|text| !text.is_empty())
     }
 
+    pub(crate) fn take_file(&mut self) -> Result<UploadedFile> {
+        let hint = "send it as the field data: curl -F data=@photo.jpg";
+        self.file.take().ok_or_else(|| error::new(Code::Usage, "the file is missing", hint))
+    }
+
     /// Reads a request. The fields are in its query or its body. The body may be a multipart form, a URL-encoded form, JSON
     /// or empty. If the request may contain a file, a body whose Content-Type is not that of a form is that file, even if
     /// it is JSON.
@@ -143,19 +148,27 @@ impl Form {
 
 /// Waits until there is memory for a request's body: for its Content-Length, or else for `body_max` bytes. Refuses a longer body.
 async fn reserve_memory(lab: &Lab, headers: &HeaderMap, body_max: u64) -> Result<OwnedSemaphorePermit> {
-    let length =
-        headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
-    if length.is_some_and(|length| length > body_max) {
-        return Err(too_large(body_max));
-    }
+    let length = announced_length(headers, body_max)?;
     // Rounded up, as `upload_memory` has a permit for each MiB.
     let memory_mib = (length.unwrap_or(body_max) >> 20) as u32 + 1;
     let memory = lab.upload_memory.clone().acquire_many_owned(memory_mib).await;
     memory.map_err(|_| internal("the service is shutting down"))
 }
 
+/// A request's Content-Length. Fails if it is more than `bytes_max`.
+pub(super) fn announced_length(headers: &HeaderMap, bytes_max: u64) -> Result<Option<u64>> {
+    match header_text(headers, header::CONTENT_LENGTH).and_then(|text| text.parse().ok()) {
+        Some(length) if length > bytes_max => Err(too_large(bytes_max)),
+        length => Ok(length),
+    }
+}
+
+pub(super) fn header_text(headers: &HeaderMap, name: impl header::AsHeaderName) -> Option<&str> {
+    headers.get(name)?.to_str().ok()
+}
+
 pub(crate) fn media_type(headers: &HeaderMap) -> String {
-    let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let value = header_text(headers, header::CONTENT_TYPE).unwrap_or_default();
     value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
@@ -191,10 +204,8 @@ pub(crate) async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, Pict
             "mov" => MP4,
             _ => codec::UndecodedMedia::sniff(&bytes).map_or(MP4, codec::UndecodedMedia::mime),
         };
-        return Ok((
-            bytes,
-            PictureHeader { media, width: 0, height: 0, decoded_bytes: 0, has_more_frames: true },
-        ));
+        let header = PictureHeader { media, width: 0, height: 0, decoded_bytes: 0, has_more_frames: true };
+        return Ok((bytes, header));
     }
     blocking(move || {
         let probe = codec::probe(&bytes, &codec::Limits::default());
@@ -206,17 +217,8 @@ pub(crate) async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, Pict
             }),
             _ => error::explained(&error),
         })?;
-        let codec::Probe { media, width, height, decoded_bytes, frames_ignored, .. } = probe;
-        Ok((
-            bytes,
-            PictureHeader {
-                media: media.mime(),
-                width,
-                height,
-                decoded_bytes,
-                has_more_frames: frames_ignored,
-            },
-        ))
+        let codec::Probe { media, width, height, decoded_bytes, frames_ignored: has_more_frames, .. } = probe;
+        Ok((bytes, PictureHeader { media: media.mime(), width, height, decoded_bytes, has_more_frames }))
     })
     .await?
 }

@@ -11,7 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use messages::{Code, Secret};
 use serde_json::{Value, json};
 
-use super::auth::{COOKIE, is_from_web_page, token_in_cookie, token_of};
+use super::auth::{COOKIE, credentials, is_from_web_page, token_in_cookie, token_of};
 use super::{Account, is_trusted};
 use crate::error::{self, Result, internal};
 use crate::state::Lab;
@@ -64,12 +64,7 @@ async fn check_login(lab: Lab, request: Request) -> Result<Response> {
 
 /// The name and the password in the Authorization header.
 fn basic_login(headers: &HeaderMap) -> Option<(String, Secret)> {
-    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
-    let (scheme, encoded) = value.trim().split_once(' ')?;
-    if !scheme.eq_ignore_ascii_case("basic") {
-        return None;
-    }
-    let decoded = String::from_utf8(STANDARD.decode(encoded.trim()).ok()?).ok()?;
+    let decoded = String::from_utf8(STANDARD.decode(credentials(headers, "basic")?).ok()?).ok()?;
     let (user, password) = decoded.split_once(':')?;
     Some((user.to_owned(), Secret(password.to_owned())))
 }

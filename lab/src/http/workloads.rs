@@ -11,7 +11,7 @@ use messages::Code;
 use serde::Deserialize;
 
 use super::images::id_for_request;
-use super::upload::Form;
+use super::upload::{Form, FormContent, media_type};
 use super::{Account, background, missing};
 use crate::error::{self, Result};
 use crate::records::{self, FileQuery, Ids, NewWorkload, WorkloadState};
@@ -30,7 +30,9 @@ pub(crate) async fn create(
     request: Request,
 ) -> Result<Json<WorkloadState>> {
     let id = id_for_request(&account, request.headers());
-    let content = background::form_content(request.headers());
+    // Only a multipart form has a file, which is the background. Any other body is its fields.
+    let is_multipart = media_type(request.headers()) == "multipart/form-data";
+    let content = if is_multipart { FormContent::FieldsAndFile } else { FormContent::FieldsOnly };
     let mut form = Form::read(&lab, request, content).await?;
     let given = form.get("filter").unwrap_or_default().to_owned();
     let tags = needs::parse_tags(form.get("tags").unwrap_or_default())?;

@@ -8,9 +8,7 @@ use serde_json::Value;
 use versions::finishing::{LastTouches, SourceFacts};
 
 use super::filter::{join_notes, result_file, still_note};
-use super::{
-    JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, result_media, to_json,
-};
+use super::{JobContext, Kind, NextStage, PictureResult, PictureTask, from_json, result_media};
 use crate::error::{self, Result, explained};
 use crate::state::blocking;
 
@@ -37,8 +35,7 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
     }
     let input =
         JobInput { hash: task.hash.clone(), recipe: task.recipe.clone(), finishes: !task.is_for_album };
-    let job = task.new_job(KIND.name, JobPosition { stage, index: 0 }, task.memory, &input);
-    Ok(NextStage::Jobs(vec![job]))
+    Ok(NextStage::Jobs(vec![task.new_job(KIND.name, stage, 0, task.memory, &input)]))
 }
 
 /// The program gets only pixels, never the user's file. What it writes is decoded as carefully as an upload.
@@ -78,6 +75,5 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
         let size = (raster.width, raster.height);
         encoded.map(|encoded| result_file(touches.give_to(encoded.bytes), media, size, note))
     });
-    let (bytes, result) = encode.await??;
-    Ok(to_json(PictureResult { hash: context.store(&bytes).await?, ..result }))
+    context.store_result(encode.await??).await
 }

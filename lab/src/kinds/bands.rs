@@ -12,7 +12,8 @@ use filters::{Channels, Raster, Samples};
 use serde::{Deserialize, Serialize};
 use versions::finishing::{LastTouches, Origin, Resolution, SourceFacts};
 
-use super::{JobContext, PictureResult, from_json, result_media, to_json};
+use super::filter::{ResultFile, damage_note, result_file};
+use super::{JobContext, from_json, result_media, to_json};
 use crate::error::{Result, explained, internal};
 use crate::state::blocking;
 
@@ -103,8 +104,8 @@ pub(super) async fn cut_picture(hash: &str, bands_max: u32, context: &JobContext
     Ok(bands)
 }
 
-/// Puts the bands together from top to bottom, encodes the picture with the original's metadata, and stores its file.
-pub(super) async fn join_bands(bands: Vec<Band>, context: &JobContext) -> Result<PictureResult> {
+/// Puts the bands together from top to bottom, and encodes the picture with the original's metadata.
+pub(super) async fn join_bands(bands: Vec<Band>, context: &JobContext) -> Result<ResultFile> {
     let first = bands.first().ok_or_else(|| internal("no bands"))?.clone();
     let mut samples = if first.has_16_bits { Samples::U16(Vec::new()) } else { Samples::U8(Vec::new()) };
     for band in &bands {
@@ -126,15 +127,7 @@ pub(super) async fn join_bands(bands: Vec<Band>, context: &JobContext) -> Result
     let encoded = blocking(move || codec::encode_file(media, &raster, &metadata)).await?;
     let encoded = encoded.map_err(|error| explained(&error))?;
     let bytes = source.last_touches().give_to(encoded.bytes);
-    Ok(PictureResult {
-        hash: context.store(&bytes).await?,
-        size: bytes.len() as i64,
-        media: media.mime().into(),
-        width,
-        height,
-        note: source.damaged.map(|why| format!("the source is damaged: {why}")),
-        version: None,
-    })
+    Ok(result_file(bytes, media, (width, height), source.damaged.as_deref().map(damage_note)))
 }
 
 pub(super) async fn load_band(band: &Band, context: &JobContext) -> Result<Raster> {

@@ -5,10 +5,11 @@
 //! [`SoundBuffer`], and as soon as that holds a complete block, the block is uploaded. Neighbouring blocks overlap;
 //! [`input_range`] says which *frames* (the left and right sample of one moment) each has.
 
-use std::collections::VecDeque;
 use std::fs::File;
 use std::ops::Range;
 
+use futures_util::StreamExt;
+use futures_util::stream::FuturesOrdered;
 use sound::{block_count, input_range};
 use tokio::io::{AsyncSeekExt as _, AsyncWriteExt as _};
 use tokio::task::JoinHandle;
@@ -25,7 +26,7 @@ const UPLOADS_MAX: usize = 4;
 /// Reads a song's file, which is stored in pieces with these hashes, and stores its blocks.
 pub(super) async fn cut_song(pieces: &[String], context: &JobContext) -> Result<CutSong> {
     let (mut song, first_sound) = open_song(download_file(pieces, context).await?, context).await?;
-    let mut uploads = BlockUploads { context, running: VecDeque::new(), hashes: Vec::new(), block_count: 0 };
+    let mut uploads = BlockUploads { context, running: FuturesOrdered::new(), hashes: Vec::new() };
     let mut buffer = SoundBuffer { bytes: first_sound, first_frame: 0 };
     let frames = loop {
         let has_more = song.read(&mut buffer.bytes).await?;
@@ -40,12 +41,9 @@ pub(super) async fn cut_song(pieces: &[String], context: &JobContext) -> Result<
     };
     let note = (song.lost_pieces > 0)
         .then(|| format!("{} damaged pieces of the song were left out", song.lost_pieces));
-    Ok(CutSong {
-        frames,
-        blocks: uploads.finish_all().await?,
-        models_tag: context.studio.models_tag().map(str::to_owned),
-        note,
-    })
+    uploads.wait_until_left(0).await?;
+    let models_tag = context.studio.models_tag().map(str::to_owned);
+    Ok(CutSong { frames, blocks: uploads.hashes, models_tag, note })
 }
 
 /// Starts to read a song, with the help of ffmpeg if that is needed. Returns the reader, and the first sound that it has read.
@@ -89,14 +87,14 @@ async fn upload_complete_blocks(
     uploads: &mut BlockUploads<'_>,
 ) -> Result<()> {
     let frames_read = buffer.end_frame();
-    while uploads.block_count < block_count(song_length) {
-        let block_frames = input_range(uploads.block_count, song_length);
+    while uploads.block_count() < block_count(song_length) {
+        let block_frames = input_range(uploads.block_count(), song_length);
         if block_frames.end > frames_read {
             break;
         }
         uploads.add(buffer.copy(block_frames)).await?;
         // The next block needs the end of this one too, so that stays in the buffer.
-        let next_start = input_range(uploads.block_count, song_length).start.min(frames_read);
+        let next_start = input_range(uploads.block_count(), song_length).start.min(frames_read);
         buffer.drop_before(next_start);
     }
     Ok(())
@@ -132,33 +130,31 @@ impl SoundBuffer {
 /// Stores blocks while the next ones are read. The hashes come out in the order of the blocks.
 struct BlockUploads<'a> {
     context: &'a JobContext,
-    running: VecDeque<JoinHandle<Result<String>>>,
+    running: FuturesOrdered<JoinHandle<Result<String>>>,
     /// The hashes of the blocks whose uploads have ended.
     hashes: Vec<String>,
-    /// How many blocks were added.
-    block_count: u64,
 }
 
 impl BlockUploads<'_> {
+    /// How many blocks were added.
+    fn block_count(&self) -> u64 {
+        (self.hashes.len() + self.running.len()) as u64
+    }
+
     async fn add(&mut self, sound: Vec<u8>) -> Result<()> {
         let context = self.context.clone();
         // The service keeps these bytes until the work on the song has ended.
         self.running.push_back(tokio::spawn(async move { context.store_temporary(&sound).await }));
-        self.block_count += 1;
-        if self.running.len() > UPLOADS_MAX { self.finish_first().await } else { Ok(()) }
+        self.wait_until_left(UPLOADS_MAX).await
     }
 
-    async fn finish_first(&mut self) -> Result<()> {
-        if let Some(first) = self.running.pop_front() {
-            self.hashes.push(first.await.map_err(|error| internal(error.to_string()))??);
+    /// Waits for the first uploads, until no more than `count` are left.
+    async fn wait_until_left(&mut self, count: usize) -> Result<()> {
+        while self.running.len() > count
+            && let Some(first) = self.running.next().await
+        {
+            self.hashes.push(first.map_err(|error| internal(error.to_string()))??);
         }
         Ok(())
-    }
-
-    async fn finish_all(mut self) -> Result<Vec<String>> {
-        while !self.running.is_empty() {
-            self.finish_first().await?;
-        }
-        Ok(self.hashes)
     }
 }

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::bands::{Band, cut_picture, join_bands, load_band, store_changed_band};
-use super::{JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, to_json};
+use super::{JobContext, Kind, NextStage, PictureResult, PictureTask, from_json, to_json};
 use crate::error::{Result, explained, internal};
 use crate::state::blocking;
 
@@ -54,15 +54,11 @@ enum JobInput {
 /// result.
 fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<Box<PictureResult>>> {
     let band_count = task.bands.max(1) as u64;
-    let one_job = |input: JobInput| {
-        let only_job = JobPosition { stage, index: 0 };
-        Ok(NextStage::Jobs(vec![task.new_job(KIND.name, only_job, task.memory, &input)]))
-    };
+    let one_job =
+        |input: JobInput| Ok(NextStage::Jobs(vec![task.new_job(KIND.name, stage, 0, task.memory, &input)]));
     let job_for_each_band = |inputs: Vec<JobInput>| {
-        let jobs = inputs.iter().enumerate().map(|(index, input)| {
-            task.new_job(KIND.name, JobPosition { stage, index }, task.memory / band_count, input)
-        });
-        Ok(NextStage::Jobs(jobs.collect()))
+        let job = |(index, input)| task.new_job(KIND.name, stage, index, task.memory / band_count, input);
+        Ok(NextStage::Jobs(inputs.iter().enumerate().map(job).collect()))
     };
     match (stage, outputs) {
         (0, _) => one_job(JobInput::Cut { hash: task.hash.clone(), bands: band_count as u32 }),
@@ -112,6 +108,6 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
             let equalized = equalized.map_err(|error| explained(&error))?;
             store_changed_band(band, equalized.samples, &context).await.map(to_json)
         }
-        JobInput::Join(bands) => join_bands(bands, &context).await.map(to_json),
+        JobInput::Join(bands) => context.store_result(join_bands(bands, &context).await?).await,
     }
 }

@@ -23,8 +23,7 @@ use versions::finishing::{LastTouches, SourceFacts};
 use versions::person_search::finds_nobody;
 
 use super::{
-    JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, frames, from_json, result_media,
-    to_json,
+    JobContext, Kind, NextStage, PictureResult, PictureTask, frames, from_json, result_media, to_json,
 };
 use crate::error::{Result, explained, internal};
 use crate::state::blocking;
@@ -62,8 +61,8 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
                 is_for_album: task.is_for_album,
                 cuts_clip: false,
             };
-            let only_job = JobPosition { stage, index: 0 };
-            Ok(NextStage::Jobs(vec![task.new_job(KIND.name, only_job, task.memory, &input)]))
+
+            Ok(NextStage::Jobs(vec![task.new_job(KIND.name, stage, 0, task.memory, &input)]))
         }
         [result] => from_json(result).map(NextStage::Done),
         _ => Err(internal("a filter has one job")),
@@ -82,7 +81,7 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
         false => make_file(source, facts, recipe),
     };
 
-    let (bytes, result) = if has_more_frames && versions::clip::may_be_clip(&file) {
+    let result = if has_more_frames && versions::clip::may_be_clip(&file) {
         drop(picture);
         let stop = CancellationToken::new();
         let _stop_on_drop = stop.clone().drop_guard();
@@ -103,8 +102,7 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
         drop(file);
         blocking(move || make_result(&picture.decoded, &recipe)).await??
     };
-    let hash = context.store(&bytes).await?;
-    Ok(to_json(PictureResult { hash, ..result }))
+    context.store_result(result).await
 }
 
 /// A file, and its description, whose `hash` is still empty.
@@ -118,6 +116,13 @@ pub(super) fn result_file(
 ) -> ResultFile {
     let (size, media) = (bytes.len() as i64, media.mime().into());
     (bytes, PictureResult { hash: String::new(), size, media, width, height, note, version: None })
+}
+
+impl JobContext {
+    /// Stores the file of a result, and returns its description as the output of a task's last job.
+    pub(super) async fn store_result(&self, (bytes, result): ResultFile) -> Result<Value> {
+        Ok(to_json(PictureResult { hash: self.store(&bytes).await?, ..result }))
+    }
 }
 
 pub(super) fn damage_note(why: &str) -> String {
@@ -200,7 +205,7 @@ fn make_clip_file(
     media: Media,
     recipe: Recipe,
     go_on: impl Fn() -> ControlFlow<()>,
-) -> std::result::Result<ResultFile, VersionError> {
+) -> Result<ResultFile, VersionError> {
     let OpenedClip { info, metadata, mut frames, .. } = clip;
     let mut file = BoundedFile::default();
     let mut writer: Box<dyn ClipWriter> = match media {
@@ -220,7 +225,7 @@ fn make_clip_version(
     clip: OpenedClip,
     recipe: &Recipe,
     go_on: impl Fn() -> ControlFlow<()>,
-) -> std::result::Result<ResultFile, VersionError> {
+) -> Result<ResultFile, VersionError> {
     let version = versions::clip::make(codec::selftest::here(), clip, recipe, &mut |_, _| go_on())?;
     let note = version.damaged.then(|| damage_note("frames are missing"));
     Ok(version_file(version, note))

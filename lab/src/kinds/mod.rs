@@ -5,7 +5,7 @@
 //! time, on different workers. What they return is the input of the next stage.
 //!
 //! The service calls a kind's `plan` to get the jobs of each stage. A worker calls its `run_job` for each job that it gets.
-//! To add a kind, write its file with a `KIND`, and put that into [`PICTURE_KINDS`] or [`SONG_KINDS`].
+//! To add a kind, write its file with a `KIND`, and put that into [`PICTURE_KINDS`].
 
 mod algorithm;
 mod bands;
@@ -33,7 +33,6 @@ pub(crate) use context::JobContext;
 /// The kinds of work on pictures. The first one that can do a task is used.
 const PICTURE_KINDS: [&Kind<PictureTask, Box<PictureResult>>; 4] =
     [&algorithm::KIND, &frames::KIND, &equalize::KIND, &filter::KIND];
-const SONG_KINDS: [&Kind<SongTask, ()>; 1] = [&separate::KIND];
 
 type JobFuture = Pin<Box<dyn Future<Output = Result<Value>> + Send>>;
 /// Runs one job, on a worker.
@@ -100,14 +99,6 @@ pub(crate) enum NextStage<Outcome> {
     Done(Outcome),
 }
 
-/// Where a job stands in its task.
-#[derive(Clone, Copy)]
-struct JobPosition {
-    stage: i64,
-    /// Its number among the jobs of the stage.
-    index: usize,
-}
-
 /// The result of the work on a picture: the output of the last job.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct PictureResult {
@@ -138,7 +129,7 @@ pub(crate) fn kind_named(name: &str) -> &'static Kind<PictureTask, Box<PictureRe
 /// Finds what a worker does for jobs of this kind.
 pub(crate) fn find_job_function(name: &str) -> Option<JobFunction> {
     let picture_jobs = PICTURE_KINDS.into_iter().map(|kind| (kind.name, kind.run_job));
-    let song_jobs = SONG_KINDS.into_iter().map(|kind| (kind.name, kind.run_job));
+    let song_jobs = [(separate::KIND.name, separate::KIND.run_job)];
     picture_jobs.chain(song_jobs).find_map(|(kind, run_job)| (kind == name).then_some(run_job))
 }
 
@@ -150,15 +141,17 @@ pub(crate) fn depends_on_worker(kind: &str) -> bool {
 
 impl PictureTask {
     /// Makes a job of this task, for a worker that has its tags, knows its recipe, and has this much memory free.
-    fn new_job(&self, kind: &str, position: JobPosition, memory: u64, input: &impl Serialize) -> Job {
+    fn new_job(&self, kind: &str, stage: i64, index: usize, memory: u64, input: &impl Serialize) -> Job {
         let tags = self.tags.iter().cloned().chain(tag_for_recipe(&self.recipe)).collect();
-        new_job(&self.id, kind, position, Needs { memory: memory + self.background_memory, tags }, input)
+        let needs = Needs { memory: memory + self.background_memory, tags };
+        new_job(&self.id, kind, stage, index, needs, input)
     }
 }
 
-fn new_job(task: &str, kind: &str, position: JobPosition, needs: Needs, input: &impl Serialize) -> Job {
+/// `index` is the number of the job among those of its stage.
+fn new_job(task: &str, kind: &str, stage: i64, index: usize, needs: Needs, input: &impl Serialize) -> Job {
     Job {
-        id: format!("{task}/{}/{}", position.stage, position.index),
+        id: format!("{task}/{stage}/{index}"),
         kind: kind.to_owned(),
         // Our own types can always be written as JSON.
         input: serde_json::to_string(input).unwrap_or_default(),

@@ -17,7 +17,7 @@ use serde_json::Value;
 use sound::{block_count, input_range};
 
 use super::cut_song::cut_song;
-use super::{JobContext, JobPosition, Kind, NextStage, SongTask, from_json, new_job, to_json};
+use super::{JobContext, Kind, NextStage, SongTask, from_json, new_job, to_json};
 use crate::error::{Result, internal};
 use crate::needs::separator_tag;
 use crate::separator_choice::SeparatorChoice;
@@ -119,8 +119,8 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
         (0, _) => {
             let input = JobInput::Cut { pieces: task.pieces.clone() };
             let needs = Needs { memory: CUT_MEMORY, tags: Vec::new() };
-            let only_job = JobPosition { stage, index: 0 };
-            Ok(NextStage::Jobs(vec![new_job(&task.id, KIND.name, only_job, needs, &input)]))
+
+            Ok(NextStage::Jobs(vec![new_job(&task.id, KIND.name, stage, 0, needs, &input)]))
         }
         (1, [output]) => {
             let CutSong { frames, blocks, .. } = parse_cut_song(output)?;
@@ -142,8 +142,8 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
                     program: None,
                 };
                 let needs = Needs { memory: BLOCK_MEMORY, tags: separator.tag().into_iter().collect() };
-                let position = JobPosition { stage, index: block as usize };
-                new_job(&task.id, KIND.name, position, needs, &input)
+
+                new_job(&task.id, KIND.name, stage, block as usize, needs, &input)
             });
             Ok(NextStage::Jobs(jobs.collect()))
         }
@@ -160,7 +160,7 @@ fn section_jobs(task: &SongTask, stage: i64, frames: u64, blocks: &[String], pro
             JobInput::Section { first_block, frames, sounds: sounds.to_vec(), program: program.to_owned() };
         let needs = Needs { memory: BLOCK_MEMORY, tags: vec![separator_tag(program)] };
 
-        new_job(&task.id, KIND.name, JobPosition { stage, index }, needs, &input)
+        new_job(&task.id, KIND.name, stage, index, needs, &input)
     };
     blocks.chunks(SECTION_BLOCKS).enumerate().map(job_for).collect()
 }

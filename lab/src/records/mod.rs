@@ -17,8 +17,6 @@ mod missing;
 mod work;
 mod workloads;
 
-use jobs::{Db, DbError};
-
 pub(crate) use abandoned::forget_abandoned_workloads;
 pub(crate) use delivery::add_delivered_result;
 pub(crate) use files::{
@@ -32,7 +30,7 @@ pub(crate) use work::{
 };
 pub(crate) use workloads::{
     Background, Ids, NewWorkload, WorkloadState, add_workload, cancel_workload, find_workload,
-    list_workloads, reopen_workload, why_file_waits,
+    list_workloads, reopen_workload, why_file_waits, why_jobs_wait,
 };
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
@@ -41,7 +39,7 @@ pub(crate) use workloads::{
 /// `result`, and a result names its original in `source`. `image.parts` is the number of bands of rows that the picture is
 /// cut into. The table `part` is something else: it lists the bytes that workers have stored for running tasks, and the backgrounds of workloads.
 /// `workload.versions` is 1 if the results are for an album, and `workload.given` is the recipe as the user wrote it.
-const MIGRATIONS: &[&str] = &["
+pub(crate) const MIGRATIONS: &[&str] = &["
     CREATE TABLE workload (
         id TEXT PRIMARY KEY, account TEXT NOT NULL, name TEXT NOT NULL, recipe TEXT NOT NULL, versions BIGINT NOT NULL,
         created BIGINT NOT NULL, cancelled BIGINT NOT NULL
@@ -73,7 +71,3 @@ const MIGRATIONS: &[&str] = &["
         workload TEXT NOT NULL, number BIGINT NOT NULL, name TEXT NOT NULL, error TEXT, PRIMARY KEY (workload, number)
     )
 "];
-
-pub(crate) fn prepare(db: &dyn Db) -> Result<(), DbError> {
-    db.migrate("records", MIGRATIONS)
-}

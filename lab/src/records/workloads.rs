@@ -4,7 +4,7 @@
 //! It is a row of the table `workload`. Its uploaded pictures (`original`) and their results (`filtered`) are rows of
 //! `image`, and its unfinished work is jobs in the queue. Each function runs in the caller's transaction.
 
-use jobs::{DbError, Sql, Value, queue};
+use jobs::{Sql, Value, queue};
 use lab_client::{WaitReason, Workload, WorkloadStatus};
 use messages::Code;
 use serde::Serialize;
@@ -168,10 +168,7 @@ fn describe(
         workload_name: name,
         status,
         running_jobs: if status == WorkloadStatus::Completed { 0 } else { jobs.running },
-        filtered_images: results
-            .iter()
-            .map(|row| row.text(0))
-            .collect::<std::result::Result<_, DbError>>()?,
+        filtered_images: results.iter().map(|row| row.text(0)).collect::<Result<_, _>>()?,
         images,
         failed,
     };
@@ -179,7 +176,7 @@ fn describe(
 }
 
 /// What holds up the jobs of a workload that no worker has.
-fn why_jobs_wait(sql: &mut dyn Sql, id: &str, workers: &[WorkerInfo]) -> Result<WaitReason> {
+pub(crate) fn why_jobs_wait(sql: &mut dyn Sql, id: &str, workers: &[WorkerInfo]) -> Result<WaitReason> {
     let wanted = queue::waiting_needs(sql, id)?;
     let waiting_for = wanted.iter().find_map(|needs| needs::missing_worker(needs, workers));
     Ok(WaitReason { waiting_for, retrying_after: queue::error_before_retry(sql, id)? })

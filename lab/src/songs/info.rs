@@ -7,11 +7,14 @@
 //! The HTTP interface is that of an older service. It calls a song *music*, a stem a *track*, and a block a *job*.
 
 use jobs::{Row, Sql};
+use lab_client::WaitReason;
 use messages::Code;
 use sound::STEMS;
 
-use super::work::{error_before_retry, missing_worker};
+use super::work::task_id;
 use crate::error::{self, Error, Result};
+use crate::records::why_jobs_wait;
+use crate::worker_list;
 
 /// Most songs in a list.
 const LISTED_MAX: i64 = 1_000;
@@ -36,10 +39,8 @@ pub(crate) struct SongInfo {
     pub note: Option<String>,
     /// The name of what takes it apart. `None` until that is decided, and for a song of a version that did not record it.
     pub separator: Option<String>,
-    /// The worker that it needs, if no such worker is connected.
-    pub waiting_for: Option<String>,
-    /// The error of a job that waits for another attempt.
-    pub retrying_after: Option<String>,
+    /// What holds it up while it runs.
+    pub reason: WaitReason,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -97,7 +98,7 @@ pub(crate) fn list_songs(sql: &mut dyn Sql, account: &str) -> Result<Vec<SongInf
 }
 
 fn song_from_row(sql: &mut dyn Sql, row: &Row) -> Result<SongInfo> {
-    let song = SongInfo {
+    let mut song = SongInfo {
         id: row.int(0)?,
         name: row.text(1)?,
         band: row.text(2)?,
@@ -116,14 +117,13 @@ fn song_from_row(sql: &mut dyn Sql, row: &Row) -> Result<SongInfo> {
         separator: Some(row.text(8)?).filter(|name| !name.is_empty()),
         blocks: row.int(9)?,
         blocks_done: row.int(10)?,
-        waiting_for: None,
-        retrying_after: None,
+        reason: WaitReason::default(),
     };
-    Ok(SongInfo {
-        waiting_for: missing_worker(sql, &song)?,
-        retrying_after: error_before_retry(sql, &song)?,
-        ..song
-    })
+    if song.status == Status::Running {
+        let workers = worker_list::list(sql)?;
+        song.reason = why_jobs_wait(sql, &task_id(song.id, song.run), &workers)?;
+    }
+    Ok(song)
 }
 
 /// The error for a song that does not exist, or belongs to another account.

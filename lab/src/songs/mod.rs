@@ -11,7 +11,7 @@
 mod info;
 mod work;
 
-use jobs::{Db, DbError, Sql, Value};
+use jobs::{Sql, Value};
 
 use crate::error::Result;
 
@@ -27,7 +27,7 @@ pub(crate) use work::{
 /// `song.separator` is the name of what takes the song apart, and NULL until that is decided.
 ///
 /// The stored bytes are deleted by [`Lab::sweep`](crate::state::Lab::sweep), once no table that it knows has their hash.
-const MIGRATIONS: &[&str] = &[
+pub(crate) const MIGRATIONS: &[&str] = &[
     "
     CREATE TABLE song (
         id BIGINT PRIMARY KEY, request TEXT NOT NULL UNIQUE, account TEXT NOT NULL, name TEXT NOT NULL, band TEXT NOT NULL,
@@ -53,10 +53,6 @@ const MIGRATIONS: &[&str] = &[
 const SONG_FILE: i64 = 0;
 /// The four stems of a block, as [`sound::Stems`] in bytes.
 const BLOCK_STEMS: i64 = 1;
-
-pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
-    db.migrate("songs", MIGRATIONS)
-}
 
 /// An uploaded song.
 #[derive(Clone, Debug)]

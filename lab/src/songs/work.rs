@@ -19,7 +19,7 @@ use super::{BLOCK_STEMS, SONG_FILE, SongInfo, Status, add_piece, piece_hashes, r
 use crate::error::{self, Result, internal};
 use crate::kinds::{NextStage, SongTask, separate};
 use crate::separator_choice::SeparatorChoice;
-use crate::{needs, worker_list};
+use crate::worker_list;
 
 /// For [`piece_hashes`], to get the pieces from the first one on.
 const FIRST_PIECE: i64 = 0;
@@ -72,26 +72,6 @@ fn require_same_separator(song: &SongInfo, separator: &SeparatorChoice) -> Resul
 
     let why = "the separator of a song cannot be changed once the work on it has begun";
     Err(error::new(Code::Exists, why, "upload the song again, and name the separator when you start it"))
-}
-
-/// Describes the worker that a running song waits for, if no connected worker can do its next job.
-pub(super) fn missing_worker(sql: &mut dyn Sql, song: &SongInfo) -> Result<Option<String>> {
-    if song.status != Status::Running {
-        return Ok(None);
-    }
-
-    let wanted = queue::waiting_needs(sql, &task_id(song.id, song.run))?;
-    let workers = worker_list::list(sql)?;
-    Ok(wanted.iter().find_map(|wanted| needs::missing_worker(wanted, &workers)))
-}
-
-/// The error of a running song's job that waits for another attempt.
-pub(super) fn error_before_retry(sql: &mut dyn Sql, song: &SongInfo) -> Result<Option<String>> {
-    if song.status != Status::Running {
-        return Ok(None);
-    }
-
-    Ok(queue::error_before_retry(sql, &task_id(song.id, song.run))?)
 }
 
 /// Takes the output of a job. Returns whether the work on the song has ended, as it also has if the song was removed.
@@ -225,7 +205,7 @@ fn delete_blocks(sql: &mut dyn Sql, id: i64) -> Result<()> {
 }
 
 /// The queue's id for the work on a song. When the work is started again, it gets a new one.
-fn task_id(id: i64, run: i64) -> String {
+pub(super) fn task_id(id: i64, run: i64) -> String {
     format!("{TASK_PREFIX}{id}-{run}")
 }
 

@@ -14,7 +14,7 @@ mod write;
 
 use std::sync::Arc;
 
-use jobs::{Db, DbError, Value};
+use jobs::Value;
 use messages::Code;
 use store::{BlobError, Blobs};
 use tokio::sync::RwLock;
@@ -30,7 +30,7 @@ const UNNAMED_KEPT_MS: i64 = 24 * 60 * 60 * 1_000;
 ///
 /// A row of `bytes` has the bytes in `data`, or the name of their object in `object`, or neither if they are in a file. `used` is
 /// when they were last stored, or earlier if they are to be removed sooner. `loose.since` is when an object became loose.
-const MIGRATIONS: &[&str] = &[
+pub(crate) const MIGRATIONS: &[&str] = &[
     "
     CREATE TABLE bytes (hash TEXT PRIMARY KEY, size BIGINT NOT NULL, used BIGINT NOT NULL, data BYTES);
     CREATE INDEX bytes_used ON bytes (used)
@@ -40,10 +40,6 @@ const MIGRATIONS: &[&str] = &[
     CREATE TABLE loose (object TEXT PRIMARY KEY, since BIGINT NOT NULL)
 ",
 ];
-
-pub(crate) fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
-    db.migrate("bytes", MIGRATIONS)
-}
 
 /// Where the bytes are.
 #[derive(Clone)]

@@ -57,7 +57,7 @@ impl Lab {
 
 /// Deletes the old rows of `bytes` whose hash is not that of a picture (`image`), of bytes that a running task needs (`part`), or
 /// of a piece of a song (`piece`). Marks their objects as loose. Returns the hash and the object of each deleted row.
-fn delete_unused_rows(sql: &mut dyn Sql) -> std::result::Result<Vec<Row>, DbError> {
+fn delete_unused_rows(sql: &mut dyn Sql) -> Result<Vec<Row>, DbError> {
     let delete = "DELETE FROM bytes WHERE used < now_ms() - $1
         AND NOT EXISTS (SELECT 1 FROM image WHERE image.hash = bytes.hash)
         AND NOT EXISTS (SELECT 1 FROM part WHERE part.hash = bytes.hash)

@@ -86,7 +86,7 @@ impl Lab {
 }
 
 /// Adds the row for `size` stored bytes, or renews the time of the row that their hash has already.
-fn add_row(sql: &mut dyn Sql, new_row: &NewRow, size: i64, kept_ms: i64) -> std::result::Result<(), DbError> {
+fn add_row(sql: &mut dyn Sql, new_row: &NewRow, size: i64, kept_ms: i64) -> Result<(), DbError> {
     let NewRow { hash, data, object } = new_row;
     let is_stored = keep_for(sql, hash, kept_ms)?;
     if !is_stored {
@@ -105,7 +105,7 @@ fn add_row(sql: &mut dyn Sql, new_row: &NewRow, size: i64, kept_ms: i64) -> std:
 }
 
 /// Keeps stored bytes for at least `kept_ms` from now. Returns whether there are any with this hash.
-fn keep_for(sql: &mut dyn Sql, hash: &str, kept_ms: i64) -> std::result::Result<bool, DbError> {
+fn keep_for(sql: &mut dyn Sql, hash: &str, kept_ms: i64) -> Result<bool, DbError> {
     let update = "UPDATE bytes SET used = CASE WHEN used > now_ms() - $2 THEN used ELSE now_ms() - $2 END WHERE hash = $1";
     Ok(sql.execute(update, &[Value::from(hash), Value::Int(recorded_older_by(kept_ms))])? > 0)
 }

@@ -2,14 +2,15 @@
 //! worker`, and is started again whenever it ends. They end with the service.
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use messages::Secret;
 
 use super::TOKEN_VARIABLE;
-use crate::error::{Result, internal};
+use crate::error::Result;
 
 /// Pause before a worker that has ended is started again.
 const RESTART_PAUSE: Duration = Duration::from_secs(1);
@@ -29,32 +30,24 @@ pub(crate) async fn keep_workers(
         false => service,
     };
     let program = std::env::current_exe()?;
-    let mut workers = tokio::task::JoinSet::new();
-    for number in 1..=count {
-        let models = models.map(Path::to_owned);
-        workers.spawn(keep_worker(program.clone(), controller, number, models, token.clone()));
-    }
-    match workers.join_next().await {
-        // With `--workers 0` there is nothing to keep running.
-        None => std::future::pending().await,
-        // `keep_worker` never returns, so it has panicked.
-        Some(_) => Err(internal("a task failed")),
-    }
+    join_all((1..=count).map(|number| keep_worker(&program, controller, number, models, token))).await;
+    // With `--workers 0` there is nothing to keep running.
+    std::future::pending().await
 }
 
 /// Starts a worker, and starts it again whenever it ends.
 async fn keep_worker(
-    program: PathBuf,
+    program: &Path,
     controller: SocketAddr,
     number: usize,
-    models: Option<PathBuf>,
-    token: Secret,
+    models: Option<&Path>,
+    token: &Secret,
 ) {
     loop {
-        let mut command = tokio::process::Command::new(&program);
+        let mut command = tokio::process::Command::new(program);
         command.args(["worker", "--controller", &controller.to_string()]);
         command.args(["--worker-name", &format!("local-{number}")]);
-        if let Some(models) = &models {
+        if let Some(models) = models {
             command.arg("--models").arg(models);
         }
         // Not an argument, as other users of the machine can see those.

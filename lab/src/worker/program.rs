@@ -37,11 +37,7 @@ pub(super) struct FinishedProgram {
 
 impl Program {
     /// Reads a command. If it has none of the `placeholders`, they become its last arguments.
-    pub(crate) fn parse(
-        name: String,
-        command: &str,
-        placeholders: &[&str],
-    ) -> std::result::Result<Program, String> {
+    pub(crate) fn parse(name: String, command: &str, placeholders: &[&str]) -> Result<Program, String> {
         let words = shlex::split(command).ok_or("a quote in the command is not closed")?;
         if words.is_empty() {
             return Err("the command is empty".into());

@@ -23,7 +23,8 @@ use sound::STEMS;
 pub(crate) use self::song_download::listen;
 pub(crate) use self::song_upload::upload;
 use super::AccountOrLocal;
-use super::upload::read_body;
+use super::upload::{header_text, read_body};
+use super::workloads::CancelQuery;
 use crate::error::{self, Result};
 use crate::separator_choice::SeparatorChoice;
 use crate::songs::{self, JobInfo, SongInfo, Status};
@@ -46,13 +47,10 @@ struct Track {
     track_id: i64,
 }
 
-fn tracks() -> impl Iterator<Item = Track> {
-    (1..).zip(STEMS).map(|(track_id, name)| Track { name, track_id })
-}
-
 impl From<SongInfo> for Music {
     fn from(song: SongInfo) -> Music {
-        Music { music_id: song.id, name: song.name, band: song.band, tracks: tracks().collect() }
+        let tracks = (1..).zip(STEMS).map(|(track_id, name)| Track { name, track_id }).collect();
+        Music { music_id: song.id, name: song.name, band: song.band, tracks }
     }
 }
 
@@ -159,10 +157,9 @@ pub(crate) async fn show(
 
 /// How far the work on a song is, and the addresses of its stems when they are ready.
 fn progress(song: &SongInfo, headers: &HeaderMap) -> Value {
-    let request_header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     // The addresses begin with the one that the client has used to reach this service.
-    let scheme = if request_header("x-forwarded-proto") == Some("https") { "https" } else { "http" };
-    let address_of = |file: &str| match request_header("host") {
+    let scheme = if header_text(headers, "x-forwarded-proto") == Some("https") { "https" } else { "http" };
+    let address_of = |file: &str| match header_text(headers, "host") {
         Some(host) => format!("{scheme}://{host}/music/{}/{file}.wav", song.id),
         None => format!("/music/{}/{file}.wav", song.id),
     };
@@ -182,16 +179,9 @@ fn progress(song: &SongInfo, headers: &HeaderMap) -> Value {
         "seconds": song.frames as f64 / f64::from(sound::RATE),
         "error": song.note,
         "separator": song.separator,
-        "waiting_for": song.waiting_for,
-        "retrying_after": song.retrying_after,
+        "waiting_for": song.reason.waiting_for,
+        "retrying_after": song.reason.retrying_after,
     })
-}
-
-#[derive(Deserialize)]
-pub(crate) struct ForgetQuery {
-    /// Also remove the song and its stems.
-    #[serde(default)]
-    forget: bool,
 }
 
 /// `DELETE /music/ID`: cancels the work on a song.
@@ -199,7 +189,7 @@ pub(crate) async fn cancel(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Path(SongNumber(id)): Path<SongNumber>,
-    Query(ForgetQuery { forget }): Query<ForgetQuery>,
+    Query(CancelQuery { forget }): Query<CancelQuery>,
 ) -> Result<StatusCode> {
     lab.run(move |sql| songs::cancel_work(sql, &account, id, forget)).await?;
     lab.ring_bell(JOBS_CANCELLED);
@@ -210,7 +200,7 @@ pub(crate) async fn cancel(
 pub(crate) async fn reset(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
-    Query(ForgetQuery { forget }): Query<ForgetQuery>,
+    Query(CancelQuery { forget }): Query<CancelQuery>,
 ) -> Result<Json<Value>> {
     lab.run(move |sql| songs::cancel_all_work(sql, &account, forget)).await?;
     lab.ring_bell(JOBS_CANCELLED);

@@ -52,11 +52,7 @@ pub(crate) async fn listen(
     // The ETag must change with the sound: with the stems and their loudness, and with each new run of the work on the song.
     let voices_in_tag: Vec<(i64, i32)> = voices.iter().map(|voice| (voice.stem, voice.percent)).collect();
     let tag = format!("{id}-{}-{voices_in_tag:?}", song.run).replace(' ', "");
-    let new_file = || {
-        let voices = voices_in_tag.iter().map(|&(stem, percent)| Voice { stem, percent }).collect();
-        SoundFile { song: id, frames: song.frames, voices }
-    };
-    let sound_file = new_file();
+    let sound_file = SoundFile { song: id, frames: song.frames, voices };
     if format == "wav" {
         let size = Some(sound_file.size());
         let file_headers = FileHeaders { name: &name, media: "audio/wav", tag: &tag, size };
@@ -67,7 +63,7 @@ pub(crate) async fn listen(
     // The size of a FLAC file is known only when it is encoded. So for a range it is encoded twice.
     let mut size = None;
     if headers.contains_key(header::RANGE) {
-        let (mut pieces, size) = (flac_pieces(lab.clone(), new_file()), size.insert(0));
+        let (mut pieces, size) = (flac_pieces(lab.clone(), sound_file.clone()), size.insert(0));
         while let Some(piece) = pieces.recv().await {
             *size += piece?.len();
         }

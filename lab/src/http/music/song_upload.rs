@@ -13,7 +13,7 @@ use super::Music;
 use crate::error::{self, Result, internal};
 use crate::http::AccountOrLocal;
 use crate::http::images::id_for_request;
-use crate::http::upload::{file_name_of, too_large, unreadable};
+use crate::http::upload::{announced_length, file_name_of, header_text, too_large, unreadable};
 use crate::songs::{self, NewSong};
 use crate::state::{Lab, blocking};
 use crate::tags;
@@ -32,13 +32,7 @@ pub(crate) async fn upload(
     AccountOrLocal(account): AccountOrLocal,
     request: Request,
 ) -> Result<Json<Music>> {
-    let length = request
-        .headers()
-        .get(header::CONTENT_LENGTH)
-        .and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
-    if length.is_some_and(|length| length > SONG_BYTES_MAX) {
-        return Err(too_large(SONG_BYTES_MAX));
-    }
+    announced_length(request.headers(), SONG_BYTES_MAX)?;
     let request_id = id_for_request(&account, request.headers());
     // This waits until the service has memory free for another upload.
     let _memory = lab
@@ -67,18 +61,11 @@ pub(crate) async fn upload(
     // If the tags crash their reader, the song has none.
     let tags = blocking(move || sound::Tags::of_file_ends(first_piece, end, size)).await.unwrap_or_default();
     let tags = tags::read(&tags, name);
+    let (name, band, size) = (tags.title, tags.artist, size as i64);
+    let new_song = NewSong { request: request_id, account, name, band, size, pieces };
     let song = lab.run(move |sql| {
-        let tags = tags.clone();
-        let new_song = NewSong {
-            request: request_id.clone(),
-            account: account.clone(),
-            name: tags.title,
-            band: tags.artist,
-            size: size as i64,
-            pieces: pieces.clone(),
-        };
         let id = songs::add_song(sql, &new_song)?;
-        songs::song_info(sql, &account, id)
+        songs::song_info(sql, &new_song.account, id)
     });
     Ok(Json(song.await?.into()))
 }
@@ -86,8 +73,7 @@ pub(crate) async fn upload(
 /// Receives the file and returns its name. The body is either the file itself or a multipart form. In a form, the first field
 /// with a file name is taken, or one called `body`.
 async fn receive_file(request: Request, song_upload: &mut SongUpload<'_>) -> Result<String> {
-    let content_type =
-        request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let content_type = header_text(request.headers(), header::CONTENT_TYPE).unwrap_or_default();
     if !content_type.to_ascii_lowercase().starts_with("multipart/form-data") {
         let name = name_in_query(request.uri());
         let mut body = request.into_body().into_data_stream();
@@ -112,11 +98,8 @@ async fn receive_file(request: Request, song_upload: &mut SongUpload<'_>) -> Res
 }
 
 fn name_in_query(uri: &Uri) -> String {
-    let pairs = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
-    pairs
-        .into_iter()
-        .find(|(name, _)| name == "name")
-        .map_or_else(String::new, |(_, value)| value.into_owned())
+    let mut pairs = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
+    pairs.find(|(name, _)| name == "name").map_or_else(String::new, |(_, value)| value.into_owned())
 }
 
 /// A file that is arriving. It gathers the bytes, and stores a piece whenever there are enough.

@@ -22,9 +22,7 @@ use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
 pub(super) use self::cut::cut_clip;
-use super::{
-    JobContext, JobPosition, Kind, Motion, NextStage, PictureResult, PictureTask, filter, from_json, to_json,
-};
+use super::{JobContext, Kind, Motion, NextStage, PictureResult, PictureTask, filter, from_json, to_json};
 use crate::error::{Result, explained, internal};
 use crate::needs::FFMPEG;
 use crate::state::blocking;
@@ -119,7 +117,7 @@ pub(crate) fn news_in(stage: i64, output: &Value) -> Result<Option<FrameNews>> {
 fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<Box<PictureResult>>> {
     let (hash, recipe, is_film) = (task.hash.clone(), task.recipe.clone(), task.motion == Motion::Film);
     let job = |index, memory, needs_ffmpeg: bool, input: JobInput| {
-        let mut job = task.new_job(KIND.name, JobPosition { stage, index }, memory, &input);
+        let mut job = task.new_job(KIND.name, stage, index, memory, &input);
         job.needs.tags.extend(needs_ffmpeg.then(|| FFMPEG.to_owned()));
         job
     };
@@ -132,7 +130,7 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
         (0, _) if is_film => vec![job(0, task.memory + FFMPEG_MEMORY, true, JobInput::Cut { hash, recipe })],
         (0, _) => {
             let input = filter::JobInput { hash, recipe, is_for_album: false, cuts_clip: true };
-            vec![task.new_job(filter::KIND.name, JobPosition { stage, index: 0 }, task.memory, &input)]
+            vec![task.new_job(filter::KIND.name, stage, 0, task.memory, &input)]
         }
         (1, [output]) if output.get("pieces").is_some() => {
             let Cut { pieces } = from_json(output)?;
