@@ -36,22 +36,16 @@ pub(crate) async fn compare(
     let a = picture::decode_file(&shown.image, &decoder, None).await?;
     // The decoder has to know that `a` is still in memory. Otherwise it could wait for ever for the memory that `a` holds.
     let b = picture::decode_file(other, &decoder, Some(&a)).await?;
-    let output = DifferenceFile { out, media };
-    run_blocking(move || compare_decoded(&shown, a, b, &output, width, &ui)).await?
+
+    run_blocking(move || compare_decoded(&shown, a, b, out.zip(media), width, &ui)).await?
 }
 
-/// Where the difference of two pictures is written, if it is.
-struct DifferenceFile {
-    out: Option<Destination>,
-    media: Option<Media>,
-}
-
-/// The part of [`compare`] after decoding.
+/// The part of [`compare`] after decoding. `output` is the file for the difference and its format, if it is written.
 fn compare_decoded(
     shown: &ShownImage,
     a: decoder::Picture,
     b: decoder::Picture,
-    output: &DifferenceFile,
+    output: Option<(Destination, Media)>,
     width: Option<u16>,
     ui: &Ui,
 ) -> ReportWithDrawing<ImageComparison> {
@@ -67,9 +61,9 @@ fn compare_decoded(
     // Small differences would look black. So they are multiplied by the greatest whole factor that keeps the largest within 255.
     let gain = 255 / comparison.largest.max(1);
     let difference = amplify(comparison.difference, gain);
-    if let (Some(out), Some(media)) = (&output.out, output.media) {
+    if let Some((out, media)) = &output {
         let no_metadata = codec::Metadata::default();
-        let encoded = codec::encode_file(media, &difference, &no_metadata).map_err(|e| e.failure())?;
+        let encoded = codec::encode_file(*media, &difference, &no_metadata).map_err(|e| e.failure())?;
         out.write(&encoded.bytes).map_err(|error| write_failure(&out.path, &error))?;
     }
     let [histogram_a, histogram_b] = comparison.histograms.map(Vec::from);
@@ -86,7 +80,7 @@ fn compare_decoded(
         mse: comparison.mse,
         largest: comparison.largest,
         differing: comparison.differing,
-        path: output.out.as_ref().map(|out| out.path.display().to_string()),
+        path: output.map(|(out, _)| out.path.display().to_string()),
         gain,
     };
     if ui.json {

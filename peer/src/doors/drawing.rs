@@ -13,13 +13,6 @@ use tokio_util::sync::CancellationToken;
 use super::perform::{CommandError, ask_with_progress};
 use super::preview::{PreviewOptions, ReportWithDrawing};
 
-/// Where and how the result of `preview` is shown; see [`PreviewOptions`].
-pub(crate) struct PreviewOutput {
-    pub out: Option<platform::disk::Destination>,
-    pub width: Option<u16>,
-    pub beside: bool,
-}
-
 pub(crate) async fn show(
     request: Request,
     width: Option<u16>,
@@ -43,7 +36,7 @@ pub(crate) async fn show(
 
 pub(crate) async fn preview(
     request: Request,
-    output: PreviewOutput,
+    output: PreviewOptions,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
@@ -84,7 +77,7 @@ async fn draw(
 
 async fn filter(
     request: Request,
-    output: &PreviewOutput,
+    output: &PreviewOptions,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
@@ -93,7 +86,5 @@ async fn filter(
     let recipe = shown.recipe.as_deref().unwrap_or_default();
     let recipe = load_recipe(recipe, &shown.album, &Decoder::own(), |file| control.get(file)).await?;
 
-    let options =
-        PreviewOptions { recipe, out: output.out.clone(), width: output.width, beside: output.beside };
-    super::preview::preview(shown, options, ui.clone(), stop.clone()).await
+    super::preview::preview(shown, recipe, output.clone(), ui.clone(), stop.clone()).await
 }

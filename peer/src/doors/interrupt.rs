@@ -1,5 +1,6 @@
 //! Waits for the signals that end work: Ctrl-C and SIGTERM.
 
+use futures_util::FutureExt;
 use platform::signals::{Signal, Signals};
 
 use commands::api::{Code, Failure, Result};
@@ -18,12 +19,8 @@ impl Interrupt {
     }
 
     /// Forgets a Ctrl-C that was pressed while no command ran.
-    pub(crate) async fn forget(&mut self) {
-        tokio::select! {
-            biased;
-            () = self.0.received() => {}
-            () = std::future::ready(()) => {}
-        }
+    pub(crate) fn forget(&mut self) {
+        self.0.received().now_or_never();
     }
 }
 

@@ -99,8 +99,8 @@ impl LastingNews {
     }
 }
 
-/// The member whose action the news reports.
-fn acting_user(news: &News) -> Option<&str> {
+/// The member whose action the news reports, for the news that shows them to be online.
+pub(super) fn acting_user(news: &News) -> Option<&str> {
     match news {
         News::ImageAdded { author: user, .. }
         | News::ImageRemoved { by: user, .. }

@@ -296,16 +296,16 @@ impl std::io::Write for LogWriter {
     }
 }
 
-/// Runs asynchronous work and returns its exit code.
-fn block_on(work: impl Future<Output = Result<u8>>) -> Result<u8> {
+/// Runs asynchronous work to its end.
+fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime = builder.thread_stack_size(THREAD_STACK_BYTES).enable_all().build().map_err(|e| {
         let hint = "end other programs and try again";
         Failure::new(Code::Internal, format!("no threads to work with: {e}"), hint)
     })?;
-    let code = runtime.block_on(work);
+    let result = runtime.block_on(work);
     runtime.shutdown_background();
-    code
+    result
 }
 
 /// Shows a failure and returns its exit code.

@@ -44,7 +44,7 @@ pub(crate) fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Resul
                     .await?;
             name_check = host.control.get(commands::api::CheckNewName { user: user.clone() }).await.map(drop);
             host.close().await;
-            Ok(0)
+            Ok(())
         };
         block_on(check)?;
     }
@@ -143,16 +143,8 @@ pub(crate) fn sync_request(task: &DoorTask) -> Option<Request> {
     Some(sync.into())
 }
 
-/// The exit code of a command. A failure is shown.
-pub(crate) fn exit_code_of_command(result: Result<(), CommandError>, ui: &Ui) -> u8 {
-    match result {
-        Ok(()) | Err(CommandError::BrokenPipe) => 0,
-        Err(CommandError::Declined) => CANCELLED,
-        Err(CommandError::Failure(failure)) => report_failure(ui, &failure),
-    }
-}
-
-/// As [`exit_code_of_command`], with a note for people. After a failure it goes into the hint, so that the error keeps its two lines.
+/// The exit code of a command. A failure is shown, and so is a note for people. After a failure that goes into the hint, so that the
+/// error keeps its two lines.
 pub(crate) fn exit_code_with_note(mut result: Result<(), CommandError>, note: Option<String>, ui: &Ui) -> u8 {
     if let Some(note) = note.filter(|_| !ui.json) {
         match &mut result {
@@ -160,7 +152,11 @@ pub(crate) fn exit_code_with_note(mut result: Result<(), CommandError>, note: Op
             _ => ui.print_message(&format!("{note}\n")),
         }
     }
-    exit_code_of_command(result, ui)
+    match result {
+        Ok(()) | Err(CommandError::BrokenPipe) => 0,
+        Err(CommandError::Declined) => CANCELLED,
+        Err(CommandError::Failure(failure)) => report_failure(ui, &failure),
+    }
 }
 
 /// The exit code when the node of this process ends while a task runs. A failure is shown.

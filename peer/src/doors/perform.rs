@@ -10,8 +10,9 @@ use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
-use super::drawing::{self, PreviewOutput};
+use super::drawing::{self};
 use super::interrupt::Interrupt;
+use super::preview::PreviewOptions;
 use super::question::ask_and_confirm;
 use super::recipe_names::with_image_names_in_reply;
 use super::{compare, folder, join, password, repeat};
@@ -145,7 +146,7 @@ async fn run_door_task(
             drawing::show(request, width, control, ui, stop).await?
         }
         DoorTask::Preview { request, out, width, beside } => {
-            let output = PreviewOutput { out, width, beside };
+            let output = PreviewOptions { out, width, beside };
             let (reply, drawing) = drawing::preview(request, output, control, ui, stop).await?;
             let reply = if ui.json { reply } else { with_image_names_in_reply(reply, control).await };
             show_result(reply, drawing.as_deref(), ui)?;

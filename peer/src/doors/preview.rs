@@ -26,9 +26,9 @@ use versions::finishing::{LastTouches, SourceFacts};
 /// A report, and a drawing for the terminal if there is one.
 pub(crate) type ReportWithDrawing<T> = Result<(T, Option<String>)>;
 
-/// What to preview, and how to show it.
+/// Where and how a preview is shown.
+#[derive(Clone)]
 pub(crate) struct PreviewOptions {
-    pub recipe: Recipe,
     /// The file to write in full size. Without one the picture is drawn on the terminal.
     pub out: Option<Destination>,
     /// Columns of the drawing.
@@ -41,6 +41,7 @@ pub(crate) struct PreviewOptions {
 /// cannot be written; or `usage` with the message `cancelled`, if `stop` was cancelled.
 pub(crate) async fn preview(
     shown: ShownImage,
+    recipe: Recipe,
     options: PreviewOptions,
     ui: Ui,
     stop: CancellationToken,
@@ -49,13 +50,14 @@ pub(crate) async fn preview(
     options.out.iter().try_for_each(check_destination)?;
     let picture_in_memory = None;
     let source = picture::decode_file(&shown.image, &Decoder::own(), picture_in_memory).await?;
-    run_blocking(move || filter_for_preview(&shown, source, &options, media, &ui, &stop)).await?
+    run_blocking(move || filter_for_preview(&shown, source, &recipe, &options, media, &ui, &stop)).await?
 }
 
 /// The part of [`preview`] after decoding. `media` is the format of the file to write, if there is one.
 fn filter_for_preview(
     shown: &ShownImage,
     source: decoder::Picture,
+    recipe: &Recipe,
     options: &PreviewOptions,
     media: Option<Media>,
     ui: &Ui,
@@ -63,7 +65,7 @@ fn filter_for_preview(
 ) -> ReportWithDrawing<Reply> {
     let source = source.decoded;
     let mut meter = Meter::new(ui);
-    let result = options.recipe.apply(&source.raster, &mut |progress| {
+    let result = recipe.apply(&source.raster, &mut |progress| {
         meter.update(&filter_progress(progress));
         if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
@@ -73,7 +75,7 @@ fn filter_for_preview(
     let raster = turned(&filtered, shown.image.turn)?;
 
     // In a clip somebody may come in after the first frame.
-    let found_nobody = !source.probe.frames_ignored && finds_nobody(&options.recipe, &source.raster);
+    let found_nobody = !source.probe.frames_ignored && finds_nobody(recipe, &source.raster);
     let nobody_found = Vec::from_iter(found_nobody.then(|| shown.image.name.clone()));
 
     let lacks_frames = source.probe.frames_ignored && options.out.is_some();
@@ -81,7 +83,7 @@ fn filter_for_preview(
     let mut report = PreviewReport {
         album: shown.album.clone(),
         source: shown.image.name.clone(),
-        recipe: options.recipe.to_string(),
+        recipe: recipe.to_string(),
         width: raster.width,
         height: raster.height,
         // The node gives the image's small preview where that is enough for a drawing.
@@ -93,13 +95,13 @@ fn filter_for_preview(
         first_frame_only: Vec::from_iter(lacks_frames.then(|| shown.image.name.clone())),
     };
     if let (Some(out), Some(media)) = (&options.out, media) {
-        let mut metadata = source.metadata.after_recipe(&source.probe, &options.recipe).into_owned();
+        let mut metadata = source.metadata.after_recipe(&source.probe, recipe).into_owned();
         if shown.image.turn != 0 {
             metadata = metadata.without_face_boxes();
         }
         let encoded = codec::encode_file(media, &raster, &metadata).map_err(|e| e.failure())?;
         let facts = std::fs::File::open(&shown.image.path).map(SourceFacts::read).unwrap_or_default();
-        let bytes = LastTouches::after_recipe(facts, &source.probe, &options.recipe).give_to(encoded.bytes);
+        let bytes = LastTouches::after_recipe(facts, &source.probe, recipe).give_to(encoded.bytes);
         out.write(&bytes).map_err(|error| write_failure(&out.path, &error))?;
         report.path = Some(out.path.display().to_string());
         report.size = Some(bytes.len() as u64);

@@ -132,13 +132,8 @@ pub(crate) fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) ->
     invocation.scope.set_album(ui.scope.get().album);
     let ui = &Ui { scope: invocation.scope.clone(), ..ui.clone() };
 
-    let mut resolved = Vec::new();
-    let result = block_on(async {
-        resolved = Place::new(&invocation, None).resolve(line, failure).await?;
-        Ok(0)
-    });
-    match result {
-        Ok(_) => super::run(with_program_name(&resolved)),
+    match block_on(Place::new(&invocation, None).resolve(line, failure)) {
+        Ok(resolved) => super::run(with_program_name(&resolved)),
         Err(failure) => report_failure(ui, &failure),
     }
 }

@@ -5,22 +5,21 @@
 
 use std::io::BufWriter;
 use std::ops::ControlFlow;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
 use codec::clip::{GifWriter, WebpWriter};
 use codec::{ClipWriter, Media};
 use filters::{ClipFilter, FilterError, Recipe};
-use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 
 use super::clip_source::{Source, film_origin, open_source};
-use super::ms_since;
+use super::{Job, ms_since};
 use crate::doors::new_file::{finish_file, write_failure};
 use crate::doors::run_blocking;
-use commands::api::{ApplyReport, Progress, Purpose, Result};
-use commands::ui::{Meter, Ui};
+use commands::api::{ApplyReport, Progress, Result};
+use commands::ui::Meter;
 use decoder::child::Memory;
 use decoder::explain::ExplainedError as _;
 
@@ -53,21 +52,6 @@ impl ClipKind {
     }
 }
 
-/// What to filter, and how.
-pub(crate) struct ClipOptions {
-    pub from: PathBuf,
-    pub purpose: Purpose,
-    /// Whether the location of a video is written into the new file.
-    pub adds_place: bool,
-    pub to: platform::disk::Destination,
-    /// The type of the new file.
-    pub kind: ClipKind,
-    pub recipe: Recipe,
-    pub pool: Arc<rayon::ThreadPool>,
-    /// How many rows the filters work on at a time; `None` leaves the choice to them.
-    pub tile: Option<u32>,
-}
-
 /// How [`apply`] ended.
 pub(crate) enum Outcome {
     Done(Box<ApplyReport>),
@@ -77,34 +61,27 @@ pub(crate) enum Outcome {
 }
 
 /// Filters a clip and writes the new one.
-pub(crate) async fn apply(options: ClipOptions, ui: Ui, stop: &CancellationToken) -> Result<Outcome> {
+pub(super) async fn apply(job: Arc<Job>, kind: ClipKind) -> Result<Outcome> {
     let start = Instant::now();
-    let source = tokio::select! {
-        source = open_source(&options.from, options.purpose, stop) => source?,
-        () = stop.cancelled() => return Ok(Outcome::Stopped),
-    };
+    let opening = open_source(&job.from, job.purpose, &job.stop);
+    let Some(source) = job.stop.run_until_cancelled(opening).await else { return Ok(Outcome::Stopped) };
+    let source = source?;
     // A video whose length is not known says that it has one frame, but it is no still picture.
     let is_video = source.media.is_none();
-    if options.kind == ClipKind::Webp && source.info.frames == 1 && !is_video {
+    if kind == ClipKind::Webp && source.info.frames == 1 && !is_video {
         return Ok(Outcome::StillPicture);
     }
-    let (decode_ms, stop) = (ms_since(start), stop.clone());
-    run_blocking(move || filter(options, source, decode_ms, &ui, &stop)).await?
+    let decode_ms = ms_since(start);
+    run_blocking(move || filter(&job, kind, source, decode_ms)).await?
 }
 
 /// Filters all frames and writes the file. `decode_ms` is how long it took to open the source, for the report.
-fn filter(
-    options: ClipOptions,
-    source: Source,
-    decode_ms: f64,
-    ui: &Ui,
-    stop: &CancellationToken,
-) -> Result<Outcome> {
-    let ClipOptions { from, to, kind, recipe, pool, tile, adds_place, .. } = options;
+fn filter(job: &Job, kind: ClipKind, source: Source, decode_ms: f64) -> Result<Outcome> {
+    let Job { from, to, recipe, stop, .. } = job;
     let Source { mut frames, info, metadata, engine, media, sound } = source;
     let is_video = media.is_none();
-    let origin = is_video.then(|| film_origin(&from, adds_place));
-    let self_test = run_self_test(&recipe, &engine, media, kind)?;
+    let origin = is_video.then(|| film_origin(from, job.adds_place));
+    let self_test = run_self_test(recipe, &engine, media, kind)?;
     // This temporary file is deleted if the function returns before `finish`.
     let file = to.begin().map_err(|error| write_failure(&to.path, &error))?;
     let buffered_file =
@@ -125,15 +102,24 @@ fn filter(
     }
 
     let filter_start = Instant::now();
-    let mut clip_filter = match tile {
+    let mut clip_filter = match job.tile {
         Some(rows) => ClipFilter::in_bands(recipe.clone(), rows),
         None => ClipFilter::new(recipe.clone()),
     };
-    let result = with_progress_line(ui, info.frames, stop, |on_progress| {
-        pool.install(|| {
-            steadying::write_filtered(&mut *frames, &recipe, &mut clip_filter, &mut *writer, on_progress)
-        })
+    let mut meter = Meter::new(&job.ui);
+    meter.update(&frame_progress(0, info.frames));
+    let mut on_progress = |frames_done, progress_in_frame: Option<filters::Progress>| {
+        match progress_in_frame {
+            // A single frame can take long; meanwhile the progress line goes on counting the time.
+            Some(_) => meter.tick(),
+            None => meter.update(&frame_progress(frames_done, info.frames)),
+        }
+        if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    };
+    let result = job.pool.install(|| {
+        steadying::write_filtered(&mut *frames, recipe, &mut clip_filter, &mut *writer, &mut on_progress)
     });
+    drop(meter);
     let clip = match result {
         _ if stop.is_cancelled() => return Ok(Outcome::Stopped),
         Err(VersionError::Filter(FilterError::Cancelled)) => return Ok(Outcome::Stopped),
@@ -183,29 +169,6 @@ fn run_self_test(
     let self_test = codec::SelfTest::of(recipe, &tested_media);
     self_test.check_recipe(engine, recipe).map_err(|error| error.failure())?;
     Ok(self_test)
-}
-
-/// Is told how many frames are done and, while a frame is being filtered, how far that one is. `Break` stops the work.
-type OnProgress<'a> = dyn FnMut(u64, Option<filters::Progress>) -> ControlFlow<()> + Send + 'a;
-
-/// Shows a progress line while `work` runs. `work` gets the function to which it reports.
-fn with_progress_line<T>(
-    ui: &Ui,
-    frame_count: u64,
-    stop: &CancellationToken,
-    work: impl FnOnce(&mut OnProgress<'_>) -> T,
-) -> T {
-    let mut meter = Meter::new(ui);
-    meter.update(&frame_progress(0, frame_count));
-    let mut on_progress = |frames_done, progress_in_frame: Option<filters::Progress>| {
-        match progress_in_frame {
-            // A single frame can take long; meanwhile the progress line goes on counting the time.
-            Some(_) => meter.tick(),
-            None => meter.update(&frame_progress(frames_done, frame_count)),
-        }
-        if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    };
-    work(&mut on_progress)
 }
 
 /// `total` is what the file's header says. There may be more frames.

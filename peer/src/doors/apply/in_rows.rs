@@ -20,8 +20,8 @@ use codec::{Metadata, Probe, RowEncoder};
 use filters::{FilterError, PixelHasher, Progress, Samples, Shape};
 use tokio::sync::mpsc;
 
-use super::still::{Job, Written};
-use super::{filter_progress, ms_since};
+use super::still::Written;
+use super::{Job, filter_progress, ms_since};
 use crate::doors::new_file::write_failure;
 use crate::doors::run_blocking;
 use commands::api::Result;
@@ -49,7 +49,7 @@ struct Source<'a> {
 }
 
 /// Filters a picture that was decoded whole.
-pub(crate) fn filter_whole(job: &Job, picture: &Picture) -> Result<Outcome> {
+pub(super) fn filter_whole(job: &Job, picture: &Picture) -> Result<Outcome> {
     let decoded = &picture.decoded;
     let Samples::U8(samples) = &decoded.raster.samples else { return Ok(Outcome::NotPossible) };
     let source = Source { probe: &decoded.probe, shape: decoded.raster.shape(), metadata: &decoded.metadata };
@@ -57,7 +57,7 @@ pub(crate) fn filter_whole(job: &Job, picture: &Picture) -> Result<Outcome> {
 }
 
 /// Filters a picture while it is being decoded. Also returns the most memory that the decoder had, in bytes.
-pub(crate) async fn filter_arriving(job: &Arc<Job>, mut rows: PictureRows) -> Result<(Outcome, Option<u64>)> {
+pub(super) async fn filter_arriving(job: &Arc<Job>, mut rows: PictureRows) -> Result<(Outcome, Option<u64>)> {
     let (sender, mut pieces) = mpsc::channel(PIECES_AHEAD);
     let (probe, metadata) = (rows.probe.clone(), std::mem::take(&mut rows.metadata));
     let shape = Shape { width: probe.width, height: probe.height, channels: rows.channels };

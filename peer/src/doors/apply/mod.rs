@@ -24,7 +24,6 @@ use super::image_file::{decode_file, media_for, read_file};
 use super::interrupt::Interrupt;
 use super::new_file::check_destination;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
-use commands::NobodyFound;
 use commands::api::{self, ApplyReport, Code, Failure, Purpose, Reply, Result};
 use commands::apply::{Apply, explain_missing_background, explain_missing_style};
 use commands::paths;
@@ -36,22 +35,22 @@ use decoder::explain::ExplainedError as _;
 const ENDINGS_HINT: &str = "use a name that ends in .png, .jpg, .webp, .gif or .mp4";
 
 /// What to do with which files.
-struct Options<'a> {
+struct Job {
     from: PathBuf,
+    /// That path as it was typed.
+    typed_from: String,
     purpose: Purpose,
     /// Whether the location of a video, a TIFF or a RAW is written into the new file. That of other files comes with their EXIF.
     adds_place: bool,
     to: Destination,
-    recipe: &'a str,
+    /// The type of the new file, if it becomes a still picture.
+    media: Media,
+    recipe: Recipe,
     /// How many rows the filters work on at a time; `None` leaves the choice to them.
     tile: Option<u32>,
-}
-
-/// What came of the work.
-struct Applied {
-    report: ApplyReport,
-    /// Whether the recipe has looked for a person in a still picture, and found none.
-    found_nobody: bool,
+    pool: rayon::ThreadPool,
+    ui: Ui,
+    stop: CancellationToken,
 }
 
 pub(crate) fn run(invocation: &Invocation, flags: &Apply) -> Result<u8> {
@@ -59,20 +58,9 @@ pub(crate) fn run(invocation: &Invocation, flags: &Apply) -> Result<u8> {
 }
 
 async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> Result<u8> {
-    let context = invocation.context(&invocation.flags);
-    let from = paths::resolve_one_file(&flags.from, &context)?;
-    let to = Destination::new(paths::make_absolute(&flags.to, &context), flags.force);
-    let adds_place = !flags.strip_gps && !context.settings.strip_gps.value;
-    let purpose = Purpose::OwnPicture { strips_place: flags.strip_gps };
-    let options = Options { from, purpose, adds_place, to, recipe: &flags.recipe, tile: flags.tile };
-    // With 0 threads, rayon chooses as many as the processor has.
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(flags.threads.unwrap_or(0) as usize);
-    let pool = pool.build().map_err(|error| {
-        Failure::new(Code::Internal, format!("cannot start threads: {error}"), "try fewer --threads")
-    })?;
     let mut interrupt = Interrupt::listen()?;
     let stop = CancellationToken::new();
-    let work = apply(&options, pool, ui.clone(), &stop);
+    let work = apply(invocation, flags, &stop);
     tokio::pin!(work);
     let applied = tokio::select! {
         applied = &mut work => applied?,
@@ -82,7 +70,7 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
             work.await?
         }
     };
-    let Some(Applied { mut report, found_nobody }) = applied else { return Ok(CANCELLED) };
+    let Some(mut report) = applied else { return Ok(CANCELLED) };
 
     if !ui.json
         && let Ok(draft) = filters::vocabulary::outline(&flags.recipe)
@@ -91,47 +79,52 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
         report.recipe = api::with_background_name(&report.recipe, path);
     }
 
-    let nobody_found = Vec::from_iter(found_nobody.then(|| flags.from.display().to_string()));
-    report.nobody = NobodyFound { nobody_found };
     report.hint = flags.hint_for(&report);
     Ok(exit_code_of_output(ui.print_reply(&Reply::new(report))))
 }
 
 /// Applies the recipe and writes the file. Returns `None` if it was cancelled.
 async fn apply(
-    options: &Options<'_>,
-    pool: rayon::ThreadPool,
-    ui: Ui,
+    invocation: &Invocation,
+    flags: &Apply,
     stop: &CancellationToken,
-) -> Result<Option<Applied>> {
-    let Options { from, to, purpose, adds_place, recipe, tile } = options;
-    let (purpose, adds_place, tile) = (*purpose, *adds_place, *tile);
-    let recipe = commands::apply::spell_recipe(recipe)?;
+) -> Result<Option<ApplyReport>> {
+    let context = invocation.context(&invocation.flags);
+    let from = paths::resolve_one_file(&flags.from, &context)?;
+    let to = Destination::new(paths::make_absolute(&flags.to, &context), flags.force);
+    let adds_place = !flags.strip_gps && !context.settings.strip_gps.value;
+    let purpose = Purpose::OwnPicture { strips_place: flags.strip_gps };
+    // With 0 threads, rayon chooses as many as the processor has.
+    let pool = rayon::ThreadPoolBuilder::new().num_threads(flags.threads.unwrap_or(0) as usize);
+    let pool = pool.build().map_err(|error| {
+        Failure::new(Code::Internal, format!("cannot start threads: {error}"), "try fewer --threads")
+    })?;
+    let recipe = commands::apply::spell_recipe(&flags.recipe)?;
     commands::apply::refuse_looks(&recipe)?;
     let clip_kind = ClipKind::of(&to.path);
-    let still_media = still_format(from, &to.path, clip_kind)?;
+    let still_media = still_format(&from, &to.path, clip_kind)?;
     let decoder = Decoder::own();
-    let recipe = Box::pin(sizing::fit_to_file(recipe, from, &decoder, stop)).await?;
+    let recipe = Box::pin(sizing::fit_to_file(recipe, &from, &decoder, stop)).await?;
     let draft: Draft = recipe.parse().map_err(|error: RecipeError| error.failure())?;
-    check_destination(to)?;
+    check_destination(&to)?;
     let Some(recipe) = complete_recipe(draft, &decoder, stop).await? else { return Ok(None) };
-    let pool = Arc::new(pool);
+    // The default is never used: a GIF or an MP4, which have no still format, is written as a clip.
+    let media = still_media.unwrap_or(Media::Webp);
+    let (typed_from, ui, stop) = (flags.from.display().to_string(), invocation.ui(), stop.clone());
+    let tile = flags.tile;
+    let job =
+        Arc::new(Job { from, typed_from, purpose, adds_place, to, media, recipe, tile, pool, ui, stop });
     // A WebP can hold a still picture or a clip, so there the source decides.
-    if let Some(kind) = clip_kind.filter(|kind| *kind != ClipKind::Webp || clip_source::may_be_clip(from)) {
-        let (from, to, recipe) = (from.clone(), to.clone(), recipe.clone());
-        let options =
-            clip::ClipOptions { from, purpose, adds_place, to, kind, recipe, pool: pool.clone(), tile };
-        match clip::apply(options, ui.clone(), stop).await? {
-            clip::Outcome::Done(report) => return Ok(Some(Applied { report: *report, found_nobody: false })),
+    if let Some(kind) =
+        clip_kind.filter(|kind| *kind != ClipKind::Webp || clip_source::may_be_clip(&job.from))
+    {
+        match clip::apply(job.clone(), kind).await? {
+            clip::Outcome::Done(report) => return Ok(Some(*report)),
             clip::Outcome::Stopped => return Ok(None),
             clip::Outcome::StillPicture => {}
         }
     }
-    // The default is never used: a GIF or an MP4, which have no still format, was written as a clip above.
-    let media = still_media.unwrap_or(Media::Webp);
-    let (from, to, stop) = (from.clone(), to.clone(), stop.clone());
-    let job = still::Job { from, to, media, adds_place, recipe, tile, pool, ui, stop };
-    still::apply(job, &decoder, purpose).await
+    still::apply(job, &decoder).await
 }
 
 /// The format of the new file if it becomes a still picture. `None` for a GIF or an MP4, which are always written as clips.
@@ -157,18 +150,16 @@ async fn complete_recipe(
     if let Some(path) = draft.background_name() {
         let file = read_file(decoder, Path::new(path), Purpose::OWN_PICTURE).await;
         let file = file.map_err(|failure| explain_missing_background(failure, path))?;
-        let background = tokio::select! {
-            picture = decoder.decode(&file) => picture.map_err(|error| error.failure_of(path))?,
-            () = stop.cancelled() => return Ok(None),
+        let Some(background) = stop.run_until_cancelled(decoder.decode(&file)).await else {
+            return Ok(None);
         };
+        let background = background.map_err(|error| error.failure_of(path))?;
         draft.set_background(blake3::hash(&file).into(), Some(background.decoded.raster));
     }
     let mut steps = Vec::new();
     for (feature, path) in draft.pictures() {
-        let named_picture = tokio::select! {
-            picture = decode_file(decoder, Path::new(path)) => picture,
-            () = stop.cancelled() => return Ok(None),
-        };
+        let decoding = decode_file(decoder, Path::new(path));
+        let Some(named_picture) = stop.run_until_cancelled(decoding).await else { return Ok(None) };
         let named_picture = named_picture.map_err(|error| explain_missing_style(error, feature, path));
         let raster = named_picture?.decoded.raster;
         let step = run_blocking(move || feature.step_from(&raster)).await?;

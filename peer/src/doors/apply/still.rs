@@ -11,39 +11,23 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use codec::{Media, Probe, SelfTest};
-use filters::{Recipe, Shape};
-use platform::disk::{Destination, OutputFile};
-use tokio_util::sync::CancellationToken;
+use commands::NobodyFound;
+use filters::Shape;
+use platform::disk::OutputFile;
 use versions::finishing::{LastTouches, SourceFacts};
 
 use super::clip_source::film_origin;
 use super::in_rows::{self, Outcome};
-use super::{Applied, filter_progress, ms_since, round_ms};
+use super::{Job, filter_progress, ms_since, round_ms};
 use crate::doors::image_file::read_file;
 use crate::doors::new_file::{finish_file, write_failure};
 use crate::doors::run_blocking;
-use commands::api::{ApplyReport, Purpose, Result};
+use commands::api::{ApplyReport, Result};
 use commands::apply::finds_nobody;
-use commands::ui::{Meter, Ui};
+use commands::ui::Meter;
 use decoder::child::Memory;
 use decoder::explain::{ExplainedError as _, read_head};
 use decoder::{Decoder, Decoding, Picture};
-
-/// What is to be made of a still picture.
-pub(crate) struct Job {
-    pub from: PathBuf,
-    pub to: Destination,
-    /// The type of the new file.
-    pub media: Media,
-    /// Whether the location of a video, a TIFF or a RAW is written into the new file.
-    pub adds_place: bool,
-    pub recipe: Recipe,
-    /// How many rows the filters work on at a time (`--tile`); `None` leaves the choice to them.
-    pub tile: Option<u32>,
-    pub pool: Arc<rayon::ThreadPool>,
-    pub ui: Ui,
-    pub stop: CancellationToken,
-}
 
 impl Job {
     /// Runs the self-test of the decoder, the filters and the encoder that this job uses, so that a machine which computes wrongly
@@ -77,12 +61,12 @@ struct SourceReport {
 }
 
 /// Does the job. Returns `None` if it was cancelled.
-pub(super) async fn apply(job: Job, decoder: &Decoder, purpose: Purpose) -> Result<Option<Applied>> {
+pub(super) async fn apply(job: Arc<Job>, decoder: &Decoder) -> Result<Option<ApplyReport>> {
     let video_format = video::video_format(&read_head(&job.from).unwrap_or_default());
     let read = async {
         match video_format {
             Some(format) => first_frame_as_png(job.from.clone(), format, job.adds_place).await,
-            None => read_file(decoder, &job.from, purpose).await,
+            None => read_file(decoder, &job.from, job.purpose).await,
         }
     };
     let Some(read) = job.stop.run_until_cancelled(read).await else { return Ok(None) };
@@ -90,7 +74,6 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, purpose: Purpose) -> Resu
     let mut facts = SourceFacts::of_bytes(&bytes);
     facts.place.take_if(|_| !job.adds_place);
 
-    let job = Arc::new(job);
     let start = Instant::now();
     let Some((written, source)) = filter_file(&job, decoder, bytes).await? else { return Ok(None) };
     let Written { file, shape, pixel_hash, encoder, filter_ms, encode_ms } = written;
@@ -103,7 +86,7 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, purpose: Purpose) -> Resu
         finish_file(file)
     };
     let lacks_frames = source.probe.frames_ignored || video_format.is_some();
-    let report = ApplyReport {
+    Ok(Some(ApplyReport {
         path: job.to.path.display().to_string(),
         size: run_blocking(finish).await??,
         recipe: job.recipe.to_string(),
@@ -124,11 +107,12 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, purpose: Purpose) -> Resu
         filter_ms: round_ms(filter_ms),
         encode_ms: round_ms(encode_ms),
         peak_bytes: source.peak_bytes,
-        nobody: Default::default(),
+        nobody: NobodyFound {
+            nobody_found: Vec::from_iter(source.found_nobody.then(|| job.typed_from.clone())),
+        },
         first_frame_only: Vec::from_iter(lacks_frames.then(|| job.from.display().to_string())),
         hint: None,
-    };
-    Ok(Some(Applied { report, found_nobody: source.found_nobody }))
+    }))
 }
 
 /// The first frame of a video with the video's date and place, in a form that is read as any other picture.

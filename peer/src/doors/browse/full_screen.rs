@@ -3,7 +3,7 @@
 use std::io::{self, Write as _};
 use std::sync::Once;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use platform::tty::screen::{CrashGuard, EscapeSequences};
 use platform::tty::{RawMode, SavedModes, SingleKeys};
 
@@ -16,13 +16,9 @@ const LEAVE: &str = "\x1b\\\x1b[?2026l\x1b[0m\x1b[?1004l\x1b[?2004l\x1b[?7h\x1b[
 /// The modes that the terminal had before; `None` once it has them again.
 static FORMER_MODES: Mutex<Option<SavedModes>> = Mutex::new(None);
 
-fn former_modes() -> MutexGuard<'static, Option<SavedModes>> {
-    FORMER_MODES.lock()
-}
-
 /// Whether this process has the terminal.
 pub(crate) fn is_entered() -> bool {
-    former_modes().is_some()
+    FORMER_MODES.lock().is_some()
 }
 
 /// The whole terminal, until this is dropped.
@@ -38,15 +34,12 @@ impl FullScreen {
     pub(crate) fn enter() -> io::Result<Self> {
         leave_before_panics();
         let crash_guard = CrashGuard::install(LEAVE);
-        *former_modes() = Some(SavedModes::save());
+        *FORMER_MODES.lock() = Some(SavedModes::save());
 
-        let raw_mode = RawMode::begin();
-        let single_keys = SingleKeys::begin();
-        let escape_sequences = EscapeSequences::begin();
         let screen = FullScreen {
-            _escape_sequences: escape_sequences,
-            _single_keys: single_keys,
-            _raw_mode: raw_mode,
+            _raw_mode: RawMode::begin(),
+            _single_keys: SingleKeys::begin(),
+            _escape_sequences: EscapeSequences::begin(),
             _crash_guard: crash_guard,
         };
         screen.write(ENTER)?;
@@ -65,7 +58,7 @@ impl FullScreen {
 impl Drop for FullScreen {
     fn drop(&mut self) {
         // The fields restore the modes.
-        let is_still_entered = former_modes().take().is_some();
+        let is_still_entered = FORMER_MODES.lock().take().is_some();
         if is_still_entered {
             let _ = write_now(LEAVE);
         }
@@ -84,7 +77,7 @@ fn leave_before_panics() {
     INSTALL.call_once(|| {
         let print_message = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
-            let modes = former_modes().take();
+            let modes = FORMER_MODES.lock().take();
             if let Some(modes) = modes {
                 let _ = write_now(LEAVE);
                 modes.restore();

@@ -13,7 +13,7 @@ use decoder::explain::ExplainedError as _;
 use decoder::{Decoder, Series};
 use filters::{Raster, Recipe};
 use graphics::{Display, Pixels, Sprite};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
@@ -86,7 +86,7 @@ impl Loader {
             is_wanted
         });
         if wanted.iter().all(|wish| wish.recipe.is_none()) {
-            *self.tools.filter_source() = None;
+            *self.tools.filter_source.lock() = None;
         }
 
         for wish in wanted.iter().filter(|wish| pictures.lacks(wish)) {
@@ -123,7 +123,7 @@ impl Loader {
 
     /// Frees the original of the last close-up.
     pub(crate) fn end_close_up(&self) {
-        *self.tools.close_up_source() = None;
+        *self.tools.close_up_source.lock() = None;
     }
 
     pub(crate) fn is_idle(&self) -> bool {
@@ -153,14 +153,6 @@ impl Loader {
 }
 
 impl Tools {
-    fn filter_source(&self) -> MutexGuard<'_, Option<(String, Arc<DecodedFile>)>> {
-        self.filter_source.lock()
-    }
-
-    fn close_up_source(&self) -> MutexGuard<'_, Option<Arc<CloseUpSource>>> {
-        self.close_up_source.lock()
-    }
-
     async fn on_thread<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T> + Send + 'static,
@@ -192,12 +184,12 @@ impl Tools {
     }
 
     async fn make_close_up(&self, request: CloseUpRequest) -> Result<CloseUpPicture> {
-        let kept = self.close_up_source().take();
+        let kept = self.close_up_source.lock().take();
         let source = match kept.filter(|kept| kept.hash == request.hash && kept.turn == request.turn) {
             Some(source) => source,
             None => Arc::new(self.read_original(&request.hash, request.turn).await?),
         };
-        *self.close_up_source() = Some(source.clone());
+        *self.close_up_source.lock() = Some(source.clone());
 
         let encode = move || {
             let part = request.cut_out(&source.pixels).into_srgb(source.icc.as_deref());
@@ -226,7 +218,7 @@ impl Tools {
     }
 
     async fn decoded_file(&self, wish: &PictureWish) -> Result<Arc<DecodedFile>> {
-        let kept = self.filter_source().clone().filter(|(hash, _)| *hash == wish.hash);
+        let kept = self.filter_source.lock().clone().filter(|(hash, _)| *hash == wish.hash);
         if let Some((_, file)) = kept.filter(|_| wish.recipe.is_some()) {
             return Ok(file);
         }
@@ -242,7 +234,7 @@ impl Tools {
 
         let file = Arc::new(file);
         if wish.recipe.is_some() {
-            *self.filter_source() = Some((wish.hash.clone(), file.clone()));
+            *self.filter_source.lock() = Some((wish.hash.clone(), file.clone()));
         }
         Ok(file)
     }

@@ -114,16 +114,8 @@ impl BrowsedAlbum {
 
     async fn newest_own_command(&self) -> Result<Option<String>> {
         let standing: MyStanding = self.control.get(Standing { album: self.label() }).await?;
-        let log = Log {
-            graph: false,
-            overruled: false,
-            album: self.label(),
-            limit: Some(1),
-            offset: 0,
-            by: standing.user,
-            image: None,
-            brief: true,
-        };
+        let log =
+            Log { album: self.label(), limit: Some(1), by: standing.user, brief: true, ..Log::default() };
         let history: History = self.control.get(log).await?;
         Ok(history.entries.into_iter().next().map(|entry| entry.id))
     }
@@ -169,16 +161,9 @@ impl BrowsedAlbum {
             Action::Turn(_, quarters) => {
                 Turn { album, which: which(names), quarters: *quarters, in_sight: Default::default() }.into()
             }
-            Action::Filter(_, recipe) => Filter {
-                album,
-                name: names.remove(0),
-                recipe: recipe.clone(),
-                new_name: None,
-                together: false,
-                lab: None,
-                wording: Default::default(),
+            Action::Filter(_, recipe) => {
+                Filter { album, name: names.remove(0), recipe: recipe.clone(), ..Filter::default() }.into()
             }
-            .into(),
             Action::Open(_) => Locate { album, name: names.remove(0), original: false }.into(),
             Action::Say(text) => Say::new(album, text.clone()).into(),
             Action::Undo => Undo { album, command: self.last_change() }.into(),

@@ -15,8 +15,9 @@ use super::pictures::Seed;
 use super::process::wait_until;
 use super::report::Report;
 use super::steps::compare_current_album;
-use super::world::{World, short};
+use super::world::World;
 use commands::api::{Code, Failure, LastCopiesConsent, RemoveUser, Result};
+use terminal::human::short_id;
 
 /// Mallory, who has read all of the album, sends ops that she may not send.
 pub(crate) async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
@@ -87,7 +88,7 @@ async fn try_forbidden_ops(
     for peer in all {
         has_same_digest &= peer.or_set().await?.digest == digest_before;
     }
-    let result = format!("all three received and hold both: the digest is still {}", short(digest_before));
+    let result = format!("all three received and hold both: the digest is still {}", short_id(digest_before));
     report.check(has_same_digest, result);
     Ok(())
 }

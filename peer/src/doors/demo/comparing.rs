@@ -6,7 +6,7 @@ use super::cast::Cast;
 use super::peer::Peer;
 use super::process::io_failure;
 use super::settling::{PeerState, read_states};
-use super::world::{list, short};
+use super::world::list;
 use commands::api::{Code, Export, Failure, GetImages, ImageEntry, Replica, Result};
 use terminal::human;
 
@@ -80,7 +80,11 @@ async fn compare_copies(
     let names: Vec<&str> = members.iter().map(|(peer, _)| peer.name.as_str()).collect();
     let verb = if names.len() == 1 { "has" } else { "have" };
     let files = human::count(all_files.len() as u64, "intact file", "intact files");
-    Ok(Some(format!("{album}: {} {verb} the digest {} and {files}", list(&names), short(&first_copy.digest))))
+    Ok(Some(format!(
+        "{album}: {} {verb} the digest {} and {files}",
+        list(&names),
+        human::short_id(&first_copy.digest)
+    )))
 }
 
 /// What a peer shows of the images, as far as it must be the same on all peers.
@@ -121,6 +125,7 @@ async fn check_files(cast: &Cast, peer: &Peer, album_id: &str, copy: &Replica) -
 
     let Some(hash) = missing.first() else { return Ok(()) };
     let cause = export_failure.map(|failure| format!(": {}", failure.message)).unwrap_or_default();
-    let why = format!("{} cannot export the file {} of {}{cause}", peer.name, short(hash), copy.name);
+    let why =
+        format!("{} cannot export the file {} of {}{cause}", peer.name, human::short_id(hash), copy.name);
     Err(Failure::new(Code::Internal, why, "please report this"))
 }

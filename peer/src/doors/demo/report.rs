@@ -93,7 +93,7 @@ impl Report {
             "Three peers on this computer, with a central of their own, in\n{}\n",
             clean(&folder.display().to_string())
         );
-        self.print(&self.ui.out.dim(&text));
+        print(&self.ui.out.dim(&text), &self.ui);
     }
 
     pub(crate) fn begin_step(&mut self, title: &'static str, proves: &'static str) {
@@ -101,13 +101,13 @@ impl Report {
         self.step_start = Instant::now();
         let (actions, checks) = (Vec::new(), Vec::new());
         self.steps.push(StepReport { number, title, proves, has_passed: true, actions, checks, ms: 0 });
-        self.print(&format!("\n{}\n", self.ui.out.bold(&format!("{number}  {title}"))));
+        print(&format!("\n{}\n", self.ui.out.bold(&format!("{number}  {title}"))), &self.ui);
     }
 
     /// Reports something that the demo did.
     pub(crate) fn action(&mut self, text: impl Into<String>) {
         let text = text.into();
-        self.print(&wrap("   · ", &text, |line| line.to_owned()));
+        print(&wrap("   · ", &text, |line| line.to_owned()), &self.ui);
         if let Some(step) = self.steps.last_mut() {
             step.actions.push(text);
         }
@@ -121,7 +121,7 @@ impl Report {
         } else {
             wrap("   ✗ ", &text, |line| paint.bad(line))
         };
-        self.print(&lines);
+        print(&lines, &self.ui);
         if let Some(step) = self.steps.last_mut() {
             step.has_passed &= has_passed;
             step.checks.push(Check { text, has_passed });
@@ -146,7 +146,7 @@ impl Report {
         let (has_passed, proves, paint) = (step.has_passed, step.proves, self.ui.out);
         let lead = if has_passed { "   So: " } else { "   Should be: " };
         let text = format!("{proves} ({:.1} s)", duration.as_secs_f64());
-        self.print(&wrap(lead, &text, |line| paint.dim(line)));
+        print(&wrap(lead, &text, |line| paint.dim(line)), &self.ui);
         has_passed
     }
 
@@ -154,7 +154,7 @@ impl Report {
     pub(crate) fn add_general_failure(&mut self, text: &str) {
         self.has_general_failure = true;
         let paint = self.ui.out;
-        self.print(&wrap("   ✗ ", text, |line| paint.bad(line)));
+        print(&wrap("   ✗ ", text, |line| paint.bad(line)), &self.ui);
     }
 
     /// Whether every step has run and passed, and nothing else has failed.
@@ -189,12 +189,12 @@ impl Report {
         let paint = self.ui.out;
         let line = format!("{passed_steps} of {} held in {seconds:.1} s", self.step_count);
         let line = if self.all_passed() { paint.good(&line) } else { paint.bad(&line) };
-        self.print(&format!("\n{line}\n"));
+        print(&format!("\n{line}\n"), &self.ui);
         if !self.all_passed() {
-            self.print(&wrap("", &self.explain_failures(), |line| line.to_owned()));
+            print(&wrap("", &self.explain_failures(), |line| line.to_owned()), &self.ui);
         }
         if let Some(folder) = folder {
-            self.print(&format!("homes and logs: {}\n", clean(&folder.display().to_string())));
+            print(&format!("homes and logs: {}\n", clean(&folder.display().to_string())), &self.ui);
         }
     }
 
@@ -211,13 +211,12 @@ impl Report {
         }
         explanation
     }
+}
 
-    /// Prints text for people at once. If nobody reads it any more (the pipe is closed), the demo still goes on, for its exit
-    /// code.
-    fn print(&self, text: &str) {
-        if !self.ui.json {
-            let _ = self.ui.print_text(text);
-        }
+/// Prints text for people at once. If nobody reads it any more (the pipe is closed), the demo still goes on, for its exit code.
+pub(super) fn print(text: &str, ui: &Ui) {
+    if !ui.json {
+        let _ = ui.print_text(text);
     }
 }
 

@@ -72,11 +72,6 @@ impl World {
     }
 }
 
-/// The first characters of a hash.
-pub(crate) fn short(hex: &str) -> &str {
-    hex.get(..8).unwrap_or(hex)
-}
-
 /// Names as a phrase: "a, b and c".
 pub(crate) fn list<T: AsRef<str>>(names: &[T]) -> String {
     match names {

@@ -43,21 +43,12 @@ pub(crate) async fn run(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let album = find_album(folder, control, ui, stop).await?;
-    let (folder, job) = bind(folder.clone(), &album, control, ui);
-    job.run(run_as_job(&folder, &job, IfRefused::End, control, ui, stop)).await
-}
-
-/// The album that a typed `watch-folder` is to feed.
-async fn find_album(
-    folder: &WatchedFolder,
-    control: &Control,
-    ui: &Ui,
-    stop: &CancellationToken,
-) -> Result<WatchedAlbum, CommandError> {
     let WatchedFolder { album, dir, exclude, .. } = folder.clone();
     let mut request = FindWatchedAlbum { dir, album, exclude }.into();
-    Ok(super::question::ask_and_confirm(&mut request, control, ui, stop).await?.take()?)
+    let album: WatchedAlbum =
+        super::question::ask_and_confirm(&mut request, control, ui, stop).await?.take()?;
+    let (folder, job) = bind(folder.clone(), &album, control, ui);
+    job.run(run_as_job(&folder, &job, IfRefused::End, control, ui, stop)).await
 }
 
 /// Fixes the folder's album by its id, so that entering or renaming albums changes nothing. Tells the user, and makes the job.

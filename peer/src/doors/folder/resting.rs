@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use commands::api::Result;
 use commands::host::run_blocking;
 use platform::wakeups::Changes;
+use tokio::time::sleep_until;
 
 use super::BUSY_INTERVAL;
 use super::tree::{Findings, Tree};
@@ -35,7 +36,7 @@ pub(super) async fn wait_for_findings(mut tree: Tree, deadline: Option<Instant>)
         tokio::select! {
             result = &mut looking => return result,
             () = next_change(changes.as_ref()) => {}
-            () = sleep_until(deadline) => {}
+            () = sleep_until(deadline.unwrap_or_else(Instant::now).into()), if deadline.is_some() => {}
         }
 
         drop(keep_looking);
@@ -79,13 +80,6 @@ fn look_regularly(mut tree: Tree, interval: Duration, stop: &Receiver<()>) -> (T
 async fn next_change(changes: Option<&Changes>) {
     match changes {
         Some(changes) => changes.next().await,
-        None => pending().await,
-    }
-}
-
-async fn sleep_until(deadline: Option<Instant>) {
-    match deadline {
-        Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
         None => pending().await,
     }
 }

@@ -10,6 +10,7 @@ use std::borrow::Cow;
 use std::panic::resume_unwind;
 use std::sync::Arc;
 
+use commands::api::NameKind;
 use rustyline::completion::{Completer, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::{Hint, Hinter};
@@ -19,26 +20,16 @@ use rustyline::{Context, Result};
 use super::candidates::{self, Candidate};
 use super::complete::{self, Expected};
 use super::completion_source::CompletionSource;
-use super::hints::{GreyHint, Usage, hint, usages};
+use super::hints::{GreyHint, Usage, hint};
 use super::live_prompt::LivePrompt;
 use commands::ui::{Paint, screen_columns};
 
 pub(crate) struct Helper {
     /// Asks the running peer for the names of images, albums and members.
-    completion_source: Arc<CompletionSource>,
-    live_prompt: Arc<LivePrompt>,
-    usages: Vec<Usage>,
-    paint: Paint,
-}
-
-impl Helper {
-    pub(crate) fn new(
-        completion_source: Arc<CompletionSource>,
-        live_prompt: Arc<LivePrompt>,
-        paint: Paint,
-    ) -> Self {
-        Helper { completion_source, live_prompt, usages: usages(), paint }
-    }
+    pub completion_source: Arc<CompletionSource>,
+    pub live_prompt: Arc<LivePrompt>,
+    pub usages: Vec<Usage>,
+    pub paint: Paint,
 }
 
 impl rustyline::Helper for Helper {}
@@ -50,32 +41,24 @@ impl Completer for Helper {
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> Result<(usize, Vec<Pair>)> {
         let Some(current_word) = complete::current_word(line, pos) else { return Ok((pos, Vec::new())) };
         let (cwd, user_home) = self.completion_source.folders();
+        let typed = &current_word.typed;
+        let names_of = |kind| {
+            let names = self.completion_source.names(kind, current_word.album.clone(), typed.clone());
+            candidates::names_for(typed, names)
+        };
         let found = match current_word.expected {
-            Expected::Command => candidates::commands_for(&current_word.typed),
-            Expected::Topic => candidates::topics_for(&current_word.typed),
-            Expected::Flag => candidates::flags_for(&current_word.typed, &current_word.command),
-            Expected::Name(kind) => {
-                let names =
-                    self.completion_source.names(kind, current_word.album, current_word.typed.clone());
-                candidates::names_for(&current_word.typed, names)
-            }
-            Expected::OneOf(words) => candidates::names_for(&current_word.typed, words),
+            Expected::Command => candidates::commands_for(typed),
+            Expected::Topic => candidates::topics_for(typed),
+            Expected::Flag => candidates::flags_for(typed, &current_word.command),
+            Expected::Name(kind) => names_of(kind),
+            Expected::OneOf(words) => candidates::names_for(typed, words),
             Expected::Recipe => {
-                let recipes = candidates::recipes_for(&current_word.typed);
+                let recipes = candidates::recipes_for(typed);
                 // Before its recipe, `/filter` takes any number of images.
-                if recipes.is_empty() && current_word.command == "filter" {
-                    let typed = current_word.typed.clone();
-                    let names = self.completion_source.names(
-                        commands::api::NameKind::Image,
-                        current_word.album,
-                        typed,
-                    );
-                    candidates::names_for(&current_word.typed, names)
-                } else {
-                    recipes
-                }
+                let may_be_image = recipes.is_empty() && current_word.command == "filter";
+                if may_be_image { names_of(NameKind::Image) } else { recipes }
             }
-            Expected::Path => candidates::paths_for(&current_word.typed, current_word.quote, cwd, user_home),
+            Expected::Path => candidates::paths_for(typed, current_word.quote, cwd, user_home),
             Expected::Nothing => Vec::new(),
         };
         let pair = |candidate: Candidate| Pair { display: candidate.shown, replacement: candidate.inserted };

@@ -13,7 +13,7 @@
 
 use std::time::{Duration, Instant};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use super::widening::{self, Wrapping};
 
@@ -72,20 +72,16 @@ struct PromptState {
 }
 
 impl LivePrompt {
-    fn state(&self) -> MutexGuard<'_, PromptState> {
-        self.0.lock()
-    }
-
     /// Sets the prompt that should be shown. Returns whether it differs from the one on the screen.
     pub(crate) fn set_prompt(&self, prompt: String) -> bool {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         state.wanted = prompt;
         state.wanted != state.shown
     }
 
     /// Returns the prompt that should be shown, and notes that it is shown from now on.
     pub(crate) fn take_prompt(&self) -> String {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         // The later lines of a paste have no prompt.
         state.shown = if state.awaited_pause.is_some() { String::new() } else { state.wanted.clone() };
         state.line.clear();
@@ -98,23 +94,23 @@ impl LivePrompt {
 
     /// To be called when a key was pressed.
     pub(crate) fn on_key(&self) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         state.key_pressed = true;
         state.last_key_at = Some(Instant::now());
     }
 
     /// Whether the key that was just pressed should have the whole line drawn anew.
     pub(crate) fn needs_redrawing(&self) -> bool {
-        self.state().wrapping.needs_redrawing()
+        self.0.lock().wrapping.needs_redrawing()
     }
 
     /// Has readline left after such a pause in the keys. `None` ends that.
     pub(crate) fn await_pause(&self, pause: Option<Duration>) {
-        self.state().awaited_pause = pause;
+        self.0.lock().awaited_pause = pause;
     }
 
     pub(crate) fn awaits_pause(&self) -> bool {
-        self.state().awaited_pause.is_some()
+        self.0.lock().awaited_pause.is_some()
     }
 
     /// To be called before readline shows a line with its hint, in a window of so many columns. Says if readline is to be left.
@@ -125,7 +121,7 @@ impl LivePrompt {
         hint: &str,
         columns: usize,
     ) -> Option<LeftReadline> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         line.clone_into(&mut state.line);
 
         let whole_text = format!("{}{line}{hint}", state.shown);
@@ -139,13 +135,13 @@ impl LivePrompt {
 
     /// To be called when readline draws a prompt: ours, or that of a search in the history.
     pub(crate) fn on_prompt(&self, is_own_prompt: bool) {
-        self.state().is_own_prompt = is_own_prompt;
+        self.0.lock().is_own_prompt = is_own_prompt;
     }
 
     /// Called when readline draws the line. Says if readline is to be left: if no key caused this, and the prompt is out of date
     /// or a paste has ended.
     pub(crate) fn on_draw(&self, line: &str, cursor: usize) -> Option<LeftReadline> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let is_by_key = std::mem::take(&mut state.key_pressed);
         if is_by_key || !state.is_own_prompt {
             return None;
@@ -163,7 +159,7 @@ impl LivePrompt {
 
     /// The line as readline has shown it last.
     pub(crate) fn line(&self) -> String {
-        self.state().line.clone()
+        self.0.lock().line.clone()
     }
 }
 

@@ -228,10 +228,10 @@ impl<'a> Prompt<'a> {
         let facts = self.prompt_facts().await.unwrap_or_default();
         self.show_missed_changes(&facts).await;
         // A Ctrl-C that came after the last command must not stop the next one.
-        interrupt.forget().await;
+        interrupt.forget();
         let prompt_text = self.prompt_text(facts);
         self.news.use_terminal(TerminalUse::Typing);
-        self.reader.completion_source().set_album(self.album.label());
+        self.reader.completion_source.set_album(self.album.label());
         self.reader.start_line(prompt_text, begun);
     }
 
@@ -329,7 +329,7 @@ impl<'a> Prompt<'a> {
         match facts {
             Ok(Some(facts)) => {
                 let prompt_text = self.prompt_text(facts);
-                if self.reader.live_prompt().set_prompt(prompt_text) {
+                if self.reader.live_prompt.set_prompt(prompt_text) {
                     self.news.redraw();
                 }
             }
@@ -357,7 +357,7 @@ impl<'a> Prompt<'a> {
         self.host.keep_export_folder(&self.invocation.settings);
         self.is_node_lost = false;
         self.suspended_node = None;
-        self.reader.completion_source().follow(self.host.control.clone());
+        self.reader.completion_source.follow(self.host.control.clone());
         self.news.follow(&self.host.control);
         Ok(Some(if self.host.is_own() {
             "the node of this home had ended; this prompt is its node now"

@@ -13,9 +13,10 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
+use super::burst::Burst;
 use super::live_prompt;
 use super::news_feed::{NewsFeed, PendingNews};
 use super::reader::Printer;
@@ -58,10 +59,6 @@ struct TerminalState {
 }
 
 impl Terminal {
-    fn state(&self) -> MutexGuard<'_, TerminalState> {
-        self.state.lock()
-    }
-
     fn print(&self, line: &str) {
         let _ = self.ui.print_text(&format!("{}{line}\n", ui::progress_eraser()));
     }
@@ -93,7 +90,8 @@ impl NewsDisplay {
             own_user: Arc::default(),
             own_album: Arc::default(),
             news_arrived: Arc::default(),
-            pending: Arc::new(Mutex::new(PendingNews::held())),
+            // A prompt begins by telling what the person has missed.
+            pending: Arc::new(Mutex::new(PendingNews { burst: Burst::default(), is_held: true })),
             released: Arc::default(),
             ui,
         };
@@ -113,7 +111,7 @@ impl NewsDisplay {
 
     /// Says who uses the terminal from now on. It must be called before they begin. Postponed lines are shown first.
     pub(crate) fn use_terminal(&self, new_use: TerminalUse) {
-        let mut state = self.terminal.state();
+        let mut state = self.terminal.state.lock();
         state.current_use = new_use;
         if new_use != TerminalUse::Exclusive {
             state.postponed_lines.drain(..).for_each(|line| self.terminal.print(&line));
@@ -167,7 +165,7 @@ fn print_outputs(
             }
             Output::Drawing(lines) => Some(lines),
         };
-        let mut state = terminal.state();
+        let mut state = terminal.state.lock();
         match (state.current_use, &mut printer, line) {
             (TerminalUse::Typing, Some(printer), line) => {
                 // Release the lock first, as printing blocks while readline is busy. If the line is finished just then, the news

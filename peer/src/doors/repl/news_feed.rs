@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep_until};
 use super::burst::{Burst, SHORT_PAUSE};
 use super::news::Output;
 use super::result;
-use crate::doors::lasting_news::LastingNews;
+use crate::doors::lasting_news::{LastingNews, acting_user};
 use crate::doors::recipe_names::with_image_names;
 use commands::api::{self, Notice};
 use commands::control::Control;
@@ -28,15 +28,8 @@ const DRAIN_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// The news that is not shown yet.
 pub(crate) struct PendingNews {
-    burst: Burst,
-    is_held: bool,
-}
-
-impl PendingNews {
-    /// A prompt begins by telling what the person has missed.
-    pub(crate) fn held() -> Self {
-        PendingNews { burst: Burst::default(), is_held: true }
-    }
+    pub burst: Burst,
+    pub is_held: bool,
 }
 
 #[derive(Clone)]
@@ -183,24 +176,14 @@ pub(crate) fn is_left_out(notice: &Notice) -> bool {
 pub(crate) fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
     let Some(own_user) = own_user.filter(|_| !notice::is_merge(notice)) else { return false };
     match &notice.news {
-        api::News::ImageAdded { author, .. } => author == own_user,
-        api::News::ImageRemoved { by, .. } | api::News::Rated { by, .. } => by == own_user,
-        api::News::MemberAdded { by, .. }
-        | api::News::Noted { by, .. }
-        | api::News::MemberRemoved { by, .. }
-        | api::News::RoleChanged { by, .. }
-        | api::News::AlbumRenamed { by, .. }
-        | api::News::AlbumDeleted { by }
-        | api::News::AlbumRestored { by }
-        | api::News::MoreChanges { by, .. } => by == own_user,
-        api::News::Chat { user, .. }
+        api::News::AlbumDeleted { by: user }
+        | api::News::AlbumRestored { by: user }
         | api::News::MemberNamed { user, .. }
-        | api::News::StageOpened { user, .. }
         | api::News::StageAsked { user }
         | api::News::StageProposed { user, .. }
         | api::News::StageVoted { user, .. }
         | api::News::StageKept { user, .. }
         | api::News::StageClosed { user: Some(user) } => user == own_user,
-        _ => false,
+        news => acting_user(news) == Some(own_user),
     }
 }

@@ -26,6 +26,7 @@ use tokio::sync::mpsc;
 
 use super::completion_source::CompletionSource;
 use super::helper::Helper;
+use super::hints::usages;
 use super::history;
 use super::live_prompt::{LeftReadline, LivePrompt, TypedText};
 use super::paste_end::PasteEnd;
@@ -80,8 +81,8 @@ pub(crate) struct Reader {
     /// Each message has the thread read one line, which begins with that text.
     line_requests: std::sync::mpsc::Sender<String>,
     results: mpsc::UnboundedReceiver<ReadResult>,
-    completion_source: Arc<CompletionSource>,
-    live_prompt: Arc<LivePrompt>,
+    pub completion_source: Arc<CompletionSource>,
+    pub live_prompt: Arc<LivePrompt>,
 }
 
 impl Reader {
@@ -93,7 +94,12 @@ impl Reader {
     ) -> Result<(Self, Option<Printer>)> {
         let completion_source = Arc::new(completion_source);
         let live_prompt = Arc::new(LivePrompt::default());
-        let helper = Helper::new(completion_source.clone(), live_prompt.clone(), paint);
+        let helper = Helper {
+            completion_source: completion_source.clone(),
+            live_prompt: live_prompt.clone(),
+            usages: usages(),
+            paint,
+        };
         let mut editor = new_editor(helper)?;
         let _ = editor.load_history(history);
         let printer = editor.create_external_printer().ok().map(|p| Box::new(p) as Printer);
@@ -127,14 +133,6 @@ impl Reader {
 
     pub(crate) async fn next(&mut self) -> ReadResult {
         self.results.recv().await.unwrap_or(ReadResult::End)
-    }
-
-    pub(crate) fn completion_source(&self) -> &CompletionSource {
-        &self.completion_source
-    }
-
-    pub(crate) fn live_prompt(&self) -> &LivePrompt {
-        &self.live_prompt
     }
 }
 

@@ -47,12 +47,8 @@ pub(crate) fn split_words(style: Style, line: &str, from: usize) -> SplitLine {
             (_, c) => text.push(c),
         }
     }
-    match word {
-        Some(last_word) => SplitLine { complete_words, last_word, last_start: word_start, open_quote: quote },
-        None => {
-            SplitLine { complete_words, last_word: String::new(), last_start: line.len(), open_quote: None }
-        }
-    }
+    let last_start = if word.is_some() { word_start } else { line.len() };
+    SplitLine { complete_words, last_word: word.unwrap_or_default(), last_start, open_quote: quote }
 }
 
 #[cfg(test)]

@@ -69,18 +69,15 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
     let end = async {
         if has_run {
             let control = Control::for_own_node(&invocation.settings.home.value, &running);
-            let _ = tokio::time::timeout(2 * UNSENT_WAIT, Box::pin(warn_of_unsent(&control, ui))).await;
+            // Photos that nobody else is known to have leave only while a node runs, so the user is told of them.
+            let request = Unsent { only_new: false, timeout_ms: UNSENT_WAIT.as_millis() as u64 };
+            let warning = Box::pin(commands::host::print_unsent(&control, request, ui));
+            let _ = tokio::time::timeout(2 * UNSENT_WAIT, warning).await;
         }
         tokio::join!(running.stop(), household.stop())
     };
     let _ = tokio::time::timeout(EXIT_TIMEOUT, end).await;
     result.map(|()| 0)
-}
-
-/// Tells the user of their photos that nobody else is known to have, since those leave only while a node runs.
-async fn warn_of_unsent(control: &Control, ui: &Ui) {
-    let request = Unsent { only_new: false, timeout_ms: UNSENT_WAIT.as_millis() as u64 };
-    commands::host::print_unsent(control, request, ui).await;
 }
 
 /// Logs in, enters the album and writes the ready file. Then waits until the node ends.

@@ -173,19 +173,7 @@ fn remarks(names: &[String]) -> Vec<(usize, Request)> {
     }
     for (member, photo, recipe) in VERSIONS {
         let (name, recipe) = (names[photo].clone(), recipe.into());
-        requests.push((
-            member,
-            Filter {
-                album: None,
-                name,
-                recipe,
-                new_name: None,
-                together: false,
-                lab: None,
-                wording: Default::default(),
-            }
-            .into(),
-        ));
+        requests.push((member, Filter { name, recipe, ..Filter::default() }.into()));
     }
     for (member, photo, text) in COMMENTS {
         let words = vec![names[photo].clone(), text.into()];

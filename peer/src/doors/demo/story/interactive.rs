@@ -1,6 +1,7 @@
 //! `calotype demo -i`: one prompt for all peers. A line that begins with a name and `>` is typed by that peer, and so are the
 //! lines after it. Each line is a step of a story, and `/saveStory` writes them into a file.
 
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use super::format::{Action, Step, Story};
@@ -68,7 +69,7 @@ pub(crate) async fn run(player: Player<'_>, story: &Story, invocation: &Invocati
     let mut begun = String::new();
     loop {
         let prompt = session.player.prompt_of(Some(&session.typist)).await;
-        reader.completion_source().follow(session.player.cast.peer(&session.typist)?.control().clone());
+        reader.completion_source.follow(session.player.cast.peer(&session.typist)?.control().clone());
         reader.start_line(
             prompt.unwrap_or_else(|_| format!("{} > ", session.typist)),
             std::mem::take(&mut begun),
@@ -81,15 +82,15 @@ pub(crate) async fn run(player: Player<'_>, story: &Story, invocation: &Invocati
         };
         begun = input.begun;
 
-        interrupt.forget().await;
+        interrupt.forget();
         for line in &input.lines {
             let result = tokio::select! {
                 result = Box::pin(session.run_line(line)) => result,
                 () = interrupt.pressed() => Err(Failure::new(Code::Usage, "stopped; what was done by then stays", "")),
             };
             match result {
-                Ok(AfterLine::Continue) => {}
-                Ok(AfterLine::End) => return Ok(()),
+                Ok(ControlFlow::Continue(())) => {}
+                Ok(ControlFlow::Break(())) => return Ok(()),
                 // The rest of a paste may count on this line.
                 Err(failure) => {
                     report_failure(&session.ui, &failure);
@@ -100,16 +101,11 @@ pub(crate) async fn run(player: Player<'_>, story: &Story, invocation: &Invocati
     }
 }
 
-enum AfterLine {
-    Continue,
-    End,
-}
-
 impl Session<'_> {
-    async fn run_line(&mut self, line: &InputLine) -> Result<AfterLine> {
+    async fn run_line(&mut self, line: &InputLine) -> Result<ControlFlow<()>> {
         if line.text.starts_with('#') {
             self.lines.push(line.text.clone());
-            return Ok(AfterLine::Continue);
+            return Ok(ControlFlow::Continue(()));
         }
 
         // `bob>` and `bob > hello` are meant as prompts too if there is such a peer.
@@ -127,18 +123,18 @@ impl Session<'_> {
         let (command, rest) = prompted.typed.split_once(' ').unwrap_or((prompted.typed, ""));
         let known_command = command.strip_prefix('/').and_then(bare::command_named);
         if known_command == Some("quit") {
-            return Ok(AfterLine::End);
+            return Ok(ControlFlow::Break(()));
         }
         if ["/savestory", "/save-story"].contains(&command.to_lowercase().as_str()) {
             self.save(rest)?;
-            return Ok(AfterLine::Continue);
+            return Ok(ControlFlow::Continue(()));
         }
 
         self.play(&Step::new(&prompted)?).await?;
         if known_command == Some("help") && rest.is_empty() {
             self.ui.print_message(&format!("\nIn this demo you can also type:\n  {HELP}"));
         }
-        Ok(AfterLine::Continue)
+        Ok(ControlFlow::Continue(()))
     }
 
     async fn play(&mut self, step: &Step) -> Result<()> {

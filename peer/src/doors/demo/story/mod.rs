@@ -25,6 +25,7 @@ use self::judging::{NewsLine, SEES};
 use self::player::{Outcome, Player};
 use super::cast::Cast;
 use super::comparing::compare_albums;
+use super::report::print;
 use crate::doors::Invocation;
 use commands::api::{Code, Failure, Result};
 use commands::demo::Demo;
@@ -222,11 +223,4 @@ fn print_transcript(transcript: &Transcript, ui: &Ui) {
         print(&format!("{} {}\n", ui.out.good("✓"), clean_uncut(sentence)), ui);
     }
     print(&format!("{}\n", ui.out.good(&format!("the story held, in {:.1} s", transcript.seconds))), ui);
-}
-
-/// Prints text for people. If nobody reads it any more, the story still goes on, for its exit code.
-fn print(text: &str, ui: &Ui) {
-    if !ui.json {
-        let _ = ui.print_text(text);
-    }
 }
