@@ -2,12 +2,14 @@
 //!
 //! Effects of `purge`: ends a file.
 
+use commands_core::changes::purged::{purged_images, purged_named};
 use crdt::fact::Image;
 use crdt::purge::{PurgePlan, PurgedEntry};
 use crdt::story::GoneView;
 use crdt::{Found, ImageView};
 use engine::purge::{Progress, draft, plans_for_trash};
 use node::custody::{Custody, Place};
+use node::images::view::ambiguous_name_failure;
 use node::purge::for_adders;
 use node::stacks::{Reach, Stacks};
 use unicode_normalization::UnicodeNormalization as _;
@@ -383,18 +385,10 @@ fn plan_chosen(
         (Ok(live), Found::Ambiguous(removed)) => refuse_namesakes(name, live, &removed),
         (Err(failure), Found::One(view)) if failure.code == Code::NotFound => Ok(view_of_removed(view)),
         (Err(failure), Found::Ambiguous(views)) if failure.code == Code::NotFound => {
-            Err(node::images::view::ambiguous_name_failure(
-                name,
-                views.iter().map(|it| it.name.clone()).collect(),
-            ))
+            Err(ambiguous_name_failure(name, views.iter().map(|it| it.name.clone()).collect()))
         }
         (Err(failure), _) if failure.code == Code::NotFound => {
-            match commands_core::changes::purged::purged_named(
-                &commands_core::changes::purged::purged_images(album),
-                name,
-            )
-            .first()
-            {
+            match purged_named(&purged_images(album), name).first() {
                 Some((_, name)) => {
                     let hint = "\0/purges tells which devices have deleted it";
                     Err(Failure::new(Code::Exists, format!("{name} is purged already"), hint))
@@ -459,7 +453,7 @@ fn refuse_namesakes(name: &str, live: ImageView, removed: &[&GoneView]) -> Resul
         return Ok(live);
     }
     choices.push(choice(&live.image, "album"));
-    Err(node::images::view::ambiguous_name_failure(name, choices))
+    Err(ambiguous_name_failure(name, choices))
 }
 
 /// A purge takes a file under all its names. Errors: `ambiguous` if a file of the album is chosen only by a name in the trash.
@@ -580,7 +574,19 @@ impl Show for PurgeQuestion {
         let hashes: BTreeSet<_> = remarks.overruled.iter().map(|work| &work.hash).collect();
         let names = names_of(&self.images, |image| hashes.contains(&image.hash));
 
-        let mut page = self.summary(remarks.without_way_back(self.last_copies));
+        let delay = period::text(Duration::from_secs(self.delay));
+        let mut page = Page::from(format!(
+            "This purges {}This computer deletes the files at once. Other members' computers hide them at once, and delete \
+             them after their delay ({delay} here).\n",
+            images_text(&self.images, &self.album)
+        ));
+        let gone = remarks.without_way_back(self.last_copies);
+        if gone > 0 {
+            let count = human::count(gone, "of them", "of them");
+            page.out += &format!(
+                "No other computer is known to have {count}: cancelling the purge cannot bring that back.\n"
+            );
+        }
         page.out.extend(remarks.recoverable.iter().map(Recoverable::line_for_purge));
         if !names.is_empty() {
             let names = human::list_names(&names, IN_ALBUM_SHOWN);
@@ -592,26 +598,6 @@ impl Show for PurgeQuestion {
         page.out.extend(remarks.also_in.iter().map(AlsoInAlbum::line));
         page.notes.extend(remarks.former_vaults.iter().map(FormerVault::line));
         page
-    }
-}
-
-impl PurgeQuestion {
-    /// `gone` counts the last copies that have no way back.
-    fn summary(&self, gone: u64) -> Page {
-        let delay = period::text(Duration::from_secs(self.delay));
-        let last_copies = match gone {
-            0 => String::new(),
-            n => format!(
-                "No other computer is known to have {}: cancelling the purge cannot bring that back.\n",
-                human::count(n, "of them", "of them")
-            ),
-        };
-        format!(
-            "This purges {}This computer deletes the files at once. Other members' computers hide them at once, and delete \
-             them after their delay ({delay} here).\n{last_copies}",
-            images_text(&self.images, &self.album)
-        )
-        .into()
     }
 }
 

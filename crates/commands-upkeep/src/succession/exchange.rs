@@ -79,11 +79,7 @@ pub(crate) fn op_counts(node: &mut Node) -> BTreeMap<AlbumId, usize> {
 /// Compares albums with the linked members, until they are the same or nothing arrives any more.
 pub(super) async fn compare(node: &Handle, albums: Vec<AlbumId>, deadline: Instant) -> Result<()> {
     let to_compare = albums.clone();
-    let begin = move |node: &mut Node| {
-        let now = node.now();
-        to_compare.into_iter().for_each(|album| node.engine.compare(now, album));
-    };
-    node.with(begin).await?;
+    node.with(move |node| begin_comparing(node, to_compare)).await?;
 
     let read = move |node: &mut Node| {
         let op_count: usize = albums.iter().filter_map(|id| node.engine.album(id)).map(Album::op_count).sum();
@@ -100,6 +96,12 @@ pub(super) async fn compare(node: &Handle, albums: Vec<AlbumId>, deadline: Insta
         }
         sleep(POLL_INTERVAL).await;
     }
+}
+
+/// Asks the linked devices to compare these albums with ours.
+pub(crate) fn begin_comparing(node: &mut Node, albums: impl IntoIterator<Item = AlbumId>) {
+    let now = node.now();
+    albums.into_iter().for_each(|album| node.engine.compare(now, album));
 }
 
 fn patience_for(node: &Snapshot, id: &AlbumId) -> Duration {

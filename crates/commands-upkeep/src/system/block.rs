@@ -33,7 +33,7 @@ impl Command for Block {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let peer = self.peer;
-        blocked::block(node, &peer).await?;
+        blocked::set_blocked(node, peer.clone(), true).await?;
         reply_done(format!(
             "{peer} is blocked: this computer does not connect with them until you unblock {peer}"
         ))

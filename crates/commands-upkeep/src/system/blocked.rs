@@ -10,31 +10,23 @@ use commands_core::prelude::*;
 
 /// Blocks the user with this name, also on devices that they add later. If nobody has the name, blocks the known devices
 /// whose keys begin with these digits.
-pub(crate) async fn block(node: &Handle, name_or_digits: &str) -> Result<()> {
-    set_blocked(node, name_or_digits.to_owned(), true).await
+///
+/// Without `is_blocked` it ends that. If one device of a blocked user is unblocked, their other known devices stay blocked.
+pub(crate) async fn set_blocked(node: &Handle, name_or_digits: String, is_blocked: bool) -> Result<()> {
+    let change_blocks = move |node: &mut Node| {
+        let target = find_target(node, &name_or_digits)?;
+        Ok::<_, Failure>(apply_blocks(node, target, is_blocked))
+    };
+    wait_until_stored(node.with(change_blocks).await??).await
 }
 
-/// Ends what [`block`] did. If one device of a blocked user is unblocked, their other known devices stay blocked.
-pub(crate) async fn unblock(node: &Handle, name_or_digits: &str) -> Result<()> {
-    set_blocked(node, name_or_digits.to_owned(), false).await
-}
-
-/// As [`block`] or [`unblock`], for a user who is given by id.
+/// As [`set_blocked`], for a user who is given by id.
 pub(crate) async fn set_account_blocked(node: &Handle, user: UserId, is_blocked: bool) -> Result<()> {
     let change_blocks = move |node: &mut Node| {
         let devices = find_devices(node, |_, owner| *owner == user);
         apply_blocks(node, Target { users: BTreeSet::from([user]), devices }, is_blocked)
     };
     wait_until_stored(node.with(change_blocks).await?).await
-}
-
-async fn set_blocked(node: &Handle, name_or_digits: String, is_blocked: bool) -> Result<()> {
-    let change_blocks = move |node: &mut Node| {
-        let target = find_target(node, &name_or_digits)?;
-        Ok::<_, Failure>(apply_blocks(node, target, is_blocked))
-    };
-    let durable = node.with(change_blocks).await??;
-    wait_until_stored(durable).await
 }
 
 fn apply_blocks(node: &mut Node, target: Target, is_blocked: bool) -> Durable {

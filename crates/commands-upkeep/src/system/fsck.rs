@@ -141,17 +141,11 @@ fn rescue_lines(rescue: &Rescue) -> String {
 
 impl Show for CheckedHome {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let mut out = report_lines(&self.report);
-        out += &rescue_lines(&self.rescue);
-        out += &missing_lines(&self.missing_originals);
+        let mut out = home_lines(&self.report, &self.rescue, &self.missing_originals);
 
         for person in &self.household {
             let outcome = match &person.checked {
-                Some(report) => {
-                    report_lines(report)
-                        + &rescue_lines(&person.rescue)
-                        + &missing_lines(&person.missing_originals)
-                }
+                Some(report) => home_lines(report, &person.rescue, &person.missing_originals),
                 None => format!(
                     "not checked: {}\n",
                     shorten(person.error.as_deref().unwrap_or_default(), REASON_COLUMNS)
@@ -163,7 +157,7 @@ impl Show for CheckedHome {
     }
 }
 
-fn report_lines(report: &HomeReport) -> String {
+fn home_lines(report: &HomeReport, rescue: &Rescue, missing: &[MissingOriginal]) -> String {
     let images = human::count(report.images, "image", "images");
     let bytes = human::bytes(report.image_bytes);
     let edits = human::count(report.ops + report.bad_ops, "edit", "edits");
@@ -200,7 +194,7 @@ fn report_lines(report: &HomeReport) -> String {
     if report.stopped {
         add_line("stopped before the end".into());
     }
-    out
+    out + &rescue_lines(rescue) + &missing_lines(missing)
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@
 use engine::Standing;
 use tokio::time::{Instant, sleep};
 
+use crate::succession::exchange::begin_comparing;
 use crate::system::offline::with_offline_notice;
 use commands_core::prelude::*;
 
@@ -114,10 +115,7 @@ impl Command for Peers {
 /// Asks all linked peers to compare their albums with ours.
 fn start_comparing_albums(node: &mut Node) {
     let albums: Vec<AlbumId> = node.engine.albums().map(Album::id).collect();
-    let now = node.now();
-    for album in albums {
-        node.engine.compare(now, album);
-    }
+    begin_comparing(node, albums);
     // Sends the questions that `compare` has queued.
     node.carry_out();
 }
@@ -198,12 +196,6 @@ fn lag_in_album(node: &Node, album: &Album, device: &PublicKey) -> Option<Lag> {
 
 impl Show for PeerList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        with_offline_notice(self.table(paint), self.offline)
-    }
-}
-
-impl PeerList {
-    fn table(&self, paint: Paint) -> Page {
         let row = |peer: &PeerEntry| {
             let state = left(match &*peer.state {
                 "away" => "offline",
@@ -240,14 +232,12 @@ impl PeerList {
             }
             cells
         };
+        let mut page = Page::from(lay_out_rows("", &self.peers.iter().map(row).collect::<Vec<_>>()));
         if self.peers.is_empty() {
-            return Page {
-                notes: "no other members yet\n".to_owned(),
-                next: Some("\0/addUser NAME".to_owned()),
-                ..Page::default()
-            };
+            let (notes, next) = ("no other members yet\n".to_owned(), Some("\0/addUser NAME".to_owned()));
+            page = Page { notes, next, ..Page::default() };
         }
-        lay_out_rows("", &self.peers.iter().map(row).collect::<Vec<_>>()).into()
+        with_offline_notice(page, self.offline)
     }
 }
 

@@ -8,13 +8,15 @@
 use engine::Standing;
 use messages::Progress;
 use node::custody::Custody;
-use node::health::jobs::JobKind;
+use node::health::jobs::{JobKind, JobState};
 use node::images::view::Losses;
 use node::loading::{AlbumUse, OneAlbum};
 use node::storage::delivery::{self, Arrived, Delivery, ImageFilter};
 use node::vaults::{VaultState, VaultStatus};
 use tokio::time::{Instant, sleep};
 
+use crate::backup::is_zero;
+use crate::succession::exchange::{begin_comparing, catch_up};
 use crate::system::health::{JobStatus, jobs};
 use crate::system::status::{StillLacking, to_send_text};
 use commands_core::arguments::when::parse_duration;
@@ -122,10 +124,6 @@ reply_forms! {
     }
 }
 
-fn is_zero(count: &u64) -> bool {
-    *count == 0
-}
-
 /// A member's device that has `images` out of the `of` images here.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MemberBehind {
@@ -175,7 +173,7 @@ impl Command for Sync {
         let mut outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
         // It may also be the news that the album goes on as another.
         let wait = Duration::from_millis(self.timeout_ms);
-        if Box::pin(crate::succession::exchange::catch_up(node, wait)).await? && !quiet && outcome.is_ok() {
+        if Box::pin(catch_up(node, wait)).await? && !quiet && outcome.is_ok() {
             outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
         }
         if !quiet && outcome.is_ok() && Box::pin(finish_sync(node, progress_sender)).await? {
@@ -192,16 +190,12 @@ impl Command for Sync {
         };
 
         // Asking the jobs takes all albums. After an edit in one, that is done only if a last report is bad.
-        let is_any_job_troubled = || {
-            node.jobs()
-                .list()
-                .iter()
-                .any(|(_, health)| health.state(clock_ms()) != node::health::jobs::JobState::Fine)
-        };
+        let is_any_job_troubled =
+            || node.jobs().list().iter().any(|(_, health)| health.state(clock_ms()) != JobState::Fine);
         if !node.is_partly_loaded() || is_any_job_troubled() {
             report.jobs = jobs::statuses(node).await?;
         }
-        report.jobs.retain(|job| job.state != node::health::jobs::JobState::Fine);
+        report.jobs.retain(|job| job.state != JobState::Fine);
 
         // Waiting longer does not bring files that the vault does not have.
         let failure = failure.map(|failure| match report.fix_for_stuck_vault() {
@@ -241,8 +235,7 @@ impl Sync {
         let deadline = Instant::now() + Duration::from_millis(timeout_ms);
         let start_comparing = move |node: &mut Node| {
             let id = node.album(album_label.as_deref())?.id();
-            let now = node.now();
-            node.engine.compare(now, id);
+            begin_comparing(node, [id]);
             // Sends the questions that `compare` has queued.
             node.carry_out();
             node.dial_known_devices();
@@ -269,10 +262,7 @@ impl Sync {
             let mut state = node.read_snapshot(move |node| read_state(node, id)).await?;
             if !state.report.awaited.is_empty() && compared_at.elapsed() >= compare_again {
                 (compared_at, compare_again) = (Instant::now(), 2 * compare_again);
-                node.enqueue(move |node| {
-                    let now = node.now();
-                    node.engine.compare(now, id)
-                });
+                node.enqueue(move |node| begin_comparing(node, [id]));
             }
             delivery.update().await?;
             let is_copy_out = state.report.awaited.is_empty()

@@ -28,7 +28,7 @@ impl Command for Unblock {
     type Reply = DoneMessage;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        blocked::unblock(node, &self.peer).await?;
+        blocked::set_blocked(node, self.peer.clone(), false).await?;
         reply_done(format!("{} can connect again", self.peer))
     }
 }

@@ -73,20 +73,16 @@ impl OrSet {
     /// The live facts, and below them the removed ones.
     fn fact_tables(&self, layout: Layout, writers: &WriterNames<'_>) -> String {
         let names = self.names_by_hash();
-        let live_rows = self.elements.iter().map(|element| FactRow {
-            dot: writers.dot_text(&element.dot),
-            kind: element.kind.clone(),
-            value: value_text(&element.kind, &element.value, &names),
-            removers: String::new(),
-        });
-        let removed_rows = self.removed.iter().map(|tombstone| {
-            let removers: Vec<String> = tombstone.by.iter().map(|dot| writers.dot_text(dot)).collect();
-            FactRow {
-                dot: writers.dot_text(&tombstone.dot),
-                kind: tombstone.kind.clone(),
-                value: value_text(&tombstone.kind, &tombstone.value, &names),
-                removers: format!("by {}", human::list_names(&removers, 2)),
-            }
+        let row = |dot, kind: &String, value, removers| FactRow {
+            dot: writers.dot_text(dot),
+            kind: kind.clone(),
+            value: value_text(kind, value, &names),
+            removers,
+        };
+        let live_rows = self.elements.iter().map(|it| row(&it.dot, &it.kind, &it.value, String::new()));
+        let removed_rows = self.removed.iter().map(|it| {
+            let removers: Vec<String> = it.by.iter().map(|dot| writers.dot_text(dot)).collect();
+            row(&it.dot, &it.kind, &it.value, format!("by {}", human::list_names(&removers, 2)))
         });
         let (live_rows, removed_rows): (Vec<_>, Vec<_>) = (live_rows.collect(), removed_rows.collect());
         // One set of widths for both lists, so that they line up.

@@ -223,55 +223,45 @@ fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
         held: scene.held.map(|reason| reader.reason(&scene.user, reason)),
         ..StoryEvent::default()
     };
+    // For the acts that write a fact.
+    let about = |kind: &str, id, live, event| StoryEvent {
+        kind: kind.into(),
+        dot: Some(dot_of_fact(&id)),
+        live: Some(live),
+        ..event
+    };
     match scene.act {
         SceneAct::Added { id, image, live, again } => {
             let source = image.version.as_ref().map(|version| version.source);
             let source_names = source.map(|source| reader.album.names_of(&[source].into()));
             StoryEvent {
-                kind: if again { "restored" } else { "added" }.into(),
-                dot: Some(dot_of_fact(&id)),
-                live: Some(live),
                 name: Some(image.name),
                 size: Some(image.size),
                 source: source_names.and_then(|names| names.into_values().next()),
                 version_of: source.map(|source| source.hex()),
                 recipe: image.version.map(|version| version.recipe),
-                ..event
+                ..about(if again { "restored" } else { "added" }, id, live, event)
             }
         }
         SceneAct::Removed { saw, missed } => {
             let (saw, missed) = (describe_dots(reader, saw), describe_dots(reader, missed));
             StoryEvent { kind: "removed".into(), saw, missed, ..event }
         }
-        SceneAct::Rated { id, stars, live } => StoryEvent {
-            kind: "rated".into(),
-            dot: Some(dot_of_fact(&id)),
-            live: Some(live),
-            stars: Some(stars),
-            ..event
-        },
-        SceneAct::Purged { id, live } => {
-            StoryEvent { kind: "purged".into(), dot: Some(dot_of_fact(&id)), live: Some(live), ..event }
+        SceneAct::Rated { id, stars, live } => {
+            StoryEvent { stars: Some(stars), ..about("rated", id, live, event) }
         }
+        SceneAct::Purged { id, live } => about("purged", id, live, event),
         SceneAct::Noted { id, note, standing } => StoryEvent {
-            kind: "noted".into(),
-            dot: Some(dot_of_fact(&id)),
-            live: Some(standing == NoteStanding::Counts),
             note: Some(StoryNote { field: note.field, key: note.key, value: note.value, standing }),
-            ..event
+            ..about("noted", id, standing == NoteStanding::Counts, event)
         },
         SceneAct::CalledBack => StoryEvent { kind: "called-back".into(), ..event },
         SceneAct::Unrated { saw } => {
             StoryEvent { kind: "unrated".into(), saw: describe_dots(reader, saw), ..event }
         }
-        SceneAct::Versioned { id, name, recipe, live } => StoryEvent {
-            kind: "versioned".into(),
-            dot: Some(dot_of_fact(&id)),
-            live: Some(live),
-            name: Some(name),
-            recipe: Some(recipe),
-            ..event
-        },
+        SceneAct::Versioned { id, name, recipe, live } => {
+            StoryEvent { name: Some(name), recipe: Some(recipe), ..about("versioned", id, live, event) }
+        }
     }
 }
 

@@ -27,7 +27,7 @@ use tokio::time::{Instant, timeout_at};
 use self::at_central::{CentralFindings, ask_central};
 use self::members::{MemberRoute, member_routes, note_results, possible_senders, try_members};
 use self::missing::{learn_names, missing_albums, missing_by_name, wait_for_albums};
-use self::own_node::{OwnNode, ask_internet, check_guests, collect_facts, try_own_addresses};
+use self::own_node::{OwnNode, ask_internet, check_guests, first_facts, try_own_addresses};
 use crate::system::health::safety::safety_of;
 use crate::system::health::{JobStatus, jobs, people};
 use commands_core::prelude::*;
@@ -82,7 +82,7 @@ impl Command for Doctor {
         let members_deadline = central_deadline + MEMBERS_WAIT;
         report_step("asking the central server", 0);
         people::wait_for_links(node).await?;
-        let (mut facts, own_node) = node.with(collect_facts).await?;
+        let (mut facts, own_node) = node.with(|node| (first_facts(node), OwnNode::read(node))).await?;
         // Without an account, it also listens for centrals in the local network. That takes as long as all the rest together,
         // and has a time limit of its own.
         let listening = matches!(facts.account, AccountState::NoAccount)
@@ -144,6 +144,7 @@ impl Command for Doctor {
         let household = household.await.map_err(not_asked)?;
         photos::add_findings(&mut diagnosis, &safety, &further, &household);
 
+        diagnosis.healthy = diagnosis.findings.is_empty();
         Ok(DoctorReport(diagnosis))
     }
 }
@@ -167,7 +168,6 @@ fn add_offline(diagnosis: &mut Diagnosis) {
         next: "\0/online".to_owned(),
     };
 
-    diagnosis.healthy = false;
     diagnosis.findings.insert(0, finding);
 }
 
@@ -176,7 +176,6 @@ fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
     let earlier_findings = diagnosis.findings.len();
 
     for group in jobs::needing_attention(statuses) {
-        diagnosis.healthy = false;
         diagnosis.findings.push(Finding {
             check: "job".to_owned(),
             kind: if group.first.lost > 0 { "loss" } else { "failing" }.to_owned(),
@@ -189,7 +188,7 @@ fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
 
     for job in statuses {
         let Some(reason) = job.reason_for_waiting() else { continue };
-        diagnosis.healthy = false;
+
         diagnosis.findings.push(Finding {
             check: "job".to_owned(),
             kind: "failing".to_owned(),

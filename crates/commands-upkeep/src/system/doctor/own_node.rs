@@ -1,5 +1,5 @@
 //! What `doctor` observes about this machine: its account, disk and network, and whether others could connect to it. `doctor/mod.rs`
-//! calls [`collect_facts`] first, and then the three checks below it. The central is the server through which members find
+//! calls [`first_facts`] first, and then the three checks below it. The central is the server through which members find
 //! each other.
 
 use std::net::SocketAddr;
@@ -38,12 +38,8 @@ pub(super) struct OwnNode {
     pub entered: Vec<(AlbumId, Option<BTreeSet<UserId>>)>,
 }
 
-/// Reads what the node knows without asking anybody: the first observations, and what the later checks need of its state.
-pub(super) fn collect_facts(node: &mut Node) -> (Facts, OwnNode) {
-    (first_facts(node), OwnNode::read(node))
-}
-
-fn first_facts(node: &Node) -> Facts {
+/// What the node knows without asking anybody.
+pub(super) fn first_facts(node: &Node) -> Facts {
     let name = node.account.as_ref().map(|account| account.name.clone());
     let (_, wanted_bytes) = node.engine.pending();
     let free_bytes = platform::disk::space(node.home.path()).map(|space| space.free_bytes);
@@ -83,7 +79,7 @@ fn check_relays(node: &Node) -> RelayCheck {
 }
 
 impl OwnNode {
-    fn read(node: &Node) -> Self {
+    pub(super) fn read(node: &Node) -> Self {
         let account = node.account.as_ref();
         let listen_address = node.net.as_ref().map(net::Net::local_addr);
         let address = match &node.config.central {

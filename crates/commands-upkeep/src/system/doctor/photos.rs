@@ -13,7 +13,6 @@ pub(super) fn add_findings(
     household: &[PersonsReport],
 ) {
     if let Some(lost) = own.risk(RiskKind::Lost) {
-        diagnosis.healthy = false;
         diagnosis.findings.push(Finding {
             check: "photos".to_owned(),
             kind: "loss".to_owned(),
@@ -43,7 +42,7 @@ fn add_person(diagnosis: &mut Diagnosis, person: &PersonsReport) {
 
     // The line that says that no job needs attention would be read as one about the whole computer.
     diagnosis.passed.retain(|passed| passed.check != "job");
-    diagnosis.healthy = false;
+
     for (kind, why) in troubles {
         diagnosis.findings.push(Finding {
             check: "household".to_owned(),

@@ -152,11 +152,7 @@ async fn follow_successors(node: &Handle) -> Result<()> {
 
         let albums: BTreeSet<AlbumId> = counts.keys().copied().collect();
         let to_compare = albums.clone();
-        let compare = move |node: &mut Node| {
-            let now = node.now();
-            to_compare.into_iter().for_each(|album| node.engine.compare(now, album));
-        };
-        node.with(compare).await?;
+        node.with(move |node| exchange::begin_comparing(node, to_compare)).await?;
 
         // Only those who are linked already are waited for. The others have had their time.
         let is_under_way = move |node: &mut Node| {

@@ -44,6 +44,12 @@ impl Alarms {
         stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
     }
 
+    fn all(&mut self) -> impl Iterator<Item = &mut Alarm> {
+        [&mut self.devices, &mut self.losses, &mut self.successions]
+            .into_iter()
+            .flat_map(BTreeMap::values_mut)
+    }
+
     fn follow_devices(&mut self, node: &Snapshot) {
         let mut before = std::mem::take(&mut self.devices);
 
@@ -199,24 +205,13 @@ pub(super) async fn untold(node: &Handle, channel: Channel) -> Result<Vec<String
         alarms.follow_devices(node);
         alarms.follow_successions(node);
     };
-    let alarms = change(node, follow).await?;
-    let all = alarms
-        .devices
-        .into_values()
-        .chain(alarms.losses.into_values())
-        .chain(alarms.successions.into_values());
-
-    Ok(all.filter(|alarm| !alarm.told.contains(&channel)).map(|alarm| alarm.text).collect())
+    let mut alarms = change(node, follow).await?;
+    Ok(alarms.all().filter(|alarm| !alarm.told.contains(&channel)).map(|alarm| alarm.text.clone()).collect())
 }
 
 pub(super) async fn note_told(node: &Handle, channel: Channel, text: String) -> Result<()> {
     let note = move |alarms: &mut Alarms, _: &Snapshot| {
-        let all = alarms
-            .devices
-            .values_mut()
-            .chain(alarms.losses.values_mut())
-            .chain(alarms.successions.values_mut());
-        for alarm in all.filter(|alarm| alarm.text == text) {
+        for alarm in alarms.all().filter(|alarm| alarm.text == text) {
             alarm.told.insert(channel);
         }
     };

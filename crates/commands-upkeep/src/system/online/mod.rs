@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 use self::report::BeforeSync;
 pub use self::report::{AlbumExchange, ChangeList, OnlineReport};
 use super::offline::stored_marks;
+use crate::succession::exchange::begin_comparing;
 use commands_core::common::transfers::has_other_members;
 use commands_core::prelude::*;
 use commands_editing::editing::filter::merging::finish_sync;
@@ -104,10 +105,7 @@ async fn wait_for_members(node: &Handle, deadline: Instant) -> Result<()> {
 
         if compared_at.elapsed() >= COMPARE_INTERVAL {
             compared_at = Instant::now();
-            node.enqueue(move |node| {
-                let now = node.now();
-                differing.into_iter().for_each(|album| node.engine.compare(now, album));
-            });
+            node.enqueue(move |node| begin_comparing(node, differing));
         }
     }
     Ok(())

@@ -185,22 +185,11 @@ pub struct LostImages {
     pub names: Vec<String>,
 }
 
-/// Those fields of [`NodeState`] that take a look at each image.
-#[derive(Default)]
-struct CopyCounts {
-    only_copies: u64,
-    safe_images: u64,
-    unsafe_images: u64,
-    unlocated_images: u64,
-    previews_only: u64,
-    lost: Vec<LostImages>,
-    former_members: Vec<FormerMembers>,
-    gone_on: Vec<GoneOn>,
-}
-
-impl CopyCounts {
+impl NodeState {
+    /// Adds an album to the fields that take a look at each image.
+    ///
     /// Without `losses` the album is a hidden one, and counts for `only_copies` alone.
-    fn add<'a>(
+    fn count_copies<'a>(
         &mut self,
         node: &Snapshot,
         album: &'a Album,
@@ -331,12 +320,12 @@ impl Command for Status {
         let edit_conflicts = node.read_snapshot(edit_conflicts::EditConflicts::find).await?;
         let whole_home = node.load_whole_home().await?;
         let count = move |node: &Snapshot| {
-            let mut counts = CopyCounts::default();
+            let mut counts = NodeState::default();
             let mut safety = SafetyCount::default();
             for album in node.engine.albums() {
                 let losses = Losses::new(&node.engine, &node.known_devices, album);
                 let losses = node::albums::Inventory::of(node).has(album).then_some(&losses);
-                counts.add(node, album, losses, &mut safety);
+                counts.count_copies(node, album, losses, &mut safety);
             }
             (counts, safety.finish(node, whole_home), cautions::of(node))
         };
@@ -348,16 +337,7 @@ impl Command for Status {
         let Transfers { missing, coming, unsent, has_new_images, unsent_files } = transfers?;
         let is_unsent_declined = Box::pin(is_declined(node, unsent_files)).await;
         let (counts, (safety, further_copies), cautions) = counted?;
-        let CopyCounts {
-            only_copies,
-            safe_images,
-            unsafe_images,
-            unlocated_images,
-            previews_only,
-            lost,
-            former_members,
-            gone_on,
-        } = counts;
+
         let read_state = move |node: &mut Node| {
             let download_rate =
                 Some(node.handle.blob_traffic.download_rate()).filter(|rate| *rate > 0 && coming.bytes > 0);
@@ -378,13 +358,7 @@ impl Command for Status {
                 vaults,
                 disk_bytes,
                 disk_full: no_room_for(node, room),
-                only_copies,
-                safe_images,
-                unsafe_images,
-                unlocated_images,
-                lost,
                 set_aside,
-                previews_only,
                 versions: node.version_counts(),
                 inexact,
                 central: node.central.state_name(node.signed_in).into(),
@@ -407,10 +381,8 @@ impl Command for Status {
                 set_aside_bytes,
                 not_shown,
                 edit_conflicts,
-                gone_on,
-                former_members,
                 is_unsent_declined,
-                ..NodeState::default()
+                ..counts
             }
         };
         let state = node.with(read_state).await?;
@@ -479,12 +451,9 @@ impl NodeState {
     /// All rows of the page, each with its label.
     fn rows(&self) -> Vec<(&'static str, String)> {
         let or_word = |value: &Option<String>, other: &str| value.clone().unwrap_or_else(|| other.to_owned());
-        let was_removed_from = |album: &String| {
-            self.health
-                .cautions
-                .iter()
-                .any(|caution| caution.kind == SafetyCautionKind::Removed && caution.name == *album)
-        };
+        let removals =
+            self.health.cautions.iter().filter(|caution| caution.kind == SafetyCautionKind::Removed);
+        let removed_from: Vec<&String> = removals.map(|caution| &caution.name).collect();
         let album = match (&self.album, self.role.as_deref()) {
             (Some(album), Some("none"))
                 if self
@@ -495,7 +464,7 @@ impl NodeState {
                 format!("{album}, not a member")
             }
             (Some(album), Some("none")) => format!("{album}, no longer a member"),
-            (Some(album), _) if was_removed_from(album) => {
+            (Some(album), _) if removed_from.contains(&album) => {
                 format!("{album}, no longer a member, says the central server or a vault")
             }
             (Some(album), Some(role)) => format!("{album}, {role}"),
@@ -522,10 +491,8 @@ impl NodeState {
             );
         }
 
-        let was_removed =
-            self.health.cautions.iter().any(|caution| caution.kind == SafetyCautionKind::Removed);
         let has_unsent = self.to_send.is_some_and(|unsent| unsent.bytes > 0);
-        if let Some(text) = to_send.as_mut().filter(|_| was_removed && has_unsent) {
+        if let Some(text) = to_send.as_mut().filter(|_| !removed_from.is_empty() && has_unsent) {
             text.push_str("; nothing is sent in an album from which you were removed");
         }
 
@@ -640,9 +607,7 @@ impl NodeState {
         let page = Page { out: lay_out_rows("", &rows), notes: String::new(), next: next.map(str::to_owned) };
         with_offline_notice(page, self.offline)
     }
-}
 
-impl NodeState {
     fn still_lacking(&self) -> Option<StillLacking> {
         let only_here = self.safety.risk(RiskKind::OnlyHere);
         let is_at_risk = |gone: &GoneOn| only_here.is_some() && gone.has_photos_only_here;
