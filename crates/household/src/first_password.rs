@@ -1,7 +1,7 @@
 //! The random password with which a person's account is made. Nobody types it. It stays in their home only until they have kept
 //! their recovery words, which it unlocks. From then on the words set a password if one is needed.
 
-use std::io::{self, ErrorKind};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use commands::api::{Result, Secret};
@@ -41,16 +41,9 @@ impl FirstPassword {
         }
 
         let password = Secret(commands::sharing::new_secret());
-        self.write(&password).map_err(|error| file_failure(&self.home, &error))?;
+        let file = self.home.join(FIRST_PASSWORD);
+        disk::write_whole(&file, password.0.as_bytes(), Readers::Owner, Synced::ContentAndName)
+            .map_err(|error| file_failure(&self.home, &error))?;
         Ok(password)
-    }
-
-    fn write(&self, password: &Secret) -> io::Result<()> {
-        disk::write_whole(
-            &self.home.join(FIRST_PASSWORD),
-            password.0.as_bytes(),
-            Readers::Owner,
-            Synced::ContentAndName,
-        )
     }
 }

@@ -15,11 +15,10 @@ impl Gathering {
     /// Starts the homes that the task covers and that are not running. A home that does not start is left out, and the command
     /// names it.
     pub async fn for_task(task: &DoorTask, settings: &Settings) -> Self {
-        if covers_household(task) { Self::of_all(settings).await } else { Gathering::default() }
-    }
-
-    async fn of_all(settings: &Settings) -> Self {
         let mut gathering = Gathering::default();
+        if !covers_household(task) {
+            return gathering;
+        }
         let Ok(household) = managed_by(settings) else {
             return gathering;
         };
