@@ -154,6 +154,11 @@ impl Survey {
         firsts.find_map(|first| Piece::all_of(blob, first.size).map(find).collect())
     }
 
+    /// Whether all of a blob is in some packs, even if they are lost or do not count.
+    pub fn may_have(&self, blob: BlobHash) -> bool {
+        self.locate(blob, &|_| true).is_some()
+    }
+
     /// All blobs that [`Survey::locate`] finds.
     pub fn blobs(&self, may_use: &dyn Fn(&Name) -> bool) -> BTreeSet<BlobHash> {
         let mut blobs: BTreeSet<BlobHash> = self.pieces.iter().map(|(piece, ..)| piece.blob).collect();
@@ -173,7 +178,7 @@ impl Survey {
 
     /// Whether the vault had all of a blob once, and a piece of it is now only in lost packs.
     pub fn has_lost(&self, blob: BlobHash) -> bool {
-        self.locate(blob, &|_| true).is_some() && self.locate(blob, &|pack| !self.is_lost(pack)).is_none()
+        self.may_have(blob) && self.locate(blob, &|pack| !self.is_lost(pack)).is_none()
     }
 
     /// Whether all of a blob is in sound packs.

@@ -74,12 +74,9 @@ fn weight_of(file: &LogFile) -> usize {
 impl Survey {
     /// The next file to write; `None` if the vault has all ops and `news`, and each reader can reach them. All of the album must
     /// be durable.
-    pub fn next_log(&self, album: &Album, writer: &Writer, news: &PackNews) -> Option<Draft> {
-        self.next_log_without(album, writer, news, &|_| false)
-    }
-
-    /// As [`Survey::next_log`]. The file is not sealed for a device that `is_shut_out`, even if the album takes it for a member's.
-    pub fn next_log_without(
+    ///
+    /// The file is not sealed for a device that `is_shut_out`, even if the album takes it for a member's.
+    pub fn next_log(
         &self,
         album: &Album,
         writer: &Writer,

@@ -114,8 +114,7 @@ impl NamesPlace for AddLibrary {
 
         let mut moved_from = None;
         if let Some(other) = libraries.iter().find(|other| before.is_none() && other.id == marker.id) {
-            let is_there = Library::marker_at(&other.place).await.is_ok_and(|marker| marker.is_some());
-            match SecondPlace::of(&other.place, is_there, &place) {
+            match SecondPlace::of(&other.place, other.is_there().await, &place) {
                 SecondPlace::Copy => marker = new_marker(),
                 SecondPlace::Moved => {
                     moved_from = Some(other.place.address.to_string());
@@ -212,7 +211,7 @@ impl NamesPlace for AddLibrary {
 /// The vaults that this machine uses in a library.
 pub(super) fn vaults_in(node: &Handle, library: &Library) -> Vec<std::sync::Arc<node::vaults::Vault>> {
     let mut vaults = node.vaults.all();
-    vaults.retain(|vault| vault.library().is_some_and(|own| own.id == library.id) && !vault.is_shelved());
+    vaults.retain(|vault| vault.is_in(library) && !vault.is_shelved());
     vaults
 }
 

@@ -175,8 +175,8 @@ fn folder_in_library(node: &Handle, album: AlbumId, place: Place, share: bool) -
         return Ok(place);
     };
 
-    let is_inside = |vault: &Arc<Vault>| vault.library().is_some_and(|own| own.id == library.id);
-    let own_place = node.vaults.of(album).into_iter().find(is_inside).map(|vault| vault.place());
+    let own_place =
+        node.vaults.of(album).into_iter().find(|vault| vault.is_in(library)).map(|vault| vault.place());
     let address = own_place.unwrap_or_else(|| library.place_of(album)).address;
 
     if !share && address != place.address {

@@ -174,9 +174,7 @@ pub(super) async fn find_place(
 
 pub(super) fn former_vaults_in(node: &Handle, library: &Library) -> Vec<Arc<Vault>> {
     let mut vaults = node.vaults.all();
-    vaults.retain(|vault| {
-        vault.followed_album().is_some() && vault.library().is_some_and(|own| own.id == library.id)
-    });
+    vaults.retain(|vault| vault.followed_album().is_some() && vault.is_in(library));
     vaults
 }
 

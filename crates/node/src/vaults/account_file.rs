@@ -71,10 +71,8 @@ pub(super) async fn list_paths(store: &remote::Store, user: &UserId) -> Result<V
 impl AccountFile {
     /// What this computer has to say in a library. It has no date yet.
     pub(super) fn of(node: &Snapshot, account: &Account, library: &Library, settings: SettingValues) -> Self {
-        let is_in_library = |album: AlbumId| {
-            let vaults = node.handle.vaults.of(album);
-            vaults.iter().any(|vault| vault.library().is_some_and(|own| own.id == library.id))
-        };
+        let is_in_library =
+            |album: AlbumId| node.handle.vaults.of(album).iter().any(|vault| vault.is_in(library));
         let albums: BTreeMap<AlbumId, String> = Inventory::of(node)
             .albums()
             .filter(|album| !album.is_deleted() && is_in_library(album.id()))

@@ -65,9 +65,8 @@ async fn update_all(handle: &Handle, effort: Effort) {
 
     for library in handle.vaults.libraries() {
         // The visits find out whether the storage is there, and whether this computer may still use it.
-        let is_within_reach = handle.vaults.all().iter().any(|vault| {
-            vault.library().is_some_and(|own| own.id == library.id) && !vault.state().progress.is_away
-        });
+        let is_within_reach =
+            handle.vaults.all().iter().any(|vault| vault.is_in(&library) && !vault.state().progress.is_away);
 
         if is_within_reach && let Err(failure) = library.update_account_file(handle, effort).await {
             tracing::info!("the settings are written to a vault later: {}", failure.message);

@@ -13,7 +13,7 @@ use vault::{Listing, Marker, Name, Pack, Piece};
 use super::schedule::Pace;
 use super::sending::read_piece;
 use super::visiting::Work;
-use super::{Result, Vault, remember};
+use super::{Result, Vault};
 use crate::ProgressSender;
 use crate::common::blocking;
 use crate::run::clock_ms;
@@ -65,7 +65,7 @@ impl Vault {
             tokio::time::sleep(CHECK_PAUSE).await;
 
             let now = clock_ms();
-            let checked_at = self.handle.vaults.choices((self.album, self.id)).checked;
+            let checked_at = self.choices().checked;
             let (pace, is_away) = {
                 let progress = &self.state().progress;
                 (progress.pace, progress.is_away)
@@ -78,11 +78,8 @@ impl Vault {
                 if let Err(failure) = self.check(None).await {
                     tracing::info!("a vault is checked later: {}", failure.message);
                 }
-            } else if !is_away
-                && self.place().is_folder()
-                && let Err(failure) = self.list_packs_if_due().await
-            {
-                tracing::info!("the packs of a vault are listed later: {}", failure.message);
+            } else if !is_away && self.place().is_folder() {
+                self.list_packs_if_due().await;
             }
         }
     }
@@ -91,7 +88,6 @@ impl Vault {
     /// it reads every file. Returns the number of bad files.
     pub fn check<'a>(&'a self, person: Option<&'a ProgressSender>) -> Work<'a, u64> {
         Box::pin(async move {
-            let key = (self.album, self.id);
             let mut damaged = 0;
 
             if person.is_some() {
@@ -106,14 +102,14 @@ impl Vault {
             let log_check = self.check_log(person.is_some()).await;
             let pack_check = self.check_packs(person).await;
 
-            self.handle.vaults.change_in_memory(key, |choices| choices.rescued.clear());
+            self.handle.vaults.change_in_memory(self.key(), |choices| choices.rescued.clear());
             let repair = self.repair(person.is_some()).await;
 
             damaged += log_check? + pack_check?;
             repair?;
 
             let has_damaged_log = self.damaged_log().is_some();
-            remember(&self.handle, key, |choices| {
+            self.remember(|choices| {
                 choices.checked = Some(clock_ms());
                 choices.listed = choices.checked;
                 if has_damaged_log && person.is_some() {

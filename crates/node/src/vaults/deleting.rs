@@ -217,7 +217,6 @@ impl Vault {
     /// Deletes the packs that no log file names now, and that none named 30 days ago.
     async fn delete_leftovers(&self) -> Result<()> {
         let store = self.marked_store().await?;
-        let key = (self.album, self.id);
         let now = clock_ms();
 
         let mut named: BTreeSet<Name> = self.survey().packs().map(|pack| pack.name).collect();
@@ -229,7 +228,7 @@ impl Vault {
         let listing = list(&store, &Folders::default().packs).await?;
         let unnamed_paths = listing.names().filter(|name| !named.contains(name)).map(|name| name.pack_path());
 
-        let known = self.handle.vaults.choices(key).unnamed;
+        let known = self.choices().unnamed;
         let mut unnamed = BTreeMap::new();
         for path in unnamed_paths.take(UNNAMED_MAX) {
             let since = known.get(&path).copied().unwrap_or(now);
@@ -241,7 +240,7 @@ impl Vault {
                 self.state().progress.deleted_files += 1;
             }
         }
-        super::choose(&self.handle, key, |choices| choices.unnamed = unnamed).await
+        super::choose(&self.handle, self.key(), |choices| choices.unnamed = unnamed).await
     }
 
     /// Reads the log, and fails unless all that the vault has is on this computer too. Purged photos that their
@@ -327,7 +326,7 @@ impl Vault {
                 continued.is_sound(pack) && read_back.as_ref().is_none_or(|packs| packs.contains(pack))
             };
             blobs.retain(|blob| continued.locate(*blob, &counts).is_none() && !purged.contains(blob));
-            blobs.into_iter().filter(|blob| survey.locate(*blob, &|_| true).is_some()).collect()
+            blobs.into_iter().filter(|blob| survey.may_have(*blob)).collect()
         })
         .await)
     }
@@ -343,7 +342,7 @@ impl Vault {
                 crdt::fact::Fact::Image(image) => Some(image.hash),
                 _ => None,
             });
-            files.filter(|blob| survey.locate(*blob, &|_| true).is_some()).collect()
+            files.filter(|blob| survey.may_have(*blob)).collect()
         })
         .await)
     }

@@ -61,7 +61,7 @@ impl Vault {
 
     /// Returns whether there was anything to fetch.
     async fn fetch_round(&self) -> Result<bool> {
-        let (album, id) = (self.album, self.id);
+        let (album, id) = self.key();
         let ((pending, _), rate) =
             self.handle.with(|node| (node.engine.pending(), node.rate_limits.download)).await?;
         let wanted = match pending {

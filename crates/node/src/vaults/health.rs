@@ -8,8 +8,8 @@ use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 use vault::{Marker, Unreadable};
 
+use super::Vault;
 use super::visiting::State;
-use super::{Library, Vault};
 use crate::common::blocking;
 use crate::custody::further::Presence;
 use crate::run::clock_ms;
@@ -85,21 +85,14 @@ impl Record {
 
     /// Whether the difference is worth a write. An idle computer must not write at each visit.
     fn differs_from(&self, old: &Record) -> bool {
-        let essence = |record: &Record| {
-            let error = record.error.as_ref().map(|error| error.code);
-            (
-                error,
-                record.lacking_since,
-                record.incomplete_since,
-                record.is_separate,
-                record.last_success.is_some(),
-            )
+        let essence = |record: &Record| Record {
+            last_success: record.last_success.map(|_| 0),
+            failing_since: None,
+            error: None,
+            ..record.clone()
         };
-
-        essence(self) != essence(old)
-            || self.is_gone != old.is_gone
-            || self.disk != old.disk
-            || self.on_same_disk != old.on_same_disk
+        let code = |record: &Record| record.error.as_ref().map(|error| error.code);
+        essence(self) != essence(old) || code(self) != code(old)
     }
 }
 
@@ -206,7 +199,7 @@ fn damaged_log_failure(paths: &[String]) -> Option<Failure> {
 impl Vault {
     /// How it is doing. This is cheap, and asks no storage.
     pub fn health(&self, engine: &Engine) -> VaultHealth {
-        let record = self.handle.vaults.record_of((self.album, self.id));
+        let record = self.record();
         let failed_rehearsal = self.failed_rehearsal();
         let state = self.state();
 
@@ -258,7 +251,7 @@ impl Vault {
 
     /// Whether it was on a server or on another disk than the home when it was last seen. This asks no storage.
     pub(crate) fn is_separate_copy(&self) -> bool {
-        !self.place().is_folder() || self.handle.vaults.record_of((self.album, self.id)).is_separate
+        !self.place().is_folder() || self.record().is_separate
     }
 
     /// Whether the two are on one server, or one has seen the other on its own disk. This asks no storage.
@@ -267,10 +260,7 @@ impl Vault {
             return other.place().address.server_key() == Some(server);
         }
 
-        let has_seen = |one: &Vault, other: &Vault| {
-            self.handle.vaults.record_of((one.album, one.id)).on_same_disk.contains(&other.id)
-        };
-        has_seen(self, other) || has_seen(other, self)
+        self.record().on_same_disk.contains(&other.id) || other.record().on_same_disk.contains(&self.id)
     }
 
     pub(super) fn folder(&self) -> Option<std::path::PathBuf> {
@@ -282,7 +272,7 @@ impl Vault {
 
     /// Whether it is a folder whose disk is there without it. Two looks at the disk tell that, so it needs no visit.
     pub(super) async fn is_gone_from_its_disk(&self) -> bool {
-        let disk = self.handle.vaults.record_of((self.album, self.id)).disk;
+        let disk = self.record().disk;
         let Some(folder) = self.folder().filter(|_| disk.is_some()) else { return false };
 
         let look = move || {
@@ -304,7 +294,7 @@ impl Vault {
     /// Whether it belongs to a library whose marker can be read now.
     pub(super) async fn is_library_there(&self) -> bool {
         let Some(library) = self.library() else { return false };
-        matches!(Library::marker_at(&library.place).await, Ok(Some(_)))
+        library.is_there().await
     }
 
     /// Disks are compared only while both are there, since sticks that take turns in one port get the same number.
@@ -336,9 +326,8 @@ impl Vault {
             return;
         }
 
-        let key = (self.album, self.id);
         let now = clock_ms();
-        let old = self.handle.vaults.record_of(key);
+        let old = self.record();
         let mut new = old.clone();
 
         // A folder that is away would be taken for one on the home's disk.
@@ -374,9 +363,9 @@ impl Vault {
         }
 
         if new.differs_from(&old) {
-            super::remember(&self.handle, key, |choices| choices.record = new).await;
+            self.remember(|choices| choices.record = new).await;
         } else {
-            self.handle.vaults.change_in_memory(key, |choices| choices.record = new);
+            self.handle.vaults.change_in_memory(self.key(), |choices| choices.record = new);
         }
     }
 }

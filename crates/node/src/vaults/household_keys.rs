@@ -136,8 +136,7 @@ impl Library {
     }
 
     async fn update_spare_keys(&self, handle: &Handle, people: &People) -> Result<()> {
-        // Without its marker, the place may be an empty mount point.
-        if !Library::marker_at(&self.place).await.is_ok_and(|marker| marker.is_some()) {
+        if !self.is_there().await {
             return Err(Failure::new(Code::Unreachable, "the vault is away", "plug it in"));
         }
 

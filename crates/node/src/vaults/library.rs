@@ -5,7 +5,6 @@
 use crdt::id::{AlbumId, VaultId};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
-use remote::Store;
 use serde::{Deserialize, Serialize};
 use vault::{LibraryMarker, Marker};
 
@@ -28,15 +27,16 @@ pub struct Library {
     pub previews_only: bool,
 }
 
-async fn read_marker(store: &Store) -> Result<Option<LibraryMarker>> {
-    let text = get(store, LibraryMarker::PATH, Marker::BYTES_MAX).await?;
-    Ok(text.and_then(|text| LibraryMarker::parse(&text)))
-}
-
 impl Library {
     /// The marker of the library at a place, if there is one.
     pub async fn marker_at(place: &Place) -> Result<Option<LibraryMarker>> {
-        read_marker(&place.open()?).await
+        let text = get(&place.open()?, LibraryMarker::PATH, Marker::BYTES_MAX).await?;
+        Ok(text.and_then(|text| LibraryMarker::parse(&text)))
+    }
+
+    /// Whether its marker can be read now. Without that, the place may be an empty mount point.
+    pub async fn is_there(&self) -> bool {
+        matches!(Library::marker_at(&self.place).await, Ok(Some(_)))
     }
 
     /// Finds the library at a place. If there is none, tries the place, and returns `None`.
@@ -114,6 +114,11 @@ impl Vault {
         self.state().settings.library.clone()
     }
 
+    /// Whether it is a part of this library.
+    pub fn is_in(&self, library: &Library) -> bool {
+        self.state().settings.library.as_ref().is_some_and(|own| own.id == library.id)
+    }
+
     /// Makes this vault in its library or beside its former vault, after `failure` has come of reading it.
     /// Returns whether it was missing, and is there now.
     pub(super) async fn make_if_missing(&self, failure: &Failure) -> Result<bool> {
@@ -127,7 +132,7 @@ impl Vault {
         }
 
         let is_storage_there = match self.library() {
-            Some(library) => matches!(read_marker(&library.place.open()?).await, Ok(Some(_))),
+            Some(library) => library.is_there().await,
             None => self.may_be_made_beside_former().await,
         };
         if !is_storage_there {
@@ -144,7 +149,7 @@ impl Vault {
         store.put(Marker::PATH, Marker::new(self.id, self.album).text().into()).await?;
 
         // If it was emptied, log files may be left that name packs which are gone.
-        super::remember(&self.handle, (self.album, self.id), |choices| {
+        self.remember(|choices| {
             choices.listed = None;
             choices.rehearsal.take_if(|last| !last.has_found_nothing());
         })

@@ -57,6 +57,13 @@ pub(super) async fn open_file(
     blocking(move || LogFile::open(name, &file, key, &readers)).await
 }
 
+pub(super) fn require_room(catalog: &Catalog) -> Result<()> {
+    if catalog.is_full() {
+        return Err(Failure::new(Code::TooLarge, "the vault's log is too large to read", "make a new vault"));
+    }
+    Ok(())
+}
+
 /// The devices that may be members' without having written to the album. A successor's members have written to its archives.
 fn known_certificates(node: &Node, album: AlbumId) -> Vec<Certificate> {
     let mut known: Vec<_> = node.known_devices.values().map(|device| device.certificate.clone()).collect();
@@ -82,11 +89,10 @@ impl Vault {
             self.state().unlogged = unlogged;
 
             // `status` must not count a deleted vault, although it may end before the vault's turn for a visit.
-            let key = (self.album, self.id);
-            if self.is_gone_from_its_disk().await && !self.handle.vaults.record_of(key).is_gone {
-                super::remember(&self.handle, key, |choices| choices.record.is_gone = true).await;
+            if self.is_gone_from_its_disk().await && !self.record().is_gone {
+                self.remember(|choices| choices.record.is_gone = true).await;
             }
-            let is_gone = self.handle.vaults.record_of(key).is_gone;
+            let is_gone = self.record().is_gone;
             self.state().progress.is_gone = is_gone;
 
             self.state().stored = catalog.files().keys().copied().collect();
@@ -111,8 +117,7 @@ impl Vault {
         if files.keys().eq(&stored) {
             return Ok(());
         }
-        let (db, prefix) =
-            (self.handle.with(|node| node.db().clone()).await?, key_bytes((self.album, self.id)));
+        let (db, prefix) = (self.handle.with(|node| node.db().clone()).await?, key_bytes(self.key()));
         let write = move || {
             let key = |name: &Name| [&prefix[..], &name.0.0].concat();
             let puts = files.values().filter(|file| !stored.contains(&file.name)).filter_map(|file| {
@@ -286,13 +291,7 @@ impl Vault {
                     ops.extend(more.iter().map(|op| (op.header.lamport, name, op.bytes().to_owned())));
                     file
                 });
-                if state.catalog.is_full() {
-                    return Err(Failure::new(
-                        Code::TooLarge,
-                        "the vault's log is too large to read",
-                        "make a new vault",
-                    ));
-                }
+                require_room(&state.catalog)?;
                 // Its key may have come while it was on its way.
                 if file.is_ok() || key == state.catalog.key_of(&name) {
                     state.catalog.note_read(name, file, op_count);
@@ -301,10 +300,10 @@ impl Vault {
             }
         }
         self.store_catalog().await?;
-        let (key, now) = ((self.album, self.id), clock_ms());
+        let now = clock_ms();
         self.state().progress.read_at = Some(now);
-        if self.handle.vaults.choices(key).read.is_none_or(|at| now.abs_diff(at) > vault::DAY_MS / 24) {
-            super::remember(&self.handle, key, |choices| choices.read = Some(now)).await;
+        if self.choices().read.is_none_or(|at| now.abs_diff(at) > vault::DAY_MS / 24) {
+            self.remember(|choices| choices.read = Some(now)).await;
         }
         Ok(())
     }
@@ -406,7 +405,7 @@ impl Vault {
                 }
 
                 let survey = Survey::new(&catalog, &album);
-                let draft = survey.next_log_without(&album, &writer, &news, &is_shut_out);
+                let draft = survey.next_log(&album, &writer, &news, &is_shut_out);
                 (draft.or_else(|| survey.next_removal_notice(&album, &writer.certificate)), is_member, news)
             });
             let (draft, is_member, told) = plan.await;

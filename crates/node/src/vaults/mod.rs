@@ -68,6 +68,7 @@ pub(crate) use log::stored_contents;
 pub use opening::Site;
 pub(crate) use own_albums::keep_searching;
 pub use own_albums::{Effort, search_for_own_albums};
+pub(crate) use rehearsal::album_of;
 pub use rehearsal::{Rehearsal, RehearsedFolder, rehearse_in_folder};
 pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};
@@ -165,7 +166,7 @@ impl Vaults {
             libraries.iter().all(|library| !library.place.address.contains(&vault.place().address))
         };
         let own_keys: Vec<Vec<u8>> =
-            self.all().into_iter().filter(is_own).map(|vault| key_bytes((vault.album, vault.id))).collect();
+            self.all().into_iter().filter(is_own).map(|vault| key_bytes(vault.key())).collect();
 
         move |space: &str, key: &[u8]| {
             space == library::SPACE || (space == CHOICES && own_keys.iter().all(|own| own != key))
@@ -228,10 +229,6 @@ impl Vaults {
 
     fn choices(&self, key: Key) -> Choices {
         self.0.lock().choices.get(&key).cloned().unwrap_or_default()
-    }
-
-    fn record_of(&self, key: Key) -> health::Record {
-        self.0.lock().choices.get(&key).map(|choices| choices.record.clone()).unwrap_or_default()
     }
 
     /// Changes a vault's choices without a write. The change is stored with the next one that is worth a write.

@@ -96,13 +96,8 @@ impl Site {
         store.create().await?;
         let readme = store.get(Marker::PATH, Marker::BYTES_MAX).await?;
         if readme.as_ref().is_some_and(|bytes| Marker::parse(bytes).is_some()) {
-            return Ok(Site {
-                id: require_marker(&store, Some(album)).await?.id,
-                album,
-                is_new: false,
-                place,
-                has_marker: true,
-            });
+            let id = require_marker(&store, Some(album)).await?.id;
+            return Ok(Site { album, id, is_new: false, place, has_marker: true });
         }
         if readme.is_some_and(|bytes| !bytes.is_empty()) {
             let message = format!("{} has a {} that is not a vault's", place.address, Marker::PATH);

@@ -11,10 +11,10 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crdt::Album;
 use crdt::id::{AlbumId, Digest, Incarnation, UserId, VaultId};
 use crdt::keys::KeyPair;
 use crdt::op::Op;
-use crdt::{Album, Trust};
 use remote::Store;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -351,13 +351,7 @@ impl Searcher {
 
         let user = self.user;
         let judge = move || {
-            // In this order no op has to wait for its past.
-            history.sort_by_key(|op| op.header.lamport);
-
-            let mut album = Album::empty(id);
-            for op in history {
-                album.receive(Arc::new(op), Trust::Verify);
-            }
+            let album = super::album_of(id, history);
 
             // The quit of an album's last member reaches no vault, so the user may have quit any album that they have deleted.
             if album.is_deleted() && album.owner() == Some(user) {

@@ -13,7 +13,7 @@ use vault::{DAY_MS, Marker, Name, Pack};
 
 use super::health::GONE_WAIT;
 use super::schedule::is_a_week_ago;
-use super::{Result, Vault, remember};
+use super::{Result, Vault};
 use crate::common::blocking;
 use crate::run::clock_ms;
 
@@ -30,7 +30,7 @@ fn is_overdue(missed_since: u64, now: u64) -> bool {
 impl Vault {
     /// Whether its packs are to be listed: weekly on a server, where that costs money, and daily in a folder.
     pub fn is_listing_due(&self) -> bool {
-        let choices = self.handle.vaults.choices((self.album, self.id));
+        let choices = self.choices();
         let now = clock_ms();
         if !self.place().is_folder() {
             return is_a_week_ago(now, choices.listed);
@@ -42,22 +42,26 @@ impl Vault {
 
     /// Has the next exchange list the packs, since a person is about to be told that the vault is complete.
     pub fn ask_for_listing(&self) {
-        self.handle.vaults.change_in_memory((self.album, self.id), |choices| choices.listed = None);
+        self.handle.vaults.change_in_memory(self.key(), |choices| choices.listed = None);
     }
 
     /// Lists the packs if that is due, and notes those that are lost.
-    pub(super) async fn list_packs_if_due(&self) -> Result<()> {
-        if !self.is_listing_due() {
-            return Ok(());
+    pub(super) async fn list_packs_if_due(&self) {
+        if self.is_listing_due()
+            && let Err(failure) = Box::pin(self.compare_with_listing()).await
+        {
+            tracing::info!("the packs of a vault are listed later: {}", failure.message);
         }
+    }
 
+    async fn compare_with_listing(&self) -> Result<()> {
         let survey = self.survey();
         let sound = survey.packs().filter(|pack| survey.is_sound(&pack.name));
         let packs: Vec<Arc<Pack>> = sound.cloned().collect();
         let awaited = if packs.is_empty() { BTreeMap::new() } else { self.compare_sizes(packs).await? };
 
         let mut has_changed = false;
-        remember(&self.handle, (self.album, self.id), |choices| {
+        self.remember(|choices| {
             has_changed = choices.awaited_packs != awaited;
             choices.listed = Some(clock_ms());
             choices.awaited_packs = awaited;
@@ -73,9 +77,7 @@ impl Vault {
     /// Finds out which packs to blame for photos that did not come, and remembers that. It needs no visit that can write.
     pub async fn account_for_missing_photos(&self) -> Result<()> {
         self.ask_for_listing();
-        if let Err(failure) = Box::pin(self.list_packs_if_due()).await {
-            tracing::info!("the packs of a vault are listed later: {}", failure.message);
-        }
+        self.list_packs_if_due().await;
 
         self.store_unlogged().await;
         self.take_stock().await
@@ -84,7 +86,7 @@ impl Vault {
     /// Whether it is a folder that is there, but lacks one of a few packs. That costs less than a listing, and shows a large loss.
     pub(super) async fn lacks_sampled_pack(&self) -> bool {
         let Some(folder) = self.folder() else { return false };
-        let awaited = self.handle.vaults.choices((self.album, self.id)).awaited_packs;
+        let awaited = self.choices().awaited_packs;
 
         // The names are hashes, so the first few are a fair sample.
         let survey = self.survey();
@@ -101,8 +103,7 @@ impl Vault {
 
     /// Counts the awaited packs again that have come.
     pub(super) async fn notice_arrived_packs(&self) -> Result<()> {
-        let key = (self.album, self.id);
-        let awaited = self.handle.vaults.choices(key).awaited_packs;
+        let awaited = self.choices().awaited_packs;
         if awaited.is_empty() {
             return Ok(());
         }
@@ -117,10 +118,7 @@ impl Vault {
             return Ok(());
         }
 
-        remember(&self.handle, key, |choices| {
-            choices.awaited_packs.retain(|name, _| !arrived.contains(name))
-        })
-        .await;
+        self.remember(|choices| choices.awaited_packs.retain(|name, _| !arrived.contains(name))).await;
         self.take_stock().await
     }
 
@@ -136,7 +134,7 @@ impl Vault {
         let listing = self.list_packs().await?;
         packs.retain(|pack| !listing.has(&pack.name.pack_path(), pack.file_bytes()));
 
-        let awaited_before = self.handle.vaults.choices((self.album, self.id)).awaited_packs;
+        let awaited_before = self.choices().awaited_packs;
         let may_arrive = self.packs_that_may_arrive(&packs).await?;
         let now = clock_ms();
 

@@ -94,9 +94,8 @@ impl Vault {
     /// Sends anew what is intact in lost packs, and is neither in another pack nor on this computer. Each pack is tried once;
     /// a check has all of them tried again, since the provider may have restored one.
     pub(super) async fn rescue_lost_packs(&self) -> Result<()> {
-        let key = (self.album, self.id);
         let survey = self.survey();
-        let tried = self.handle.vaults.choices(key).rescued;
+        let tried = self.choices().rescued;
         let is_untried = |pack: &&Arc<Pack>| survey.is_lost(&pack.name) && !tried.contains(&pack.name);
         let packs: Vec<Arc<Pack>> = survey.packs().filter(is_untried).cloned().collect();
         if packs.is_empty() {
@@ -133,10 +132,7 @@ impl Vault {
                 }
             }
 
-            super::remember(&self.handle, key, |choices| {
-                choices.rescued.insert(name);
-            })
-            .await;
+            self.remember(|choices| _ = choices.rescued.insert(name)).await;
         }
         Ok(())
     }

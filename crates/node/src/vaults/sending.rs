@@ -135,7 +135,7 @@ impl Vault {
         self.state().unlogged.doubtful_packs.push(pack.clone());
 
         // A command does not wait for a vault that has failed, so the node may end during this upload.
-        if self.handle.vaults.record_of((self.album, self.id)).has_error() {
+        if self.record().has_error() {
             self.store_unlogged().await;
         }
         store.put(&pack.name.pack_path(), file.into()).await?;

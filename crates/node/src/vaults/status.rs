@@ -175,7 +175,7 @@ impl Vault {
         }
 
         // These two take the lock of all vaults, which must not be waited for while this one's is held.
-        let read_earlier = self.handle.vaults.choices((self.album, self.id)).read;
+        let read_earlier = self.choices().read;
         let is_separate = self.is_separate_copy();
 
         let state = self.state();
@@ -232,7 +232,7 @@ impl Vault {
     pub fn originals_not_here(&self, engine: &Engine) -> Vec<BlobHash> {
         let state = self.state();
         let absent = state.files.iter().filter(|file| !file.is_preview && !engine.is_here(&file.blob));
-        absent.map(|file| file.blob).filter(|blob| state.survey.locate(*blob, &|_| true).is_some()).collect()
+        absent.map(|file| file.blob).filter(|blob| state.survey.may_have(*blob)).collect()
     }
 
     /// The originals of the album and of its trash that it does not have.
@@ -243,7 +243,7 @@ impl Vault {
 
     fn status(&self, engine: &Engine, album: &Album) -> VaultStatus {
         let sources = self.sources();
-        let (choices, guard) = (self.handle.vaults.choices((self.album, self.id)), self.state());
+        let (choices, guard) = (self.choices(), self.state());
         let State { settings, catalog, survey, files, lacking, progress, .. } = &*guard;
         let me = engine.me().map(|me| &me.author.certificate);
         let faults = &progress.faults;
@@ -322,10 +322,7 @@ impl Vault {
             closed: guard.closed_count(),
             lost_files,
             lost_names,
-            purges_pending: purged
-                .into_iter()
-                .filter(|blob| survey.locate(*blob, &|_| true).is_some())
-                .count() as u64,
+            purges_pending: purged.into_iter().filter(|blob| survey.may_have(*blob)).count() as u64,
             requests: progress.store.as_ref().map_or(0, remote::Store::requests),
             read: progress.read_at.or(choices.read).map(rfc3339),
             checked: choices.checked.map(rfc3339),

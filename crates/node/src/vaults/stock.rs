@@ -81,7 +81,7 @@ impl Vault {
         });
         let (album, catalog, mut files, previews_only) = copied.await?;
         let lost_packs = self.state().unlogged.news.lost.clone();
-        let awaited_packs = self.handle.vaults.choices((self.album, self.id)).awaited_packs;
+        let awaited_packs = self.choices().awaited_packs;
         let (op_count, last_basis) = (album.op_count(), last.basis.clone());
         let (home, user) = self.handle.with(|node| (node.home.path().to_owned(), node.user())).await?;
         let id = self.id;

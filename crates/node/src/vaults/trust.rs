@@ -34,7 +34,7 @@ impl Vault {
             choices.trusted = is_trusted.then_some(address);
             choices.is_distrusted = !is_trusted;
         };
-        choose(&self.handle, (self.album, self.id), change).await
+        choose(&self.handle, self.key(), change).await
     }
 }
 

@@ -44,7 +44,7 @@ impl Vault {
             state.unlogged.clone()
         };
 
-        match self.handle.keep_json(SPACE, &key_bytes((self.album, self.id)), &unlogged).await {
+        match self.handle.keep_json(SPACE, &key_bytes(self.key()), &unlogged).await {
             Ok(()) => self.state().stored_unlogged = unlogged,
             Err(failure) => tracing::info!("some files may be sent to a vault again: {}", failure.message),
         }

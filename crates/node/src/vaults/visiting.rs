@@ -17,9 +17,10 @@ use tokio::sync::{Notify, OnceCell, Semaphore};
 use vault::{AlbumFile, Catalog, Listing, Name, Survey};
 
 use super::files::Folders;
+use super::health::Record;
 use super::rescuing::PackFaults;
 use super::schedule::{LastVisit, Pace, Schedule};
-use super::settings::Settings;
+use super::settings::{Choices, Settings};
 use super::stock::LastStock;
 use super::storage::{ROUNDS_AT_ONCE, Storage};
 use super::unlogged::Unlogged;
@@ -206,11 +207,30 @@ impl Vault {
 
     /// Notes that somebody cares about this vault now, which makes it one of the active ones of its storage.
     pub fn note_use(&self) {
-        self.handle.vaults.change_in_memory((self.album, self.id), |choices| choices.used = clock_ms());
+        self.handle.vaults.change_in_memory(self.key(), |choices| choices.used = clock_ms());
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock()
+    }
+
+    pub(super) fn key(&self) -> Key {
+        (self.album, self.id)
+    }
+
+    /// What this home remembers of it. The caller must not hold the state, since this takes the lock of all vaults.
+    pub(super) fn choices(&self) -> Choices {
+        self.handle.vaults.choices(self.key())
+    }
+
+    /// A part of [`Vault::choices`].
+    pub(super) fn record(&self) -> Record {
+        self.handle.vaults.0.lock().choices.get(&self.key()).map(|it| it.record.clone()).unwrap_or_default()
+    }
+
+    /// Notes something that it has found out.
+    pub(super) async fn remember(&self, change: impl FnOnce(&mut Choices)) {
+        super::remember(&self.handle, self.key(), change).await;
     }
 
     pub(super) fn survey(&self) -> Arc<Survey> {
@@ -356,7 +376,7 @@ impl Vault {
     /// Whether this computer has something to send, or the vault has failed. This asks no storage.
     pub async fn is_behind(&self) -> Result<bool> {
         self.load().await?;
-        let has_failed = self.handle.vaults.record_of((self.album, self.id)).has_error();
+        let has_failed = self.record().has_error();
         let has_unsent_changes = self.with_album(|album, state| {
             state.lacks_ops || state.op_count != album.op_count() || state.unlogged != Unlogged::default()
         });
@@ -370,9 +390,7 @@ impl Vault {
             self.try_again();
             while self.visit(true).await? {}
 
-            if let Err(failure) = self.list_packs_if_due().await {
-                tracing::info!("the packs of a vault are listed later: {}", failure.message);
-            }
+            self.list_packs_if_due().await;
             let has_found_loss = !self.state().unlogged.news.lost.is_empty();
             while has_found_loss && self.visit(true).await? {}
             Ok(())
@@ -610,7 +628,7 @@ impl Vault {
 
     /// Lets a dormant vault go on from its last visit in an earlier run. Otherwise each command would ask about all albums.
     async fn resume_dormant(&self) -> Result<()> {
-        let Some(read_at) = self.handle.vaults.choices((self.album, self.id)).read else { return Ok(()) };
+        let Some(read_at) = self.choices().read else { return Ok(()) };
         if self.state().progress.pace == Pace::Active {
             return Ok(());
         }

@@ -158,7 +158,7 @@ impl Device {
             now: 0,
             merge_at: 5,
         };
-        while let Some(draft) = self.survey().next_log(&self.album, &writer, news) {
+        while let Some(draft) = self.survey().next_log(&self.album, &writer, news, &|_| false) {
             let (file, bytes) = draft.seal(&self.author.device, &mut self.rng);
             self.change(file.name.log_path(), Some(bytes))?;
             self.catalog.insert(file);

@@ -39,6 +39,18 @@ pub(super) struct Restored {
     unreadable: Vec<Unreadable>,
 }
 
+/// Builds an album beside the node, and verifies every op. Blocks.
+pub(crate) fn album_of(id: AlbumId, mut ops: Vec<Op>) -> Album {
+    // An album lets only a limited number of ops wait for earlier ones, so it gets them in order.
+    ops.sort_by_key(|op| op.header.lamport);
+    let mut album = Album::empty(id);
+    for op in ops {
+        album.receive(Arc::new(op), Trust::Verify);
+        album.drain_changes();
+    }
+    album
+}
+
 /// The files that are sealed for a reader, and those whose keys are in a file that the reader reaches.
 fn reached_by(catalog: &Catalog, reader: &PublicKey) -> BTreeSet<Name> {
     let files = catalog.files();
@@ -65,16 +77,8 @@ impl Restored {
         let files = log.catalog.files().values().filter(|file| reached.contains(&file.name));
         let catalog = Catalog::new(id, files.map(|file| LogFile::clone(file)));
 
-        // An album lets only a limited number of ops wait for earlier ones, so it gets them in order.
         let reached_ops = log.ops.into_iter().filter(|(name, _)| reached.contains(name));
-        let mut ops: Vec<Op> = reached_ops.flat_map(|(_, ops)| ops).collect();
-        ops.sort_by_key(|op| op.header.lamport);
-
-        let mut album = Album::empty(id);
-        for op in ops {
-            album.receive(Arc::new(op), Trust::Verify);
-            album.drain_changes();
-        }
+        let album = album_of(id, reached_ops.flat_map(|(_, ops)| ops).collect());
 
         let survey = Survey::new(&catalog, &album);
         let unreadable = log.catalog.unreadable().map(|(_, why)| why).collect();

@@ -16,10 +16,11 @@ use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 use vault::Name;
 
+pub(crate) use history::album_of;
 pub(super) use monthly::keep_rehearsing;
 pub use whole_library::{RehearsedFolder, rehearse_in_folder};
 
-use super::{Result, Vault, remember};
+use super::{Result, Vault};
 use crate::ProgressSender;
 use photos::Share;
 use reading::{Findings, Reader};
@@ -47,6 +48,13 @@ pub struct Rehearsal {
     pub is_missing: bool,
     /// What the vault's library lacked besides its albums. Each follows the same words. Only one album of a library has it.
     pub library_lacks: Vec<String>,
+}
+
+impl Rehearsal {
+    /// The failure of one that the user has stopped.
+    pub(crate) fn stopped() -> Failure {
+        Failure::new(Code::Partial, "the rehearsal was stopped", "type \0/rehearse again")
+    }
 }
 
 /// What this home remembers of a vault's last rehearsal.
@@ -109,7 +117,7 @@ impl Vault {
             knows_all_losses: !found.has_lost_history
                 && !found.lost_files.iter().any(|file| survey.holds(*file)),
         };
-        remember(&self.handle, (self.album, self.id), |choices| {
+        self.remember(|choices| {
             if last.has_found_nothing() {
                 choices.record.forget_success();
             }
@@ -121,7 +129,7 @@ impl Vault {
 
     /// Notes in its last rehearsal what its library lacks. That holds until this is called again.
     pub async fn note_library_lacks(&self, lacking: Vec<String>) {
-        remember(&self.handle, (self.album, self.id), |choices| {
+        self.remember(|choices| {
             if let Some(last) = &mut choices.rehearsal {
                 last.result.library_lacks = lacking;
             }
@@ -160,7 +168,7 @@ impl Vault {
 
     /// The last rehearsal, unless the vault has moved or was deleted since.
     fn remembered_rehearsal(&self) -> Option<LastRehearsal> {
-        let last = self.handle.vaults.choices((self.album, self.id)).rehearsal?;
+        let last = self.choices().rehearsal?;
         let is_gone = self.state().progress.is_gone && !last.has_found_nothing();
 
         (!is_gone && last.place == self.place().address.to_string()).then_some(last)
@@ -170,7 +178,7 @@ impl Vault {
     fn unanswered_fault(&self) -> Option<LastRehearsal> {
         let failed = self.remembered_rehearsal().filter(|last| last.result.fault.is_some())?;
         let is_answered = if failed.has_found_nothing() {
-            self.handle.vaults.record_of((self.album, self.id)).has_succeeded()
+            self.record().has_succeeded()
         } else {
             self.count_repairs_due() < failed.repairs_due
         };

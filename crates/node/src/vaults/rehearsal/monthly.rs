@@ -34,7 +34,7 @@ fn is_due(last: Option<&LastRehearsal>, repairs_due: u64, file_count: usize, now
 impl Vault {
     /// Whether a rehearsal is due, and this computer has sent all that it is to send.
     async fn is_ready_for_rehearsal(&self) -> Result<bool> {
-        let choices = self.handle.vaults.choices((self.album, self.id));
+        let choices = self.choices();
         let file_count = self.state().files.len();
         let is_due =
             is_due(self.remembered_rehearsal().as_ref(), self.count_repairs_due(), file_count, clock_ms());
@@ -51,7 +51,7 @@ pub(in crate::vaults) async fn keep_rehearsing(handle: Handle) {
         rest::sleep_in_step(LOOK_PAUSE).await;
         unjudged_at.retain(|_, at| clock_ms().abs_diff(*at) < RETRY_MS);
 
-        let keys: Vec<Key> = handle.vaults.all().iter().map(|vault| (vault.album, vault.id)).collect();
+        let keys: Vec<Key> = handle.vaults.all().iter().map(|vault| vault.key()).collect();
         for key in keys {
             // The user may have removed it while an earlier one was read.
             let vault = handle.vaults.of(key.0).into_iter().find(|vault| vault.id == key.1);

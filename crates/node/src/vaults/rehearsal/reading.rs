@@ -240,10 +240,7 @@ impl<'a> Reader<'a> {
                 });
                 catalog.note_read(name, file, 0);
 
-                if catalog.is_full() {
-                    let message = "the vault's log is too large to read";
-                    return Err(Failure::new(Code::TooLarge, message, "make a new vault"));
-                }
+                crate::vaults::log::require_room(&catalog)?;
             }
         }
     }
@@ -288,13 +285,7 @@ impl<'a> Reader<'a> {
     async fn find(&mut self, name: Name, paths: Vec<String>, bytes_max: u64) -> Result<Found> {
         match self.person {
             None => self.handle.running_commands.wait_for_pause().await,
-            Some(person) if person.is_closed() => {
-                return Err(Failure::new(
-                    Code::Partial,
-                    "the rehearsal was stopped",
-                    "type \0/rehearse again",
-                ));
-            }
+            Some(person) if person.is_closed() => return Err(Rehearsal::stopped()),
             Some(_) => {}
         }
         if self.vault.is_some() {

@@ -84,8 +84,7 @@ impl Vault {
     }
 
     fn is_beside(&self, other: &Vault) -> bool {
-        let is_in_same_library =
-            self.library().zip(other.library()).is_some_and(|(own, others)| own.id == others.id);
+        let is_in_same_library = self.library().is_some_and(|library| other.is_in(&library));
         is_in_same_library || first_folder(&self.place().address) == first_folder(&other.place().address)
     }
 

@@ -53,7 +53,7 @@ impl Vault {
         let survey = self.survey();
         let purged = vault::purged_blobs(successor, &successor.purges());
 
-        purged.into_iter().filter(|blob| survey.locate(*blob, &|_| true).is_some()).count() as u64
+        purged.into_iter().filter(|blob| survey.may_have(*blob)).count() as u64
     }
 
     /// Reads all of the continued vault back, before this one is deleted on its word. Returns the packs that were read whole.
