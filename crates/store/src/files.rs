@@ -20,6 +20,11 @@ pub fn unhex(text: &str) -> Option<Hash> {
     (hex(&hash) == text).then_some(hash)
 }
 
+/// What is in a folder, as far as it can be read.
+pub(crate) fn entries(folder: &Path) -> impl Iterator<Item = std::fs::DirEntry> + use<> {
+    std::fs::read_dir(folder).into_iter().flatten().flatten()
+}
+
 /// The path with the lowest number, from 1 on, at which nothing is.
 pub(crate) fn free_path(with_number: impl Fn(u64) -> PathBuf) -> PathBuf {
     let mut number = 1;

@@ -5,9 +5,9 @@ use std::fs::File;
 use std::path::Path;
 
 use crdt::id::BlobHash;
-use store::{Blobs, Hash};
+use store::Hash;
 
-use crate::run::Snapshot;
+use crate::run::{Handle, Snapshot};
 
 /// Why a file is not given back if its bytes do not have its hash.
 pub(super) const DAMAGED_IN_BACKUP: &str = "damaged in the backup";
@@ -28,15 +28,19 @@ pub(super) fn missed_files(node: &Snapshot) -> BTreeSet<Hash> {
     missed
 }
 
-/// Stores the backup's file at `path` in the home, durably. The error says why it was not, for people. Blocks.
-pub(super) fn give_back(blobs: &Blobs, path: &Path, hash: &Hash) -> Result<(), String> {
+/// Stores the backup's file at `path` in the home durably, and tells the engine. The error says why it was not, for people. Blocks.
+pub(super) fn give_back(handle: &Handle, path: &Path, hash: &Hash) -> Result<(), String> {
     let failed = |error: &dyn std::fmt::Display| format!("cannot be copied back from the backup: {error}");
 
     let mut file = File::open(path).map_err(|error| failed(&error))?;
     let size = file.metadata().map_err(|error| failed(&error))?.len();
-    let staged = blobs.stage(&mut file, path, size).map_err(|error| failed(&error))?;
+    let staged = handle.blobs.stage(&mut file, path, size).map_err(|error| failed(&error))?;
     if staged.blob().hash != *hash {
         return Err(DAMAGED_IN_BACKUP.to_owned());
     }
-    blobs.store_staged(staged).map(drop).map_err(|error| failed(&error))
+    handle.blobs.store_staged(staged).map_err(|error| failed(&error))?;
+
+    let blobs = vec![BlobHash(*hash)];
+    handle.enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs }));
+    Ok(())
 }

@@ -1,11 +1,10 @@
 //! Builds the albums that a backup has, without a home and without writing anything.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
+use crdt::Album;
 use crdt::id::AlbumId;
 use crdt::op::Op;
-use crdt::{Album, Trust};
 use store::backup::{Backup, HistoryState};
 
 /// Every signature is checked. An album without a genesis, or with ops that wait, lacks a part of its history. Blocks.
@@ -17,17 +16,6 @@ pub(crate) fn read_albums(backup: &Backup) -> (Vec<Album>, HistoryState) {
         }
     });
 
-    let mut albums = Vec::new();
-    for (id, mut ops) in ops_by_album {
-        // In this order no op has to wait for its past.
-        ops.sort_by_key(|op| op.header.lamport);
-
-        let mut album = Album::empty(id);
-        for op in ops {
-            album.receive(Arc::new(op), Trust::Verify);
-            album.drain_changes();
-        }
-        albums.push(album);
-    }
+    let albums = ops_by_album.into_iter().map(|(id, ops)| crate::vaults::album_of(id, ops)).collect();
     (albums, state)
 }

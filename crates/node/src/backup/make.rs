@@ -57,6 +57,11 @@ pub struct LackingImage {
 }
 
 impl LackingImage {
+    pub(super) fn new(album: &crdt::Album, view: crdt::ImageView, why: &str) -> Self {
+        let hash = view.image.hash.hex();
+        LackingImage { album: album.name().to_owned(), name: view.name, hash, why: why.to_owned() }
+    }
+
     /// The same for a report that covers a household, in which each person may have an album of this name.
     #[must_use]
     pub fn of_person(self, name: &str) -> Self {
@@ -122,18 +127,7 @@ fn progress_of(doing: &'static str, sender: &ProgressSender) -> impl FnMut(u64, 
     }
 }
 
-/// Backs the home up into `dir`. `settings` is the file with the settings. With `verify`, what the backup has is read again.
-pub async fn make(
-    handle: &Handle,
-    (dir, settings): (PathBuf, PathBuf),
-    verify: bool,
-    progress_sender: &ProgressSender,
-) -> Result<BackupReport, Failure> {
-    let made = Box::pin(make_for(Purpose::Keeping, handle, (dir, settings), verify, progress_sender));
-    made.await.map(|(report, _)| report)
-}
-
-/// As [`make`]. Also returns the names of the images whose originals the home had lost, and has got back from the backup.
+/// As [`make_and_recover`]. Of what the home has got back, it returns only the names of the images.
 pub async fn make_for(
     purpose: Purpose,
     handle: &Handle,
@@ -145,7 +139,8 @@ pub async fn make_for(
     made.await.map(|(report, recovered)| (report, recovered.images))
 }
 
-/// As [`make`]. Also returns what the home had lost, and has got back from the backup.
+/// Backs the home up into `dir`. `settings` is the file with the settings. With `verify`, what the backup has is read again.
+/// Also returns what the home had lost, and has got back from the backup.
 pub async fn make_and_recover(
     purpose: Purpose,
     handle: &Handle,
@@ -325,11 +320,8 @@ fn named_files(node: &Snapshot) -> Named {
 }
 
 /// What members who stayed behind have added. Files that the album itself has purged are not among them.
-fn files_only_in_archives(
-    node: &Snapshot,
-    album: &crdt::Album,
-) -> std::collections::BTreeSet<crdt::id::BlobHash> {
-    let mut files = std::collections::BTreeSet::new();
+fn files_only_in_archives(node: &Snapshot, album: &crdt::Album) -> BTreeSet<BlobHash> {
+    let mut files = BTreeSet::new();
     for archive in node.archives_of(album.id()).iter().filter_map(|id| node.engine.album(id)) {
         for entry in archive.entry_refs().map(|entry| entry.outline()) {
             files.extend(entry.preview.map(|preview| preview.hash).into_iter().chain([entry.file]));
@@ -438,12 +430,7 @@ impl Run {
             }
 
             let _ = self.progress_sender.try_send(Progress::new("copying lost files back", 0, 0, "nothing"));
-            let result = give_back(&handle.blobs, &path, hash);
-            if result.is_ok() {
-                let blobs = vec![BlobHash(*hash)];
-                handle.enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs }));
-            }
-            returned.insert(*hash, result);
+            returned.insert(*hash, give_back(handle, &path, hash));
         }
         returned
     }
@@ -496,7 +483,7 @@ impl Run {
         report.kept = kept.len() as u64;
         report.damaged += other_files.damaged;
         report.lacking.extend(other_files.not_taken);
-        let kept_state = backup.finish_and_tell(clock_ms() / 1000)?;
+        let kept_state = backup.finish(clock_ms() / 1000)?;
         Ok((report, Recovered { images: given_back, edits: 0, kept_state }))
     }
 }

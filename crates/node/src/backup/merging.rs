@@ -77,7 +77,7 @@ impl Merge {
                 device: theirs.certificate.device,
                 albums,
                 settings,
-                people: people::listed_names(&backup, &home, &mut damaged)?,
+                people: people::listed_names(&backup, &mut damaged),
                 other_files: other_files::count_lacking(&backup, &home),
                 report: RestoreReport {
                     home: home.path().display().to_string(),
@@ -228,12 +228,8 @@ fn copy_files(
             continue;
         }
 
-        match give_back(&handle.blobs, &path, hash) {
-            Ok(()) => {
-                let blobs = vec![BlobHash(*hash)];
-                handle.enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs }));
-                copied += 1;
-            }
+        match give_back(handle, &path, hash) {
+            Ok(()) => copied += 1,
             Err(why) => drop(errors.insert(*hash, why)),
         }
     }
@@ -249,12 +245,7 @@ fn lacking_images(node: &Snapshot, ids: &[AlbumId], errors: &BTreeMap<Hash, Stri
     for album in crate::albums::Inventory::of(node).albums().filter(|album| ids.contains(&album.id())) {
         for view in album.images().filter(|view| is_lacking(&view.image.hash)) {
             let why = errors.get(&view.image.hash.0).map_or("not in the backup", String::as_str);
-            lacking.push(LackingImage {
-                album: album.name().to_owned(),
-                hash: view.image.hash.hex(),
-                name: view.name,
-                why: why.to_owned(),
-            });
+            lacking.push(LackingImage::new(album, view, why));
         }
     }
     lacking

@@ -22,15 +22,13 @@ use std::io::ErrorKind;
 use messages::{Code, Failure};
 use store::backup::BackupError;
 
-pub use make::{BackupReport, LackingImage, Purpose, make, make_for};
-pub use make::{Recovered, make_and_recover};
+pub use make::{BackupReport, LackingImage, Purpose, Recovered, make_and_recover, make_for};
 pub use merging::Merge;
 pub use other_files::RESTORED_RECORD;
 pub use recipients::recipients_of;
 pub use rehearsal::{RehearsedBackup, rehearse};
-pub use restore::is_merge_due;
 pub(crate) use restore::refuse_unfinished_restore;
-pub use restore::{RestoreReport, SETTINGS_IN_HOME, restore};
+pub use restore::{RestoreReport, SETTINGS_IN_HOME, is_merge_due, restore};
 
 /// The file with the account's keys, in a home and in a backup.
 const ACCOUNT: &str = "account.json";

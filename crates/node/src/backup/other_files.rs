@@ -219,7 +219,10 @@ pub(super) fn restore(
     damaged: &mut Vec<String>,
     progress: OnProgress<'_>,
 ) -> Result<bool, BackupError> {
-    let files = read_list(backup, home, damaged)?;
+    let files = read_list(backup).unwrap_or_else(|| {
+        damaged.push(LIST.to_owned());
+        salvage(backup)
+    });
     let size_of = |file: &ListedFile| if let Stored::Content { bytes, .. } = file.stored { bytes } else { 0 };
     let total = files.iter().map(size_of).fold(0, u64::saturating_add);
 
@@ -279,43 +282,32 @@ pub(super) fn damaged_in(backup: &Backup, is_whole: &mut dyn FnMut(&store::Hash)
 
 /// How many of the files that were set aside, or that phones had sent, a home does not have. Blocks.
 pub(super) fn count_lacking(backup: &Backup, home: &Home) -> u64 {
-    let files = salvage(&fs::read(backup.state_folder().join(LIST)).unwrap_or_default());
+    let files = salvage(backup);
     let is_photo = |file: &&ListedFile| file.path.starts_with("set-aside/") || file.path.starts_with(GALLERY);
     let is_lacking = |file: &&ListedFile| !place_in(home, &file.path).is_some_and(|path| path.exists());
 
     files.iter().filter(is_photo).filter(is_lacking).count() as u64
 }
 
-/// A backup of an earlier release has no list.
-fn read_list(
-    backup: &Backup,
-    home: &Home,
-    damaged: &mut Vec<String>,
-) -> Result<Vec<ListedFile>, BackupError> {
-    let copy = home.path().join("tmp").join(LIST);
-    let files = match backup.restore_file(LIST, &copy)? {
+/// `None` if the list is damaged. A backup of an earlier release has none.
+fn read_list(backup: &Backup) -> Option<Vec<ListedFile>> {
+    match backup.check_file(LIST) {
         FileState::Absent => Some(Vec::new()),
-        FileState::Good => fs::read(&copy).ok().and_then(|json| serde_json::from_slice(&json).ok()),
+        FileState::Good => serde_json::from_slice(&fs::read(backup.state_folder().join(LIST)).ok()?).ok(),
         FileState::Damaged => None,
-    };
-
-    if let Some(files) = files {
-        return Ok(files);
     }
-
-    damaged.push(LIST.to_owned());
-    Ok(salvage(&fs::read(backup.state_folder().join(LIST)).unwrap_or_default()))
 }
 
 /// The entries that can still be read in a damaged list, since they may name last copies. Their hashes vouch for their content.
 /// Records are left out: one under a wrong path could give a link the keys of another.
-fn salvage(list: &[u8]) -> Vec<ListedFile> {
+fn salvage(backup: &Backup) -> Vec<ListedFile> {
     #[derive(Deserialize)]
     struct Entry {
         path: String,
         hash: BlobHash,
     }
 
+    let list = fs::read(backup.state_folder().join(LIST)).unwrap_or_default();
     let starts = list.iter().enumerate().filter(|(_, byte)| **byte == b'{');
     let entries = starts.filter_map(|(start, _)| {
         let text = &list[start..list.len().min(start + ENTRY_BYTES_MAX)];

@@ -41,42 +41,19 @@ pub(super) fn add_list(backup: &mut NewBackup, home: &Home) -> Result<(), Backup
 }
 
 /// The people who lived in the household when the backup was made. If their list is damaged, all who have a part.
-pub(super) fn listed_names(
-    backup: &Backup,
-    home: &Home,
-    damaged: &mut Vec<String>,
-) -> Result<Vec<String>, Failure> {
-    let copy = home.path().join(LIST);
-    let mut names = match backup.restore_file(LIST, &copy).map_err(explain)? {
-        FileState::Absent => Vec::new(),
-        FileState::Good => {
-            let text = fs::read_to_string(&copy);
-            let _ = platform::scratch::remove_file(&copy);
-            match text {
-                Ok(text) => text.lines().map(str::to_owned).collect(),
-                Err(_) => backup.people(),
-            }
-        }
-        FileState::Damaged => {
-            damaged.push(LIST.to_owned());
-            backup.people()
-        }
-    };
-
-    // Each name becomes a folder, and must not lead out of the household's.
-    names.retain(|name| !name.starts_with('.') && Path::new(name).file_name() == Some(name.as_ref()));
-    Ok(names)
-}
-
-/// The people whom a restore would bring. It writes nothing.
-pub(super) fn names_in(backup: &Backup) -> Vec<String> {
+pub(super) fn listed_names(backup: &Backup, damaged: &mut Vec<String>) -> Vec<String> {
     let list = match backup.check_file(LIST) {
-        FileState::Absent => Some(String::new()),
-        FileState::Good => fs::read_to_string(backup.state_folder().join(LIST)).ok(),
+        FileState::Absent => Some(Vec::new()),
+        FileState::Good => fs::read(backup.state_folder().join(LIST)).ok(),
         FileState::Damaged => None,
     };
+    if list.is_none() {
+        damaged.push(LIST.to_owned());
+    }
 
-    let mut names = list.map_or_else(|| backup.people(), |list| list.lines().map(str::to_owned).collect());
+    let text = list.and_then(|bytes| String::from_utf8(bytes).ok());
+    let mut names = text.map_or_else(|| backup.people(), |text| text.lines().map(str::to_owned).collect());
+    // Each name becomes a folder, and must not lead out of the household's.
     names.retain(|name| !name.starts_with('.') && Path::new(name).file_name() == Some(name.as_ref()));
     names
 }
@@ -93,7 +70,7 @@ pub(super) fn restore_all(
 
     // All stay marked until the last is done. So a run that follows a stop looks at each again, and names all damage.
     let mut filled_homes = Vec::new();
-    for name in listed_names(backup, home, &mut report.damaged)? {
+    for name in listed_names(backup, &mut report.damaged) {
         let folder_error = |source| explain(BackupError::Io { path: household.folder(), source });
         household.create_folder().map_err(folder_error)?;
 

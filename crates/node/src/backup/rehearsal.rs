@@ -36,7 +36,8 @@ pub fn rehearse(dir: &Path, progress: OnProgress<'_>) -> Result<RehearsedBackup,
     reading.found.made = backup.seconds().saturating_mul(1000);
     reading.read_home(&backup, "", progress)?;
 
-    for name in people::names_in(&backup) {
+    // A damaged list is among the files that `read_home` has named.
+    for name in people::listed_names(&backup, &mut Vec::new()) {
         match Backup::open(&folder_of_person(dir, &name)) {
             Ok(part) => reading.read_home(&part, &format!("{name}: "), progress)?,
             Err(_) => reading.found.damaged.push(format!("the home of {name}")),
@@ -70,11 +71,7 @@ impl Reading {
         let stored: BTreeSet<Hash> = backup.blobs().map_err(explain)?.into_iter().collect();
         for (done, hash) in (0..).zip(&stored) {
             if !progress(done, stored.len() as u64) {
-                return Err(Failure::new(
-                    Code::Partial,
-                    "the rehearsal was stopped",
-                    "type \0/rehearse again",
-                ));
+                return Err(Rehearsal::stopped());
             }
             self.read_blob(backup, hash);
         }

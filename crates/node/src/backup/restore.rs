@@ -193,12 +193,7 @@ fn lacking_images(home: &Home, damaged: &[String]) -> Result<Vec<LackingImage>, 
         for view in album.images().filter(|view| !blobs.has(&view.image.hash.0)) {
             let hash = view.image.hash.hex();
             let why = if damaged.contains(&hash) { "damaged in the backup" } else { "not in the backup" };
-            lacking.push(LackingImage {
-                album: album.name().to_owned(),
-                name: view.name,
-                hash,
-                why: why.into(),
-            });
+            lacking.push(LackingImage::new(&album, view, why));
         }
     }
     Ok(lacking)

@@ -255,7 +255,7 @@ pub(crate) fn check_database(
         Failure::new(Code::Damaged, message, "the old one is where it was; check the disk")
     };
     let (rebuilt, repaired_edits) =
-        Db::rebuild_with(home, &checkpoints::ops_in(spares)).map_err(|error| match error {
+        Db::rebuild(home, &checkpoints::ops_in(spares)).map_err(|error| match error {
             store::OpenError::DiskFull { path } => no_room_failure(&path),
             error => rebuild_failure(&error),
         })?;

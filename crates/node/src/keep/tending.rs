@@ -245,7 +245,7 @@ async fn tend_aside(handle: &Handle) {
             }
 
             let files = handle.blobs.aside();
-            blocking(move || files.tend()).await;
+            blocking(move || files.unshare()).await;
             pace.note_run(stamp, (began.elapsed() * PAUSE_PER_WORK).min(PAUSE_MAX));
         }
         sleep_or_rest_if(pace.stamp == stamp, INTERVAL).await;

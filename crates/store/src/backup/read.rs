@@ -189,10 +189,16 @@ impl Backup {
 
     /// The blobs of the state. If their list is damaged, all that the backup has.
     pub fn blobs(&self) -> Result<Vec<Hash>, BackupError> {
-        match &self.checksums {
-            Some(checksums) => Ok(checksums.blobs.iter().copied().collect()),
-            None => self.all_blobs(),
+        if let Some(checksums) = &self.checksums {
+            return Ok(checksums.blobs.iter().copied().collect());
         }
+
+        let blobs = self.top.join("blobs");
+        let mut hashes = Vec::new();
+        for folder in names_in(&blobs)?.iter().map(|name| blobs.join(name)).filter(|path| path.is_dir()) {
+            hashes.extend(names_in(&folder)?.iter().filter_map(|name| unhex(name)));
+        }
+        Ok(hashes)
     }
 
     /// Copies the blobs of the state that the home lacks. Small ones come first, so that previews fit on any disk.
@@ -212,14 +218,5 @@ impl Backup {
         names_in(&self.state_folder())?;
         copied.flawed.extend(gone);
         Ok(Copied { already, ..copied })
-    }
-
-    fn all_blobs(&self) -> Result<Vec<Hash>, BackupError> {
-        let blobs = self.top.join("blobs");
-        let mut hashes = Vec::new();
-        for folder in names_in(&blobs)?.iter().map(|name| blobs.join(name)).filter(|path| path.is_dir()) {
-            hashes.extend(names_in(&folder)?.iter().filter_map(|name| unhex(name)));
-        }
-        Ok(hashes)
     }
 }

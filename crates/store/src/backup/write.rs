@@ -73,6 +73,13 @@ fn prepare(path: &Path, mark: &mut File, text: &str) -> io::Result<()> {
     [path.join("blobs"), tmp.clone(), tmp.join("state")].iter().try_for_each(|folder| make_folder(folder))
 }
 
+/// Makes a private file with this text, and syncs it.
+fn write_synced(path: &Path, text: &str) -> io::Result<()> {
+    let mut file = platform::private::file().create_new(true).open(path)?;
+    file.write_all(text.as_bytes())?;
+    disk::sync(&file)
+}
+
 impl NewBackup {
     /// Begins a backup of a home in a folder that is new, empty, or a backup of the same device. `device` is a short word.
     pub fn begin(home: &Home, path: &Path, device: &str) -> Result<Self, BackupError> {
@@ -233,12 +240,7 @@ impl NewBackup {
 
     /// Adds a small file with this text.
     pub fn add_text(&mut self, name: &str, text: &str) -> Result<(), BackupError> {
-        let write = || {
-            let mut file = platform::private::file().create_new(true).open(self.new_state().join(name))?;
-            file.write_all(text.as_bytes())?;
-            disk::sync(&file)
-        };
-        write().map_err(error_at(&self.path, text.len() as u64))?;
+        write_synced(&self.new_state().join(name), text).map_err(error_at(&self.path, text.len() as u64))?;
 
         self.checksums.files.insert(name.into(), blake3::hash(text.as_bytes()).into());
         Ok(())
@@ -381,24 +383,16 @@ impl NewBackup {
     }
 
     /// Makes the new state the one that counts, and deletes the earlier ones that it replaces. `seconds`: the time, since 1970.
-    pub fn finish(self, seconds: u64) -> Result<(), BackupError> {
-        self.finish_and_tell(seconds).map(drop)
-    }
-
-    /// As [`NewBackup::finish`]. Returns the folder of an earlier state that is kept, because it may have more than the new one.
-    pub fn finish_and_tell(mut self, seconds: u64) -> Result<Option<PathBuf>, BackupError> {
+    /// Returns the folder of an earlier state that is kept, because it may have more than the new one.
+    pub fn finish(mut self, seconds: u64) -> Result<Option<PathBuf>, BackupError> {
         let names = names_in(&self.states)?;
         let number = StateName::newest(&names).map_or(1, |newest| newest.number.saturating_add(1));
         let name = StateName { number, seconds };
         let text = self.checksums.text(&state_prefix(&self.states, &self.path, name));
         let state = self.new_state();
         let commit = || {
-            let mut file =
-                platform::private::file().create_new(true).open(state.join(checksums::FILE_NAME))?;
-            file.write_all(text.as_bytes())?;
-            disk::sync(&file)?;
-            // Some network disks do not rename a folder with an open file in it.
-            drop(file);
+            // Some network disks do not rename a folder with an open file in it, so this one is closed first.
+            write_synced(&state.join(checksums::FILE_NAME), &text)?;
             sync_user_dir(&state)?;
             disk::rename(&state, self.states.join(name.text()))?;
             sync_user_dir(&self.states)?;

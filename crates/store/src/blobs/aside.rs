@@ -11,7 +11,7 @@ use platform::deleting::Permit;
 use platform::disk::{self, Synced};
 use platform::names::Style;
 
-use crate::files::{hex, private_dir, sync_dir, unhex};
+use crate::files::{entries, hex, private_dir, sync_dir, unhex};
 use crate::{Blobs, Hash};
 
 /// A cache with a line `HASH NAME` for each file of its folder. The last line about a name counts.
@@ -54,7 +54,8 @@ impl AsideFile {
 
         let with_hash = |name: String| {
             let path = folder.join(&name);
-            let hash = known.get(name.as_str()).copied().or_else(|| read_and_note_hash(&path).ok())?;
+            let read_hash = || Aside::hash_of(&path).inspect(|hash| note_hash(&path, hash)).ok();
+            let hash = known.get(name.as_str()).copied().or_else(read_hash)?;
             Some(AsideFile { path, hash })
         };
         names_in(folder).into_iter().filter_map(with_hash).collect()
@@ -199,7 +200,9 @@ impl Aside {
         self.paths().iter().try_for_each(|folder| sync_dir(folder))
     }
 
-    fn unshare(&self) {
+    /// Copies the files that another home of the household shares. Call it at each start, and now and then, since a crash or a
+    /// full disk may have kept [`Aside::sync`] from doing this.
+    pub fn unshare(&self) {
         let files = self.paths().into_iter().flat_map(|folder| entries(&folder));
         self.0.paths.unshare(files.map(|entry| entry.path()));
     }
@@ -229,16 +232,6 @@ impl Aside {
             false => Err(io::ErrorKind::NotFound.into()),
         }
     }
-
-    /// To be called at each start, and now and then.
-    pub fn tend(&self) {
-        // A crash or a full disk may have kept `sync` from doing this.
-        self.unshare();
-    }
-}
-
-fn entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
-    fs::read_dir(folder).into_iter().flatten().flatten()
 }
 
 fn visible_entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
@@ -254,10 +247,6 @@ fn names_in(folder: &Path) -> Vec<String> {
     };
 
     names.iter().filter(|name| !is_sidecar(name)).cloned().collect()
-}
-
-fn read_and_note_hash(path: &Path) -> io::Result<Hash> {
-    Aside::hash_of(path).inspect(|hash| note_hash(path, hash))
 }
 
 /// If this fails, the file is only read once more.

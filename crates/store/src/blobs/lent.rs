@@ -25,13 +25,13 @@ use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
 use crate::blobs::verify::verify;
 use crate::blobs::{Aside, BLOB_BYTES_MAX, BlobError, Blobs};
-use crate::files::{self, hex, private_dir, unhex};
+use crate::files::{self, entries, hex, private_dir, unhex};
 
 /// The ending of the file beside a copy's folder which says that the blob was deleted with a permit.
 const GIVEN_UP_ENDING: &str = "given-up";
 
 /// How long an unchanged copy is kept after it was last handed out.
-const COPY_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
+pub(super) const COPY_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
 /// How long a copy is kept on a full disk after it was handed out, since another program may be just about to open it.
 const OPENING_TIME: Duration = Duration::from_secs(60);
 /// An unchanged copy's modification time is this much older than that of its folder. An hour is so long that no program
@@ -126,17 +126,13 @@ impl Blobs {
     }
 }
 
-fn entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
-    fs::read_dir(folder).into_iter().flatten().flatten()
-}
-
 fn is_copy_of(copy: &Path, hash: &Hash) -> bool {
     let mut names = copy.iter().rev().map(|name| name.to_string_lossy());
     names.next().zip(names.next()).is_some_and(|(name, folder)| folder.starts_with(&copy_key(hash, &name)))
 }
 
 /// Removes unchanged copies that were not handed out for this long, and have at most `bytes_max`. Returns their number.
-fn remove_unused_copies(blobs: &Blobs, unused_for: Duration, bytes_max: u64) -> usize {
+pub(super) fn remove_unused_copies(blobs: &Blobs, unused_for: Duration, bytes_max: u64) -> usize {
     let is_unused = |folder: &Path| {
         let time = fs::metadata(folder).and_then(|about| about.modified());
         // A time in the future means that the clock was set back. Such a copy is kept until the time has come.
@@ -183,11 +179,6 @@ fn store_copy(blobs: &Blobs, copy: &Path) -> Option<Hash> {
 fn remove_copy(permit: Permit, folder: &Path) -> io::Result<()> {
     files::remove_if_there(&folder.with_extension(GIVEN_UP_ENDING))?;
     permit.remove_folder(folder)
-}
-
-/// Runs [`remove_unused_copies`] when the program starts, since it may be long until somebody asks for a copy.
-pub(super) fn remove_expired_copies(blobs: &Blobs) {
-    remove_unused_copies(blobs, COPY_LIFETIME, BLOB_BYTES_MAX);
 }
 
 /// The copy in a folder, if nothing was changed since it was handed out.

@@ -115,7 +115,7 @@ impl Blobs {
     /// Opens the blobs of a home. Do this once for each home, since only clones share their downloads.
     pub fn open(home: &Home) -> Blobs {
         let paths = BlobPaths::new(home);
-        OpenParts::remove_orphaned_lists(&paths);
+        parts::remove_orphaned_lists(&paths);
 
         let blobs = Blobs {
             paths,
@@ -124,16 +124,15 @@ impl Blobs {
             lending: Arc::default(),
             report: None,
         };
-        lent::remove_expired_copies(&blobs);
+        // It may be long until somebody asks for a copy.
+        lent::remove_unused_copies(&blobs, lent::COPY_LIFETIME, BLOB_BYTES_MAX);
         blobs
     }
 
     /// Stores many blobs durably with few syncs: all are written, then synced, then renamed, then the folders are
     /// synced. Returns one result for each, in order. One that fails does not hinder the others.
     pub fn import_many(&self, blobs: Vec<Vec<u8>>) -> Vec<Result<Blob, BlobError>> {
-        let mut group = import::ImportGroup::new(self, blobs.len());
-        blobs.into_iter().for_each(|bytes| group.write(&bytes, None));
-        group.finish()
+        self.import_or_clone(blobs.into_iter().map(|bytes| (bytes, None)).collect())
     }
 
     /// [`Blobs::import_many`] for blobs that may come with the file from which they were read. Where the file system can, and

@@ -10,13 +10,13 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::Hash;
 use crate::blobs::list::verify_list;
-use crate::blobs::part::{Inner, Part, finish};
+use crate::blobs::part::{Inner, Part};
 use crate::blobs::paths::BlobPaths;
-use crate::blobs::{Blob, BlobError, Blobs, FILM_BYTES_MAX, ListError, PartError};
+use crate::blobs::{BlobError, Blobs, FILM_BYTES_MAX, ListError, PartError};
 use crate::files::{self, unhex};
 
 /// A download, as [`crate::Blobs::parts`] lists it.
@@ -32,27 +32,17 @@ pub struct PartInfo {
 }
 
 /// Downloads that somebody in this process holds. The references are weak, so a file closes with its last [`Part`].
-#[derive(Default)]
-pub(super) struct OpenParts {
-    open: Mutex<HashMap<Hash, Weak<Inner>>>,
-}
+pub(super) type OpenParts = Mutex<HashMap<Hash, Weak<Inner>>>;
 
-impl OpenParts {
-    /// Removes chunk lists whose download is gone. One is left if the process is killed between the last two steps of
-    /// finishing a download.
-    pub(crate) fn remove_orphaned_lists(paths: &BlobPaths) {
-        let lists = std::fs::read_dir(paths.parts()).into_iter().flatten().flatten();
-        let is_list = |path: &PathBuf| path.extension().is_some_and(|ending| ending == "list");
-        for list in lists.map(|entry| entry.path()).filter(is_list) {
-            if !list.with_extension("part").exists() {
-                // Nothing reads it; the next start tries again.
-                let _ = files::remove_if_there(&list);
-            }
+/// Removes chunk lists whose download is gone. One is left if the process is killed between the last two steps of
+/// finishing a download.
+pub(super) fn remove_orphaned_lists(paths: &BlobPaths) {
+    let is_list = |path: &PathBuf| path.extension().is_some_and(|ending| ending == "list");
+    for list in files::entries(&paths.parts()).map(|entry| entry.path()).filter(is_list) {
+        if !list.with_extension("part").exists() {
+            // Nothing reads it; the next start tries again.
+            let _ = files::remove_if_there(&list);
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, HashMap<Hash, Weak<Inner>>> {
-        self.open.lock()
     }
 }
 
@@ -133,10 +123,5 @@ impl Blobs {
         };
         remove(self.paths.part_list(hash))?;
         remove(self.paths.part(hash))
-    }
-
-    /// Finishes several downloads with few syncs. Returns one result for each, in order.
-    pub fn finish_many(&self, parts: &[Part]) -> Vec<Result<Blob, PartError>> {
-        finish(&self.paths, parts)
     }
 }

@@ -95,8 +95,7 @@ impl Blobs {
 }
 
 fn bytes_in(folder: &Path, left_out: &[&Path]) -> u64 {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let entries = entries.filter(|entry| !left_out.contains(&entry.path().as_path()));
+    let entries = files::entries(folder).filter(|entry| !left_out.contains(&entry.path().as_path()));
     let bytes_of = |entry: fs::DirEntry| match entry.metadata() {
         Ok(about) if about.is_dir() => bytes_in(&entry.path(), left_out),
         about => about.map_or(0, |about| about.len()),

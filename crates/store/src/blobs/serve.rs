@@ -8,7 +8,7 @@ use std::collections::{HashMap, VecDeque};
 use std::fs::File;
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::Hash;
 use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len};
@@ -114,26 +114,22 @@ struct CachedLists {
 impl ListCache {
     /// The chunk list of a blob, from memory or from the blob's bytes. Reading them verifies the blob.
     pub(crate) fn get_or_read(&self, paths: &BlobPaths, hash: &Hash) -> Result<Arc<[Hash]>, BlobError> {
-        if let Some(list) = self.lock().lists.get(hash) {
+        if let Some(list) = self.cached.lock().lists.get(hash) {
             return Ok(Arc::clone(list));
         }
         let list: Arc<[Hash]> = verify(&paths.blob(hash), hash)?.into();
-        self.lock().insert_list(*hash, Arc::clone(&list));
+        self.cached.lock().insert_list(*hash, Arc::clone(&list));
         Ok(list)
     }
 
     /// Forgets the list of a blob whose file is removed, or moved aside because it is damaged. Otherwise `get_or_read`
     /// would go on answering from memory.
     pub(crate) fn forget(&self, hash: &Hash) {
-        let mut cached = self.lock();
+        let mut cached = self.cached.lock();
         if let Some(list) = cached.lists.remove(hash) {
             cached.hash_count -= list.len();
             cached.order.retain(|other| other != hash);
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, CachedLists> {
-        self.cached.lock()
     }
 }
 

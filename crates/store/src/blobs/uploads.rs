@@ -37,8 +37,7 @@ impl Blobs {
     }
 
     fn remove_uploads(&self, is_meant: impl Fn(&Path) -> bool) -> io::Result<()> {
-        let entries =
-            |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|it| it.path());
+        let entries = |folder: PathBuf| files::entries(&folder).map(|entry| entry.path());
         for folder in self.paths.uploads().into_iter().flat_map(entries) {
             for upload in entries(folder.clone()).filter(|upload| is_meant(upload)) {
                 files::was_there(UNFINISHED.remove_file(&upload))?;

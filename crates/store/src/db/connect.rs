@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use rusqlite::config::DbConfig;
-use rusqlite::{Connection, ErrorCode, OpenFlags};
+use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension as _};
 
 use crate::Home;
 use crate::db::schema::{FileMarks, NEWEST_SCHEMA, migrate};
@@ -99,15 +99,9 @@ fn configure(db: &Connection, cache_kib: i64) -> rusqlite::Result<()> {
     // SQLite takes a negative size as KiB, a positive one as pages.
     db.pragma_update(None, "cache_size", -cache_kib)?;
     // These two settings answer with a row. SQLite must not copy the log by itself, as the writer chooses the moment.
-    db.pragma_update_and_check(None, "mmap_size", 0, |_| Ok(())).or_else(no_row_is_fine)?;
-    db.pragma_update_and_check(None, "wal_autocheckpoint", 0, |_| Ok(())).or_else(no_row_is_fine)
-}
-
-fn no_row_is_fine(e: rusqlite::Error) -> rusqlite::Result<()> {
-    match e {
-        rusqlite::Error::QueryReturnedNoRows => Ok(()),
-        other => Err(other),
-    }
+    db.pragma_update_and_check(None, "mmap_size", 0, |_| Ok(())).optional()?;
+    db.pragma_update_and_check(None, "wal_autocheckpoint", 0, |_| Ok(())).optional()?;
+    Ok(())
 }
 
 fn switch_to_wal(db: &Connection) -> rusqlite::Result<()> {

@@ -149,20 +149,10 @@ impl Db {
         self.writer.as_ref().is_some_and(|writer| writer.thread().id() == std::thread::current().id())
     }
 
-    /// Deletes the rows that a report names, as far as they are still damaged.
-    pub fn delete_bad(&self, report: &VerifyReport) -> Result<(), CommitError> {
-        let op_numbers = report.bad_ops.iter().map(|bad| bad.n).collect();
-        self.wait_for_work(Work::DeleteBad { op_numbers, values: report.bad_values.clone() })
-    }
-
     /// Acts as if the disk were full once the database has `pages` pages of 4 KiB, or as many as it has now if that
     /// is more. `u32::MAX` ends that. For tests of what is built on the store.
     pub fn limit_pages(&self, pages: u32) -> Result<(), CommitError> {
-        self.wait_for_work(Work::LimitPages(pages))
-    }
-
-    fn wait_for_work(&self, work: Work) -> Result<(), CommitError> {
-        self.wait(|done| self.push(Task { work, bytes: 0, is_urgent: true, done }))
+        self.wait(|done| self.push(Task { work: Work::LimitPages(pages), bytes: 0, is_urgent: true, done }))
     }
 
     /// Calls `hand_in` with a callback, and waits until that is called.

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use parking_lot::{Condvar, Mutex};
 
 use crate::Hash;
-use crate::db::{BadValue, Done, Trouble, Write};
+use crate::db::{Done, Trouble, Write};
 
 /// Most batches that may wait.
 pub(super) const QUEUE_BATCHES_MAX: usize = 1024;
@@ -30,11 +30,6 @@ pub(super) const GATHER_MAX: Duration = Duration::from_millis(2);
 /// What the writer can do.
 pub(super) enum Work {
     Batch(Vec<Write>),
-    /// Deletes these rows if they are still damaged.
-    DeleteBad {
-        op_numbers: Vec<u64>,
-        values: Vec<BadValue>,
-    },
     /// Limits the file to this many pages from now on. Tests imitate a full disk with it.
     LimitPages(u32),
 }
@@ -54,7 +49,7 @@ impl Task {
     fn writes(&self) -> &[Write] {
         match &self.work {
             Work::Batch(batch) => batch,
-            Work::DeleteBad { .. } | Work::LimitPages(_) => &[],
+            Work::LimitPages(_) => &[],
         }
     }
 

@@ -29,13 +29,10 @@ impl Db {
     /// Makes a new database for a home from what is still good of the old one. For when [`Db::verify`] found
     /// something, or when the database cannot even be opened. The old file goes to `bad/`. This needs as much space
     /// again, and nobody may have the database open. After an error the old file stays in its place.
-    pub fn rebuild(home: &Home) -> Result<Rebuilt, OpenError> {
-        Db::rebuild_with(home, &[]).map(|(rebuilt, _)| rebuilt)
-    }
-
-    /// As [`Db::rebuild`], with good ops from another source. They are stored first and in their order, because an album is read in
+    ///
+    /// `spare_ops` are good ops from another source. They are stored first and in their order, because an album is read in
     /// the order of its rows. Also returns how many of them the old database could not give.
-    pub fn rebuild_with(home: &Home, spare_ops: &[Write]) -> Result<(Rebuilt, u64), OpenError> {
+    pub fn rebuild(home: &Home, spare_ops: &[Write]) -> Result<(Rebuilt, u64), OpenError> {
         let path = home.database();
         let open_error = |source: io::Error| match files::is_full(&source) {
             true => OpenError::DiskFull { path: path.clone() },

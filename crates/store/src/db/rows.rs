@@ -8,16 +8,20 @@
 use rusqlite::{Connection, OptionalExtension, params};
 
 use crate::Hash;
-use crate::db::checksum::{op_chk, op_is_good, value_chk, value_is_good};
+use crate::db::Write;
+use crate::db::checksum::{op_chk, op_is_good, value_chk};
 use crate::db::schema::OPS_BY_HASH;
-use crate::db::{BadValue, Write};
 
 /// Applies one write inside the caller's transaction.
 pub(super) fn apply(db: &Connection, write: &Write) -> rusqlite::Result<()> {
     match write {
         Write::Op { album, hash, bytes } => insert_op(db, album, hash, bytes),
         Write::Put { space, key, value } => put_value(db, space, key, value),
-        Write::Delete { space, key } => delete_value(db, space, key),
+        Write::Delete { space, key } => {
+            db.prepare_cached("DELETE FROM kv WHERE space = ?1 AND key = ?2")?
+                .execute(params![space, key])?;
+            Ok(())
+        }
         Write::DropAlbum { album } => {
             if let Some(album_n) = album_number(db, album)? {
                 db.prepare_cached("DELETE FROM ops WHERE a = ?1")?.execute([album_n])?;
@@ -91,41 +95,6 @@ pub(super) fn put_value(db: &Connection, space: &str, key: &[u8], value: &[u8]) 
     db.prepare_cached("INSERT OR REPLACE INTO kv(space, key, value, chk) VALUES (?1, ?2, ?3, ?4)")?
         .execute(params![space, key, value, chk])?;
     Ok(())
-}
-
-fn delete_value(db: &Connection, space: &str, key: &[u8]) -> rusqlite::Result<()> {
-    db.prepare_cached("DELETE FROM kv WHERE space = ?1 AND key = ?2")?.execute(params![space, key])?;
-    Ok(())
-}
-
-/// Deletes an op if it is still damaged. Returns whether it did.
-pub(super) fn delete_bad_op(db: &Connection, n: u64) -> rusqlite::Result<bool> {
-    let n = to_sql(n);
-    let is_bad = db
-        .prepare_cached("SELECT hash, bytes, chk, album FROM ops LEFT JOIN albums USING (a) WHERE n = ?1")?
-        .query_row([n], |row| {
-            Ok(match (row.get_ref(0)?.as_blob(), row.get::<_, Hash>(3)) {
-                (Ok(hash), Ok(album)) => !op_is_good(&album, hash, row, 1),
-                _ => true,
-            })
-        })
-        .optional()?;
-    if is_bad == Some(true) {
-        db.prepare_cached("DELETE FROM ops WHERE n = ?1")?.execute([n])?;
-    }
-    Ok(is_bad == Some(true))
-}
-
-/// Deletes a value if it is still damaged. Returns whether it did.
-pub(super) fn delete_bad_value(db: &Connection, bad: &BadValue) -> rusqlite::Result<bool> {
-    let is_bad = db
-        .prepare_cached("SELECT value, chk FROM kv WHERE space = ?1 AND key = ?2")?
-        .query_row(params![bad.space, bad.key], |row| Ok(!value_is_good(&bad.space, &bad.key, row, 0)))
-        .optional()?;
-    if is_bad == Some(true) {
-        delete_value(db, &bad.space, &bad.key)?;
-    }
-    Ok(is_bad == Some(true))
 }
 
 /// The short number that stands for an album in its rows.

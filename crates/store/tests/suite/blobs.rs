@@ -381,22 +381,6 @@ fn two_sources_feed_one_download_from_two_threads() {
 }
 
 #[test]
-fn downloads_finish_as_a_group_each_on_its_own() {
-    let (_dir, home) = new_home();
-    let blobs = Blobs::open(&home);
-    let contents: Vec<_> = (1..20).map(|n| noise(n, n as usize * 1000)).collect();
-    let parts: Vec<_> = contents.iter().map(|c| blobs.part_begin(&id(c), c.len() as u64).unwrap()).collect();
-    for (part, bytes) in parts.iter().zip(&contents).skip(1) {
-        part.write_chunk(0, bytes).unwrap();
-    }
-    let finished = blobs.finish_many(&parts);
-    assert!(matches!(finished[0], Err(PartError::Incomplete { missing: 1, .. })));
-    assert!(finished[1..].iter().all(|blob| blob.is_ok()));
-    assert_eq!(blobs.list().unwrap().len(), 18);
-    assert_eq!(blobs.parts().unwrap().len(), 1);
-}
-
-#[test]
 fn a_download_given_up_is_gone_also_for_who_holds_it() {
     let Fetch { home, blobs, bytes, part, .. } = &fetch(2 * CHUNK_BYTES);
     part.set_list(&chunk_list_of(bytes)).unwrap();

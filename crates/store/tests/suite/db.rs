@@ -236,7 +236,7 @@ fn values_are_set_replaced_removed_and_scanned_by_prefix() {
 }
 
 #[test]
-fn damaged_rows_are_skipped_named_deleted_and_mended() {
+fn damaged_rows_are_skipped_named_and_mended() {
     let (_dir, home) = new_home();
     let (db, _) = Db::open(&home).unwrap();
     db.commit_wait((1..=20).map(|n| op(1, n)).chain([put(b"k", b"v"), put(b"l", b"w")]).collect()).unwrap();
@@ -270,13 +270,7 @@ fn damaged_rows_are_skipped_named_deleted_and_mended() {
     // Storing a good copy again mends the damaged row.
     db.commit_wait(vec![op(1, 3)]).unwrap();
     assert_eq!(read_ops(&db, 1, 0).0[2].2, noise(3, 103));
-    // The report still names the mended row. Deleting the bad ones leaves it alone.
-    db.delete_bad(&report).unwrap();
-    let clean = db.verify().unwrap();
-    assert!(clean.is_clean(), "{clean:?}");
-    assert_eq!((clean.ops, clean.values), (16, 1));
-    db.commit_wait(vec![op(1, 5), op(1, 7), op(1, 8), op(1, 9)]).unwrap();
-    assert_eq!(db.op_count(&test_hash(1)).unwrap(), 20);
+    assert_eq!(db.verify().unwrap().bad_ops, report.bad_ops[1..]);
 }
 
 /// Reads what a program reads at its start: every album and its ops. Damage shows as an `Err` or in the returned
@@ -327,7 +321,7 @@ fn a_flipped_bit_anywhere_is_found_and_healed() {
             continue;
         }
         found += 1;
-        let rebuilt = Db::rebuild(&home).unwrap();
+        let (rebuilt, _) = Db::rebuild(&home, &[]).unwrap();
         lost += 200 - rebuilt.ops;
         assert!(rebuilt.ops + rebuilt.lost_ops + 100 > 200, "byte {at}: {rebuilt:?}");
         let (db, _) = Db::open(&home).unwrap();

@@ -312,7 +312,7 @@ fn a_home_on_a_full_disk_opens_with_its_reserve_and_without_one_says_why_not() {
     let filler = disk.fill(0);
     let refused = Db::open(&home).map(drop).unwrap_err();
     assert!(matches!(refused, OpenError::DiskFull { .. }), "{refused}");
-    let refused = Db::rebuild(&home).map(drop).unwrap_err();
+    let refused = Db::rebuild(&home, &[]).map(drop).unwrap_err();
     assert!(matches!(refused, OpenError::DiskFull { .. }), "{refused}");
     fs::remove_file(filler).unwrap();
     let db = Db::open(&home).unwrap().0;

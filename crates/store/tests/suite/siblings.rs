@@ -67,7 +67,7 @@ fn a_file_that_is_set_aside_can_be_edited_without_harm_to_a_sibling() {
     let ben = open(folder, "ben", "ann");
 
     // The second stands for a crash before `sync`: the next start makes up for it.
-    let endings: [fn(&Aside); 2] = [|aside| aside.sync().unwrap(), Aside::tend];
+    let endings: [fn(&Aside); 2] = [|aside| aside.sync().unwrap(), Aside::unshare];
 
     for (seed, end) in (4..).zip(endings) {
         let bytes = noise(seed, 50_000);

@@ -1,49 +1,33 @@
-//! Turns complete downloads (*parts*) into stored images (*blobs*), so that a power cut cannot leave a blob with missing
-//! bytes. Many parts go through each step together, which saves waits for the disk:
+//! Turns a complete download (a *part*) into a stored image (a *blob*), so that a power cut cannot leave a blob with missing
+//! bytes:
 //!
 //! 1. Check that all chunks of the download have arrived.
 //! 2. Sync its file.
 //! 3. Rename the file to the blob's name. This ends the download.
-//! 4. Sync the folders, which makes the new names durable.
-//!
-//! A part that fails in one step is left out of the later ones.
+//! 4. Sync the folders, which makes the new name durable.
 
-use std::fs::File;
 use std::io;
 
 use super::{Inner, Part, write_error};
 use crate::blobs::early_sync::EarlySync;
-use crate::blobs::paths::{BlobPaths, sync_all};
 use crate::blobs::{BLOB_BYTES_MAX, Blob, PartError};
 use crate::files;
 
-/// Returns one result for each part, in order.
-pub(in crate::blobs) fn finish(paths: &BlobPaths, parts: &[Part]) -> Vec<Result<Blob, PartError>> {
-    let mut results: Vec<_> = parts.iter().map(|part| complete_blob(&part.inner)).collect();
-
-    let complete = indices_of_ok(&results);
-    let files: Vec<&File> = complete.iter().map(|index| &parts[*index].inner.file).collect();
-    for (index, synced) in complete.into_iter().zip(sync_all(&files)) {
-        let part = &parts[index];
-        if let Err(e) = synced.map_err(|e| part.finish_error(e)).and_then(|()| move_to_blob(part)) {
-            results[index] = Err(e);
-        }
+impl Part {
+    /// Turns the complete download into a blob, durably. After an error the download stays, unless only the last sync
+    /// failed: then the blob is stored, but a power cut may lose it.
+    pub fn finish(&self) -> Result<Blob, PartError> {
+        let blob = complete_blob(&self.inner)?;
+        platform::disk::sync(&self.inner.file).map_err(|e| self.finish_error(e))?;
+        move_to_blob(self)?;
+        self.inner.paths.sync_folders(std::iter::once(&blob.hash)).map_err(|e| self.finish_error(e))?;
+        Ok(blob)
     }
 
-    let renamed = indices_of_ok(&results);
-    if let Err(e) = paths.sync_folders(renamed.iter().map(|index| &parts[*index].inner.hash)) {
-        for index in renamed {
-            // Each part gets the error, which cannot be cloned.
-            let same_error = io::Error::new(e.kind(), e.to_string());
-            results[index] = Err(parts[index].finish_error(same_error));
-        }
+    /// Turns an error while finishing this download into a [`PartError`].
+    fn finish_error(&self, e: io::Error) -> PartError {
+        write_error(&self.inner.paths.blob(&self.inner.hash), self.inner.size)(e)
     }
-    results
-}
-
-/// The indices of the parts that have not failed so far.
-fn indices_of_ok(results: &[Result<Blob, PartError>]) -> Vec<usize> {
-    (0..results.len()).filter(|index| results[*index].is_ok()).collect()
 }
 
 /// The blob that a download will be, if all its chunks are here.
@@ -63,7 +47,7 @@ fn move_to_blob(part: &Part) -> Result<(), PartError> {
 
     let mut state = inner.lock();
     if state.has_ended {
-        // Another clone of this download was finished just now, perhaps in the same group; or it was given up.
+        // Another clone of this download was finished just now, or it was given up.
         let is_stored = inner.paths.size(&inner.hash).is_some();
         return if is_stored { Ok(()) } else { Err(PartError::Ended { hash: inner.hash }) };
     }
@@ -77,13 +61,6 @@ fn move_to_blob(part: &Part) -> Result<(), PartError> {
     // Nothing reads the file with the chunks' hashes any more. If it cannot be removed now, `Blobs::open` tries again.
     let _ = files::remove_if_there(&inner.paths.part_list(&inner.hash));
     Ok(())
-}
-
-impl Part {
-    /// Turns an error while finishing this download into a [`PartError`].
-    fn finish_error(&self, e: io::Error) -> PartError {
-        write_error(&self.inner.paths.blob(&self.inner.hash), self.inner.size)(e)
-    }
 }
 
 #[cfg(test)]

@@ -25,10 +25,9 @@ use crate::Hash;
 use crate::blobs::early_sync::EarlySync;
 use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len};
 use crate::blobs::paths::BlobPaths;
-use crate::blobs::{Blob, CHUNK_BYTES, ChunkList, PartError};
+use crate::blobs::{CHUNK_BYTES, ChunkList, PartError};
 use crate::files;
 
-pub(super) use finish::finish;
 use gaps::Gaps;
 pub use new_list::NewList;
 
@@ -167,12 +166,6 @@ impl Part {
         let mut state = inner.lock_open()?;
         state.missing.remove(index);
         Ok(inner.progress(&state))
-    }
-
-    /// Turns the complete download into a blob, durably. After an error the download stays, unless only the last sync
-    /// failed: then the blob is stored, but a power cut may lose it.
-    pub fn finish(&self) -> Result<Blob, PartError> {
-        finish(&self.inner.paths, std::slice::from_ref(self)).swap_remove(0)
     }
 }
 

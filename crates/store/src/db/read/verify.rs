@@ -1,6 +1,5 @@
 //! Checks the whole database for damage, for the command `fsck`: first the checksum (`chk`) of every edit of an album
-//! (*op*), then that of every small value, then SQLite's own structures. It only reports; `Db::delete_bad` and
-//! `Db::rebuild` repair.
+//! (*op*), then that of every small value, then SQLite's own structures. It only reports; `Db::rebuild` repairs.
 
 use rusqlite::Connection;
 

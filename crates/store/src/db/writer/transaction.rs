@@ -53,15 +53,6 @@ fn run_transaction(db: &mut Connection, group: &[Task]) -> rusqlite::Result<usiz
                 batch.iter().try_for_each(|write| rows::apply(&change, write))?;
                 write_count += batch.len();
             }
-            // Upkeep: deletes rows that were found damaged.
-            Work::DeleteBad { op_numbers, values } => {
-                for &number in op_numbers {
-                    write_count += usize::from(rows::delete_bad_op(&change, number)?);
-                }
-                for value in values {
-                    write_count += usize::from(rows::delete_bad_value(&change, value)?);
-                }
-            }
             // Limits the size of the database file. Tests imitate a full disk with it.
             &Work::LimitPages(pages) => {
                 change.query_row(&format!("PRAGMA max_page_count({pages})"), [], |_| Ok(()))?;
