@@ -62,10 +62,6 @@ impl Folder {
         }
     }
 
-    pub(crate) fn is_on_disk_of(&self, other: &Path) -> bool {
-        disk::may_share_disk(&self.top, other)
-    }
-
     pub(crate) async fn create(&self) -> Result<()> {
         self.run("make", |top, _| make_folder(top)).await
     }
@@ -141,11 +137,8 @@ impl Folder {
                 if let Some(name) = name.strip_prefix('.').and_then(|name| name.strip_suffix(".icloud")) {
                     page.add_file(Entry { name: format!("{prefix}{name}"), bytes: None, modified });
                 } else if about.is_file() {
-                    page.add_file(Entry {
-                        name: format!("{prefix}{name}"),
-                        bytes: Some(about.len()),
-                        modified,
-                    });
+                    let name = format!("{prefix}{name}");
+                    page.add_file(Entry { name, bytes: Some(about.len()), modified });
                 } else if about.is_dir() && !["lost+found", "System Volume Information"].contains(&&*name) {
                     page.add_folder(&format!("{prefix}{name}"));
                 }

@@ -181,16 +181,9 @@ impl Service<Name> for Resolver {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("the host is in a private network")]
 pub(crate) struct PrivateHost;
-
-impl fmt::Display for PrivateHost {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("the host is in a private network")
-    }
-}
-
-impl Error for PrivateHost {}
 
 /// Whether an address is outside the networks of RFC 6890 that lead to this machine or its neighbours.
 pub(crate) fn is_public_ip(ip: IpAddr) -> bool {

@@ -17,7 +17,6 @@ mod xml;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -183,11 +182,6 @@ impl Store {
             Backend::Bucket(bucket) => Some(&bucket.server),
             Backend::WebDav(share) => Some(&share.server),
         }
-    }
-
-    /// Whether it is a folder in the file system of `path`, or may be one. It asks the disk, and so may block.
-    pub fn is_on_disk_of(&self, path: &Path) -> bool {
-        matches!(&self.backend, Backend::Folder(folder) if folder.is_on_disk_of(path))
     }
 
     /// Makes the top folder, but none above it. Nothing else does, because a missing one may be a stick that is not plugged in.

@@ -13,8 +13,8 @@ use hyper::{Request, Response, Uri};
 use hyper_rustls::HttpsConnector;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
+use tokio_util::task::AbortOnDropHandle;
 use tower_service::Service as _;
 
 use super::Upload;
@@ -118,8 +118,8 @@ impl Lease<'_> {
             }
 
             // The old socket must be closed before a new one takes its place.
-            old.driver.0.abort();
-            let _ = (&mut old.driver.0).await;
+            old.driver.abort();
+            let _ = (&mut old.driver).await;
             self.connection = None;
         }
 
@@ -132,20 +132,20 @@ impl Lease<'_> {
     pub(super) fn keep_connection(mut self) {
         let Some(connection) = &mut self.connection else { return };
 
-        let driver = connection.driver.0.abort_handle();
+        let driver = connection.driver.abort_handle();
         let closer = platform::tasks::spawn(async move {
             // It waits longer than the connection is offered, so that it cannot close one that has just been taken.
             sleep(IDLE_TIMEOUT + READY_WAIT).await;
             driver.abort();
         });
-        connection.idle = Some(Idle { since: Instant::now(), _closer: Task(closer) });
+        connection.idle = Some(Idle { since: Instant::now(), _closer: AbortOnDropHandle::new(closer) });
     }
 }
 
 impl Drop for Lease<'_> {
     fn drop(&mut self) {
         if let Some(connection) = self.connection.as_ref().filter(|connection| connection.idle.is_none()) {
-            connection.driver.0.abort();
+            connection.driver.abort();
         }
 
         // The permits are fields, and so are given back only after this.
@@ -159,13 +159,13 @@ struct Connection {
     origin: String,
     sender: SendRequest<Upload>,
     /// Owns the socket, and moves its bytes.
-    driver: Task,
+    driver: AbortOnDropHandle<()>,
     idle: Option<Idle>,
 }
 
 struct Idle {
     since: Instant,
-    _closer: Task,
+    _closer: AbortOnDropHandle<()>,
 }
 
 impl Connection {
@@ -175,7 +175,7 @@ impl Connection {
         let (sender, connection) = http1::handshake(stream).await.map_err(NoAnswer::before_connecting)?;
 
         // An error of the connection also reaches the request that it concerns.
-        let driver = Task(platform::tasks::spawn(async move { drop(connection.await) }));
+        let driver = AbortOnDropHandle::new(platform::tasks::spawn(async move { drop(connection.await) }));
 
         Ok(Connection { dialer: dialer.clone(), origin: origin.to_owned(), sender, driver, idle: None })
     }
@@ -186,14 +186,5 @@ impl Connection {
 
     fn serves(&self, dialer: &Dialer, origin: &str) -> bool {
         self.is_idle() && Arc::ptr_eq(&self.dialer, dialer) && self.origin == origin
-    }
-}
-
-/// A task that ends with its owner.
-struct Task(JoinHandle<()>);
-
-impl Drop for Task {
-    fn drop(&mut self) {
-        self.0.abort();
     }
 }

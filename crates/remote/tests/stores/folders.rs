@@ -16,8 +16,6 @@ async fn a_pulled_stick_is_not_an_empty_one() {
     let store = open(stick.join("album").to_str().unwrap());
     fs::create_dir(&stick).unwrap();
     check_contract(&store).await;
-    assert!(store.is_on_disk_of(mounts.path()));
-    assert!(!cfg!(target_os = "linux") || !store.is_on_disk_of("/proc".as_ref()));
     fs::remove_dir_all(&stick).unwrap();
     for result in [
         store.create().await,
