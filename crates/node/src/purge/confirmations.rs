@@ -41,12 +41,10 @@ pub(super) struct Confirmations {
 
 impl Confirmations {
     pub(super) fn load(db: &Db) -> Self {
-        let (given, lacked) = (read_space(db, SPACE), read_space(db, LACKED));
-        let read = read_space(db, READ);
         Confirmations {
-            given: given.into(),
-            lacked: lacked.into(),
-            read: read.into(),
+            given: read_space(db, SPACE).into(),
+            lacked: read_space(db, LACKED).into(),
+            read: read_space(db, READ).into(),
             ..Confirmations::default()
         }
     }
@@ -124,32 +122,21 @@ impl Purging {
         !engine.is_here(file) && photos.any(|photo| !self.purger.has_set_aside(photo))
     }
 
-    /// Takes in which photos a linked device lacks. It speaks only for its own user.
-    pub(super) fn note_lacked(
+    /// Takes in which photos a linked device lacks, and which it keeps. It speaks only for its own user.
+    pub(super) fn note_word(
         &mut self,
         engine: &Engine,
         peer: PublicKey,
-        photos: impl Iterator<Item = PurgedFile>,
+        lacked: impl Iterator<Item = PurgedFile>,
+        kept: impl Iterator<Item = PurgedFile>,
     ) {
         let Some(user) = user_of(engine, peer) else { return };
-
-        for (file, purge) in photos {
+        for (file, purge) in lacked {
             if self.confirmations.lacked.insert(((file, purge), user)) {
                 self.effects.store(LACKED, &[file.0, purge.0, user.0].concat(), &true);
             }
         }
-    }
-
-    /// Takes in which photos a linked device keeps. It speaks only for its own user.
-    pub(super) fn note_confirmed(
-        &mut self,
-        engine: &Engine,
-        peer: PublicKey,
-        photos: impl Iterator<Item = PurgedFile>,
-    ) {
-        let Some(user) = user_of(engine, peer) else { return };
-
-        for (file, purge) in photos {
+        for (file, purge) in kept {
             if self.confirmations.given.insert(((file, purge), user)) {
                 self.effects.store(SPACE, &[file.0, purge.0, user.0].concat(), &true);
                 self.confirmations.are_applied = false;

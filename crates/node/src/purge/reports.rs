@@ -137,11 +137,10 @@ impl Purging {
             }
             self.note_progress(peer, ops.into_iter().zip(reply.purged));
 
-            let lacked = photos.iter().zip(reply.lacks).filter(|(_, is_lacked)| *is_lacked);
-            self.note_lacked(engine, peer, lacked.map(|(photo, _)| *photo));
-
-            let kept = photos.into_iter().zip(reply.keeps).filter(|(_, is_kept)| *is_kept);
-            self.note_confirmed(engine, peer, kept.map(|(photo, _)| photo));
+            let chosen = |flags: Vec<bool>| {
+                photos.iter().zip(flags).filter(|(_, is_set)| *is_set).map(|(photo, _)| *photo)
+            };
+            self.note_word(engine, peer, chosen(reply.lacks), chosen(reply.keeps));
         }
     }
 
@@ -194,13 +193,7 @@ pub async fn ask_members(handle: &Handle, album: AlbumId, wait: Duration) {
 pub(super) async fn ask(handle: Handle, peer: PublicKey, question: Question) {
     let Ok(Some(net)) = handle.with(|node| node.net.clone()).await else { return };
     let text = serde_json::to_string(&question).expect("plain data has a JSON text");
-    let answer = async {
-        let mut replies = net.request(peer, text.replacen('{', REQUEST_START, 1).into_bytes()).await.ok()?;
-        let frame = replies.next().await?.ok()?;
-        // Reads the end mark, so that the other side sees an orderly end.
-        replies.next().await;
-        Some(frame)
-    };
+    let answer = crate::storage::ask_for_frame(&net, peer, text.replacen('{', REQUEST_START, 1).into_bytes());
     let Ok(Some(frame)) = tokio::time::timeout(ANSWER_WAIT, answer).await else { return };
     let _ =
         super::with(&handle, move |it, engine, now| it.on_answer(engine, now, peer, question, &frame)).await;

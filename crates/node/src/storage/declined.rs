@@ -27,10 +27,6 @@ pub async fn is_declined_by_all(handle: &Handle, album: AlbumId, files: &[BlobHa
 
 async fn ask(net: &Net, peer: PublicKey, album: AlbumId, files: &[BlobHash]) -> Option<bool> {
     let question = encode_call(&Call::Have { album, blobs: files.to_vec() });
-    let mut replies = net.request(peer, question).await.ok()?;
-    let frame = replies.next().await?.ok()?;
-    // Reads the end mark, so that the other side sees an orderly end.
-    replies.next().await;
-
+    let frame = super::ask_for_frame(net, peer, question).await?;
     Some(decode_declined(&frame) == vec![true; files.len()])
 }

@@ -289,10 +289,7 @@ impl Asker {
     async fn ask(&self, blobs: &[BlobHash]) -> Option<(Vec<bool>, Vec<bool>)> {
         let question = encode_call(&Call::Have { album: self.album, blobs: blobs.to_vec() });
         let question_bytes = question.len();
-        let mut replies = self.net.request(self.peer, question).await.ok()?;
-        let frame = replies.next().await?.ok()?;
-        // Without its end mark read, the answer would fail on the other side.
-        replies.next().await;
+        let frame = super::ask_for_frame(&self.net, self.peer, question).await?;
         self.node.blob_traffic.asked(self.peer, self.album, question_bytes, frame.len());
         let Ok(Answer::Have(answers)) = decode_answer(&frame) else { return None };
         Some((answers, decode_declined(&frame)))

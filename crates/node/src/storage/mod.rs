@@ -7,3 +7,16 @@ pub mod delivery;
 pub mod disk_room;
 pub(crate) mod small_blobs;
 pub mod unlisted;
+
+/// Sends a request whose answer is one frame.
+pub(crate) async fn ask_for_frame(
+    net: &net::Net,
+    peer: crdt::id::PublicKey,
+    body: Vec<u8>,
+) -> Option<Vec<u8>> {
+    let mut replies = net.request(peer, body).await.ok()?;
+    let frame = replies.next().await?.ok()?;
+    // Reads the end mark, so that the other side sees an orderly end.
+    replies.next().await;
+    Some(frame)
+}

@@ -136,21 +136,11 @@ fn keep_as_earlier(memory: &Memory, db: &Db, copy: &Remembered) {
 fn record_of(kind: CopyKind, folder: &Path, home: &Path) -> CopyRecord {
     // `photos/` and `photos` are one folder.
     let folder: PathBuf = folder.components().collect();
-    let now = clock_ms();
-
     CopyRecord {
-        kind,
-        place: folder.display().to_string(),
         disk: mount_point(&folder).map(|disk| disk.display().to_string()),
         is_separate: is_on_other_disk(&folder, home),
         presence: Presence::Connected,
-        written_ms: now,
-        seen_ms: now,
-        sample_paths: Vec::new(),
-        version: None,
-        digests: Vec::new(),
-        folder_id: None,
-        is_earlier: false,
+        ..CopyRecord::new(kind, folder.display().to_string(), clock_ms())
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use store::{Db, Write};
 
 use super::file_list::{BUCKET_COUNT, FileList};
@@ -48,7 +48,7 @@ pub(super) struct Memory(Mutex<Option<Vec<Remembered>>>);
 
 impl Memory {
     pub(crate) fn all(&self, db: &Db) -> Vec<Remembered> {
-        self.lock().get_or_insert_with(|| load(db)).clone()
+        self.lock(db).clone()
     }
 
     /// The current record of a place.
@@ -61,8 +61,7 @@ impl Memory {
 
     /// Stores a record with a new list.
     pub(crate) fn store(&self, db: &Db, mut record: CopyRecord, files: &FileList) {
-        let mut guard = self.lock();
-        let all = guard.get_or_insert_with(|| load(db));
+        let mut all = self.lock(db);
         let record_key = key_of(&record);
         let old = all.extract_if(.., |copy| key_of(&copy.record) == record_key).next();
 
@@ -99,8 +98,7 @@ impl Memory {
 
     /// Replaces a record and keeps its list, unless the record has changed since `old` was read.
     pub(crate) fn update(&self, db: &Db, old: &CopyRecord, new: CopyRecord) {
-        let mut guard = self.lock();
-        let all = guard.get_or_insert_with(|| load(db));
+        let mut all = self.lock(db);
 
         if new != *old
             && let Some(copy) = all.iter_mut().find(|copy| copy.record == *old)
@@ -111,8 +109,7 @@ impl Memory {
     }
 
     pub(crate) fn forget(&self, db: &Db, record: &CopyRecord) {
-        let mut guard = self.lock();
-        let all = guard.get_or_insert_with(|| load(db));
+        let mut all = self.lock(db);
 
         if let Some(position) = all.iter().position(|copy| copy.record == *record) {
             all.remove(position);
@@ -120,8 +117,8 @@ impl Memory {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Option<Vec<Remembered>>> {
-        self.0.lock()
+    fn lock(&self, db: &Db) -> MappedMutexGuard<'_, Vec<Remembered>> {
+        MutexGuard::map(self.0.lock(), |all| all.get_or_insert_with(|| load(db)))
     }
 }
 

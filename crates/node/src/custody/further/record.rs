@@ -67,6 +67,24 @@ pub struct CopyRecord {
 }
 
 impl CopyRecord {
+    /// The record of a copy that is away, was written and seen at `time_ms`, and has no list yet.
+    pub(super) fn new(kind: CopyKind, place: String, time_ms: u64) -> Self {
+        CopyRecord {
+            kind,
+            place,
+            disk: None,
+            is_separate: true,
+            presence: Presence::Away,
+            written_ms: time_ms,
+            seen_ms: time_ms,
+            sample_paths: Vec::new(),
+            version: None,
+            digests: Vec::new(),
+            folder_id: None,
+            is_earlier: false,
+        }
+    }
+
     /// Whether it is a second place for the files that it has.
     pub fn counts(&self, now: u64) -> bool {
         let is_silent = now.saturating_sub(self.seen_ms) >= SILENT_DAYS * DAY_MS;

@@ -10,12 +10,12 @@ use crdt::id::{AlbumId, PublicKey};
 use engine::wire::{RefusalCode, encode_answer};
 use futures_util::future::join_all;
 use net::{Net, Responder};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use vault::Survey;
 
 use super::file_list::{BUCKET_COUNT, FileList};
-use super::record::{CopyKind, CopyRecord, Presence};
+use super::record::{CopyKind, CopyRecord};
 use crate::common::blocking;
 use crate::custody::Custody;
 use crate::health::computers;
@@ -54,12 +54,6 @@ pub(super) struct Partners {
     own_list: Arc<tokio::sync::Mutex<Option<OwnList>>>,
 }
 
-impl Partners {
-    fn links(&self) -> MutexGuard<'_, BTreeMap<PublicKey, Arc<()>>> {
-        self.links.lock()
-    }
-}
-
 /// The originals in this computer's vaults.
 struct OwnList {
     /// What the list was made from: for each vault, its album, the mark of that album's entries, and its survey.
@@ -80,7 +74,7 @@ pub(super) fn is_other_own_computer(node: &Snapshot, device: &PublicKey) -> bool
 
 /// Begins to ask a device, if it is one of the user's.
 pub(crate) fn on_link_up(node: &Node, peer: PublicKey) {
-    let mut links = node.handle.further.partners.links();
+    let mut links = node.handle.further.partners.links.lock();
     links.remove(&peer);
     if !is_other_own_computer(node, &peer) {
         return;
@@ -108,7 +102,7 @@ pub(super) async fn ask_all(handle: &Handle) {
         return;
     }
 
-    let peers: Vec<PublicKey> = handle.further.partners.links().keys().copied().collect();
+    let peers: Vec<PublicKey> = handle.further.partners.links.lock().keys().copied().collect();
     let mut tasks = Vec::new();
     for peer in peers {
         let handle = handle.clone();
@@ -141,7 +135,7 @@ async fn ask(handle: &Handle, peer: PublicKey) -> bool {
 
     let memory = handle.further.memory.clone();
     let take_in = move || {
-        let record = record_of(peer, &head);
+        let record = CopyRecord::new(CopyKind::Vault, peer.hex(), clock_ms().saturating_sub(head.silence_ms));
 
         if buckets.is_empty() {
             // An idle computer must not write at each answer.
@@ -168,25 +162,6 @@ async fn ask(handle: &Handle, peer: PublicKey) -> bool {
     };
     blocking(take_in).await;
     true
-}
-
-fn record_of(peer: PublicKey, head: &Head) -> CopyRecord {
-    let seen_ms = clock_ms().saturating_sub(head.silence_ms);
-
-    CopyRecord {
-        kind: CopyKind::Vault,
-        place: peer.hex(),
-        disk: None,
-        is_separate: true,
-        presence: Presence::Away,
-        written_ms: seen_ms,
-        seen_ms,
-        sample_paths: Vec::new(),
-        version: None,
-        digests: Vec::new(),
-        folder_id: None,
-        is_earlier: false,
-    }
 }
 
 /// `None` unless a whole and proper answer comes.

@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use messages::ELSEWHERE;
 use net::DialError;
 
+use super::Finding;
 use super::facts::{Facts, Member};
 use crate::common::too_old;
 
@@ -31,27 +32,21 @@ pub(super) fn dial_rank((address, error): &(SocketAddr, DialError)) -> (bool, u8
     (!address.ip().is_loopback(), progress)
 }
 
-/// The kind and the texts of a finding, as in a `Finding`.
-pub(super) struct DialExplanation {
-    pub(super) kind: &'static str,
-    pub(super) what: String,
-    pub(super) why: String,
-    pub(super) next: String,
-}
-
 pub(super) fn explain_failed_dial(
     member: &Member,
     facts: &Facts,
     address: SocketAddr,
     error: &DialError,
-) -> DialExplanation {
-    let explain = |kind: &'static str, what: String, why: String, next: String| DialExplanation {
-        kind,
+) -> Finding {
+    let name = &member.name;
+    let explain = |kind: &str, what: String, why: String, next: String| Finding {
+        check: "member".into(),
+        kind: kind.into(),
+        about: Some(name.clone()),
         what,
         why,
         next,
     };
-    let name = &member.name;
     let ask_to_start = || format!("ask {name} to start calotype, and what `calotype doctor` says there");
     let is_own_loopback = facts.listen_address.is_none_or(|own| own.ip().is_loopback());
     let only_theirs_is_loopback = address.ip().is_loopback() && !is_own_loopback;

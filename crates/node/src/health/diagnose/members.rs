@@ -4,9 +4,9 @@
 //! Each check reads the [`Facts`] that the command has collected, and adds a passed check or a finding to the report.
 //! `find(check, kind, about)` names a finding for scripts; `explain(what, why, next)` gives its three texts for people.
 
-use super::Diagnosis;
 use super::facts::{Contact, Facts, Member, MissingAlbum};
-use super::failed_dials::{DialExplanation, best_dial, dial_rank, explain_failed_dial};
+use super::failed_dials::{best_dial, dial_rank, explain_failed_dial};
+use super::{Diagnosis, Finding};
 use crate::common::too_old;
 use crate::run::rfc3339;
 
@@ -64,13 +64,12 @@ pub(super) fn check_member(member: &Member, facts: &Facts, report: &mut Diagnosi
             let Some((address, error)) = best_dial(dials) else {
                 return;
             };
-            let DialExplanation { kind, what, why, next } =
-                explain_failed_dial(member, facts, *address, error);
+            let finding = explain_failed_dial(member, facts, *address, error);
             // `check_too_old` has said it already, with the version.
-            if kind == too_old::FINDING && facts.too_old.iter().any(|computer| computer.user == *name) {
+            if finding.kind == too_old::FINDING && facts.too_old.iter().any(|computer| computer.user == *name) {
                 return;
             }
-            report.find("member", kind, Some(name)).explain(what, format!("{why} ({last_linked})"), next);
+            report.findings.push(Finding { why: format!("{} ({last_linked})", finding.why), ..finding });
         }
     }
 }
@@ -89,7 +88,7 @@ pub(super) fn explain_missing_album(missing: &MissingAlbum, facts: &Facts, repor
             "wait a moment; if it does not come, ask whether you are still a member there".to_owned(),
         ),
         Some((member, (address, error))) => {
-            let DialExplanation { what, why, next, .. } = explain_failed_dial(member, facts, *address, error);
+            let Finding { what, why, next, .. } = explain_failed_dial(member, facts, *address, error);
             (format!("{what}: {why}"), next)
         }
         None => match missing.members.first() {

@@ -25,23 +25,19 @@ pub(crate) struct WatchedFolders {
 
 impl Jobs<'_> {
     pub fn note_not_added(self, job: &Job, not_added: NotAdded) {
-        self.with_watched_folders(|folders| folders.not_added.insert(job.key(), not_added));
+        self.0.watched_folders.lock().not_added.insert(job.key(), not_added);
     }
 
     /// What the folder of this job has reported last.
     pub fn not_added(self, job: &Job) -> NotAdded {
-        self.with_watched_folders(|folders| folders.not_added.get(&job.key()).cloned().unwrap_or_default())
+        self.0.watched_folders.lock().not_added.get(&job.key()).cloned().unwrap_or_default()
     }
 
     pub fn note_unwatched_folder(self, folder: String) {
-        self.with_watched_folders(|folders| folders.unwatched = Some(folder));
+        self.0.watched_folders.lock().unwatched = Some(folder);
     }
 
     pub fn unwatched_folder(self) -> Option<String> {
-        self.with_watched_folders(|folders| folders.unwatched.clone())
-    }
-
-    fn with_watched_folders<T>(self, action: impl FnOnce(&mut WatchedFolders) -> T) -> T {
-        action(&mut self.0.watched_folders.lock())
+        self.0.watched_folders.lock().unwatched.clone()
     }
 }

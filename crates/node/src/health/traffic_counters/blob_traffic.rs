@@ -75,16 +75,12 @@ impl BlobTraffic {
     }
 
     fn count(&self, message: Message) {
-        self.lock().count(&message);
+        self.traffic.lock().count(&message);
         self.feed.send(message);
     }
 
     /// Adds these counts to `traffic`, the table with the engine's counts.
     pub fn add_to(&self, traffic: &mut Traffic) {
-        traffic.merge(&self.lock());
-    }
-
-    fn lock(&self) -> parking_lot::MutexGuard<'_, Traffic> {
-        self.traffic.lock()
+        traffic.merge(&self.traffic.lock());
     }
 }

@@ -42,7 +42,7 @@ impl Activity {
 impl TransferWatch {
     /// Notes that bytes of images were sent or received.
     pub(super) fn count(&self, bytes: usize) {
-        if !self.update(|activity| activity.begins_with(bytes as u64)) {
+        if !self.0.lock().begins_with(bytes as u64) {
             return;
         }
 
@@ -51,15 +51,11 @@ impl TransferWatch {
             let _awake = StayAwake::new("exchanging photos with members");
             loop {
                 tokio::time::sleep(CHECK_INTERVAL).await;
-                if !watch.update(Activity::goes_on) {
+                if !watch.0.lock().goes_on() {
                     break;
                 }
             }
         });
-    }
-
-    fn update(&self, action: impl FnOnce(&mut Activity) -> bool) -> bool {
-        action(&mut self.0.lock())
     }
 }
 

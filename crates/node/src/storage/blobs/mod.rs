@@ -12,22 +12,22 @@ mod parts;
 mod reporting;
 mod serving;
 
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use engine::wire::{Answer, Call, decode_answer, encode_call};
 use engine::{Event, FetchId, Outcome};
 use net::{Net, Replies};
-use store::{BLOB_BYTES_MAX, Blobs, CHUNK_BYTES, Part, PartError};
+use store::{BLOB_BYTES_MAX, CHUNK_BYTES, Part, PartError};
 
 use crate::run::{Handle, Input, Node};
 
 pub use crate::common::blocking;
 pub(crate) use parts::{ChunkOrder, OpenParts, chunks_here, fetch_chunks, find_parts};
 pub use reporting::reporting_bytes;
-pub(crate) use serving::{BlobPart, serve_part};
+pub(crate) use serving::{BlobPart, serve_chunk_list, serve_chunks, serve_part};
 pub use serving::{discard_if_damaged, read_chunk};
-pub(crate) use serving::{serve_chunk_list, serve_chunks};
 
 /// How often a fetch that waits for a frame looks for a better source.
 const SOURCE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -63,8 +63,8 @@ pub async fn fetch(
 ) -> Outcome {
     // It may have been begun with a false size.
     handle.parts.close(blob);
-    let source = BlobSource { net, peer, handle, blobs: vec![blob], chunk_fetch: None };
-    match source.fetch(&handle.blobs, album, blob, size).await {
+    let source = BlobSource { net, peer, handle, album, blobs: vec![blob], chunk_fetch: None };
+    match source.fetch(blob, size).await {
         Ok(()) => Outcome::Done,
         // The blob may have come in another way meanwhile.
         Err(_) if handle.blobs.has(&blob.0) => Outcome::Done,
@@ -77,6 +77,7 @@ pub(crate) struct BlobSource<'a> {
     pub net: Net,
     pub peer: PublicKey,
     pub handle: &'a Handle,
+    pub album: AlbumId,
     pub blobs: Vec<BlobHash>,
     /// If only some chunks are fetched: the engine's number for that.
     pub chunk_fetch: Option<FetchId>,
@@ -116,8 +117,8 @@ impl BlobSource<'_> {
 
     /// Fetches a blob. `size` is what the album states. If that is false, the right bytes seem wrong. Then the peer is asked
     /// for the size, and it is to blame only if its bytes do not fit that one either, or if it does not answer.
-    async fn fetch(&self, blobs: &Blobs, album: AlbumId, blob: BlobHash, size: u64) -> Result<(), Outcome> {
-        let fetched = self.fetch_sized(blobs, album, blob, size).await;
+    async fn fetch(&self, blob: BlobHash, size: u64) -> Result<(), Outcome> {
+        let fetched = self.fetch_sized(blob, size).await;
         if fetched != Err(Outcome::Wrong) {
             return fetched;
         }
@@ -125,47 +126,37 @@ impl BlobSource<'_> {
         let has_limit =
             self.handle.with(|node| crate::keep::limits(node).bytes.is_some()).await.unwrap_or(true);
         let size_max = size.max(if has_limit { engine::limits::BROWSING_BYTES_MAX } else { BLOB_BYTES_MAX });
-        match self.ask_size(album, blob).await {
+        let peers_size = self.ask_size(blob).await.map(|(size, _)| size);
+        match peers_size {
             Ok(peers_size) if peers_size > size_max => Err(Outcome::NotThere),
-            Ok(peers_size) if peers_size != size => self.fetch_sized(blobs, album, blob, peers_size).await,
+            Ok(peers_size) if peers_size != size => self.fetch_sized(blob, peers_size).await,
             _ => Err(Outcome::Wrong),
         }
     }
 
-    /// The size of a blob, as the peer states it.
-    async fn ask_size(&self, album: AlbumId, blob: BlobHash) -> Result<u64, Outcome> {
-        let mut replies = self.request(&Call::Chunks { album, blob }).await?;
-        self.next_size(&mut replies).await
-    }
-
-    /// The first frame of the answer to [`Call::Chunks`]: the blob's size.
-    async fn next_size(&self, replies: &mut Replies) -> Result<u64, Outcome> {
-        let frame = self.next_frame(replies).await?.ok_or(Outcome::Broken)?;
+    /// The size of a blob, as the peer states it, and the rest of the answer, which has the hashes of the chunks.
+    async fn ask_size(&self, blob: BlobHash) -> Result<(u64, Replies), Outcome> {
+        let mut replies = self.request(&Call::Chunks { album: self.album, blob }).await?;
+        let frame = self.next_frame(&mut replies).await?.ok_or(Outcome::Broken)?;
         match decode_answer(&frame) {
-            Ok(Answer::Size(size)) => Ok(size),
+            Ok(Answer::Size(size)) => Ok((size, replies)),
             Ok(Answer::Refused(_)) => Err(Outcome::NotThere),
             _ => Err(Outcome::Wrong),
         }
     }
 
     /// Fetches a blob that must have this size.
-    async fn fetch_sized(
-        &self,
-        blobs: &Blobs,
-        album: AlbumId,
-        blob: BlobHash,
-        size: u64,
-    ) -> Result<(), Outcome> {
-        let blobs = blobs.clone();
+    async fn fetch_sized(&self, blob: BlobHash, size: u64) -> Result<(), Outcome> {
+        let blobs = self.handle.blobs.clone();
         // `part` is the unfinished file. It has the chunks that came earlier, perhaps from another peer.
         let part = blocking(move || blobs.part_begin(&blob.0, size)).await.map_err(disk_outcome)?;
-        self.fetch_list(&part, album, blob, Outcome::Wrong).await?;
+        self.fetch_list(&part, Outcome::Wrong).await?;
         loop {
             let missing = part.missing();
             if missing.is_empty() {
                 break;
             }
-            let received_count = self.fetch_chunks(&part, album, blob, &missing, Outcome::Wrong).await?;
+            let received_count = self.fetch_chunks(&part, &missing, Outcome::Wrong).await?;
             // Without progress, the same chunks would be asked for again and again.
             if received_count == 0 || part.missing() == missing {
                 return Err(Outcome::Broken);
@@ -176,18 +167,12 @@ impl BlobSource<'_> {
     }
 
     /// Gets the hashes of the chunks, if they are not here yet. Fails with `false_size` if the peer states another size.
-    async fn fetch_list(
-        &self,
-        part: &Part,
-        album: AlbumId,
-        blob: BlobHash,
-        false_size: Outcome,
-    ) -> Result<(), Outcome> {
+    async fn fetch_list(&self, part: &Part, false_size: Outcome) -> Result<(), Outcome> {
         if !part.needs_list() {
             return Ok(());
         }
-        let mut replies = self.request(&Call::Chunks { album, blob }).await?;
-        if self.next_size(&mut replies).await? != part.size() {
+        let (peers_size, mut replies) = self.ask_size(BlobHash(part.hash())).await?;
+        if peers_size != part.size() {
             return Err(false_size);
         }
         let part = part.clone();
@@ -203,12 +188,12 @@ impl BlobSource<'_> {
     async fn fetch_chunks(
         &self,
         part: &Part,
-        album: AlbumId,
-        blob: BlobHash,
-        missing: &[std::ops::Range<u32>],
+        missing: &[Range<u32>],
         false_size: Outcome,
     ) -> Result<u32, Outcome> {
-        let mut replies = self.request(&Call::Blob { album, blob, chunks: next_chunks(missing) }).await?;
+        let call =
+            Call::Blob { album: self.album, blob: BlobHash(part.hash()), chunks: next_chunks(missing) };
+        let mut replies = self.request(&call).await?;
         let mut received_count = 0;
         while let Some(frame) = self.next_frame(&mut replies).await? {
             let Some((index, bytes)) = frame.split_first_chunk::<4>() else {
@@ -239,7 +224,7 @@ impl BlobSource<'_> {
 
 /// The first of the missing chunks, as many as one request asks for, as pairs of first chunk and count. For example,
 /// `[0..10, 20..100]` gives `[(0, 10), (20, 54)]`.
-fn next_chunks(missing: &[std::ops::Range<u32>]) -> Vec<(u32, u32)> {
+fn next_chunks(missing: &[Range<u32>]) -> Vec<(u32, u32)> {
     let mut left = CHUNKS_PER_REQUEST;
     let mut chunks = Vec::new();
     for range in missing {

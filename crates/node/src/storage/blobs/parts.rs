@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use engine::wire::Bits;
 use engine::{Event, FetchId, Held, Outcome};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use store::{Blobs, Part, PartError};
 
 use super::{BlobSource, blocking, disk_outcome};
@@ -25,14 +25,14 @@ impl OpenParts {
         let blobs = blobs.clone();
         let opened = blocking(move || blobs.part_begin(&blob.0, size)).await;
         self.close(blob);
-        let mut parts = self.lock();
+        let mut parts = self.0.lock();
         parts.truncate(OPEN_MAX - 1);
         opened.inspect(|part| parts.push_front(part.clone()))
     }
 
     /// The part of a blob, if there is one.
     pub(crate) async fn find(&self, blobs: &Blobs, blob: BlobHash) -> Option<Part> {
-        if let Some(part) = self.lock().iter().find(|part| part.hash() == blob.0) {
+        if let Some(part) = self.0.lock().iter().find(|part| part.hash() == blob.0) {
             return Some(part.clone());
         }
         let store = blobs.clone();
@@ -42,11 +42,7 @@ impl OpenParts {
     }
 
     pub(crate) fn close(&self, blob: BlobHash) {
-        self.lock().retain(|part| part.hash() != blob.0);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, VecDeque<Part>> {
-        self.0.lock()
+        self.0.lock().retain(|part| part.hash() != blob.0);
     }
 }
 
@@ -64,14 +60,20 @@ pub(crate) struct ChunkOrder {
 pub(crate) fn fetch_chunks(node: &Node, order: ChunkOrder) {
     let (net, handle, peer_inputs) = (node.net.clone(), node.handle.clone(), node.peer_inputs.clone());
     platform::tasks::spawn(async move {
-        let ChunkOrder { fetch, peer, blob, size, .. } = order;
+        let ChunkOrder { fetch, peer, album, blob, size, .. } = order;
         let part = handle.parts.open(&handle.blobs, blob, size).await.map_err(disk_outcome);
         let mut result = match (&part, net) {
             (Err(outcome), _) => Err(*outcome),
             (_, None) => Err(Outcome::Broken),
             (Ok(part), Some(net)) => {
-                let source =
-                    BlobSource { net, peer, handle: &handle, blobs: Vec::new(), chunk_fetch: Some(fetch) };
+                let source = BlobSource {
+                    net,
+                    peer,
+                    handle: &handle,
+                    album,
+                    blobs: Vec::new(),
+                    chunk_fetch: Some(fetch),
+                };
                 fill(&source, part, &order).await
             }
         };
@@ -104,10 +106,10 @@ async fn fill(source: &BlobSource<'_>, part: &Part, order: &ChunkOrder) -> Resul
         let chunks = order.chunks.iter().filter(|chunk| !part.has_chunk(*chunk));
         chunks.map(|chunk| chunk..chunk + 1).collect::<Vec<_>>()
     };
-    source.fetch_list(part, order.album, order.blob, Outcome::NotThere).await?;
+    source.fetch_list(part, Outcome::NotThere).await?;
     let asked = missing();
     if !asked.is_empty() {
-        source.fetch_chunks(part, order.album, order.blob, &asked, Outcome::NotThere).await?;
+        source.fetch_chunks(part, &asked, Outcome::NotThere).await?;
     }
     if missing().is_empty() { Ok(()) } else { Err(Outcome::Broken) }
 }

@@ -29,14 +29,14 @@ pub(super) async fn fetch_group(
     group: &[SmallBlob],
 ) -> Vec<Outcome> {
     let Some(net) = net else { return vec![Outcome::Broken; group.len()] };
-    let source = BlobSource {
-        net,
-        peer,
-        handle,
-        blobs: group.iter().map(|small_blob| small_blob.blob).collect(),
-        chunk_fetch: None,
-    };
-    let mut received = source.request_group(group).await;
+    let blobs = group.iter().map(|small_blob| small_blob.blob).collect();
+    let source = BlobSource { net, peer, handle, album: group[0].album, blobs, chunk_fetch: None };
+    let mut received = vec![Received::NOTHING; group.len()];
+    if let Err(error) = source.ask_and_read(group, &mut received).await {
+        // The blobs that came before the error are good.
+        let missing = received.iter_mut().filter(|received| received.outcome == Outcome::NotThere);
+        missing.for_each(|received| received.outcome = error);
+    }
     // The blobs that came with the right hash are stored together, with one disk sync.
     let positions: Vec<usize> =
         (0..group.len()).filter(|position| received[*position].outcome == Outcome::Done).collect();
@@ -69,21 +69,9 @@ impl Received {
 }
 
 impl BlobSource<'_> {
-    /// Requests these blobs, and returns what came for each.
-    async fn request_group(&self, group: &[SmallBlob]) -> Vec<Received> {
-        let mut received = vec![Received::NOTHING; group.len()];
-        if let Err(error) = self.ask_and_read(group, &mut received).await {
-            // The blobs that came before the error are good.
-            let missing = received.iter_mut().filter(|received| received.outcome == Outcome::NotThere);
-            missing.for_each(|received| received.outcome = error);
-        }
-        received
-    }
-
     /// Sends the request, and puts each blob of the answer at its position in `received`.
     async fn ask_and_read(&self, group: &[SmallBlob], received: &mut [Received]) -> Result<(), Outcome> {
-        let mut replies =
-            self.request(&Call::Blobs { album: group[0].album, blobs: self.blobs.clone() }).await?;
+        let mut replies = self.request(&Call::Blobs { album: self.album, blobs: self.blobs.clone() }).await?;
         while let Some(frame) = self.next_frame(&mut replies).await? {
             // In place of blobs a peer may send a refusal, which is JSON.
             if frame.first() == Some(&b'{') && decode_answer(&frame).is_ok() {
