@@ -4,16 +4,14 @@
 //! writes them into a new GIF. Each frame is sent as soon as it is ready, so a clip plays while the rest is still being filtered:
 //!
 //! ```text
-//! decoder process ──► filters ──► StreamedGif ── channel ──► GifStream ──► browser
-//!                     (send_gif, on a blocking thread)       (the body of the response)
+//! decoder process ──► filters ──► StreamedGif ── channel ──► the body of the response ──► browser
+//!                     (send_gif, on a blocking thread)
 //! ```
 
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::path::Path;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
 use codec::clip::GifWriter;
@@ -21,11 +19,12 @@ use codec::{ClipError, ClipWriter};
 use filters::{ClipFilter, Raster, Recipe};
 use parking_lot::Mutex;
 use steadying::SteadyFrames;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::{Semaphore, mpsc};
 
 use super::limits::{CLIPS_MAX, PICTURE_SIDE_MAX};
 use super::node_connection::NodeConnection;
 use super::pictures::final_recipe;
+use super::responses::stream_with_permit;
 use commands::api::{PictureOf, ShownImage, TriedSteps};
 use commands::host::run_blocking;
 use decoder::{Decoder, explain};
@@ -81,7 +80,7 @@ impl Clips {
         // `open` returns `None` for a still picture.
         let clip = versions::clip::open(&self.decoder, &file, response_ended).await.ok()??;
         tokio::task::spawn_blocking(move || send_gif(clip, recipe, turn, gif_sender));
-        Some(Body::from_stream(GifStream { gif_parts, _permit: permit }))
+        Some(Body::from_stream(stream_with_permit(gif_parts, permit)))
     }
 }
 
@@ -170,19 +169,5 @@ impl ClipWriter for StreamedGif {
     fn finish(&mut self) -> Result<(), ClipError> {
         self.gif_writer.finish()?;
         self.send_written()
-    }
-}
-
-/// The body of the response. It holds its permit until the response ends.
-struct GifStream {
-    gif_parts: mpsc::Receiver<Bytes>,
-    _permit: OwnedSemaphorePermit,
-}
-
-impl futures_core::Stream for GifStream {
-    type Item = Result<Bytes, std::convert::Infallible>;
-
-    fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.get_mut().gif_parts.poll_recv(context).map(|part| part.map(Ok))
     }
 }

@@ -10,7 +10,7 @@ use super::away::only_at_home;
 use super::in_album::InAlbum;
 use super::json_body::read_json;
 use super::progress::{Reporter, answer_with_progress};
-use super::responses::{Answer, failure_response};
+use super::responses::{Answer, Outcome};
 use super::{Gallery, GalleryState};
 use commands::api::{Agreed, PageAnswer, PageCommand, PageFields, PageImage, PageUploads, Result};
 use commands::sharing::Browser;
@@ -32,19 +32,16 @@ pub(crate) async fn handle_command(
     Extension(browser): Extension<Browser>,
     album: Result<InAlbum, Answer>,
     body: Body,
-) -> Answer {
+) -> Outcome {
     // It waits and is not refused: most commands only look, and a page sends several of them at once.
     let permit = gallery.change_permits.clone().acquire_owned().await;
-    let sent: SentCommand = match read_json(body).await {
-        Ok(sent) => sent,
-        Err(failure) => return failure_response(failure),
-    };
+    let sent: SentCommand = read_json(body).await?;
     let album = album.ok().map(|InAlbum(id)| id);
     let work = |reporter: Reporter| async move {
         let _permit = permit;
         sent.run(&gallery, &browser, album, &reporter).await
     };
-    answer_with_progress(work).await
+    Ok(answer_with_progress(work).await)
 }
 
 impl SentCommand {

@@ -9,7 +9,7 @@ use codec::Moment;
 use serde::Deserialize;
 use versions::finishing::{LastTouches, Origin};
 
-use crate::responses::{Answer, or_failure};
+use crate::responses::{Answer, Outcome};
 use commands::api::{Code, Failure};
 
 #[derive(Deserialize)]
@@ -18,21 +18,16 @@ struct DateQuery {
 }
 
 /// With `?taken=1974-08-17T15:00:00`, writes that date into the JPEG of the answer.
-pub(crate) async fn with_date(request: Request, next: Next) -> Answer {
+pub(crate) async fn with_date(request: Request, next: Next) -> Outcome {
     let query = Query::<DateQuery>::try_from_uri(request.uri()).ok();
     let taken = query.and_then(|query| Moment::read(query.taken.as_bytes()));
 
     let answer = next.run(request).await;
     let is_jpeg = answer.headers().get(header::CONTENT_TYPE).is_some_and(|media| media == "image/jpeg");
-    match taken {
-        Some(taken) if is_jpeg && answer.status() == StatusCode::OK => {
-            or_failure(add_date(answer, taken).await)
-        }
-        _ => answer,
-    }
-}
+    let Some(taken) = taken.filter(|_| is_jpeg && answer.status() == StatusCode::OK) else {
+        return Ok(answer);
+    };
 
-async fn add_date(answer: Answer, taken: Moment) -> Result<Answer, Failure> {
     let (mut head, body) = answer.into_parts();
     head.headers.remove(header::CONTENT_LENGTH);
 

@@ -51,7 +51,7 @@ async fn show_and_serve(node: &Arc<NodeConnection>) -> Result<()> {
         return show_in_browser(&folder, &link).await;
     }
 
-    let server = Server::new(settings, node.clone(), Holder::GalleryCommand);
+    let server = Server::new(node.clone(), Holder::GalleryCommand);
     let serve = async {
         server.run().await;
         Ok::<(), Failure>(())

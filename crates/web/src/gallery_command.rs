@@ -56,8 +56,8 @@ async fn serve(
     ui: &Ui,
     mut stop_signal: Signals,
 ) -> Result<Ending> {
-    let mut server = Server::new(node.settings(), node.clone(), Holder::GalleryCommand);
-    let records = server.records();
+    let mut server = Server::new(node.clone(), Holder::GalleryCommand);
+    let records = server.records.clone();
     let album = node.ask(album_request(&wish)).await;
     let (mut link, album) = link_to_album(&wish, album, Holder::GalleryCommand).await?;
     if let Some(listening) = link.port.listening.take() {

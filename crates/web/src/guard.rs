@@ -38,7 +38,8 @@ pub(crate) struct Guard {
     pub link_guesses: Guesses,
     pub cookie_guesses: Guesses,
     path: String,
-    word: String,
+    /// The word that the page sends with its changes. Only the page can read the answer that contains it.
+    pub word: String,
 }
 
 impl Guard {
@@ -55,11 +56,6 @@ impl Guard {
     /// The first part of all the page's paths, with its slashes: `/…/`. Only a paired browser learns it.
     pub(crate) fn path_prefix(&self) -> String {
         format!("/{}/", self.path)
-    }
-
-    /// The word that the page sends with its changes. Only the page can read the answer that contains it.
-    pub(crate) fn word(&self) -> &str {
-        &self.word
     }
 }
 

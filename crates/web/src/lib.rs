@@ -15,7 +15,6 @@ use tokio::sync::Semaphore;
 
 use clips::Clips;
 use commands::api::Access;
-use commands::settings::Settings;
 use commands::sharing::{Audience, Record};
 use downloads::Downloads;
 use entrances::Records;
@@ -87,16 +86,10 @@ struct Gallery {
 type GalleryState = axum::extract::State<Arc<Gallery>>;
 
 impl Gallery {
-    fn new(
-        settings: &Settings,
-        audience: Audience,
-        node: &NodeConnection,
-        records: &Arc<Records>,
-        record: &Record,
-    ) -> Arc<Self> {
+    fn new(audience: Audience, node: &NodeConnection, records: &Arc<Records>, record: &Record) -> Arc<Self> {
         // Unfinished uploads of guests must not push out the user's.
         let uploads_within = match audience {
-            Audience::User => settings.home.value.clone(),
+            Audience::User => node.settings().home.value.clone(),
             Audience::Guests | Audience::Connections | Audience::Televisions => records.folder.path(""),
         };
         Arc::new(Gallery {

@@ -3,18 +3,15 @@
 //! Each open stream has a task that watches the node (the running peer), and passes on its news. If the
 //! node ends, the task says `offline`, finds or starts another node, and says `online` again.
 
-use std::convert::Infallible;
-use std::pin::Pin;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use axum::extract::State;
 use axum::response::IntoResponse as _;
 use axum::response::sse::{Event, KeepAlive, Sse};
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::mpsc;
 
 use super::limits::NEWS_QUEUE_MAX;
-use super::responses::{Answer, failure_response};
+use super::responses::{Answer, failure_response, stream_with_permit};
 use super::{Gallery, GalleryState};
 use commands::api::{Code, Failure, Result};
 use commands::control::NewsStream;
@@ -38,7 +35,7 @@ pub(crate) async fn stream_news(State(gallery): GalleryState) -> Answer {
             () = event_sender.closed() => {}
         }
     });
-    Sse::new(EventStream { events, _permit: permit }).keep_alive(KeepAlive::default()).into_response()
+    Sse::new(stream_with_permit(events, permit)).keep_alive(KeepAlive::default()).into_response()
 }
 
 /// Sends the node's news to one browser. If that browser reads slowly, the others are not delayed.
@@ -68,18 +65,4 @@ async fn send_news(gallery: &Gallery, event_sender: &mpsc::Sender<Event>) {
 async fn start_watching(gallery: &Gallery) -> Result<NewsStream> {
     let mut news = gallery.node.control().watch().await?;
     news.wait_until_accepted().await.map(|()| news)
-}
-
-/// A stream of events, which holds its permit while it is open. The permits limit the number of open streams.
-struct EventStream {
-    events: mpsc::Receiver<Event>,
-    _permit: OwnedSemaphorePermit,
-}
-
-impl futures_core::Stream for EventStream {
-    type Item = Result<Event, Infallible>;
-
-    fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.get_mut().events.poll_recv(context).map(|event| event.map(Ok))
-    }
 }

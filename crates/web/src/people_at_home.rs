@@ -12,17 +12,18 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::State;
+use axum::middleware::from_fn;
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use household::{AddedPerson, FirstPassword, Removal};
 use node::household::{Household, PersonsHome};
 use serde::{Deserialize, Serialize};
 
-use crate::computer::Chosen;
+use crate::computer::{Chosen, only_on_this_computer};
 use crate::json_body::read_json;
 use crate::pairing::make_link;
 use crate::progress::{Reporter, answer_with_progress};
-use crate::responses::{Answer, json_response, or_failure, response};
+use crate::responses::{Answer, Outcome, json_response, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{Access, Code, Failure, PersonsCode, RecoveryWords, Result};
 use commands::host::run_blocking;
@@ -35,6 +36,7 @@ pub(crate) fn routes() -> Router<Arc<Gallery>> {
         .route("/api/household/add", post(add_person))
         .route("/api/household/code", post(make_code))
         .route("/api/household/remove", post(remove_person))
+        .route_layer(from_fn(only_on_this_computer))
         .route("/api/person/words", post(show_words))
         .route("/api/person/words-kept", post(note_words_kept))
 }
@@ -134,44 +136,26 @@ struct NamedPerson {
     albums: Vec<String>,
 }
 
-async fn list_people(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
-    let answer = async {
-        browser.access().require(Access::Local)?;
-        let is_running = true;
-        household::list(gallery.node.settings(), &gallery.node.control(), is_running).await
-    };
-    json_response(Box::pin(answer).await)
+async fn list_people(State(gallery): GalleryState) -> Answer {
+    let is_running = true;
+    json_response(
+        Box::pin(household::list(gallery.node.settings(), &gallery.node.control(), is_running)).await,
+    )
 }
 
-async fn add_person(
-    State(gallery): GalleryState,
-    Extension(browser): Extension<Browser>,
-    body: Body,
-) -> Answer {
-    let answer = async {
-        browser.access().require(Access::Local)?;
-        let NamedPerson { name, albums } = read_json(body).await?;
+async fn add_person(State(gallery): GalleryState, body: Body) -> Outcome {
+    let NamedPerson { name, albums } = read_json(body).await?;
 
-        let settings = gallery.node.settings();
-        let added = household::add(settings, &gallery.node.control(), &name, &albums).await?;
-        first_code(settings, added).await
-    };
-    json_response(Box::pin(answer).await)
+    let settings = gallery.node.settings();
+    let added = Box::pin(household::add(settings, &gallery.node.control(), &name, &albums)).await?;
+    Ok(json_response(first_code(settings, added).await))
 }
 
-async fn make_code(
-    State(gallery): GalleryState,
-    Extension(browser): Extension<Browser>,
-    body: Body,
-) -> Answer {
-    let answer = async {
-        browser.access().require(Access::Local)?;
-        let NamedPerson { name, .. } = read_json(body).await?;
+async fn make_code(State(gallery): GalleryState, body: Body) -> Outcome {
+    let NamedPerson { name, .. } = read_json(body).await?;
 
-        let settings = gallery.node.settings();
-        persons_code(settings, household::find(settings, &name)?).await
-    };
-    json_response(Box::pin(answer).await)
+    let settings = gallery.node.settings();
+    Ok(json_response(persons_code(settings, household::find(settings, &name)?).await))
 }
 
 #[derive(Deserialize)]
@@ -183,13 +167,8 @@ struct LeavingPerson {
 }
 
 /// Goes on to the end if the browser leaves.
-async fn remove_person(
-    State(gallery): GalleryState,
-    Extension(browser): Extension<Browser>,
-    body: Body,
-) -> Answer {
+async fn remove_person(State(gallery): GalleryState, body: Body) -> Answer {
     let work = |reporter: Reporter| async move {
-        browser.access().require(Access::Local)?;
         let LeavingPerson { name, to } = read_json(body).await?;
         let backup = to.map(|chosen| chosen.path()).transpose()?;
 
@@ -213,20 +192,17 @@ fn first_password(gallery: &Gallery, browser: &Browser) -> Result<commands::api:
     })
 }
 
-async fn show_words(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
-    let answer = async {
-        let password = first_password(&gallery, &browser)?;
-        gallery.node.for_sender(Access::Local).ask(RecoveryWords { password }).await
-    };
-    json_response(Box::pin(answer).await)
+async fn show_words(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Outcome {
+    let password = first_password(&gallery, &browser)?;
+    Ok(json_response(gallery.node.for_sender(Access::Local).ask(RecoveryWords { password }).await))
 }
 
-async fn note_words_kept(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
+async fn note_words_kept(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Outcome {
     let note = move || {
         first_password(&gallery, &browser)?;
         gallery.guard.records.folder.note_words_kept()?;
         FirstPassword::of(&gallery.node.settings().home.value).forget()
     };
-    let noted = run_blocking(note).await.flatten();
-    or_failure(noted.map(|()| response("application/json", Body::from("{}\n"))))
+    run_blocking(note).await??;
+    Ok(response("application/json", Body::from("{}\n")))
 }

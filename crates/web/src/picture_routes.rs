@@ -20,7 +20,7 @@ use serde::Deserialize;
 use super::in_album::InAlbum;
 use super::limits::{FILTERED_SIDE_MIN, PICTURE_SIDE_MAX};
 use super::pictures::{Jpeg, Size};
-use super::responses::{Answer, failure_response, or_failure, refuse_query, response, set_header};
+use super::responses::{Outcome, response, set_header, usage_failure};
 use super::{Gallery, GalleryState};
 use commands::api::{Code, Failure, Result, StageRows, StoredFile, TriedSteps};
 
@@ -49,26 +49,22 @@ pub(crate) async fn send_filtered_picture(
     Path(hash): Path<String>,
     query: Result<Query<FilteredQuery>, QueryRejection>,
     headers: HeaderMap,
-) -> Answer {
-    let Ok(Query(FilteredQuery { recipe, plays_clip, own_boxes, side, turn })) = query else {
-        return refuse_query("there is no recipe, or side is no number");
-    };
+) -> Outcome {
+    let Query(FilteredQuery { recipe, plays_clip, own_boxes, side, turn }) =
+        query.map_err(|_| usage_failure("there is no recipe, or side is no number"))?;
     if side.is_some_and(|side| !(FILTERED_SIDE_MIN..=PICTURE_SIDE_MAX).contains(&side)) {
-        return refuse_query(&format!("side is from {FILTERED_SIDE_MIN} to {PICTURE_SIDE_MAX}"));
+        return Err(usage_failure(&format!("side is from {FILTERED_SIDE_MIN} to {PICTURE_SIDE_MAX}")).into());
     }
     let Gallery { node, pictures, clips, .. } = &*gallery;
     let steps = TriedSteps { recipe, own_boxes };
-    let answer = async {
-        let image = turned(pictures.find(node, &album, &hash).await?, turn);
-        if plays_clip
-            && may_move(&image)
-            && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(steps.clone()), image.turn).await
-        {
-            return Ok(response("image/gif", gif));
-        }
-        send_filtered(&gallery, &album, &image, steps, side, &headers).await
-    };
-    or_failure(answer.await)
+    let image = turned(pictures.find(node, &album, &hash).await?, turn);
+    if plays_clip
+        && may_move(&image)
+        && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(steps.clone()), image.turn).await
+    {
+        return Ok(response("image/gif", gif));
+    }
+    send_filtered(&gallery, &album, &image, steps, side, &headers).await
 }
 
 async fn send_filtered(
@@ -78,7 +74,7 @@ async fn send_filtered(
     steps: TriedSteps,
     side: Option<u32>,
     headers: &HeaderMap,
-) -> Result<Answer> {
+) -> Outcome {
     let Gallery { node, pictures, .. } = gallery;
     let (source, recipe) = Box::pin(pictures.as_edit(node, album, image, steps)).await?;
 
@@ -92,16 +88,10 @@ pub(crate) async fn send_stage_rows(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path((hash, first)): Path<(String, u32)>,
-) -> Answer {
-    let request = StageRows { album: Some(album), hash, first };
-    let strip = gallery.node.ask(request).await;
-    match strip.map(|strip| strip.bytes()) {
-        Ok(Some(jpeg)) => response("image/jpeg", Body::from(jpeg)),
-        Ok(None) => {
-            failure_response(Failure::new(Code::Internal, "the rows are no picture", "please report this"))
-        }
-        Err(failure) => failure_response(failure),
-    }
+) -> Outcome {
+    let strip = gallery.node.ask(StageRows { album: Some(album), hash, first }).await?;
+    let no_picture = || Failure::new(Code::Internal, "the rows are no picture", "please report this");
+    Ok(response("image/jpeg", Body::from(strip.bytes().ok_or_else(no_picture)?)))
 }
 
 pub(crate) async fn send_small_picture(
@@ -110,10 +100,8 @@ pub(crate) async fn send_small_picture(
     Path(hash): Path<String>,
     turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
-) -> Answer {
-    or_failure(
-        send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), Covering::ByEdit, &headers).await,
-    )
+) -> Outcome {
+    send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), Covering::ByEdit, &headers).await
 }
 
 #[derive(Deserialize)]
@@ -151,7 +139,7 @@ pub(crate) async fn send_large_picture(
     query: Result<Query<LargeQuery>, QueryRejection>,
     turn: Result<Query<TurnQuery>, QueryRejection>,
     headers: HeaderMap,
-) -> Answer {
+) -> Outcome {
     let is_zoomed = query.as_ref().is_ok_and(|query| query.side > PICTURE_SIDE_MAX);
     let covering = match query {
         Ok(query) if query.covered => Covering::ByEdit,
@@ -159,7 +147,7 @@ pub(crate) async fn send_large_picture(
         _ => Covering::None,
     };
     let size = if is_zoomed { Size::Zoomed } else { Size::Large };
-    or_failure(send_picture(&gallery, &album, &hash, size, turn.ok(), covering, &headers).await)
+    send_picture(&gallery, &album, &hash, size, turn.ok(), covering, &headers).await
 }
 
 async fn send_picture(
@@ -170,7 +158,7 @@ async fn send_picture(
     turn: Option<Query<TurnQuery>>,
     covering: Covering,
     headers: &HeaderMap,
-) -> Result<Answer> {
+) -> Outcome {
     let Gallery { node, pictures, clips, .. } = gallery;
     let image = match covering {
         Covering::ByEdit => pictures.find_with_boxes(node, album, hash).await?,
@@ -199,7 +187,7 @@ pub(crate) async fn send_still_picture(
     hash: &str,
     size: Size,
     headers: &HeaderMap,
-) -> Result<Answer> {
+) -> Outcome {
     let Gallery { node, pictures, .. } = gallery;
     let image = pictures.find(node, album, hash).await?;
 
@@ -225,7 +213,7 @@ async fn send_jpeg(
     image: &StoredFile,
     making: &str,
     make: impl Future<Output = Result<Jpeg>>,
-) -> Result<Answer> {
+) -> Outcome {
     let renewed = if image.is_preview_renewed { " renewed" } else { "" };
     let name = blake3::hash(
         format!("{PICTURES_EDITION} {} {} {making}{renewed}", image.hash, image.turn).as_bytes(),

@@ -5,10 +5,9 @@
 //! is the last.
 
 use std::convert::Infallible;
-use std::pin::Pin;
-use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
+use futures_util::{StreamExt as _, stream};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -25,6 +24,15 @@ enum ResponsePart {
     Progress(Bytes),
     /// A reply as JSON, or a failure.
     Answer(Box<Result<String>>),
+}
+
+impl ResponsePart {
+    fn into_line(self) -> Bytes {
+        match self {
+            ResponsePart::Progress(line) => line,
+            ResponsePart::Answer(answer) => answer.unwrap_or_else(|failure| failure_line(&failure)).into(),
+        }
+    }
 }
 
 /// Passes the node's progress on to the browser.
@@ -63,37 +71,12 @@ where
         let _ = part_sender.send(ResponsePart::Answer(Box::new(answer))).await;
     });
     match parts.recv().await {
-        Some(ResponsePart::Progress(first_line)) => {
-            let lines = ResponseLines { first_line: Some(first_line), parts };
+        Some(first @ ResponsePart::Progress(_)) => {
+            let rest = stream::poll_fn(move |context| parts.poll_recv(context));
+            let lines = stream::iter([first]).chain(rest).map(|part| Ok::<_, Infallible>(part.into_line()));
             response("application/x-ndjson", Body::from_stream(lines))
         }
         Some(ResponsePart::Answer(answer)) => line_response(*answer),
         None => failure_response(Failure::new(Code::Internal, "it was not done", "please report this")),
-    }
-}
-
-/// The lines of a response with progress.
-struct ResponseLines {
-    /// The first line, which was received already.
-    first_line: Option<Bytes>,
-    /// The parts after it.
-    parts: mpsc::Receiver<ResponsePart>,
-}
-
-impl futures_core::Stream for ResponseLines {
-    type Item = Result<Bytes, Infallible>;
-
-    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        if let Some(line) = self.first_line.take() {
-            return Poll::Ready(Some(Ok(line)));
-        }
-        self.parts.poll_recv(context).map(|part| {
-            Some(Ok(match part? {
-                ResponsePart::Progress(line) => line,
-                ResponsePart::Answer(answer) => {
-                    answer.unwrap_or_else(|failure| failure_line(&failure)).into()
-                }
-            }))
-        })
     }
 }

@@ -12,10 +12,7 @@ use super::GalleryState;
 use super::in_album::InAlbum;
 use super::limits::PAGE_IMAGES_MAX;
 use super::people_at_home::PersonAtHome;
-use super::responses::{
-    Answer, detailed_response, failure_response, json_response, line_response, object_response, page_line,
-    refuse_query,
-};
+use super::responses::{Answer, Outcome, detailed_response, json_response, object_response, refuse_query};
 use commands::api::{
     Access, AlbumCards, Detail, Details, FilterChoice, FilterList, GetImages, HomeAlbums, Members,
     MyStanding, Reply, SelectFlags, Sort, Stage, StageAct, Standing, Successions, Trash, Wording,
@@ -95,7 +92,7 @@ pub(crate) async fn show_home(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
     start_album: Result<InAlbum, Answer>,
-) -> Answer {
+) -> Outcome {
     #[derive(Serialize)]
     struct HomeAnswer<'a> {
         #[serde(flatten)]
@@ -111,36 +108,30 @@ pub(crate) async fn show_home(
         word: &'a str,
         largest: u64,
     }
-    match gallery.node.ask(HomeAlbums {}).await {
-        Ok(cards) => {
-            // The user may have quit it since.
-            let start_album = start_album.ok().map(|InAlbum(id)| id);
-            let start_album = start_album.filter(|id| cards.albums.iter().any(|album| album.id == *id));
-            let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
-            let local = browser.access() >= Access::Local;
-            let person = PersonAtHome::of(gallery.node.settings(), &browser);
-            let asks_for_words = local
-                && person.is_none()
-                && cards.user.is_some()
-                && !gallery.guard.records.folder.are_words_kept();
-            let answer = HomeAnswer {
-                cards,
-                start_album,
-                start_is_named: browser.is_album_named,
-                local,
-                asks_for_words,
-                person,
-                word,
-                largest,
-            };
-            object_response(&answer)
-        }
-        Err(failure) => failure_response(failure),
-    }
+    let cards = gallery.node.ask(HomeAlbums {}).await?;
+    // The user may have quit it since.
+    let start_album = start_album.ok().map(|InAlbum(id)| id);
+    let start_album = start_album.filter(|id| cards.albums.iter().any(|album| album.id == *id));
+    let (word, largest) = (&gallery.guard.word, gallery.uploads.file_bytes_max);
+    let local = browser.access() >= Access::Local;
+    let person = PersonAtHome::of(gallery.node.settings(), &browser);
+    let asks_for_words =
+        local && person.is_none() && cards.user.is_some() && !gallery.guard.records.folder.are_words_kept();
+    let answer = HomeAnswer {
+        cards,
+        start_album,
+        start_is_named: browser.is_album_named,
+        local,
+        asks_for_words,
+        person,
+        word,
+        largest,
+    };
+    Ok(object_response(&answer))
 }
 
 /// What the user may do in the album (their standing), and what else the page needs to make changes.
-pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
+pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Outcome {
     #[derive(Serialize)]
     struct StandingAnswer<'a> {
         #[serde(flatten)]
@@ -161,33 +152,23 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
     let successions = gallery.node.ask(Successions {}).await;
     let followed = successions.ok().and_then(|mut known| known.followed.remove(&album));
 
-    let standing = gallery.node.ask(Standing { album: Some(album) }).await;
-    match standing {
-        Ok(standing) => {
-            let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
-            let (guests_get, visitors_get) = (GUESTS_GET.to_vec(), VISITORS_GET.to_vec());
-            let answer = StandingAnswer { standing, word, largest, followed, guests_get, visitors_get };
-            object_response(&answer)
-        }
-        Err(failure) => failure_response(failure),
-    }
+    let standing = gallery.node.ask(Standing { album: Some(album) }).await?;
+    let (word, largest) = (&gallery.guard.word, gallery.uploads.file_bytes_max);
+    let (guests_get, visitors_get) = (GUESTS_GET.to_vec(), VISITORS_GET.to_vec());
+    let answer = StandingAnswer { standing, word, largest, followed, guests_get, visitors_get };
+    Ok(object_response(&answer))
 }
 
 /// The state of the album's stage, where members vote on filters for a picture, and this machine's time. The deadlines of votes
 /// are in this machine's time, which may differ from a phone's clock.
-pub(crate) async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
-    let answer = async {
-        let stage = gallery
-            .node
-            .ask(Stage { album: Some(album), act: StageAct::Look, wording: Wording::Typed })
-            .await?;
-        let mut keys = keys_for_browser(&Reply::new(stage), Detail::Full)?;
+pub(crate) async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Outcome {
+    let look = Stage { album: Some(album), act: StageAct::Look, wording: Wording::Typed };
+    let stage = gallery.node.ask(look).await?;
+    let mut keys = keys_for_browser(&Reply::new(stage), Detail::Full)?;
 
-        let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
-        keys.insert("now".to_owned(), now.into());
-        Ok(page_line(&keys))
-    };
-    line_response(answer.await)
+    let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
+    keys.insert("now".to_owned(), now.into());
+    Ok(object_response(&keys))
 }
 
 /// The query of `api/trash`.

@@ -5,13 +5,12 @@
 
 use std::ops::Bound::{Included, Unbounded};
 use std::ops::Range;
-use std::pin::Pin;
-use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use headers::HeaderMapExt as _;
 use tokio::sync::mpsc;
 
@@ -69,7 +68,11 @@ pub(crate) async fn answer<Work: Future<Output = Result<()>> + Send + 'static>(
             }
         });
         let first = pieces.recv().await.transpose()?;
-        *answer.body_mut() = Body::from_stream(Pieces { first, pieces });
+        let rest = stream::poll_fn(move |context| pieces.poll_recv(context)).map_err(|failure| {
+            tracing::warn!("gallery: a file was not sent to its end: {}", failure.message);
+            std::io::Error::other(failure.message)
+        });
+        *answer.body_mut() = Body::from_stream(stream::iter(first.map(Ok)).chain(rest));
     }
     if wanted.is_some() {
         let (status, part) = match range.is_empty() {
@@ -97,24 +100,5 @@ fn wanted_range(headers: &HeaderMap, len: u64) -> Option<Range<u64>> {
             Some(first.min(len)..last.saturating_add(1).min(len))
         }
         _ => None,
-    }
-}
-
-struct Pieces {
-    first: Option<Bytes>,
-    pieces: mpsc::Receiver<Result<Bytes>>,
-}
-
-impl futures_core::Stream for Pieces {
-    type Item = std::io::Result<Bytes>;
-
-    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        if let Some(first) = self.first.take() {
-            return Poll::Ready(Some(Ok(first)));
-        }
-        self.pieces.poll_recv(context).map_err(|failure| {
-            tracing::warn!("gallery: a file was not sent to its end: {}", failure.message);
-            std::io::Error::other(failure.message)
-        })
     }
 }

@@ -1,13 +1,12 @@
 //! Gives the gallery's editor the vocabulary of recipes, so that the page has no names, looks or rules of its own.
 
-use axum::body::Body;
 use axum::extract::Query;
 use axum::extract::rejection::QueryRejection;
 use filters::vocabulary::{self, PhotoSize};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::responses::{Answer, failure_response, refuse_query, response};
+use super::responses::{Answer, Outcome, plain_json, usage_failure};
 
 /// A number of a step: its name in the catalog, its least and greatest value, and the value that a step without it has.
 type Slider = (&'static str, f64, f64, Option<f64>);
@@ -75,7 +74,7 @@ pub(crate) async fn list_words() -> Answer {
         "example_side": vocabulary::EXAMPLE_SIDE,
         "style_side": vocabulary::STYLE_SIDE,
     });
-    response("application/json", Body::from(words.to_string()))
+    plain_json(&words)
 }
 
 #[derive(Deserialize)]
@@ -92,15 +91,11 @@ pub(crate) struct RecipeQuery {
 }
 
 /// `GET api/recipe`: the steps that a typed text stands for, with the numbers that suit a photo, in the order in which its edit runs them.
-pub(crate) async fn read_typed_recipe(query: Result<Query<RecipeQuery>, QueryRejection>) -> Answer {
-    let Ok(Query(RecipeQuery { text, width, height, turn, stored })) = query else {
-        return refuse_query("there is no text, or the size is no number");
-    };
+pub(crate) async fn read_typed_recipe(query: Result<Query<RecipeQuery>, QueryRejection>) -> Outcome {
+    let Query(RecipeQuery { text, width, height, turn, stored }) =
+        query.map_err(|_| usage_failure("there is no text, or the size is no number"))?;
 
     let photo = PhotoSize::new(width, height).turned(turn);
-    let steps = if stored { Ok(text) } else { commands::apply::recipe_for_editor(&text, photo) };
-    match steps.map(|steps| filters::edit::in_order((width, height), &steps)) {
-        Ok(recipe) => response("application/json", Body::from(json!({ "recipe": recipe }).to_string())),
-        Err(failure) => failure_response(failure),
-    }
+    let steps = if stored { text } else { commands::apply::recipe_for_editor(&text, photo)? };
+    Ok(plain_json(&json!({ "recipe": filters::edit::in_order((width, height), &steps) })))
 }

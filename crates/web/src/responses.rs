@@ -1,11 +1,16 @@
 //! Builds the HTTP responses of the gallery's web server. Replies and failures have the form that `--json` prints, but a
 //! reply has only the keys that `keys_for_browser` allows.
 
+use std::convert::Infallible;
+
 use axum::body::Body;
 use axum::http::header::{self, HeaderValue};
 use axum::http::{Response, StatusCode};
+use axum::response::IntoResponse;
+use futures_util::{Stream, stream};
 use serde::Serialize;
 use serde_json::{Map, Value};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use crate::wording::{plain_advice, plain_message, reword_all};
 use commands::api::{
@@ -18,6 +23,24 @@ use commands::ui::json;
 pub(crate) const QUERY_HINT: &str = "the page itself asks rightly";
 
 pub(crate) type Answer = Response<Body>;
+
+/// What a handler returns if it passes failures on with `?`.
+pub(crate) type Outcome = Result<Answer, Failed>;
+
+/// A failure that axum sends as its [`failure_response`].
+pub(crate) struct Failed(Failure);
+
+impl From<Failure> for Failed {
+    fn from(failure: Failure) -> Self {
+        Failed(failure)
+    }
+}
+
+impl IntoResponse for Failed {
+    fn into_response(self) -> Answer {
+        failure_response(self.0)
+    }
+}
 
 /// A response with a content type.
 pub(crate) fn response(content_type: &'static str, body: Body) -> Answer {
@@ -41,8 +64,13 @@ pub(crate) fn object_response(object: &impl Serialize) -> Answer {
     response("application/json", Body::from(page_line(object)))
 }
 
+/// The response for JSON that has no sentence of the node.
+pub(crate) fn plain_json(value: &Value) -> Answer {
+    response("application/json", Body::from(value.to_string()))
+}
+
 /// An object as a line of JSON, with its sentences worded for a browser.
-pub(crate) fn page_line(object: &impl Serialize) -> String {
+fn page_line(object: &impl Serialize) -> String {
     let mut object = serde_json::to_value(object).expect("plain data has a JSON value");
     reword_all("", &mut object);
     json::to_line(&object)
@@ -50,7 +78,7 @@ pub(crate) fn page_line(object: &impl Serialize) -> String {
 
 /// The response for a line of JSON that [`reply_line`] has written.
 pub(crate) fn line_response(line: Result<String>) -> Answer {
-    or_failure(line.map(|line| response("application/json", Body::from(line))))
+    line.map_or_else(failure_response, |line| response("application/json", Body::from(line)))
 }
 
 /// The response for a failure, with the HTTP status that fits it.
@@ -60,9 +88,15 @@ pub(crate) fn failure_response(failure: Failure) -> Answer {
     response
 }
 
-/// The response of a handler that may fail.
-pub(crate) fn or_failure(answer: Result<Answer>) -> Answer {
-    answer.unwrap_or_else(failure_response)
+/// What arrives in a channel, as the body of a response. The permit is held until the response ends.
+pub(crate) fn stream_with_permit<T>(
+    mut parts: mpsc::Receiver<T>,
+    permit: OwnedSemaphorePermit,
+) -> impl Stream<Item = Result<T, Infallible>> {
+    stream::poll_fn(move |context| {
+        let _permit = &permit;
+        parts.poll_recv(context).map(|part| part.map(Ok))
+    })
 }
 
 /// Sets a header. Its text must be printable ASCII.
@@ -108,5 +142,10 @@ fn status_of(code: Code) -> StatusCode {
 
 /// The response to a request whose query (the part after `?`) is wrong.
 pub(crate) fn refuse_query(why: &str) -> Answer {
-    failure_response(Failure::new(Code::Usage, why, QUERY_HINT))
+    failure_response(usage_failure(why))
+}
+
+/// The failure of a request that the page itself never sends.
+pub(crate) fn usage_failure(why: &str) -> Failure {
+    Failure::new(Code::Usage, why, QUERY_HINT)
 }

@@ -20,7 +20,7 @@ use commands::api::{Code, Failure};
 
 /// All routes, behind the guard.
 pub(crate) fn router(gallery: &Arc<Gallery>) -> Router {
-    let routes: Router = table(gallery).all().fallback(send_page_file).with_state(gallery.clone());
+    let routes: Router = table(gallery).all.fallback(send_page_file).with_state(gallery.clone());
 
     // A router of its own, so that the address can be changed before a route is chosen.
     Router::new().fallback_service(routes).layer(from_fn_with_state(gallery.clone(), pairing::admit))
@@ -28,7 +28,7 @@ pub(crate) fn router(gallery: &Arc<Gallery>) -> Router {
 
 /// The routes that work away from home, without a gate.
 pub(crate) fn away_from_home(gallery: &Arc<Gallery>) -> Router {
-    table(gallery).only_away().fallback(send_page_file_away).with_state(gallery.clone())
+    table(gallery).away.fallback(send_page_file_away).with_state(gallery.clone())
 }
 
 fn table(gallery: &Gallery) -> PageRoutes {

@@ -9,7 +9,6 @@ mod rights;
 
 use std::sync::Arc;
 
-use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
@@ -19,17 +18,16 @@ use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use serde_json::json;
 
-pub(crate) use self::rights::only_at_home;
-pub(crate) use self::rights::{PageRoutes, Works};
+pub(crate) use self::rights::{PageRoutes, Works, only_at_home};
 use crate::entrances::{Connection, Records, refuse_guesser};
 use crate::guard::{self, Guard, Site, text_response};
 use crate::guests::machine_of;
 use crate::in_album::{self, InAlbum};
 use crate::limits::AWAY_TICKET_LIFE;
 use crate::node_connection::NodeConnection;
-use crate::pairing::note_visit;
+use crate::pairing::{forwarding_response, note_visit};
 use crate::refusal_page::{RefusalPage, refuse};
-use crate::responses::{Answer, object_response, or_failure, response, set_header};
+use crate::responses::{Answer, Outcome, object_response, set_header};
 use crate::{Gallery, GalleryState, routes};
 use commands::api::{Access, Code, Failure, Result};
 use commands::sharing::{Audience, AwayPass, Browser, PAIRING_LIFE, Proxy, Record, new_secret, secret_hash};
@@ -45,7 +43,7 @@ pub(crate) fn beside(others: Router, node: &NodeConnection, records: &Arc<Record
     let path = PREFIX.trim_matches('/').to_owned();
     let secrets = Record { path, word: new_secret(), ..Record::default() };
 
-    let gallery = Gallery::new(node.settings(), Audience::User, node, records, &secrets);
+    let gallery = Gallery::new(Audience::User, node, records, &secrets);
     let page = Router::new()
         .fallback_service(routes::away_from_home(&gallery))
         .layer(from_fn_with_state(gallery, admit));
@@ -67,26 +65,23 @@ async fn divert(State(page): State<Router>, request: Request, others: Next) -> A
 pub(crate) async fn make_ticket(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
-) -> Answer {
-    let answer = async {
-        browser.access().require(Access::Paired)?;
+) -> Outcome {
+    browser.access().require(Access::Paired)?;
 
-        let ticket = new_secret();
-        let ticket_hash = secret_hash(&ticket);
-        let note_ticket = move |record: &mut Record| {
-            let url = record.proxy_for_browsers().ok_or_else(turned_off)?.url.clone();
-            if let Some(paired) = record.browsers.iter_mut().find(|paired| paired.id == browser.id) {
-                paired.away.ticket_hash = Some(ticket_hash);
-                paired.away.ticket_until = clock_ms() + AWAY_TICKET_LIFE.as_millis() as u64;
-            }
-            Ok(url)
-        };
-        let url = gallery.guard.records.change(note_ticket).await?;
-
-        let link = json!({"url": format!("{url}{OPEN}?ticket={ticket}")});
-        Ok(object_response(&link))
+    let ticket = new_secret();
+    let ticket_hash = secret_hash(&ticket);
+    let note_ticket = move |record: &mut Record| {
+        let url = record.proxy_for_browsers().ok_or_else(turned_off)?.url.clone();
+        if let Some(paired) = record.browsers.iter_mut().find(|paired| paired.id == browser.id) {
+            paired.away.ticket_hash = Some(ticket_hash);
+            paired.away.ticket_until = clock_ms() + AWAY_TICKET_LIFE.as_millis() as u64;
+        }
+        Ok(url)
     };
-    or_failure(answer.await)
+    let url = gallery.guard.records.change(note_ticket).await?;
+
+    let link = json!({"url": format!("{url}{OPEN}?ticket={ticket}")});
+    Ok(object_response(&link))
 }
 
 fn turned_off() -> Failure {
@@ -150,7 +145,7 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
         return Ok(refuse(StatusCode::FORBIDDEN, refusal::NOT_PAIRED, &[refusal::PREPARE_AT_HOME]));
     };
     guard.cookie_guesses.note_right(machine, &browser.id);
-    if let Some(refusal) = site.refuse_other_pages(&request, guard.word()) {
+    if let Some(refusal) = site.refuse_other_pages(&request, &guard.word) {
         return Ok(refusal);
     }
 
@@ -207,9 +202,7 @@ async fn trade_ticket(guard: &Guard, proxy: &Proxy, hash: String, is_opened: boo
     }
 
     // The browser comes from another website, so after a redirect it would leave out a `SameSite=Strict` cookie.
-    let page = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"0;url=./\">\
-                <link rel=\"icon\" href=\"icon.svg\"><title>calotype</title><p><a href=\"./\">The gallery</a></html>\n";
-    let mut answer = response("text/html; charset=utf-8", Body::from(page));
+    let mut answer = forwarding_response("./", "icon.svg");
     set_cookie(&mut answer, proxy, &cookie);
     Ok(Some(answer))
 }

@@ -19,8 +19,8 @@ pub(crate) enum Works {
 /// Routes of the user's page. The proxy gets a router of its own, which lacks those that work only at home.
 #[derive(Default)]
 pub(crate) struct PageRoutes {
-    all: Router<Arc<Gallery>>,
-    away: Router<Arc<Gallery>>,
+    pub all: Router<Arc<Gallery>>,
+    pub away: Router<Arc<Gallery>>,
 }
 
 impl PageRoutes {
@@ -39,14 +39,6 @@ impl PageRoutes {
     /// Adds a group of routes of which none works away from home.
     pub(crate) fn nest_at_home(self, prefix: &str, inner: Router<Arc<Gallery>>) -> Self {
         Self { all: self.all.nest(prefix, inner), away: self.away }
-    }
-
-    pub(crate) fn all(self) -> Router<Arc<Gallery>> {
-        self.all
-    }
-
-    pub(crate) fn only_away(self) -> Router<Arc<Gallery>> {
-        self.away
     }
 }
 

@@ -9,11 +9,10 @@ use platform::dirs::{UserFolders, other_drives};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::as_json;
 use crate::GalleryState;
 use crate::json_body::read_json;
 use crate::progress::{Reporter, answer_with_progress};
-use crate::responses::Answer;
+use crate::responses::{Answer, Outcome, object_response};
 use commands::api::{Access, Backup, Code, Failure, Progress, RestoreBackup, RestoredBackup, Result};
 use commands::host::run_blocking;
 use node::run::{clock_ms, rfc3339};
@@ -46,13 +45,10 @@ impl Chosen {
 }
 
 /// The folders in a folder; for an empty path, the drives and the user's own folder.
-pub(crate) async fn list_folders(State(gallery): GalleryState, body: Body) -> Answer {
+pub(crate) async fn list_folders(State(gallery): GalleryState, body: Body) -> Outcome {
     let home = gallery.node.settings().home.value.clone();
-    let answer = async {
-        let chosen: Chosen = read_json(body).await?;
-        run_blocking(move || folder_list(&chosen, &home)).await?
-    };
-    as_json(answer.await)
+    let chosen: Chosen = read_json(body).await?;
+    Ok(object_response(&run_blocking(move || folder_list(&chosen, &home)).await??))
 }
 
 /// `drives` are those of the `folders` that are drives. `on_own_disk` tells whether a copy in the chosen folder would be lost
@@ -91,7 +87,7 @@ fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
 
 pub(crate) async fn show_last(State(gallery): GalleryState) -> Answer {
     let text = tokio::fs::read(gallery.guard.records.folder.path(LAST_BACKUP)).await.unwrap_or_default();
-    as_json(Ok(json!({"last": serde_json::from_slice::<Value>(&text).ok()})))
+    object_response(&json!({"last": serde_json::from_slice::<Value>(&text).ok()}))
 }
 
 pub(crate) async fn make(State(gallery): GalleryState, body: Body) -> Answer {

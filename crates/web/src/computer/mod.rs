@@ -10,11 +10,11 @@ use axum::extract::{Request, State};
 use axum::middleware::{Next, from_fn};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 pub(crate) use self::backups::Chosen;
 use crate::json_body::read_json;
-use crate::responses::{Answer, failure_response, object_response, or_failure};
+use crate::responses::{Outcome, object_response};
 use crate::{Gallery, GalleryState};
 use commands::api::{Access, Result};
 use commands::host::run_blocking;
@@ -29,40 +29,35 @@ pub(crate) fn routes() -> Router<Arc<Gallery>> {
         .route("/api/computer/last-backup", get(backups::show_last))
         .route("/api/computer/backup", post(backups::make))
         .route("/api/computer/restore", post(backups::restore))
-        .route_layer(from_fn(admit))
+        .route_layer(from_fn(only_on_this_computer))
 }
 
-async fn admit(Extension(browser): Extension<Browser>, request: Request, next: Next) -> Answer {
-    match browser.access().require(Access::Local) {
-        Ok(()) => next.run(request).await,
-        Err(failure) => failure_response(failure),
-    }
+pub(crate) async fn only_on_this_computer(
+    Extension(browser): Extension<Browser>,
+    request: Request,
+    next: Next,
+) -> Outcome {
+    browser.access().require(Access::Local)?;
+    Ok(next.run(request).await)
 }
 
-fn as_json(answer: Result<impl Serialize>) -> Answer {
-    or_failure(answer.map(|object| object_response(&object)))
+async fn note_words_kept(State(gallery): GalleryState) -> Outcome {
+    run_blocking(move || gallery.guard.records.folder.note_words_kept()).await??;
+    Ok(object_response(&serde_json::Map::new()))
 }
 
-async fn note_words_kept(State(gallery): GalleryState) -> Answer {
-    let noted = run_blocking(move || gallery.guard.records.folder.note_words_kept()).await;
-    as_json(noted.flatten().map(|()| serde_json::Map::new()))
+async fn show_service(State(gallery): GalleryState) -> Outcome {
+    Ok(object_response(&service(gallery, None).await?))
 }
 
-async fn show_service(State(gallery): GalleryState) -> Answer {
-    as_json(service(gallery, None).await)
-}
-
-async fn switch_service(State(gallery): GalleryState, body: Body) -> Answer {
+async fn switch_service(State(gallery): GalleryState, body: Body) -> Outcome {
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
     struct Switch {
         on: bool,
     }
-    let answer = async {
-        let Switch { on } = read_json(body).await?;
-        service(gallery, Some(on)).await
-    };
-    as_json(answer.await)
+    let Switch { on } = read_json(body).await?;
+    Ok(object_response(&service(gallery, Some(on)).await?))
 }
 
 /// On a thread of its own: it waits for the system's programs, and must not stop halfway if the browser goes.

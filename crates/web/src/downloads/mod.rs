@@ -27,7 +27,7 @@ use super::in_album::InAlbum;
 use super::json_body::read_json;
 use super::limits::DOWNLOADS_MAX;
 use super::ranges::{self, Content, Output};
-use super::responses::{Answer, QUERY_HINT, object_response, or_failure, set_header};
+use super::responses::{Answer, Outcome, object_response, set_header, usage_failure};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{
@@ -75,16 +75,13 @@ struct DownloadRequest {
     #[serde(default)]
     finished: bool,
     /// Only for finished files.
-    #[serde(default)]
     jpegs: Option<JpegWish>,
     /// Only for finished files: whether they lose their place. Without it, small ones do and others do not.
-    #[serde(default)]
     strip_gps: Option<bool>,
     /// Only for small JPEGs: as `export --credit`.
     #[serde(default)]
     credit: bool,
     /// As `export --as`. The files are numbered in the order of `images`, and then of `others`.
-    #[serde(default)]
     names: Option<String>,
     /// Only for finished files: they are turned and dated as among all photos.
     #[serde(default)]
@@ -106,22 +103,17 @@ struct PreparedDownload {
 }
 
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
-pub(crate) async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
-    let answer = async {
-        // Guests have no route to here.
-        let wish = read_json(body).await?;
-        let download =
-            Download::of(&gallery, album, wish, NameMask::default(), FileRecipient::Member).await?;
-        let OriginalFiles { files, missing, .. } = &download.originals;
-        let prepared = PreparedDownload {
-            path: format!("download/{}", gallery.downloads.add(download.clone())),
-            files: files.len(),
-            bytes: files.iter().map(|file| file.size).sum(),
-            missing: missing.clone(),
-        };
-        Ok(object_response(&prepared))
-    };
-    or_failure(answer.await)
+pub(crate) async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
+    // Guests have no route to here.
+    let wish = read_json(body).await?;
+    let download = Download::of(&gallery, album, wish, NameMask::default(), FileRecipient::Member).await?;
+    let OriginalFiles { files, missing, .. } = &download.originals;
+    Ok(object_response(&PreparedDownload {
+        path: format!("download/{}", gallery.downloads.add(download.clone())),
+        files: files.len(),
+        bytes: files.iter().map(|file| file.size).sum(),
+        missing: missing.clone(),
+    }))
 }
 
 /// Sends a prepared download.
@@ -130,13 +122,11 @@ pub(crate) async fn fetch(
     InAlbum(album): InAlbum,
     Path(number): Path<u64>,
     request: Parts,
-) -> Answer {
-    or_failure(match gallery.downloads.get(number).filter(|download| download.album_id == album) {
-        Some(download) => send(gallery, download, &request).await,
-        None => {
-            Err(Failure::new(Code::NotFound, "this download is not kept any more", "choose the images again"))
-        }
-    })
+) -> Outcome {
+    let gone =
+        || Failure::new(Code::NotFound, "this download is not kept any more", "choose the images again");
+    let download = gallery.downloads.get(number).filter(|download| download.album_id == album);
+    Ok(send(gallery, download.ok_or_else(gone)?, &request).await?)
 }
 
 pub(crate) async fn send_original(
@@ -144,19 +134,17 @@ pub(crate) async fn send_original(
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
     request: Parts,
-) -> Answer {
-    let answer = async {
-        let file = find_in_album(&gallery.node, &album, &hash).await?;
-        let mask = mask_for(&request, &gallery, &album, &hash, file.size).await?;
-        let is_guest = request.extensions.get::<Guest>().is_some();
-        let recipient = if is_guest { FileRecipient::Outsider } else { FileRecipient::Member };
+) -> Outcome {
+    let file = find_in_album(&gallery.node, &album, &hash).await?;
+    let mask = mask_for(&request, &gallery, &album, &hash, file.size).await?;
+    let is_guest = request.extensions.get::<Guest>().is_some();
+    let recipient = if is_guest { FileRecipient::Outsider } else { FileRecipient::Member };
 
-        let finished = request.uri.query() == Some("finished");
-        let images = vec![PageImage { hash, name: file.name }];
-        let wish = DownloadRequest { images, finished, ..DownloadRequest::default() };
-        send(gallery.clone(), Download::of(&gallery, album, wish, mask, recipient).await?, &request).await
-    };
-    or_failure(answer.await)
+    let finished = request.uri.query() == Some("finished");
+    let images = vec![PageImage { hash, name: file.name }];
+    let wish = DownloadRequest { images, finished, ..DownloadRequest::default() };
+    let download = Download::of(&gallery, album, wish, mask, recipient).await?;
+    Ok(send(gallery, download, &request).await?)
 }
 
 async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -> Result<Answer> {
@@ -384,11 +372,11 @@ impl DownloadRequest {
             Originals { album: Some(album.to_owned()), images: images.to_vec(), stacks: self.stacks };
 
         if self.jpegs.is_some_and(|jpegs| jpegs.long_side == Some(0)) {
-            return Err(Failure::new(Code::Usage, "a picture needs at least one pixel", QUERY_HINT));
+            return Err(usage_failure("a picture needs at least one pixel"));
         }
 
         if self.jpegs.and_then(|jpegs| jpegs.quality).is_some_and(|quality| !(1..=100).contains(&quality)) {
-            return Err(Failure::new(Code::Usage, "the quality goes from 1 to 100", QUERY_HINT));
+            return Err(usage_failure("the quality goes from 1 to 100"));
         }
 
         let purpose = self.purpose();

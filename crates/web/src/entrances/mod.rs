@@ -20,8 +20,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_util::task::AbortOnDropHandle;
 
-pub(crate) use self::guesses::Guesses;
-pub(crate) use self::guesses::refuse_guesser;
+pub(crate) use self::guesses::{Guesses, refuse_guesser};
 use self::local_name::LocalName;
 pub(crate) use self::records::Records;
 pub(crate) use self::serve::Connection;
@@ -44,10 +43,9 @@ const GUEST_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The gallery's server in this process.
 pub struct Server {
-    settings: Settings,
     node: Arc<NodeConnection>,
     holder: Holder,
-    records: Arc<Records>,
+    pub(crate) records: Arc<Records>,
     /// The secret path for which the routers were made.
     path: String,
     /// All entrances of an audience share its routes, with their caches and limits.
@@ -70,17 +68,17 @@ struct OpenEntrance {
 impl Server {
     /// A server for the prompt or `up`. The home must have a node.
     pub fn beside_node(settings: &Settings) -> Self {
-        Server::new(settings, Arc::new(NodeConnection::follow(settings.clone())), Holder::Other)
+        Server::new(Arc::new(NodeConnection::follow(settings.clone())), Holder::Other)
     }
 
-    pub(crate) fn new(settings: &Settings, node: Arc<NodeConnection>, holder: Holder) -> Self {
+    pub(crate) fn new(node: Arc<NodeConnection>, holder: Holder) -> Self {
+        let settings = node.settings();
         let folder = GalleryFolder::of_home(&settings.home.value);
         let records = Arc::new(Records::new(folder.clone()));
         Server {
             connections: Connections::new(&node, records.clone()),
             local_name: LocalName::default(),
             household: household::Keeper::new(settings),
-            settings: settings.clone(),
             node,
             holder,
             path: String::new(),
@@ -93,10 +91,6 @@ impl Server {
         }
     }
 
-    pub(crate) fn records(&self) -> Arc<Records> {
-        self.records.clone()
-    }
-
     /// What keeps the homes of the household running while this server does.
     pub fn household(&self) -> household::Keeper {
         self.household.clone()
@@ -104,11 +98,11 @@ impl Server {
 
     /// Serves until it is dropped.
     pub async fn run(mut self) {
-        let (node, records) = (self.node.clone(), self.records());
+        let (node, records) = (self.node.clone(), self.records.clone());
         let connections = self.connections.clone();
         let follow = async {
             let mut lookout = Lookout::default();
-            let home = self.settings.home.value.clone();
+            let home = self.node.settings().home.value.clone();
             loop {
                 let is_all_open = self.follow_record().await;
                 if has_expiry_soon(&records.last_read()) {
@@ -139,12 +133,12 @@ impl Server {
     async fn follow_record(&mut self) -> bool {
         let Ok(record) = self.records.read() else { return false };
         self.household.follow(record.household_changes);
-        self.local_name.follow_address(&self.records, &self.settings).await;
-        away::household::follow_first_home(&self.settings.home.value, &self.records).await;
+        self.local_name.follow_address(&self.records, self.node.settings()).await;
+        away::household::follow_first_home(&self.node.settings().home.value, &self.records).await;
         self.follow_path(&record);
         let mut wanted = record.entrances(clock_ms());
         if !wanted.is_empty() {
-            let lan = self.settings.start_choices().lan_address;
+            let lan = self.node.settings().start_choices().lan_address;
             let is_allowed = |ip| lan.is_some_and(|lan| lan.is_unspecified() || lan == ip);
             let is_usable = |ip| is_allowed(ip) && !self.local_name.has_left(ip);
             wanted.retain(|entrance| !entrance.is_in_lan() || is_usable(entrance.address.ip()));
@@ -164,7 +158,7 @@ impl Server {
         let named = self
             .open
             .keys()
-            .filter(|it| it.uses_tls() && it.audience != Audience::Guests && self.settings.mdns.value);
+            .filter(|it| it.uses_tls() && it.audience != Audience::Guests && self.node.settings().mdns.value);
         self.local_name.announce(record.local_name.as_deref(), named.map(|it| it.address));
 
         wanted.iter().all(|entrance| self.open.contains_key(entrance))
@@ -202,14 +196,13 @@ impl Server {
             return Ok(());
         }
         let router = self.routers.entry(entrance.audience).or_insert_with(|| {
-            let gallery =
-                || Gallery::new(&self.settings, entrance.audience, &self.node, &self.records, &record);
+            let gallery = || Gallery::new(entrance.audience, &self.node, &self.records, &record);
             match entrance.audience {
                 Audience::User => routes::router(&gallery()),
                 Audience::Guests => {
                     let apps_and_guests = self.connections.before_guests(guests::router(&gallery()));
                     let own = away::beside(apps_and_guests, &self.node, &self.records);
-                    away::household::before(own, &self.settings.home.value, self.records.clone())
+                    away::household::before(own, &self.node.settings().home.value, self.records.clone())
                 }
                 Audience::Connections => self.connections.router(),
                 Audience::Televisions => televisions::router(&gallery()),
@@ -220,7 +213,7 @@ impl Server {
         let listener = listener.map_err(|error| listen_failure(entrance, &error))?;
         let renew_at = certificate.as_ref().map(|certificate| certificate.renew_at);
         let tls = certificate.map(acceptor).transpose()?;
-        let (router, records) = (router.clone(), self.records());
+        let (router, records) = (router.clone(), self.records.clone());
         let task = platform::tasks::spawn(async move {
             let _lock = lock;
             serve::serve(listener, entrance, tls, router, records).await;

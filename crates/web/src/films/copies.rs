@@ -12,7 +12,7 @@ use std::time::{Instant, SystemTime};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use codec::UndecodedMedia;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::Gallery;
@@ -52,7 +52,7 @@ pub(super) async fn answer(
         let _ = platform::disk::set_modified(Path::new(&film.copy_path), SystemTime::now());
         return send(copy, &film.hash, request).await;
     }
-    let mut jobs = gallery.film_copies.jobs();
+    let mut jobs = gallery.film_copies.jobs.lock();
     if jobs.len() >= PLAYING_COPIES_WAITING_MAX && !jobs.contains_key(&film.hash) {
         return Err(Failure::new(Code::Busy, "too many videos are being prepared", "try again in a minute"));
     }
@@ -87,7 +87,7 @@ async fn run_job(gallery: Arc<Gallery>, album: String, film: StoredFile, kind: U
     {
         tokio::time::sleep(PLAYING_COPY_WAIT / 4).await;
     }
-    gallery.film_copies.jobs().remove(&film.hash);
+    gallery.film_copies.jobs.lock().remove(&film.hash);
 }
 
 async fn make_copy(
@@ -169,15 +169,11 @@ fn disk_failure(error: std::io::Error) -> Failure {
 impl Copies {
     /// Notes how far a job is. Breaks if no page asks for it any more.
     fn report(&self, hash: &str, state: Result<Progress>) -> ControlFlow<()> {
-        match self.jobs().get_mut(hash).filter(|job| job.asked_at.elapsed() < PLAYING_COPY_WAIT) {
+        match self.jobs.lock().get_mut(hash).filter(|job| job.asked_at.elapsed() < PLAYING_COPY_WAIT) {
             Some(job) => job.state = state,
             None => return ControlFlow::Break(()),
         }
         ControlFlow::Continue(())
-    }
-
-    fn jobs(&self) -> MutexGuard<'_, HashMap<String, Job>> {
-        self.jobs.lock()
     }
 }
 

@@ -15,8 +15,8 @@ use serde::Deserialize;
 
 use super::guests::names::mask_for;
 use super::in_album::InAlbum;
-use super::ranges::{self, Content};
-use super::responses::{Answer, or_failure, refuse_query};
+use super::ranges::{self, Content, Output};
+use super::responses::{Outcome, usage_failure};
 use super::stored_files::{RangeReader, film_kind, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{Code, Failure, Result, StoredFile};
@@ -36,36 +36,25 @@ pub(crate) async fn send_film(
     Path(hash): Path<String>,
     query: Result<Query<FilmQuery>, QueryRejection>,
     request: Parts,
-) -> Answer {
-    match query {
-        Ok(Query(FilmQuery { copy: false })) => or_failure(original(gallery, album, hash, &request).await),
-        Ok(_) => send_copy(State(gallery), InAlbum(album), Path(hash), request).await,
-        Err(_) => refuse_query("copy is true or false"),
+) -> Outcome {
+    let Query(FilmQuery { copy }) = query.map_err(|_| usage_failure("copy is true or false"))?;
+    if copy {
+        return send_copy(&gallery, &album, &hash, &request).await;
     }
+
+    let (file, kind) = find_film(&gallery, &album, &hash).await?;
+    let mask = mask_for(&request, &gallery, &album, &hash, file.size).await?;
+    let content = Content { content_type: kind.mime(), len: file.size, tag: &file.hash };
+    let write = |range, output: Output| async move {
+        output.send_all(RangeReader::new(&gallery.node, &album, &hash, range).through(&mask)).await
+    };
+    Ok(ranges::answer(&request, content, write).await?)
 }
 
 /// Sends the copy for playing, which has no metadata. While that is made, the answer is 202 and tells how far it is.
-pub(crate) async fn send_copy(
-    State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path(hash): Path<String>,
-    request: Parts,
-) -> Answer {
-    let answer = async {
-        let (file, kind) = find_film(&gallery, &album, &hash).await?;
-        copies::answer(&gallery, &album, file, kind, &request).await
-    };
-    or_failure(answer.await)
-}
-
-async fn original(gallery: Arc<Gallery>, album: String, hash: String, request: &Parts) -> Result<Answer> {
-    let (file, kind) = find_film(&gallery, &album, &hash).await?;
-    let mask = mask_for(request, &gallery, &album, &hash, file.size).await?;
-    let content = Content { content_type: kind.mime(), len: file.size, tag: &file.hash };
-    ranges::answer(request, content, |range, output| async move {
-        output.send_all(RangeReader::new(&gallery.node, &album, &hash, range).through(&mask)).await
-    })
-    .await
+pub(crate) async fn send_copy(gallery: &Arc<Gallery>, album: &str, hash: &str, request: &Parts) -> Outcome {
+    let (file, kind) = find_film(gallery, album, hash).await?;
+    Ok(copies::answer(gallery, album, file, kind, request).await?)
 }
 
 async fn find_film(gallery: &Gallery, album: &str, hash: &str) -> Result<(StoredFile, UndecodedMedia)> {

@@ -18,7 +18,7 @@ use crate::guard::single_value;
 use crate::in_album::InAlbum;
 use crate::limits::GUEST_PIECE_BYTES_MIN;
 use crate::page_files::page_file;
-use crate::responses::{Answer, QUERY_HINT, failure_response, object_response, or_failure, response};
+use crate::responses::{Answer, Outcome, failure_response, object_response, response, usage_failure};
 use crate::{Gallery, GalleryState, downloads, films, picture_routes, timeline, uploads};
 use commands::api::{Code, Details, Failure, ImageDetails, ImageEntry, MyStanding, Result, Standing};
 use commands::sharing::Guest;
@@ -37,9 +37,7 @@ pub(crate) fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
         .route("/large/{hash}", get(picture_routes::send_large_picture).layer(from_fn(with_date)))
         .route("/film/{hash}", get(films::send_film).layer(from_fn(with_copy_unless_given)))
         .route("/original/{hash}", get(downloads::send_original).layer(from_fn(only_if_given)))
-        .merge(
-            uploads::routes().all().route_layer(from_fn_with_state(gallery.clone(), only_within_allowance)),
-        )
+        .merge(uploads::routes().all.route_layer(from_fn_with_state(gallery.clone(), only_within_allowance)))
         .fallback(send_page_file)
 }
 
@@ -69,25 +67,22 @@ async fn send_page_file(request: Request) -> Answer {
     })
 }
 
-async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Guest>) -> Answer {
-    let answer = async {
-        let standing: MyStanding = gallery.node.ask(Standing { album: Some(guest.album.clone()) }).await?;
-        let may_add = guest.bytes_left.is_some();
-        let me = json!({
-            "album": standing.album,
-            "guest": true,
-            "user": null,
-            "role": if may_add { "contributor" } else { "viewer" },
-            "may_add": may_add,
-            "may_download": guest.may_download,
-            "may_comment": guest.comments_left.is_some(),
-            "until": rfc3339(guest.until),
-            "word": word_of(&guest),
-            "largest": guest.bytes_left.unwrap_or(0),
-        });
-        Ok(object_response(&me))
-    };
-    or_failure(answer.await)
+async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Guest>) -> Outcome {
+    let standing: MyStanding = gallery.node.ask(Standing { album: Some(guest.album.clone()) }).await?;
+    let may_add = guest.bytes_left.is_some();
+    let me = json!({
+        "album": standing.album,
+        "guest": true,
+        "user": null,
+        "role": if may_add { "contributor" } else { "viewer" },
+        "may_add": may_add,
+        "may_download": guest.may_download,
+        "may_comment": guest.comments_left.is_some(),
+        "until": rfc3339(guest.until),
+        "word": word_of(&guest),
+        "largest": guest.bytes_left.unwrap_or(0),
+    });
+    Ok(object_response(&me))
 }
 
 async fn show_image(
@@ -95,24 +90,21 @@ async fn show_image(
     InAlbum(album): InAlbum,
     Extension(guest): Extension<Guest>,
     Path(hash): Path<String>,
-) -> Answer {
-    let answer = async {
-        let details: ImageDetails = gallery.node.ask(Details::for_guest(album, hash, guest.grant())).await?;
-        let all = |entries: &[ImageEntry]| entries.iter().map(for_guests).collect::<Vec<_>>();
-        let mut shown = json!({
-            "album": details.album,
-            "image": for_guests(&details.image),
-            "versions": all(&details.versions),
-            "others": all(&details.others),
-            "ratings": [],
-        });
-        // The page takes `null` for an original that has left the album.
-        if guest.may_download {
-            shown["source"] = json!(details.source.as_ref().map(for_guests));
-        }
-        Ok(object_response(&shown))
-    };
-    or_failure(answer.await)
+) -> Outcome {
+    let details: ImageDetails = gallery.node.ask(Details::for_guest(album, hash, guest.grant())).await?;
+    let all = |entries: &[ImageEntry]| entries.iter().map(for_guests).collect::<Vec<_>>();
+    let mut shown = json!({
+        "album": details.album,
+        "image": for_guests(&details.image),
+        "versions": all(&details.versions),
+        "others": all(&details.others),
+        "ratings": [],
+    });
+    // The page takes `null` for an original that has left the album.
+    if guest.may_download {
+        shown["source"] = json!(details.source.as_ref().map(for_guests));
+    }
+    Ok(object_response(&shown))
 }
 
 /// What a guest learns of an image. It names each key, so that one which is added to entries stays with the members.
@@ -185,21 +177,15 @@ async fn only_within_allowance(
     Extension(guest): Extension<Guest>,
     request: Request,
     next: Next,
-) -> Answer {
+) -> Outcome {
     if guest.bytes_left.is_none() {
-        return not_given("add photos");
+        return Ok(not_given("add photos"));
     }
     if request.uri().path().ends_with("/send") {
-        let cost = cost_of_piece(&request);
-        let charged = match cost {
-            Ok(cost) => charge(&gallery, guest.id, cost).await,
-            Err(failure) => Err(failure),
-        };
-        if let Err(failure) = charged {
-            return failure_response(failure);
-        }
+        let cost = cost_of_piece(&request)?;
+        charge(&gallery, guest.id, cost).await?;
     }
-    next.run(request).await
+    Ok(next.run(request).await)
 }
 
 struct Cost {
@@ -219,11 +205,7 @@ fn cost_of_piece(request: &Request) -> Result<Cost> {
     let length = single_value(headers, &header::CONTENT_LENGTH).and_then(|text| text.parse::<u64>().ok());
     let length = length.filter(|_| !headers.contains_key(header::TRANSFER_ENCODING));
     let (Some(length), Ok(Query(piece))) = (length, Query::<Piece>::try_from_uri(request.uri())) else {
-        return Err(Failure::new(
-            Code::Usage,
-            "a piece has a length, a name, a size and an offset",
-            QUERY_HINT,
-        ));
+        return Err(usage_failure("a piece has a length, a name, a size and an offset"));
     };
     // An archive may unpack to far more than was sent.
     if crdt::name::image_name(&piece.name).is_ok_and(|name| name.to_lowercase().ends_with(".zip")) {

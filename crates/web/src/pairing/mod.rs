@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use axum::Extension;
 use axum::extract::{Request, State};
-use axum::http::header::{self, HeaderMap, HeaderValue};
+use axum::http::header::{self, HeaderMap};
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 
@@ -25,7 +25,7 @@ use crate::guard::{self, Guard, Site, single_value, text_response};
 use crate::in_album::{self, InAlbum};
 use crate::limits::GUESS_PAUSE;
 use crate::refusal_page::{self, RefusalPage, refuse};
-use crate::responses::Answer;
+use crate::responses::{Answer, response, set_header};
 use commands::api::{Failure, Result};
 use commands::sharing::{AwayPass, Browser, PAIRING_LIFE, Record, new_secret, secret_hash};
 use node::run::clock_ms;
@@ -74,7 +74,7 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
     let Some((browser, cookie)) = by_session.clone().or(by_lasting.clone()) else {
         return Ok(refuse_stranger(guard, connection).await);
     };
-    if let Some(refusal) = site.refuse_other_pages(&request, guard.word()) {
+    if let Some(refusal) = site.refuse_other_pages(&request, &guard.word) {
         return Ok(refusal);
     }
     connection.set_visitor(Some(&browser.id));
@@ -195,23 +195,27 @@ async fn open_link(
     let prefix = guard.path_prefix();
     // The page forwards by `refresh`, not by a redirect: if the link stood on another website, the browser would leave out
     // a `SameSite=Strict` cookie after a redirect.
-    let page = format!(
-        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"0;url={prefix}\">\
-         <link rel=\"icon\" href=\"{prefix}icon.svg\"><title>calotype</title><p><a href=\"{prefix}\">The gallery</a></html>\n"
-    );
-    let mut answer = text_response(StatusCode::OK, page);
-    answer.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
+    let mut answer = forwarding_response(&prefix, &format!("{prefix}icon.svg"));
     set_cookie(&mut answer, &format!("{SESSION_COOKIE}={cookie}"), &prefix, connection);
     Ok(answer)
 }
 
+/// A page that sends the browser on to `url` at once.
+pub(crate) fn forwarding_response(url: &str, icon: &str) -> Answer {
+    let page = format!(
+        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"0;url={url}\">\
+         <link rel=\"icon\" href=\"{icon}\"><title>calotype</title><p><a href=\"{url}\">The gallery</a></html>\n"
+    );
+    response("text/html; charset=utf-8", page.into())
+}
+
 fn set_cookie(answer: &mut Answer, cookie: &str, path: &str, connection: &Connection) {
     let secure = if connection.entrance.is_in_lan() { "; Secure" } else { "" };
-    if let Ok(cookie) =
-        HeaderValue::from_str(&format!("{cookie}; Path={path}; HttpOnly; SameSite=Strict{secure}"))
-    {
-        answer.headers_mut().insert(header::SET_COOKIE, cookie);
-    }
+    set_header(
+        answer,
+        header::SET_COOKIE,
+        &format!("{cookie}; Path={path}; HttpOnly; SameSite=Strict{secure}"),
+    );
 }
 
 /// A person in a household gets a new link from whoever looks after the computer.

@@ -24,11 +24,11 @@ use serde_json::json;
 use super::make_link;
 use crate::in_album::InAlbum;
 use crate::json_body::read_json;
-use crate::responses::{Answer, json_response, object_response, or_failure, refuse_query, response};
+use crate::responses::{Answer, Outcome, json_response, object_response, refuse_query, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{
     Access, Agreed, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinkEntry, GuestLinks,
-    MakeGuestLink, PageAnswer, Question, Request, Result, SentRequest,
+    MakeGuestLink, PageAnswer, Question, Reply, Request, Result, SentRequest,
 };
 use commands::host::run_blocking;
 use commands::sharing::{Browser, Holder};
@@ -54,49 +54,37 @@ struct Which {
     id: String,
 }
 
-async fn list_browsers(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
-    let answer = async {
-        let list: BrowserList = gallery.node.ask(Browsers::default()).await?;
-        let record = gallery.guard.records.read()?;
-        let away = record.proxy_for_browsers().map(|proxy| &proxy.url);
-        let list = json!({"browsers": list.browsers, "this": browser.id, "away": away});
-        Ok(object_response(&list))
-    };
-    or_failure(answer.await)
+async fn list_browsers(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Outcome {
+    let list: BrowserList = gallery.node.ask(Browsers::default()).await?;
+    let record = gallery.guard.records.read()?;
+    let away = record.proxy_for_browsers().map(|proxy| &proxy.url);
+    let list = json!({"browsers": list.browsers, "this": browser.id, "away": away});
+    Ok(object_response(&list))
 }
 
-async fn pair_phone(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
-    let answer = async {
-        // The server makes the link itself, so there is no request to check.
-        browser.access().require(Access::Paired)?;
-        let (wish, folder) = (
-            commands::gallery::Gallery::wish_for_phone(gallery.node.settings()),
-            gallery.guard.records.folder.clone(),
-        );
-        let make = move || {
-            let link = make_link(&wish, None, Holder::Other)?;
-            folder.wait_until_served(link.port.entrance.address);
-            Ok::<_, Failure>(link)
-        };
-        let link = run_blocking(make).await??;
-        let link = json!({"id": link.id, "url": link.url, "phone": link.phone});
-        Ok(object_response(&link))
+async fn pair_phone(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Outcome {
+    // The server makes the link itself, so there is no request to check.
+    browser.access().require(Access::Paired)?;
+    let wish = commands::gallery::Gallery::wish_for_phone(gallery.node.settings());
+    let make = move || {
+        let link = make_link(&wish, None, Holder::Other)?;
+        gallery.guard.records.folder.wait_until_served(link.port.entrance.address);
+        Ok::<_, Failure>(link)
     };
-    or_failure(answer.await)
+    let link = run_blocking(make).await??;
+    let link = json!({"id": link.id, "url": link.url, "phone": link.phone});
+    Ok(object_response(&link))
 }
 
 async fn end_browser(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
     body: Body,
-) -> Answer {
-    let answer = async {
-        let Which { id } = read_json(body).await?;
-        // Any browser may end its own pairing.
-        let sender = if id == browser.id { Access::Paired } else { browser.access() };
-        gallery.node.for_sender(sender).ask(Browsers { end: Some(id) }).await
-    };
-    json_response(answer.await)
+) -> Outcome {
+    let Which { id } = read_json(body).await?;
+    // Any browser may end its own pairing.
+    let sender = if id == browser.id { Access::Paired } else { browser.access() };
+    Ok(json_response(gallery.node.for_sender(sender).ask(Browsers { end: Some(id) }).await))
 }
 
 async fn list_guest_links(
@@ -113,7 +101,7 @@ async fn make_guest_link(
     Extension(browser): Extension<Browser>,
     InAlbum(album): InAlbum,
     body: Body,
-) -> Answer {
+) -> Outcome {
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
     struct Wish {
@@ -128,33 +116,29 @@ async fn make_guest_link(
         #[serde(default)]
         agreed: Agreed,
     }
-    let answer = async {
-        let node = gallery.node.for_sender(browser.access());
-        let Wish { seconds, add, originals, names, comment, label, agreed } = read_json(body).await?;
-        let bytes = add.then_some(GUEST_BYTES_DEFAULT);
-        let no_lan = !gallery.node.settings().lan.value;
-        let link = MakeGuestLink {
-            album: Some(album),
-            seconds,
-            bytes,
-            originals,
-            names,
-            chosen: None,
-            comment,
-            label,
-            no_lan,
-        };
-
-        let mut request = Request::from(link);
-        request.agreed = agreed;
-        node.ask_any(request).await?.take::<GuestLinkEntry>()
+    let node = gallery.node.for_sender(browser.access());
+    let Wish { seconds, add, originals, names, comment, label, agreed } = read_json(body).await?;
+    let bytes = add.then_some(GUEST_BYTES_DEFAULT);
+    let no_lan = !gallery.node.settings().lan.value;
+    let link = MakeGuestLink {
+        album: Some(album),
+        seconds,
+        bytes,
+        originals,
+        names,
+        chosen: None,
+        comment,
+        label,
+        no_lan,
     };
 
-    let answer = answer.await;
-    match answer.as_ref().err().and_then(Question::<SentRequest>::of) {
+    let mut request = Request::from(link);
+    request.agreed = agreed;
+    let answer = node.ask_any(request).await.and_then(Reply::take::<GuestLinkEntry>);
+    Ok(match answer.as_ref().err().and_then(Question::<SentRequest>::of) {
         Some(question) => json_response(Ok(PageAnswer::question(&question.confirmed.agreed, &[]))),
         None => json_response(answer),
-    }
+    })
 }
 
 async fn end_guest_link(
@@ -162,13 +146,10 @@ async fn end_guest_link(
     Extension(browser): Extension<Browser>,
     InAlbum(album): InAlbum,
     body: Body,
-) -> Answer {
-    let answer = async {
-        let node = gallery.node.for_sender(browser.access());
-        let Which { id } = read_json(body).await?;
-        node.ask(GuestLinks { album: Some(album), end: Some(id) }).await
-    };
-    json_response(answer.await)
+) -> Outcome {
+    let node = gallery.node.for_sender(browser.access());
+    let Which { id } = read_json(body).await?;
+    Ok(json_response(node.ask(GuestLinks { album: Some(album), end: Some(id) }).await))
 }
 
 #[derive(Deserialize)]

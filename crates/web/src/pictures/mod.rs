@@ -126,10 +126,10 @@ impl Pictures {
 
     fn note_found(&self, hash: &str, image: Result<StoredFile>) -> Result<StoredFile> {
         if matches!(&image, Err(failure) if failure.code == Code::NotFound) {
-            self.cache().forget(hash);
+            self.cache.lock().forget(hash);
         }
         if let Some(image) = image.as_ref().ok().filter(|image| image.is_preview_renewed) {
-            self.cache().note_renewed(&image.hash);
+            self.cache.lock().note_renewed(&image.hash);
         }
         image
     }
@@ -145,7 +145,7 @@ impl Pictures {
         size: Size,
     ) -> Result<Jpeg> {
         let key = (image.hash.clone(), size, image.turn);
-        if let Some(bytes) = self.cache().get(&key) {
+        if let Some(bytes) = self.cache.lock().get(&key) {
             return Ok(Jpeg { bytes, is_stand_in: false });
         }
         let is_film = require_picture(image)?;
@@ -169,7 +169,7 @@ impl Pictures {
         };
         let bytes = Bytes::from(result?);
         if !is_stand_in {
-            self.cache().put(key, bytes.clone(), PICTURES_BYTES_MAX);
+            self.cache.lock().put(key, bytes.clone(), PICTURES_BYTES_MAX);
         }
         Ok(Jpeg { bytes, is_stand_in })
     }
@@ -303,10 +303,6 @@ impl Pictures {
         let cell =
             self.shrunk.get(&format!("{album} {} {}", image.hash, image.path.is_some()), OnceCell::new);
         cell.get_or_try_init(|| decode).await.cloned()
-    }
-
-    fn cache(&self) -> parking_lot::MutexGuard<'_, Cache> {
-        self.cache.lock()
     }
 }
 

@@ -14,16 +14,15 @@ use serde_json::{Value, json};
 use super::{Admitted, television_with};
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{not_for_other_pages, single_value, text_response};
-use crate::in_album::InAlbum;
 use crate::picture_routes::send_still_picture;
 use crate::pictures::Size;
-use crate::responses::{Answer, or_failure, response};
+use crate::responses::{Answer, Outcome, plain_json, response};
 use crate::{Gallery, GalleryState, films};
 use commands::api::{
     CheckTvAlbum, Code, Months, Result, Tile, TileKind, TilePage, Tiles, TilesFrom, TimelineView,
 };
 use commands::host::run_blocking;
-use commands::sharing::{Grant, new_secret};
+use commands::sharing::{Grant, Record, new_secret};
 use node::run::clock_ms;
 
 /// Number of photos in one answer. `PAGE_SIZE` in the page's `tv/album.js` is the same.
@@ -53,22 +52,18 @@ async fn send_page_file(request: Request) -> Answer {
     }
 }
 
-fn json_or_failure(value: Result<Value>) -> Answer {
-    or_failure(value.map(|value| response("application/json", Body::from(value.to_string()))))
-}
-
 async fn give_code(
     State(gallery): GalleryState,
     Extension(connection): Extension<Arc<Connection>>,
     headers: HeaderMap,
-) -> Answer {
-    let Some(sent_secret) = single_value(&headers, &SECRET) else { return not_for_other_pages() };
+) -> Outcome {
+    let Some(sent_secret) = single_value(&headers, &SECRET) else { return Ok(not_for_other_pages()) };
 
     // Each code is a write to the disk, so each counts as a try.
     let machine = connection.peer;
     let tries = &gallery.guard.link_guesses;
     if tries.is_used_up(machine) {
-        return refuse_guesser();
+        return Ok(refuse_guesser());
     }
     tries.note_wrong(machine);
 
@@ -78,10 +73,9 @@ async fn give_code(
     let secret = if has_album { sent_secret.to_owned() } else { new_secret() };
 
     let answer = json!({"secret": secret});
-    match records.change(move |record| Ok(record.televisions.give_code(&secret, machine, clock_ms()))).await {
-        Ok(false) => text_response(StatusCode::FORBIDDEN, String::new()),
-        result => json_or_failure(result.map(|_| answer)),
-    }
+    let give = move |record: &mut Record| Ok(record.televisions.give_code(&secret, machine, clock_ms()));
+    let is_given = records.change(give).await?;
+    Ok(if is_given { plain_json(&answer) } else { text_response(StatusCode::FORBIDDEN, String::new()) })
 }
 
 /// Tells a TV what to show: an album, digits, both or neither. It answers for any secret.
@@ -89,34 +83,29 @@ async fn show_state(
     State(gallery): GalleryState,
     Extension(connection): Extension<Arc<Connection>>,
     Path(secret): Path<String>,
-) -> Answer {
-    json_or_failure(state_of(&gallery, &connection, &secret).await)
-}
-
-async fn state_of(gallery: &Gallery, connection: &Connection, secret: &str) -> Result<Value> {
+) -> Outcome {
     let record = gallery.guard.records.read()?;
     let now = clock_ms();
     let mut state = json!({
         "invited": record.televisions.invited_at(now) == Some(connection.entrance.address),
-        "digits": record.televisions.digits_of(secret, now),
+        "digits": record.televisions.digits_of(&secret, now),
         "album": null,
     });
-    let Some(tv) = television_with(&record, secret, connection) else {
-        let (folder, record, secret) =
-            (gallery.guard.records.folder.clone(), record.clone(), secret.to_owned());
+    let Some(tv) = television_with(&record, &secret, &connection) else {
+        let (folder, record) = (gallery.guard.records.folder.clone(), record.clone());
         if let Some(origin) = run_blocking(move || folder.origin_of_moved_tv(&record, &secret)).await? {
             state["moved_to"] = json!(origin);
         }
-        return Ok(state);
+        return Ok(plain_json(&state));
     };
 
     let question = CheckTvAlbum { album: tv.album.clone(), maker: tv.maker.clone() };
     match gallery.node.ask(question).await {
         Ok(album) => state["album"] = json!({"id": tv.id, "name": album.name, "mark": album.mark}),
         Err(failure) if failure.code == Code::Denied => {}
-        Err(failure) => return Err(failure),
+        Err(failure) => return Err(failure.into()),
     }
-    Ok(state)
+    Ok(plain_json(&state))
 }
 
 /// The timeline of a guest who was granted nothing.
@@ -124,11 +113,9 @@ fn outside_view() -> TimelineView {
     TimelineView::default().for_guest(Grant::default())
 }
 
-async fn count_months(State(gallery): GalleryState, tv: Admitted) -> Answer {
-    let question = Months { album: Some(tv.album), view: outside_view() };
-    let counts = gallery.node.ask(question).await;
-
-    json_or_failure(counts.map(|counts| json!({"months": counts.months})))
+async fn count_months(State(gallery): GalleryState, tv: Admitted) -> Outcome {
+    let counts = gallery.node.ask(Months { album: Some(tv.album), view: outside_view() }).await?;
+    Ok(plain_json(&json!({"months": counts.months})))
 }
 
 #[derive(Deserialize)]
@@ -137,16 +124,18 @@ struct PhotosQuery {
     offset: usize,
 }
 
-async fn list_photos(State(gallery): GalleryState, tv: Admitted, Query(query): Query<PhotosQuery>) -> Answer {
-    let page = read_tiles(&gallery, tv.album, TilesFrom::Offset(query.offset), PAGE_PHOTOS).await;
-
-    json_or_failure(page.map(|page| json!({"photos": page.tiles.iter().map(photo_of).collect::<Vec<_>>()})))
+async fn list_photos(
+    State(gallery): GalleryState,
+    tv: Admitted,
+    Query(query): Query<PhotosQuery>,
+) -> Outcome {
+    let page = read_tiles(&gallery, tv.album, TilesFrom::Offset(query.offset), PAGE_PHOTOS).await?;
+    Ok(plain_json(&json!({"photos": page.tiles.iter().map(photo_of).collect::<Vec<_>>()})))
 }
 
-async fn find_position(State(gallery): GalleryState, tv: Admitted) -> Answer {
-    let page = read_tiles(&gallery, tv.album, TilesFrom::File(tv.hash), 0).await;
-
-    json_or_failure(page.map(|page| json!({"offset": page.offset})))
+async fn find_position(State(gallery): GalleryState, tv: Admitted) -> Outcome {
+    let page = read_tiles(&gallery, tv.album, TilesFrom::File(tv.hash), 0).await?;
+    Ok(plain_json(&json!({"offset": page.offset})))
 }
 
 async fn read_tiles(gallery: &Gallery, album: String, from: TilesFrom, limit: usize) -> Result<TilePage> {
@@ -166,14 +155,14 @@ fn photo_of(tile: &Tile) -> Value {
     })
 }
 
-async fn send_small_picture(State(gallery): GalleryState, tv: Admitted, headers: HeaderMap) -> Answer {
-    or_failure(send_still_picture(&gallery, &tv.album, &tv.hash, Size::Small, &headers).await)
+async fn send_small_picture(State(gallery): GalleryState, tv: Admitted, headers: HeaderMap) -> Outcome {
+    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Small, &headers).await
 }
 
-async fn send_large_picture(State(gallery): GalleryState, tv: Admitted, headers: HeaderMap) -> Answer {
-    or_failure(send_still_picture(&gallery, &tv.album, &tv.hash, Size::Television, &headers).await)
+async fn send_large_picture(State(gallery): GalleryState, tv: Admitted, headers: HeaderMap) -> Outcome {
+    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Television, &headers).await
 }
 
-async fn send_film(gallery: GalleryState, tv: Admitted, request: Parts) -> Answer {
-    films::send_copy(gallery, InAlbum(tv.album), Path(tv.hash), request).await
+async fn send_film(State(gallery): GalleryState, tv: Admitted, request: Parts) -> Outcome {
+    films::send_copy(&gallery, &tv.album, &tv.hash, &request).await
 }

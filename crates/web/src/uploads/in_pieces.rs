@@ -31,7 +31,7 @@ use crate::json_body::read_json;
 use crate::limits::{
     UPLOAD_FILE_BYTES_MAX, UPLOAD_GROUP_FILES_MAX, UPLOAD_PATH_BYTES_MAX, UPLOAD_PIECE_BYTES_MAX,
 };
-use crate::responses::{Answer, QUERY_HINT, object_response, or_failure};
+use crate::responses::{Outcome, QUERY_HINT, object_response, usage_failure};
 use crate::stored_files::film_kind;
 use crate::{Gallery, GalleryState};
 use commands::api::{AddUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles};
@@ -191,71 +191,65 @@ impl Offer {
     }
 }
 
-async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
-    let answer = async {
-        let (mut offers, inbox) = (read_offers(body).await?, gallery.uploads.inbox.clone());
-        let (folders, offers) = (offers.take_folders(&inbox, &album), offers.files);
-        let (ids, reader): (Vec<String>, _) = (offers.iter().map(Offer::id).collect(), inbox.clone());
-        let added = run_blocking(move || reader.added_hashes(&ids)).await?;
-        let request = FindFiles {
-            keeps_boxes: false,
-            album: Some(album.clone()),
-            hashes: added.values().flatten().cloned().collect(),
-            like: offers.iter().map(|offer| (offer.name.clone(), offer.size)).collect(),
-        };
-        let StoredFiles { files } = gallery.node.ask(request).await?;
-        // Comparing may read whole films.
-        let permit = gallery.change_permits.clone().acquire_owned().await;
-        let judge = move || {
-            let _permit = permit;
-            let reader = WordsReader::within(Arc::default(), Surroundings::Sent(folders));
-            let standing = |offer: &Offer| match reader.withheld(&offer.origin()) {
-                Some(withheld) => Err(withheld.failure()),
-                None => offer.standing(&inbox, &album, &added[&offer.id()], &files),
-            };
-            offers.iter().map(|offer| standing(offer).unwrap_or_else(OfferState::Refused)).collect::<Vec<_>>()
-        };
-        Ok(object_response(&HashMap::from([("files", run_blocking(judge).await?)])))
+async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
+    let (mut offers, inbox) = (read_offers(body).await?, gallery.uploads.inbox.clone());
+    let (folders, offers) = (offers.take_folders(&inbox, &album), offers.files);
+    let (ids, reader): (Vec<String>, _) = (offers.iter().map(Offer::id).collect(), inbox.clone());
+    let added = run_blocking(move || reader.added_hashes(&ids)).await?;
+    let request = FindFiles {
+        keeps_boxes: false,
+        album: Some(album.clone()),
+        hashes: added.values().flatten().cloned().collect(),
+        like: offers.iter().map(|offer| (offer.name.clone(), offer.size)).collect(),
     };
-    or_failure(answer.await)
+    let StoredFiles { files } = gallery.node.ask(request).await?;
+    // Comparing may read whole films.
+    let permit = gallery.change_permits.clone().acquire_owned().await;
+    let judge = move || {
+        let _permit = permit;
+        let reader = WordsReader::within(Arc::default(), Surroundings::Sent(folders));
+        let standing = |offer: &Offer| match reader.withheld(&offer.origin()) {
+            Some(withheld) => Err(withheld.failure()),
+            None => offer.standing(&inbox, &album, &added[&offer.id()], &files),
+        };
+        offers.iter().map(|offer| standing(offer).unwrap_or_else(OfferState::Refused)).collect::<Vec<_>>()
+    };
+    Ok(object_response(&HashMap::from([("files", run_blocking(judge).await?)])))
 }
 
-async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, mut body: Body) -> Answer {
+async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, mut body: Body) -> Outcome {
     #[derive(Deserialize)]
     struct Place {
         offset: u64,
     }
-    let answer = async {
-        let (Ok(Query(offer)), Ok(Query(Place { offset }))) =
-            (Query::<Offer>::try_from_uri(&uri), Query::try_from_uri(&uri))
-        else {
-            return Err(usage_failure("a piece has name, size, fingerprint, sampled and offset"));
-        };
-        let inbox = gallery.uploads.inbox.clone();
-        let path = offer.path(&inbox, &album)?;
-        let permit = inbox.piece_permits.clone().try_acquire_owned();
-        let permit = permit.map_err(|_| busy_failure("too many files come at once"))?;
-        let bytes_max = offer.size.saturating_sub(offset).min(UPLOAD_PIECE_BYTES_MAX as u64) as usize;
-        let mut piece = Vec::new();
-        // If the body breaks off, what has come of it counts.
-        while let Ok(Some(data)) = gallery.uploads.next_data(&mut body).await {
-            if piece.len() + data.len() > bytes_max {
-                return Err(Failure::new(Code::TooLarge, "this piece is too long", QUERY_HINT));
-            }
-            piece.extend_from_slice(&data);
-        }
-        let write = move || {
-            let (_permit, received) = (permit, Inbox::received_bytes(&path));
-            // A piece that would leave a gap is dropped. The answer tells the sender where to go on.
-            if offset <= received && !piece.is_empty() {
-                offer.require_room(&inbox, received)?;
-                inbox.write(&path, offset, &piece).map_err(|error| write_failure(&error))?;
-            }
-            Ok::<_, Failure>(OfferState::Received(Inbox::received_bytes(&path)))
-        };
-        Ok(object_response(&HashMap::from([("file", run_blocking(write).await??)])))
+    let (Ok(Query(offer)), Ok(Query(Place { offset }))) =
+        (Query::<Offer>::try_from_uri(&uri), Query::try_from_uri(&uri))
+    else {
+        return Err(usage_failure("a piece has name, size, fingerprint, sampled and offset").into());
     };
-    or_failure(answer.await)
+    let inbox = gallery.uploads.inbox.clone();
+    let path = offer.path(&inbox, &album)?;
+    let permit = inbox.piece_permits.clone().try_acquire_owned();
+    let permit = permit.map_err(|_| busy_failure("too many files come at once"))?;
+    let bytes_max = offer.size.saturating_sub(offset).min(UPLOAD_PIECE_BYTES_MAX as u64) as usize;
+    let mut piece = Vec::new();
+    // If the body breaks off, what has come of it counts.
+    while let Ok(Some(data)) = gallery.uploads.next_data(&mut body).await {
+        if piece.len() + data.len() > bytes_max {
+            return Err(Failure::new(Code::TooLarge, "this piece is too long", QUERY_HINT).into());
+        }
+        piece.extend_from_slice(&data);
+    }
+    let write = move || {
+        let (_permit, received) = (permit, Inbox::received_bytes(&path));
+        // A piece that would leave a gap is dropped. The answer tells the sender where to go on.
+        if offset <= received && !piece.is_empty() {
+            offer.require_room(&inbox, received)?;
+            inbox.write(&path, offset, &piece).map_err(|error| write_failure(&error))?;
+        }
+        Ok::<_, Failure>(OfferState::Received(Inbox::received_bytes(&path)))
+    };
+    Ok(object_response(&HashMap::from([("file", run_blocking(write).await??)])))
 }
 
 async fn add(
@@ -263,20 +257,17 @@ async fn add(
     guest: Option<Extension<Guest>>,
     InAlbum(album): InAlbum,
     body: Body,
-) -> Answer {
-    let answer = async {
-        let offers = read_offers(body).await?;
-        let permit = gallery.change_permits.clone().try_acquire_owned();
-        let permit = permit.map_err(|_| busy_failure("too much is being done already"))?;
-        // A task, so that the files are added and noted even if the connection breaks meanwhile.
-        let work = platform::tasks::spawn(async move {
-            let (_permit, _turn) = (permit, gallery.uploads.inbox.adding.lock().await);
-            add_files(&gallery, album, guest.map(|it| it.0), offers).await
-        });
-        let broke_off = |_| Failure::new(Code::Internal, "it was not done", "please report this");
-        Ok(object_response(&work.await.map_err(broke_off)??))
-    };
-    or_failure(answer.await)
+) -> Outcome {
+    let offers = read_offers(body).await?;
+    let permit = gallery.change_permits.clone().try_acquire_owned();
+    let permit = permit.map_err(|_| busy_failure("too much is being done already"))?;
+    // A task, so that the files are added and noted even if the connection breaks meanwhile.
+    let work = platform::tasks::spawn(async move {
+        let (_permit, _turn) = (permit, gallery.uploads.inbox.adding.lock().await);
+        add_files(&gallery, album, guest.map(|it| it.0), offers).await
+    });
+    let broke_off = |_| Failure::new(Code::Internal, "it was not done", "please report this");
+    Ok(object_response(&work.await.map_err(broke_off)??))
 }
 
 /// Fails with `not_found` if a file is not here whole. Then none is added, so that a pair stays in one command.
@@ -362,17 +353,13 @@ fn verify(offer: &Offer, path: &Path) -> Result<()> {
     Err(Failure::new(Code::NotFound, format!("{} has not arrived whole", offer.name), "send it again"))
 }
 
-async fn give_up(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
-    let answer = async {
-        let (offers, inbox) = (read_offers(body).await?.files, gallery.uploads.inbox.clone());
-        let _turn = gallery.uploads.inbox.adding.lock().await;
-        let delete = move || {
-            offers.iter().flat_map(|it| it.path(&inbox, &album)).for_each(|path| Inbox::delete(&path))
-        };
-        run_blocking(delete).await?;
-        Ok(object_response(&serde_json::Map::new()))
-    };
-    or_failure(answer.await)
+async fn give_up(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
+    let (offers, inbox) = (read_offers(body).await?.files, gallery.uploads.inbox.clone());
+    let _turn = gallery.uploads.inbox.adding.lock().await;
+    let delete =
+        move || offers.iter().flat_map(|it| it.path(&inbox, &album)).for_each(|path| Inbox::delete(&path));
+    run_blocking(delete).await?;
+    Ok(object_response(&serde_json::Map::new()))
 }
 
 async fn read_offers(body: Body) -> Result<Offers> {
@@ -385,8 +372,4 @@ async fn read_offers(body: Body) -> Result<Offers> {
         1..=UPLOAD_GROUP_FILES_MAX => Ok(offers),
         _ => Err(usage_failure(&format!("a request names 1 to {UPLOAD_GROUP_FILES_MAX} files"))),
     }
-}
-
-fn usage_failure(why: &str) -> Failure {
-    Failure::new(Code::Usage, why, QUERY_HINT)
 }

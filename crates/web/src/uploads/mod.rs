@@ -265,7 +265,7 @@ mod tests {
             bytes: Option<Vec<u8>>,
             end: BodyEnd,
         }
-        impl futures_core::Stream for BodyStream {
+        impl futures_util::Stream for BodyStream {
             type Item = std::io::Result<Vec<u8>>;
 
             fn poll_next(mut self: Pin<&mut Self>, _context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
