@@ -4,10 +4,10 @@
 
 use std::net::IpAddr;
 
+use crate::tv::AlbumToShow;
 use commands_core::arguments::when;
 use commands_core::entrances::announcements::{Announcement, Extent, Terms};
 use commands_core::entrances::guest_keeper::change_guest;
-use commands_core::entrances::shared_album::require_right;
 use commands_core::entrances::{
     Audience, Guest, Holder, Record, THIS_MACHINE, change_record, lan_address, new_secret, time_text,
     unserved_note,
@@ -161,15 +161,10 @@ impl GuestLinkEntry {
 
     /// One line for each reason why photos are withheld.
     fn withheld_lines(&self) -> String {
-        let mut names_by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-        for LeftOut { name, why } in &self.withheld {
-            names_by_reason.entry(why).or_default().push(name.clone());
-        }
-
-        let lines = names_by_reason
-            .iter()
-            .map(|(why, names)| format!("{}: {}\n", human::list_names(names, 5), clean_advice(why)));
-        lines.collect()
+        let line = |(why, names): (&str, Vec<String>)| {
+            format!("{}: {}\n", human::list_names(&names, 5), clean_advice(why))
+        };
+        names_by_reason(&self.withheld).into_iter().map(line).collect()
     }
 
     /// What its guests may do, such as `look and download originals`.
@@ -190,6 +185,14 @@ impl GuestLinkEntry {
     }
 }
 
+pub(crate) fn names_by_reason(photos: &[LeftOut]) -> BTreeMap<&str, Vec<String>> {
+    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for LeftOut { name, why } in photos {
+        names.entry(why).or_default().push(name.clone());
+    }
+    names
+}
+
 impl Command for MakeGuestLink {
     const NAME: &str = "make-guest-link";
     const ACCESS: Access = Access::Paired;
@@ -205,13 +208,8 @@ impl Command for MakeGuestLink {
             return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
         }
         let label = commands_core::entrances::checked_label(label)?;
-        let look = move |node: &mut Node| {
-            let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
-            let album = node.album(album.as_deref())?;
-            require_right(node, album)?;
-            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), user.hex(), node.lan_address))
-        };
-        let (album, name, maker, lan) = node.with(look).await??;
+        let AlbumToShow { id: album, name, user: maker } = AlbumToShow::resolve(node, album).await?;
+        let lan = node.with(|node| node.lan_address).await?;
         let (folder, guest, mut entry) = change_record(node, move |folder, record| {
             let now = clock_ms();
             if record.guests.iter().filter(|guest| guest.is_live(now)).count() >= GUEST_LINKS_MAX {

@@ -64,23 +64,16 @@ impl Command for GuestLinks {
 
         let reader = folder.clone();
         let record = blocking(move || reader.read()).await?;
-        let guests = record.guests;
-        let televisions = record.televisions;
         let (label, which) = (self.album, self.end.map(|which| which.to_lowercase()));
         let look = move |node: &mut Node| {
             let chosen = label.map(|label| node.album_id(Some(&label))).transpose()?;
             let (mut names, mut lost) = (BTreeMap::new(), BTreeSet::new());
-            for guest in guests {
-                match shared_album(node, &guest.album, &guest.maker) {
-                    Ok(album) => drop(names.insert(guest.album, album.name().to_owned())),
-                    Err(failure) if failure.code == Code::Denied => drop(lost.insert(guest.id)),
-                    Err(_) => {}
-                }
-            }
-            for tv in televisions.live(clock_ms()) {
-                match shared_album(node, &tv.album, &tv.maker) {
-                    Ok(album) => drop(names.insert(tv.album.clone(), album.name().to_owned())),
-                    Err(failure) if failure.code == Code::Denied => drop(lost.insert(tv.id.clone())),
+            let guests = record.guests.iter().map(|guest| (&guest.id, &guest.album, &guest.maker));
+            let tvs = record.televisions.live(clock_ms()).map(|tv| (&tv.id, &tv.album, &tv.maker));
+            for (id, album_id, maker) in guests.chain(tvs) {
+                match shared_album(node, album_id, maker) {
+                    Ok(album) => drop(names.insert(album_id.clone(), album.name().to_owned())),
+                    Err(failure) if failure.code == Code::Denied => drop(lost.insert(id.clone())),
                     Err(_) => {}
                 }
             }
@@ -117,15 +110,12 @@ impl Command for GuestLinks {
                 let why = format!("no open guest link has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
                 return Err(Failure::new(Code::NotFound, why, "\0/guestLinks lists them"));
             }
+            let name = |album: &String| names.get(album).cloned().unwrap_or_else(|| human::short_id(album));
             let entry = |guest: &Guest| {
-                let name = names.get(&guest.album).cloned().unwrap_or_else(|| human::short_id(&guest.album));
-                GuestLinkEntry::new(&record, guest, name, folder.is_served(guest.address))
+                GuestLinkEntry::new(&record, guest, name(&guest.album), folder.is_served(guest.address))
             };
             let links = record.guests.iter().filter(|guest| is_listed(guest)).map(entry).collect();
-            let tv_entry = |tv: &Television| {
-                let name = names.get(&tv.album).cloned().unwrap_or_else(|| human::short_id(&tv.album));
-                TvEntry::new(tv, name, folder.is_served(tv.address))
-            };
+            let tv_entry = |tv: &Television| TvEntry::new(tv, name(&tv.album), folder.is_served(tv.address));
             let tvs = record.televisions.live(now).filter(|tv| is_listed_tv(tv)).map(tv_entry).collect();
             Ok(GuestLinkList { links, tvs, ended })
         };
@@ -136,29 +126,41 @@ impl Command for GuestLinks {
     }
 }
 
+/// `trip (grandma)`
+pub(crate) fn album_with_label(album: &str, label: Option<&str>) -> String {
+    let label = label.map(|label| format!(" ({})", shorten(label, IMAGE_NAME_COLUMNS)));
+    shorten(album, IMAGE_NAME_COLUMNS) + &label.unwrap_or_default()
+}
+
 impl Show for GuestLinkList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let id = |id: &str| shorten(id, USER_NAME_COLUMNS);
         let mut out: String =
             self.ended.iter().map(|it| format!("ended the guest link {}\n", id(it))).collect();
+        let row = |link: &str, album: &str, label: Option<&str>, what: String, until: &str, url: &str| {
+            let (link, title) = (paint.bold(&id(link)), album_with_label(album, label));
+            format!("{link}  {title}: {what}, until {}\n  {}\n", time_text(until), shorten(url, URL_COLUMNS))
+        };
         for link in &self.links {
-            let label = link.label.as_ref().map(|label| format!(" ({})", shorten(label, IMAGE_NAME_COLUMNS)));
-            out += &format!(
-                "{}  {}{}: {}, until {}\n  {}\n",
-                paint.bold(&id(&link.id)),
-                shorten(&link.album, IMAGE_NAME_COLUMNS),
-                label.unwrap_or_default(),
+            out += &row(
+                &link.id,
+                &link.album,
+                link.label.as_deref(),
                 link.rights_text(),
-                time_text(&link.until),
-                shorten(&link.url, URL_COLUMNS),
+                &link.until,
+                &link.url,
             );
         }
+        for tv in &self.tvs {
+            let what = format!("the TV at {}", shorten(&tv.machine, REASON_COLUMNS));
+            out += &row(&tv.id, &tv.album, tv.label.as_deref(), what, &tv.until, &tv.url);
+        }
+
         let unserved = self.links.iter().filter(|link| !link.served);
         let mut notes: String = unserved.map(|link| unserved_note(&link.id)).collect();
         if self.links.iter().any(|link| !link.served && link.reach == "lan") {
             notes += "if this computer has a new address, guests need a new link\n";
         }
-        out.extend(self.tvs.iter().map(|tv| tv.row(paint)));
         notes.extend(self.tvs.iter().filter(|tv| !tv.served).map(|tv| unserved_note(&tv.id)));
 
         let is_empty = self.links.is_empty() && self.tvs.is_empty();

@@ -68,7 +68,8 @@ impl Command for GuestTalk {
             let file = file.ok_or_else(|| {
                 Failure::new(Code::NotFound, "the album does not have this image", "load the page again")
             })?;
-            let speaker = self.speaker();
+            let browser = secret_hash(&format!("{} {}", self.link, self.browser.0))[..16].to_owned();
+            let speaker = Speaker { link: self.link, maker: self.maker, browser, now: clock_ms() };
             let (id, (facts, removes)) = (album.id(), speaker.draft(album, file, self.deed.as_ref())?);
             let durable = edit_by(node, Origin::Background, id, facts, removes)?;
             Ok::<_, Failure>((speaker.lines(album_here(node, id)?, file), durable))
@@ -76,13 +77,6 @@ impl Command for GuestTalk {
         let (lines, durable) = node.with(talk).await??;
         wait_until_stored(durable).await?;
         Ok(GuestLines { lines: lines.into_iter().map(|it| it.1).collect() })
-    }
-}
-
-impl GuestTalk {
-    fn speaker(&self) -> Speaker {
-        let browser = secret_hash(&format!("{} {}", self.link, self.browser.0))[..16].to_owned();
-        Speaker { link: self.link.clone(), maker: self.maker.clone(), browser, now: clock_ms() }
     }
 }
 

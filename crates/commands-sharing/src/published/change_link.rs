@@ -16,7 +16,7 @@ use super::answering::{intake, key};
 use super::link::{Changes, Link, LinkFiles};
 use super::list_published::{LinkState, PublishedLink};
 use super::probe::probe;
-use super::publish::begin;
+use super::publish::{begin, check_terms};
 use super::selection::{add_missing_keys, keys_of_people};
 use super::selection_text::merged;
 use super::space::WebSpace;
@@ -28,8 +28,6 @@ use commands_core::entrances::{Record, checked_label, new_secret};
 use commands_core::outsiders::OutgoingPhoto;
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
-
-const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
 
 /// Held from reading a link until it is written, so that of two changes at once neither is lost.
 static CHANGING: Mutex<()> = Mutex::const_new(());
@@ -299,13 +297,7 @@ impl ChangeLink {
         album: AlbumId,
         progress_sender: &ProgressSender,
     ) -> Result<Link> {
-        if self.seconds.is_some_and(|seconds| !(1..=LIFE_SECONDS_MAX).contains(&seconds)) {
-            let why = "a link lasts a second at least, and 100 years at most";
-            return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d, or --forever"));
-        }
-        if self.password.as_ref().is_some_and(|password| password.0.trim().is_empty()) {
-            return Err(Failure::new(Code::Usage, "the password has only blanks", "choose a few words"));
-        }
+        check_terms(self.seconds, self.password.as_ref(), "give a time such as --for 30d, or --forever")?;
 
         // A mistyped name or place fails here, and does not empty the link.
         let mut told = self.select.clone();
@@ -408,11 +400,7 @@ async fn replace(
 
     let files = LinkFiles { folder: former.folder.clone(), id: link.id.clone() };
     let turn = files.wait_for_turn().await?;
-    if let Err(failure) = Box::pin(begin(node, &link, album_name, &files, &turn)).await {
-        // What was written goes again, as far as the web space lets it.
-        let _ = update(node, &files, &turn, Care::Changes, progress_sender).await;
-        return files.remove(&turn).await.and(Err(failure));
-    }
+    Box::pin(begin(node, &link, album_name, &files, &turn, progress_sender)).await?;
 
     // The former link's last answers appear on the new one, so they are held if that holds answers.
     let shows_answers = link.answers.as_ref().is_some_and(|answers| answers.show);

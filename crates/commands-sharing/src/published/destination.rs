@@ -7,7 +7,7 @@ use remote::{Address, Deletion, Options, Served, Store};
 use super::link::{Link, LinkFiles};
 use super::probe::check_page;
 use super::space::RETRY_FOR;
-use super::to_json;
+use super::{read_file, to_json, write_file};
 use commands_core::entrances::{GalleryFolder, new_secret};
 use commands_core::prelude::*;
 
@@ -44,16 +44,11 @@ impl Destination {
 
     /// An earlier release remembered none. In its homes the web space of the newest link is taken, and kept from then on.
     pub(super) async fn remembered(folder: &GalleryFolder) -> Result<Option<Self>> {
-        let path = folder.path(FILE);
-        match tokio::fs::read(&path).await {
-            Ok(json) => {
-                return serde_json::from_slice(&json).map_err(|_| {
-                    let why = format!("{} is damaged", path.display());
-                    Failure::new(Code::Damaged, why, "name it again: \0/webSpace PLACE --url ADDRESS")
-                });
-            }
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
-            Err(error) => return Err(folder.failure(&error)),
+        if let Some(json) = read_file(folder, FILE).await? {
+            return serde_json::from_slice(&json).map_err(|_| {
+                let why = format!("{} is damaged", folder.path(FILE).display());
+                Failure::new(Code::Damaged, why, "name it again: \0/webSpace PLACE --url ADDRESS")
+            });
         }
 
         let mut links = Vec::new();
@@ -76,12 +71,7 @@ impl Destination {
 
     /// `None` forgets it.
     pub(super) async fn remember(folder: &GalleryFolder, destination: Option<Self>) -> Result<()> {
-        let folder = folder.clone();
-        blocking(move || {
-            let _lock = folder.lock()?;
-            folder.write(FILE, &to_json(&destination))
-        })
-        .await
+        write_file(folder, FILE, to_json(&destination)).await
     }
 
     /// Whoever serves or uploads a folder does so with all that is in it, and the home has the keys and every photo.
@@ -102,12 +92,7 @@ impl Destination {
 
     /// Notes that the user wants the remembered web space used as it is now, even if earlier links are missing there.
     pub(super) async fn note_named(folder: &GalleryFolder) -> Result<()> {
-        let folder = folder.clone();
-        blocking(move || {
-            let _lock = folder.lock()?;
-            folder.write(NAMED_AT_FILE, clock_ms().to_string().as_bytes())
-        })
-        .await
+        write_file(folder, NAMED_AT_FILE, clock_ms().to_string().into_bytes()).await
     }
 
     /// A folder whose disk is not connected is missing, or is an empty mount point. A new link must not be written there.

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use super::answering::intake;
 use super::answering::terms::AnswerTerms;
 use super::list_published::LinkStatus;
-use super::to_json;
+use super::{read_file, to_json};
 use commands_core::entrances::announcements::{Announcement, Extent, Terms};
 use commands_core::entrances::{GalleryFolder, folder_of};
 use commands_core::outsiders::Grant;
@@ -235,10 +235,8 @@ impl LinkFiles {
 
     pub(crate) async fn ledger(&self) -> Result<Ledger> {
         // Not parsed among the blocking threads, for each of which glibc would keep that much memory.
-        match tokio::fs::read(self.folder.path(&self.name("ledger"))).await {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(self.folder.failure(&error)),
-            json => Ok(json.ok().and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()),
-        }
+        let json = read_file(&self.folder, &self.name("ledger")).await?;
+        Ok(json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
     }
 
     pub(crate) async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {
@@ -266,7 +264,7 @@ impl LinkFiles {
             let _lock = files.folder.lock()?;
             let own_kinds = [super::restored::KIND, "ledger", "status", "link", "chosen", "lock"];
             for kind in intake::FILE_KINDS.into_iter().chain(own_kinds) {
-                let _ = platform::scratch::remove_file(files.folder.path(&files.name(kind)));
+                let _ = platform::scratch::remove_file(files.path(kind));
             }
             Ok(())
         })
@@ -282,6 +280,10 @@ impl LinkFiles {
         format!("published-{}.{kind}", self.id)
     }
 
+    pub(crate) fn path(&self, kind: &str) -> PathBuf {
+        self.folder.path(&self.name(kind))
+    }
+
     fn read_link(&self) -> Result<Option<Link>> {
         match self.read("chosen")? {
             Some(link) => Ok(Some(link)),
@@ -294,7 +296,7 @@ impl LinkFiles {
         let (kind, other_kind) = if is_new_kind { ("chosen", "link") } else { ("link", "chosen") };
         self.write(kind, &to_json(link))?;
 
-        let _ = platform::scratch::remove_file(self.folder.path(&self.name(other_kind)));
+        let _ = platform::scratch::remove_file(self.path(other_kind));
         Ok(())
     }
 
@@ -303,7 +305,7 @@ impl LinkFiles {
     }
 
     pub(crate) fn read<T: DeserializeOwned>(&self, kind: &str) -> Result<Option<T>> {
-        let path = self.folder.path(&self.name(kind));
+        let path = self.path(kind);
         match fs::read(&path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(self.folder.failure(&error)),

@@ -11,6 +11,8 @@ use super::probe::probe;
 use super::selection_text::flags_text;
 use super::update::{Care, LEFT_OUT_NAMED_MAX, forget, update};
 use super::view_link::ViewLink;
+use crate::guests::guest_link::names_by_reason;
+use crate::guests::guest_links::album_with_label;
 use crate::published::answering::outside_album::OutsideAnswers;
 use commands_core::entrances::announcements::{Publication, Retraction, retract};
 use commands_core::entrances::{AlbumAudience, URL_COLUMNS, folder_of, time_text};
@@ -377,13 +379,7 @@ impl PublishedLink {
         ];
         terms.extend(marks.iter().filter(|it| it.0).map(|it| it.1.to_owned()));
         terms.extend(self.until.as_ref().map(|until| format!("until {}", time_text(until))));
-        let label = self.label.as_ref().map(|label| format!(" ({})", shorten(label, IMAGE_NAME_COLUMNS)));
-        format!(
-            "{}{}: {}",
-            shorten(&self.album, IMAGE_NAME_COLUMNS),
-            label.unwrap_or_default(),
-            terms.join(", ")
-        )
+        format!("{}: {}", album_with_label(&self.album, self.label.as_deref()), terms.join(", "))
     }
 
     /// Its summary and its remarks, in whole lines.
@@ -392,16 +388,11 @@ impl PublishedLink {
     }
 
     fn remarks(&self) -> String {
-        let mut by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-        for LeftOut { name, why } in &self.status.left_out {
-            by_reason.entry(why).or_default().push(name.clone());
-        }
-
         // The status has only the first names, so there may be more than are counted here.
         let is_cut = self.status.left_out.len() >= LEFT_OUT_NAMED_MAX;
         let at_least = if is_cut { ", at least" } else { "" };
-        let lines = by_reason.iter().map(|(why, names)| {
-            format!("{}: {}{at_least}\n", shorten_advice(why, REASON_COLUMNS), human::list_names(names, 10))
+        let lines = names_by_reason(&self.status.left_out).into_iter().map(|(why, names)| {
+            format!("{}: {}{at_least}\n", shorten_advice(why, REASON_COLUMNS), human::list_names(&names, 10))
         });
         lines.chain(self.answers.iter().map(|answers| answers.lines())).chain(self.warning()).collect()
     }

@@ -28,10 +28,25 @@ pub mod view_link;
 mod wanted;
 pub mod web_space;
 
+use commands_core::entrances::GalleryFolder;
 use commands_core::prelude::*;
 
 fn to_json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).expect("plain data has a JSON text")
+}
+
+/// A file of the gallery's folder; `None` if it is not there.
+async fn read_file(folder: &GalleryFolder, name: &str) -> Result<Option<Vec<u8>>> {
+    match tokio::fs::read(folder.path(name)).await {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+        read => read.map(Some).map_err(|error| folder.failure(&error)),
+    }
+}
+
+/// Writes a file of the gallery's folder, under the folder's lock.
+async fn write_file(folder: &GalleryFolder, name: &'static str, bytes: Vec<u8>) -> Result<()> {
+    let folder = folder.clone();
+    blocking(move || folder.lock().and_then(|_lock| folder.write(name, &bytes))).await
 }
 
 /// The id of the album that a link of this machine shows.

@@ -17,8 +17,8 @@ use super::probe::probe;
 use super::selection::keys_of_people;
 use super::space::WebSpace;
 use super::update::{Care, update};
+use crate::tv::AlbumToShow;
 use commands_core::arguments::when;
-use commands_core::entrances::shared_album::require_right;
 use commands_core::entrances::{Record, checked_label, folder_of, new_secret};
 use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::prelude::*;
@@ -178,11 +178,7 @@ impl Command for Publish {
         }
         let _ = report_progress(progress_sender, "trying the web space", 0, 0, "nothing");
         let turn = files.wait_for_turn().await?;
-        if let Err(failure) = Box::pin(begin(node, &link, &album, &files, &turn)).await {
-            // What was written goes again, as far as the web space lets it.
-            let _ = update(node, &files, &turn, Care::Changes, progress_sender).await;
-            return files.remove(&turn).await.and(Err(failure));
-        }
+        Box::pin(begin(node, &link, &album, &files, &turn, progress_sender)).await?;
         destination.renew_links(others).await;
         if let Some(key) = answers.key {
             key::remember(&files.folder, &link.place.address, key).await?;
@@ -224,21 +220,15 @@ impl Publish {
         let Publish { album, chosen, password, originals, names, seconds, label, select, .. } = self;
         let select = SelectFlags { stacks: true, ..select };
         let look = move |node: &Snapshot| {
-            let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+            let shown = AlbumToShow::find(node, album.as_deref())?;
             let album = node.album(album.as_deref())?;
-            require_right(node, album)?;
             select.find(node, album)?;
             let people = keys_of_people(album, &select);
-            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), user.hex(), select, people))
+            Ok::<_, Failure>((shown, select, people))
         };
-        let (album, name, maker, select, people) = node.read_snapshot(look).await??;
-        if seconds.is_some_and(|seconds| !(1..=LIFE_SECONDS_MAX).contains(&seconds)) {
-            let why = "a link lasts a second at least, and 100 years at most";
-            return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d, or none"));
-        }
-        if password.as_ref().is_some_and(|it| it.0.trim().is_empty()) {
-            return Err(Failure::new(Code::Usage, "the password has only blanks", "choose a few words"));
-        }
+        let (AlbumToShow { id: album, name, user: maker }, select, people) =
+            node.read_snapshot(look).await??;
+        check_terms(seconds, password.as_ref(), "give a time such as --for 30d, or none")?;
         let link = Link {
             id: Record::new_id(),
             album,
@@ -268,6 +258,18 @@ impl Publish {
     }
 }
 
+/// `life_hint` is for a link that would last too long, or not at all.
+pub(super) fn check_terms(seconds: Option<u64>, password: Option<&Secret>, life_hint: &str) -> Result<()> {
+    if seconds.is_some_and(|seconds| !(1..=LIFE_SECONDS_MAX).contains(&seconds)) {
+        let why = "a link lasts a second at least, and 100 years at most";
+        return Err(Failure::new(Code::Usage, why, life_hint));
+    }
+    if password.is_some_and(|password| password.0.trim().is_empty()) {
+        return Err(Failure::new(Code::Usage, "the password has only blanks", "choose a few words"));
+    }
+    Ok(())
+}
+
 /// Puts up an empty album, and then tells the members. If this is cut off, the keeper finds a link that nobody was told of, and
 /// deletes it.
 pub(super) async fn begin(
@@ -275,8 +277,17 @@ pub(super) async fn begin(
     link: &Link,
     album: &str,
     files: &LinkFiles,
-    _turn: &Turn,
+    turn: &Turn,
+    progress_sender: &ProgressSender,
 ) -> Result<()> {
+    let Err(failure) = Box::pin(put_up(node, link, album, files)).await else { return Ok(()) };
+
+    // What was written goes again, as far as the web space lets it.
+    let _ = update(node, files, turn, Care::Changes, progress_sender).await;
+    files.remove(turn).await.and(Err(failure))
+}
+
+async fn put_up(node: &Handle, link: &Link, album: &str, files: &LinkFiles) -> Result<()> {
     let space = WebSpace::open(link, files)?;
     space.create().await?;
     files.create(link.clone()).await?;

@@ -81,9 +81,7 @@ pub(super) async fn goes_on(
             ))
         }
         Some(Since::Nothing | Since::Updated) => {
-            let removed = files
-                .with(|files| platform::scratch::remove_file(files.folder.path(&files.name(KIND))))
-                .await;
+            let removed = files.with(|files| platform::scratch::remove_file(files.path(KIND))).await;
             removed.map(|()| true).map_err(|error| files.folder.failure(&error))
         }
     }

@@ -183,20 +183,6 @@ impl TvEntry {
             until: rfc3339(tv.until),
         }
     }
-
-    /// Its two lines in the list of guest links.
-    pub(super) fn row(&self, paint: Paint) -> String {
-        let label = self.label.as_ref().map(|label| format!(" ({})", shorten(label, IMAGE_NAME_COLUMNS)));
-        format!(
-            "{}  {}{}: the TV at {}, until {}\n  {}\n",
-            paint.bold(&shorten(&self.id, USER_NAME_COLUMNS)),
-            shorten(&self.album, IMAGE_NAME_COLUMNS),
-            label.unwrap_or_default(),
-            shorten(&self.machine, REASON_COLUMNS),
-            time_text(&self.until),
-            shorten(&self.url, URL_COLUMNS),
-        )
-    }
 }
 
 impl Command for AdmitTv {
@@ -322,26 +308,23 @@ impl Show for TvEntry {
 }
 
 /// An album that the user may show to outsiders.
-struct AlbumToShow {
-    id: String,
-    name: String,
+pub(crate) struct AlbumToShow {
+    pub id: String,
+    pub name: String,
     /// Id of the user.
-    user: String,
+    pub user: String,
 }
 
 impl AlbumToShow {
-    async fn resolve(node: &Handle, label: Option<String>) -> Result<Self> {
-        let look = move |node: &mut Node| {
-            let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
-            let album = node.album(label.as_deref())?;
-            require_right(node, album)?;
-            Ok::<_, Failure>(AlbumToShow {
-                id: album.id().hex(),
-                name: album.name().to_owned(),
-                user: user.hex(),
-            })
-        };
-        node.with(look).await?
+    pub(crate) fn find(node: &Snapshot, label: Option<&str>) -> Result<Self> {
+        let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+        let album = node.album(label)?;
+        require_right(node, album)?;
+        Ok(AlbumToShow { id: album.id().hex(), name: album.name().to_owned(), user: user.hex() })
+    }
+
+    pub(crate) async fn resolve(node: &Handle, label: Option<String>) -> Result<Self> {
+        node.with(move |node| Self::find(node, label.as_deref())).await?
     }
 }
 

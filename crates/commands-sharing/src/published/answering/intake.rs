@@ -13,8 +13,8 @@ use tokio_util::task::AbortOnDropHandle;
 use super::recipient::AlbumOfLink;
 use crate::published::keeper::report_health;
 use crate::published::link::{Link, LinkFiles, Turn};
-use crate::published::to_json;
 use crate::published::wanted::standing;
+use crate::published::{read_file, to_json};
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::prelude::*;
 
@@ -292,25 +292,21 @@ fn mailbox<'a>(link: &Link, ledger: Ledger, recipient: &'a AlbumOfLink) -> Resul
 }
 
 async fn has_ledger(files: &LinkFiles) -> bool {
-    files.with(|files| files.folder.path(&files.name(LEDGER)).exists()).await
+    files.with(|files| files.path(LEDGER).exists()).await
 }
 
 pub(super) async fn read_ledger(files: &LinkFiles) -> Result<Option<Ledger>> {
-    let path = files.folder.path(&files.name(LEDGER));
-    match tokio::fs::read(&path).await {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(files.folder.failure(&error)),
-        Ok(json) => Ledger::parse(&json).map(Some).ok_or_else(|| {
-            let hint = "delete it; the link then takes answers again, but those that wait are lost";
-            Failure::new(Code::Damaged, format!("{} is damaged", path.display()), hint)
-        }),
-    }
+    let Some(json) = read_file(&files.folder, &files.name(LEDGER)).await? else { return Ok(None) };
+    Ledger::parse(&json).map(Some).ok_or_else(|| {
+        let hint = "delete it; the link then takes answers again, but those that wait are lost";
+        Failure::new(Code::Damaged, format!("{} is damaged", files.path(LEDGER).display()), hint)
+    })
 }
 
 async fn remove_ledger(files: &LinkFiles) {
     let remove = |files: &LinkFiles| {
         for kind in [STATUS, LEDGER] {
-            let _ = platform::scratch::remove_file(files.folder.path(&files.name(kind)));
+            let _ = platform::scratch::remove_file(files.path(kind));
         }
     };
     files.with(remove).await;

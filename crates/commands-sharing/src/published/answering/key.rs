@@ -8,7 +8,7 @@ use remote::{Address, Credentials};
 
 use crate::published::destination::Destination;
 use crate::published::link::{Link, LinkFiles};
-use crate::published::to_json;
+use crate::published::{to_json, write_file};
 use commands_core::entrances::{GalleryFolder, new_secret};
 use commands_core::prelude::*;
 
@@ -64,8 +64,7 @@ pub(crate) async fn try_and_remember(
 /// Also gives the key to the links in that place that take answers.
 pub(crate) async fn remember(folder: &GalleryFolder, place: &Address, key: Credentials) -> Result<()> {
     let json = to_json(&RememberedKey { place: place.clone(), key: key.clone() });
-    let writer = folder.clone();
-    blocking(move || writer.lock().and_then(|_lock| writer.write(FILE, &json))).await?;
+    write_file(folder, FILE, json).await?;
 
     for files in LinkFiles::all(folder).await {
         let place = place.clone();
