@@ -106,12 +106,8 @@ pub(super) fn add(page: &mut Input<'_>) -> Result<Work> {
     let album = page.album_itself()?.id();
     let request =
         AddImage { album: Some(album.hex()), paths, found_by: Some(found_by), ..AddImage::default() };
-    Ok(Work::Change(Box::new(Change {
-        request: request.into(),
-        album,
-        report: ChangeReport::default(),
-        filter_wish: None,
-    })))
+    let change = Change { request: request.into(), album, report: Default::default(), filter_wish: None };
+    Ok(Work::Change(Box::new(change)))
 }
 
 /// `stars: None` takes the user's rating back.

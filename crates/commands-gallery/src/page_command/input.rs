@@ -39,7 +39,7 @@ pub(super) struct Input<'a> {
     fields: PageFields,
     images: Option<Vec<PageImage>>,
     uploads: Option<PageUploads>,
-    sender: Access,
+    pub sender: Access,
 }
 
 fn vault_address(typed: &str, endpoint: Option<&str>, region: Option<String>) -> Result<Address> {
@@ -71,10 +71,6 @@ impl<'a> Input<'a> {
 
     pub(crate) fn sent_by(self, sender: Access) -> Self {
         Self { sender, ..self }
-    }
-
-    pub(crate) fn sender(&self) -> Access {
-        self.sender
     }
 
     /// In a household the computer's folders are not a person's own: the other people's homes are among them. Neither is the
@@ -199,6 +195,11 @@ impl<'a> Input<'a> {
         let place = self.vault_place()?;
         let address = remote::web::secure_address(&self.get::<String>("url")?)?;
         Ok(Box::new(Destination { place, address }))
+    }
+
+    /// By which tags and stars a link chooses its photos.
+    pub(crate) fn link_selection(&mut self) -> Result<SelectFlags> {
+        Ok(SelectFlags { tags: self.get("tags")?, min_rating: self.get("min_rating")?, ..Default::default() })
     }
 
     /// What a link is to take from its visitors.

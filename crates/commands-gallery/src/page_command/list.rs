@@ -505,11 +505,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
                 names: page.get("names")?,
                 seconds: page.get("seconds")?,
                 label: page.get("label")?,
-                select: SelectFlags {
-                    tags: page.get("tags")?,
-                    min_rating: page.get("min_rating")?,
-                    ..SelectFlags::default()
-                },
+                select: page.link_selection()?,
                 answers: page.answer_wish()?,
                 waits: false,
             })
@@ -530,11 +526,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
             Ok(ChangeLink {
                 id: page.get("id")?,
                 all_photos: page.get("all_photos")?,
-                select: SelectFlags {
-                    tags: page.get("tags")?,
-                    min_rating: page.get("min_rating")?,
-                    ..SelectFlags::default()
-                },
+                select: page.link_selection()?,
                 password: page.get("password")?,
                 no_password: page.get("no_password")?,
                 originals: page.get("originals")?,
@@ -645,10 +637,10 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
             let (only, moved, offset) = (page.get("only")?, page.get("moved")?, page.get("offset")?);
             Ok(WholeTrash { only, moved, offset, limit: page.limit(60)?.unwrap_or_default() })
         }),
-        "set-aside" => at_home(|page| Ok(ListSetAside { with_other_people: page.sender() >= Access::Local })),
+        "set-aside" => at_home(|page| Ok(ListSetAside { with_other_people: page.sender >= Access::Local })),
         // Not the album of the page's address, for which the server has a default.
         "restore-set-aside" => at_home(|page| {
-            let with_other_people = page.sender() >= Access::Local;
+            let with_other_people = page.sender >= Access::Local;
             Ok(RestoreSetAside { album: page.get("to")?, folder: page.get("folder")?, with_other_people })
         }),
         "delete-set-aside" => {

@@ -126,7 +126,7 @@ impl PageCommand {
     /// Whether a browser may give the command of this name through the proxy. The gallery's server asks this, because the node
     /// does not know where a browser is.
     pub fn works_away(command: &str) -> bool {
-        rule_for(command).is_some_and(|rule| rule.works_away())
+        rule_for(command).is_some_and(|rule| rule.works_away)
     }
 
     /// Takes the place of `run`. The registry calls it, and lends it its own way to carry out requests.

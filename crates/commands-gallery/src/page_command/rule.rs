@@ -38,7 +38,7 @@ type ReadWork = Box<dyn Fn(&mut Input<'_>) -> Result<Work>>;
 
 /// Only the functions below make one, so a new command has to choose between [`at_home`] and [`anywhere`].
 pub(super) struct Rule {
-    works_away: bool,
+    pub works_away: bool,
     read_work: ReadWork,
 }
 
@@ -54,10 +54,6 @@ pub(super) fn anywhere<W: Into<Work> + 'static>(read: fn(&mut Input<'_>) -> Resu
 }
 
 impl Rule {
-    pub(crate) fn works_away(&self) -> bool {
-        self.works_away
-    }
-
     pub(crate) fn read_work(&self, page: &mut Input<'_>) -> Result<Work> {
         (self.read_work)(page)
     }

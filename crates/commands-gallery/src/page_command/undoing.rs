@@ -34,7 +34,7 @@ pub(super) fn undo(page: &mut Input<'_>) -> Result<Work> {
             undos.push(Undo { album: album.map(|id| id.hex()).or(label.clone()), command: Some(command) });
         }
     }
-    Ok(Work::Undo(Undoing { undos, sender: page.sender() }))
+    Ok(Work::Undo(Undoing { undos, sender: page.sender }))
 }
 
 impl Undoing {
