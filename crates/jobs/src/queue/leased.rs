@@ -1,5 +1,5 @@
 //! What can happen to a job after a worker has taken it: the worker renews its *lease* (its right to the job for a limited
-//! time), delivers a result, reports a failure, gives the job back, or is gone.
+//! time), delivers a result, gives the job back, or is gone. `rounds.rs` deals with failures.
 //!
 //! A lease is known by the job's id, the number of the attempt and the worker's name. `lease_key` gives these as
 //! `$1`, `$2` and `$3`, so a message under an older lease matches no row and has no effect. `state = 0` is `OPEN`: the job has
@@ -8,8 +8,8 @@
 //! A slow job may have a second worker, which runs a *copy* (`copies.rs`). Then the first result counts, and if one of the
 //! two drops out, the other keeps the job.
 
-use super::tables::{DONE, OPEN, give_up_task, lease_key};
-use super::{ATTEMPTS_MAX, LEASE_MS, Lease, PAUSE_MS};
+use super::tables::{DONE, OPEN, lease_key};
+use super::{LEASE_MS, Lease};
 use crate::copies;
 use crate::db::{DbError, Sql, Value};
 
@@ -56,32 +56,6 @@ pub fn finish_job(sql: &mut dyn Sql, lease: &Lease, output: &str) -> Result<Opti
     let store_output = "UPDATE job SET state = $2, output = $3, error = NULL WHERE id = $1";
     sql.execute(store_output, &[Value::from(&lease.id), DONE.into(), output.into()])?;
     Ok(all_others_done.then_some(outputs))
-}
-
-/// Notes that a job failed, and why. `may_succeed_later` says whether another attempt makes sense.
-pub fn fail_job(
-    sql: &mut dyn Sql,
-    lease: &Lease,
-    error: &str,
-    may_succeed_later: bool,
-) -> Result<FailureOutcome, LeaseError> {
-    if copies::leave_to_other(sql, lease)? {
-        sql.execute("UPDATE job SET error = $2 WHERE id = $1", &[Value::from(&lease.id), error.into()])?;
-        return Ok(FailureOutcome::WillRetry);
-    }
-    let [id, attempt, worker] = lease_key(lease);
-    // The pause before the next attempt doubles each time, at most 8 times.
-    let pause_ms = PAUSE_MS << (lease.attempt - 1).clamp(0, 8);
-    // The job is put back even if it gets no further attempt, as this statement also checks that the worker still has the lease.
-    let put_back = "UPDATE job SET due = now_ms() + $4, worker = NULL, error = $5
-        WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0 RETURNING spared";
-    let rows = sql.query(put_back, &[id, attempt, worker, pause_ms.into(), error.into()])?;
-    let spared = rows.first().ok_or(LeaseError::Late)?.int(0)?;
-    if may_succeed_later && lease.attempt - spared < ATTEMPTS_MAX {
-        return Ok(FailureOutcome::WillRetry);
-    }
-    give_up_task(sql, &lease.id, &lease.task, error)?;
-    Ok(FailureOutcome::Dead)
 }
 
 /// Gives a job back undone, for example when a worker is told to end. The lease does not count as an attempt.

@@ -9,11 +9,11 @@
 //! job's id, the number of the attempt and the worker's name, so that a result under an older lease can be refused.
 //! After [`ATTEMPTS_MAX`] leases without a result a job is dead, and its task with it.
 //!
-//! A job goes through [`add_jobs`], [`take_jobs`] and [`renew_lease`], and ends with [`finish_job`] or [`fail_job`]. All of
-//! them work in the caller's transaction. A worker gets the job with the lowest [`Stage::rank`] that it can run. Within a
+//! A job goes through [`add_jobs`], [`take_jobs`] and [`renew_lease`], and ends with [`finish_job`] or [`fail_job_among`].
+//! All of them work in the caller's transaction. A worker gets the job with the lowest [`Stage::rank`] that it can run. Within a
 //! rank users take turns, so a user with one picture does not wait for a user with 100,000.
 //!
-//! A caller that knows which workers are connected can have a failed job go to the others first (`rounds.rs`).
+//! A failed job goes to the other connected workers first (`rounds.rs`).
 
 mod add;
 mod lane;
@@ -25,24 +25,17 @@ mod tasks;
 
 pub use add::add_jobs;
 pub(crate) use lane::can_run;
-pub use leased::{
-    FailureOutcome, LeaseError, fail_job, finish_job, give_back_job, release_worker, renew_lease,
-};
+pub use leased::{FailureOutcome, LeaseError, finish_job, give_back_job, release_worker, renew_lease};
 pub use rounds::{ListWorkers, Retry, error_before_retry, fail_job_among, release_lost_worker};
 pub use tables::prepare;
 pub(crate) use tables::{OPEN_JOB_COLUMNS, OpenJob, lease_key};
-pub use take::take_jobs_among;
-pub use take::{DeadTask, TakeRules, TakenJobs, take_jobs, take_jobs_by};
-pub use tasks::{
-    DeadJob, JobCounts, cancel_workload, count_jobs, delete_task, forget_task, list_dead_jobs, waiting_needs,
-};
+pub use take::{DeadTask, TakeRules, TakenJobs, take_jobs, take_jobs_among};
+pub use tasks::{JobCounts, cancel_workload, count_jobs, delete_task, forget_task, waiting_needs};
 
 /// Leases that a job may have without a result. After that it counts as a job that kills its workers.
 pub const ATTEMPTS_MAX: i64 = 3;
 /// How long a lease lasts unless it is renewed, in milliseconds.
 pub const LEASE_MS: i64 = 5_000;
-/// Pause before the second attempt of a failed job, in milliseconds. It doubles for each further attempt.
-pub const PAUSE_MS: i64 = 200;
 
 /// What a worker must have to run a job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

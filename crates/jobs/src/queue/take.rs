@@ -31,7 +31,7 @@ pub struct DeadTask {
 
 /// Leases up to `jobs_max` jobs to a worker, for [`LEASE_MS`].
 pub fn take_jobs(sql: &mut dyn Sql, worker: &Worker, jobs_max: usize) -> Result<TakenJobs, DbError> {
-    take_jobs_by(sql, worker, jobs_max, &TakeRules::default())
+    take_jobs_among(sql, worker, jobs_max, &TakeRules::default(), &|_| Ok(Vec::new()))
 }
 
 /// What a caller that watches its workers knows better than the queue.
@@ -44,17 +44,7 @@ pub struct TakeRules<'a> {
     pub spare_expired_leases: bool,
 }
 
-/// As [`take_jobs`], with further rules.
-pub fn take_jobs_by(
-    sql: &mut dyn Sql,
-    worker: &Worker,
-    jobs_max: usize,
-    rules: &TakeRules<'_>,
-) -> Result<TakenJobs, DbError> {
-    take_jobs_among(sql, worker, jobs_max, rules, &|_| Ok(Vec::new()))
-}
-
-/// As [`take_jobs_by`]. A job that this worker has failed at is left to the connected workers that have not.
+/// As [`take_jobs`], with further rules. A job that this worker has failed at is left to the connected workers that have not.
 pub fn take_jobs_among(
     sql: &mut dyn Sql,
     worker: &Worker,

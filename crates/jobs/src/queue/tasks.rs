@@ -7,7 +7,7 @@
 use super::Needs;
 use super::lane::{memory_of, tags_of};
 use super::tables::{CANCELLED, first_row};
-use crate::db::{DbError, Row, Sql};
+use crate::db::{DbError, Sql};
 
 /// Cancels all unfinished jobs of a workload, and returns how many. Workers that run one of them learn it when they
 /// renew their lease.
@@ -16,7 +16,7 @@ pub fn cancel_workload(sql: &mut dyn Sql, workload: &str) -> Result<u64, DbError
     sql.execute(cancel, &[workload.into(), CANCELLED.into()])
 }
 
-/// Deletes the jobs of a task whose result is stored elsewhere. Dead jobs stay, for [`list_dead_jobs`].
+/// Deletes the jobs of a task whose result is stored elsewhere. Dead jobs stay, with their errors.
 pub fn delete_task(sql: &mut dyn Sql, task: &str) -> Result<(), DbError> {
     sql.execute("DELETE FROM job WHERE task = $1 AND state <> 2", &[task.into()]).map(drop)
 }
@@ -52,23 +52,4 @@ pub fn count_jobs(sql: &mut dyn Sql, workload: &str) -> Result<JobCounts, DbErro
     let counts = first_row(&rows)?;
     let (open, running) = (counts.int(0)?, counts.int(1)?);
     Ok(JobCounts { waiting: open - running, running })
-}
-
-/// A job that failed for good.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DeadJob {
-    /// The id of its task.
-    pub task: String,
-    /// What kind of work it is.
-    pub kind: String,
-    /// Its last error.
-    pub error: String,
-}
-
-/// The first `jobs_max` dead jobs, oldest first.
-pub fn list_dead_jobs(sql: &mut dyn Sql, jobs_max: i64) -> Result<Vec<DeadJob>, DbError> {
-    let select = "SELECT task, kind, error FROM job WHERE state = 2 ORDER BY due LIMIT $1";
-    let rows = sql.query(select, &[jobs_max.into()])?;
-    let dead_job = |row: &Row| Ok(DeadJob { task: row.text(0)?, kind: row.text(1)?, error: row.text(2)? });
-    rows.iter().map(dead_job).collect()
 }

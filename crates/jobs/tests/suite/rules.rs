@@ -2,8 +2,7 @@
 
 use jobs::copies::{SLOW_MS, copy_slow_job};
 use jobs::queue::{
-    self, ATTEMPTS_MAX, DeadJob, FailureOutcome, Job, LEASE_MS, Lease, LeaseError, Needs, PAUSE_MS, Stage,
-    Worker,
+    self, ATTEMPTS_MAX, FailureOutcome, Job, LEASE_MS, Lease, LeaseError, Needs, Retry, Stage, Worker,
 };
 use jobs::{Db, DbError};
 
@@ -76,6 +75,20 @@ fn finish_job(
     output: &str,
 ) -> Result<Option<Vec<String>>, LeaseError> {
     test_db.db.run(|sql| queue::finish_job(sql, lease, output))
+}
+
+/// The pause after the first failure of a job that may succeed later. The second is three times as long.
+const PAUSE_MS: i64 = 200;
+pub(crate) const RETRY_LATER: Retry = Retry::Anywhere { within_ms: 4 * PAUSE_MS };
+
+/// Reports a failure while no other worker is connected.
+fn fail_job(
+    test_db: &TestDatabase,
+    lease: &Lease,
+    error: &str,
+    retry: Retry,
+) -> Result<FailureOutcome, LeaseError> {
+    test_db.db.run(|sql| queue::fail_job_among(sql, lease, error, retry, &|_| Ok(Vec::new())))
 }
 
 fn is_late<T>(done: Result<T, LeaseError>) -> bool {
@@ -199,7 +212,7 @@ fn a_failure_is_tried_three_times(test_db: &TestDatabase) {
     for attempt in 1..=ATTEMPTS_MAX {
         let lease = take_jobs(test_db, "a", 1).remove(0);
         assert_eq!(lease.attempt, attempt);
-        let failed = test_db.db.run(|sql| queue::fail_job(sql, &lease, "no room", true)).unwrap();
+        let failed = fail_job(test_db, &lease, "no room", RETRY_LATER).unwrap();
         assert_eq!(
             failed,
             if attempt < ATTEMPTS_MAX { FailureOutcome::WillRetry } else { FailureOutcome::Dead }
@@ -208,16 +221,12 @@ fn a_failure_is_tried_three_times(test_db: &TestDatabase) {
         test_db.advance_clock(PAUSE_MS << attempt);
     }
     assert_eq!(take_jobs(test_db, "a", 1), []);
-    let dead = run(&*test_db.db, |sql| queue::list_dead_jobs(sql, 9));
-    let expected = DeadJob { task: "ann-0".into(), kind: "filter".into(), error: "no room".into() };
-    assert_eq!(dead, [expected]);
+    let dead = run(&*test_db.db, |sql| sql.query("SELECT task, kind, error FROM job WHERE state = 2", &[]));
+    assert_eq!(dead, [jobs::Row(vec!["ann-0".into(), "filter".into(), "no room".into()])]);
     // A job that can never succeed is not tried again.
     add_tasks(&*test_db.db, "ben", "w", 1);
     let lease = take_jobs(test_db, "a", 1).remove(0);
-    assert_eq!(
-        test_db.db.run(|sql| queue::fail_job(sql, &lease, "no picture", false)).unwrap(),
-        FailureOutcome::Dead
-    );
+    assert_eq!(fail_job(test_db, &lease, "no picture", Retry::Never).unwrap(), FailureOutcome::Dead);
 }
 
 fn a_job_that_kills_its_workers_dies(test_db: &TestDatabase) {
@@ -234,16 +243,17 @@ fn a_job_that_kills_its_workers_dies(test_db: &TestDatabase) {
 fn only_a_released_lease_costs_a_watched_job_an_attempt(test_db: &TestDatabase) {
     add_tasks(&*test_db.db, "ann", "w", 1);
     let rules = queue::TakeRules { spare_expired_leases: true, ..Default::default() };
-    let take = || run(&*test_db.db, |sql| queue::take_jobs_by(sql, &worker("a"), 1, &rules));
+    let take =
+        || run(&*test_db.db, |sql| queue::take_jobs_among(sql, &worker("a"), 1, &rules, &|_| Ok(Vec::new())));
     for _ in 0..2 * ATTEMPTS_MAX {
         assert_eq!(take().leases.len(), 1);
         test_db.advance_clock(LEASE_MS);
     }
     let lease = take().leases.remove(0);
-    let failed = test_db.db.run(|sql| queue::fail_job(sql, &lease, "no luck", true));
+    let failed = fail_job(test_db, &lease, "no luck", RETRY_LATER);
     assert_eq!(failed.unwrap(), FailureOutcome::WillRetry);
     test_db.advance_clock(PAUSE_MS << 8);
-    for _ in 1..ATTEMPTS_MAX {
+    for _ in 0..ATTEMPTS_MAX {
         assert_eq!(take().leases.len(), 1);
         run(&*test_db.db, |sql| queue::release_worker(sql, "a"));
     }
@@ -271,7 +281,7 @@ fn results_of_cancelled_jobs_are_refused(test_db: &TestDatabase) {
     assert_eq!(run(&*test_db.db, |sql| queue::cancel_workload(sql, "mine")), 3);
     assert!(!run(&*test_db.db, |sql| queue::renew_lease(sql, &lease)));
     assert!(is_late(finish_job(test_db, &lease, "late")));
-    assert!(is_late(test_db.db.run(|sql| queue::fail_job(sql, &lease, "late", true))));
+    assert!(is_late(fail_job(test_db, &lease, "late", RETRY_LATER)));
     assert_eq!(job_ids(&take_jobs(test_db, "a", 9)), ["ben-0"]);
 }
 
@@ -321,7 +331,7 @@ fn a_job_with_a_copy_outlives_either_worker(test_db: &TestDatabase) {
         let (dead, alive) = if first_to_die == "a" { (slow, copied) } else { (copied, slow) };
         assert!(is_late(finish_job(test_db, &dead, "late")));
         // The last of the two fails, and the job gets its second attempt.
-        let failed = test_db.db.run(|sql| queue::fail_job(sql, &alive, "no room", true)).unwrap();
+        let failed = fail_job(test_db, &alive, "no room", RETRY_LATER).unwrap();
         assert_eq!(failed, FailureOutcome::WillRetry);
         test_db.advance_clock(PAUSE_MS);
         let again = take_jobs(test_db, "c", 1).remove(0);
@@ -355,7 +365,7 @@ fn a_job_that_a_worker_failed_or_died_at_is_not_copied_again(test_db: &TestDatab
         let copied = copy("b").unwrap();
         let (lost, left) = if first == "a" { (slow, copied) } else { (copied, slow) };
         if fails {
-            let failed = test_db.db.run(|sql| queue::fail_job(sql, &lost, "too slow", false)).unwrap();
+            let failed = fail_job(test_db, &lost, "too slow", Retry::Never).unwrap();
             assert_eq!(failed, FailureOutcome::WillRetry);
         } else {
             run(&*test_db.db, |sql| queue::release_worker(sql, first));
@@ -363,7 +373,7 @@ fn a_job_that_a_worker_failed_or_died_at_is_not_copied_again(test_db: &TestDatab
         assert!(run(&*test_db.db, |sql| queue::renew_lease(sql, &left)));
         test_db.advance_clock(SLOW_MS);
         assert_eq!(copy(first), None, "{first}, {fails}");
-        let failed = test_db.db.run(|sql| queue::fail_job(sql, &left, "too slow", false)).unwrap();
+        let failed = fail_job(test_db, &left, "too slow", Retry::Never).unwrap();
         assert_eq!(failed, FailureOutcome::Dead);
     }
 }

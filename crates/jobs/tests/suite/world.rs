@@ -10,6 +10,7 @@ use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use crate::TestDatabase;
+use crate::rules::RETRY_LATER;
 
 /// Tasks in a simulated world.
 const TASKS: usize = 12;
@@ -177,7 +178,8 @@ pub(crate) fn simulate(seed: u64, test_db: &TestDatabase) {
                 }
                 Behaviour::Fail => {
                     let failed = db.run(|sql| {
-                        let failed = queue::fail_job(sql, &lease, "drawn", true)?;
+                        let failed =
+                            queue::fail_job_among(sql, &lease, "drawn", RETRY_LATER, &|_| Ok(Vec::new()))?;
                         if failed == FailureOutcome::Dead {
                             record_end(sql, &lease.task, "drawn")?;
                         }
@@ -196,9 +198,12 @@ pub(crate) fn simulate(seed: u64, test_db: &TestDatabase) {
     let end_of =
         |task: &str| ended().iter().find(|row| row.text(0).unwrap() == task).unwrap().text(1).unwrap();
     assert_ne!(end_of(poison), "done", "seed {seed}: {poison} ends whoever runs it");
-    let dead = test_db.db.run(|sql| sql.query("SELECT id, attempt FROM job WHERE state = 2", &[])).unwrap();
+    let select_dead = "SELECT id, attempt - spared, rounds_done FROM job WHERE state = 2";
+    let dead = test_db.db.run(|sql| sql.query(select_dead, &[])).unwrap();
     for job in &dead {
-        assert_eq!(job.int(1).unwrap(), ATTEMPTS_MAX, "seed {seed}: {} died early", job.text(0).unwrap());
+        // It has lost all its workers, or has failed in its third round.
+        let had_all_tries = job.int(1).unwrap() == ATTEMPTS_MAX || job.int(2).unwrap() == 2;
+        assert!(had_all_tries, "seed {seed}: {} died early", job.text(0).unwrap());
     }
     let failed = ended().iter().filter(|row| row.text(1).unwrap() != "done").count();
     assert_eq!(failed, dead.len(), "seed {seed}: each dead task has its dead letter");

@@ -106,8 +106,7 @@ impl Db for Postgres {
         if self.are_sessions_shared {
             return (self.bell)(topic);
         }
-        let Ok(connection) = self.take_connection() else { return };
-        let mut lent = LentConnection { pool: self, connection: Some(connection) };
+        let Ok(mut lent) = self.lend_connection() else { return };
         let connection = lent.connection.as_mut().expect("it was just taken");
         let notified = connection.client.execute("SELECT pg_notify($1, $2)", &[&CHANNEL, &topic]);
         if notified.is_err() {
@@ -121,7 +120,7 @@ impl Db for Postgres {
 impl Postgres {
     /// Runs the transaction once. After [`DbError::Away`] its connection is closed, not used again.
     fn try_transaction(&self, work: &mut dyn FnMut(&mut dyn Sql) -> bool) -> Result<(), DbError> {
-        let mut lent = LentConnection { pool: self, connection: Some(self.take_connection()?) };
+        let mut lent = self.lend_connection()?;
         let connection = lent.connection.as_mut().expect("it was just taken");
         let result = self.run_transaction(connection, work);
         if matches!(result, Err(DbError::Away(_))) {
@@ -152,12 +151,8 @@ impl Postgres {
         connection.client.batch_execute(end).map_err(|error| failure(&error))
     }
 
-    fn connect(&self) -> Result<Connection, DbError> {
-        Ok(Connection::new(self.connector.connect()?, self.are_sessions_shared))
-    }
-
     /// Takes an idle connection from the pool, or opens a new one. Waits while [`CONNECTIONS_MAX`] are in use.
-    fn take_connection(&self) -> Result<Connection, DbError> {
+    fn lend_connection(&self) -> Result<LentConnection<'_>, DbError> {
         let mut pool = self.pool.lock();
         let all_in_use = |pool: &mut Pool| pool.in_use >= CONNECTIONS_MAX;
         self.connection_given_back.wait_while_for(&mut pool, all_in_use, RETRY_TIMEOUT);
@@ -165,36 +160,31 @@ impl Postgres {
             return Err(DbError::Away("all connections to it are waiting".into()));
         }
         pool.in_use += 1;
-        let idle = pool.idle.pop();
+        let mut lent = LentConnection { db: self, connection: pool.idle.pop() };
         drop(pool);
-        match idle {
-            Some(connection) => Ok(connection),
-            None => self.connect().inspect_err(|_| self.give_back_connection(None)),
-        }
-    }
 
-    /// Puts a connection back into the pool. `None` stands for one that was lost or could not be opened: only its place
-    /// in the pool becomes free.
-    fn give_back_connection(&self, connection: Option<Connection>) {
-        let mut pool = self.pool.lock();
-        pool.in_use -= 1;
-        pool.idle.extend(connection);
-        self.connection_given_back.notify_one();
+        if lent.connection.is_none() {
+            lent.connection = Some(Connection::new(self.connector.connect()?, self.are_sessions_shared));
+        }
+        Ok(lent)
     }
 }
 
 /// Returns a connection to its pool when dropped. After a panic in `work` the connection is in the middle of a
 /// transaction, so it is closed instead.
 struct LentConnection<'a> {
-    pool: &'a Postgres,
-    /// `None` once it turned out to be lost.
+    db: &'a Postgres,
+    /// `None` if it was lost or could not be opened. Then only its place in the pool becomes free.
     connection: Option<Connection>,
 }
 
 impl Drop for LentConnection<'_> {
     fn drop(&mut self) {
-        let connection = self.connection.take();
-        self.pool.give_back_connection(connection.filter(|_| !std::thread::panicking()));
+        let connection = self.connection.take().filter(|_| !std::thread::panicking());
+        let mut pool = self.db.pool.lock();
+        pool.in_use -= 1;
+        pool.idle.extend(connection);
+        self.db.connection_given_back.notify_one();
     }
 }
 
