@@ -1,7 +1,7 @@
 //! Reads a song from start to end and cuts it into *blocks*, the stretches of some twelve seconds that are taken apart one at a
 //! time.
 //!
-//! [`separate_file`](crate::separate_file) uses it. Neighbouring blocks overlap ([`input_range`] says where each lies), so the
+//! `file.rs` uses it. Neighbouring blocks overlap ([`input_range`] says where each lies), so the
 //! reader keeps the end of the last block and decodes only what is new. A *frame* is the left and the right sample of one
 //! moment.
 

@@ -51,22 +51,10 @@ pub struct Separated {
 }
 
 /// Takes a song file apart on `threads` threads. Writes `vocals.flac`, `drums.flac`, `bass.flac` and `other.flac` to an existing
-/// folder, each with the song's tags. These files replace no others, and appear only when all four are complete.
+/// folder, and a mix if one is wanted. These files appear only when all are complete.
 ///
 /// A song is worked on block by block. `may_go_on` is called with the number of finished blocks and of all blocks: once at the
 /// start, then after each block. If it returns `false`, the work stops and the result is `None`.
-pub fn separate_file(
-    song: &Path,
-    folder: &Path,
-    separator: &Separator,
-    threads: usize,
-    may_go_on: impl FnMut(u64, u64) -> bool,
-) -> Result<Option<Separated>> {
-    let outputs = Outputs { folder, tags: Tags::of_file(File::open(song)?), mix: &[], force: false };
-    separate_file_into(song, outputs, separator, threads, may_go_on)
-}
-
-/// As [`separate_file`], with the caller's tags, and with a mix if one is wanted.
 pub fn separate_file_into(
     song: &Path,
     outputs: Outputs<'_>,

@@ -45,8 +45,7 @@ mod tags;
 mod untagged_file;
 
 pub use error::{Error, Result};
-pub use file::{MIX, Outputs, separate_file_into};
-pub use file::{Separated, separate_file};
+pub use file::{MIX, Outputs, Separated, separate_file_into};
 pub use flac::Flac;
 pub use frame_bytes::{frames_from_bytes, frames_to_bytes};
 pub use grid::{block_count, input_range, output_range};

@@ -3,7 +3,19 @@
 use std::fs::File;
 use std::path::Path;
 
-use sound::{Error, Flac, Frame, RATE, STEMS, Separator, Song, separate_file};
+use sound::{Error, Flac, Frame, Outputs, RATE, STEMS, Separated, Separator, Song, Tags};
+
+/// Writes the four stems, with the song's own tags.
+fn separate_file(
+    song: &Path,
+    folder: &Path,
+    separator: &Separator,
+    threads: usize,
+    may_go_on: impl FnMut(u64, u64) -> bool,
+) -> sound::Result<Option<Separated>> {
+    let outputs = Outputs { folder, tags: Tags::of_file(File::open(song)?), mix: &[], force: false };
+    sound::separate_file_into(song, outputs, separator, threads, may_go_on)
+}
 
 /// A song of drums, a bass and a tune, with this length in seconds.
 fn test_song(seconds: f32) -> Vec<Frame> {
