@@ -62,14 +62,9 @@ impl Files {
         self.publisher.as_deref()
     }
 
-    /// The address of the server that [`Files::download`] asks.
-    pub fn source(&self) -> &str {
-        self.setup.endpoint.trim_end_matches('/')
-    }
-
     /// The address of the server that [`Files::download_by`] asks.
     pub fn source_by<'a>(&'a self, route: &'a Route) -> &'a str {
-        route.endpoint.as_ref().map_or(self.source(), |endpoint| endpoint.trim_end_matches('/'))
+        route.endpoint.as_ref().unwrap_or(&self.setup.endpoint).trim_end_matches('/')
     }
 
     /// Where the files are kept.
@@ -89,11 +84,8 @@ impl Files {
 
     /// Fetches the files that are not here. `progress` is told the bytes that are here, and those of all files. Dropping the future
     /// stops the download; the next one goes on from there.
-    pub async fn download(&self, progress: impl FnMut(u64, u64) + Send) -> Result<(), Failure> {
-        self.download_by(&Route::default(), progress, |_| {}).await
-    }
-
-    /// The same, by a command's route. `waiting` is told of each pause before a request is repeated.
+    ///
+    /// `waiting` is told of each pause before a request is repeated.
     pub async fn download_by(
         &self,
         route: &Route,

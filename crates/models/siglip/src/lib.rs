@@ -19,10 +19,6 @@ mod network;
 pub mod tiny;
 mod vector;
 
-use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
-
 use filters::Raster;
 use messages::{Code, Failure};
 pub use runner::wire::{PIXELS_MAX, TEXT_BYTES_MAX};
@@ -36,11 +32,8 @@ pub use vector::{LOOSE_MATCH_MIN, MATCH_MIN, SAME_MIN, SIMILAR_MIN, Vector};
 /// The number must rise with each change of the code that turns the vectors.
 const PUBLISHED_ID: &str = "siglip-base-patch16-224/1";
 
-/// The model, installed or not. Clones are cheap, and share the processes.
-#[derive(Clone)]
-pub struct Model(Arc<Shared>);
-
-struct Shared {
+/// The model, installed or not.
+pub struct Model {
     test_id: Option<String>,
     files: Files,
     pictures: Worker,
@@ -58,78 +51,24 @@ impl Model {
         let edition = if setup.test_id.is_some() { Edition::Tiny } else { Edition::Published };
         let [pictures, texts] = [Input::Pictures, Input::Texts]
             .map(|input| Worker::new(&setup, &[ARGUMENT, input.name(), edition.name()]));
-        Model(Arc::new(Shared { files: edition.files(&setup), test_id: setup.test_id, pictures, texts }))
+        Model { files: edition.files(&setup), test_id: setup.test_id, pictures, texts }
     }
 
     /// Only vectors of the same id can be compared.
     pub fn id(&self) -> &str {
-        self.0.test_id.as_deref().unwrap_or(PUBLISHED_ID)
-    }
-
-    /// For code that installs any model.
-    pub fn files(&self) -> &Files {
-        &self.0.files
-    }
-
-    /// See [`Files::source`].
-    pub fn source(&self) -> &str {
-        self.files().source()
-    }
-
-    /// See [`Files::source_by`].
-    pub fn source_by<'a>(&'a self, route: &'a Route) -> &'a str {
-        self.files().source_by(route)
-    }
-
-    /// See [`Files::folder`].
-    pub fn folder(&self) -> &Path {
-        self.files().folder()
-    }
-
-    /// See [`Files::is_installed`].
-    pub fn is_installed(&self) -> bool {
-        self.files().is_installed()
-    }
-
-    /// See [`Files::missing_bytes`].
-    pub fn missing_bytes(&self) -> u64 {
-        self.files().missing_bytes()
-    }
-
-    /// See [`Files::download`].
-    pub async fn download(&self, progress: impl FnMut(u64, u64) + Send) -> Result<(), Failure> {
-        self.files().download(progress).await
-    }
-
-    /// See [`Files::download_by`].
-    pub async fn download_by(
-        &self,
-        route: &Route,
-        progress: impl FnMut(u64, u64) + Send,
-        waiting: impl Fn(Duration) + Send + Sync,
-    ) -> Result<(), Failure> {
-        self.files().download_by(route, progress, waiting).await
-    }
-
-    /// See [`Files::copy_from`].
-    pub async fn copy_from(
-        &self,
-        folder: &Path,
-        progress: impl FnMut(u64, u64) + Send,
-    ) -> Result<(), Failure> {
-        self.files().copy_from(folder, progress).await
+        self.test_id.as_deref().unwrap_or(PUBLISHED_ID)
     }
 
     /// What an upright picture shows. [`Code::TooLarge`] and [`Code::NotAnImage`] are the picture's fault; after any other failure
     /// it may be tried again.
     pub async fn picture_vector(&self, picture: &Raster) -> Result<Vector, Failure> {
-        let vector = self.ask(&self.0.pictures, wire::encode_picture(picture)?).await?;
+        let vector = self.ask(&self.pictures, wire::encode_picture(picture)?).await?;
         vector.ok_or_else(|| Failure::new(Code::NotAnImage, "the model sees nothing in this picture", ""))
     }
 
     /// What a text means. Only its first 63 words or parts of words count. `None` if the model knows none of them.
     pub async fn text_vector(&self, text: &str) -> Result<Option<Vector>, Failure> {
-        self.ask(&self.0.texts, wire::encode_text(text)).await
+        self.ask(&self.texts, wire::encode_text(text)).await
     }
 
     async fn ask(&self, worker: &Worker, question: Vec<u8>) -> Result<Option<Vector>, Failure> {
@@ -141,9 +80,12 @@ impl Model {
     }
 }
 
-impl std::fmt::Debug for Model {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_tuple("Model").field(&self.id()).finish()
+/// A model is installed through its files.
+impl std::ops::Deref for Model {
+    type Target = Files;
+
+    fn deref(&self) -> &Files {
+        &self.files
     }
 }
 

@@ -36,7 +36,10 @@ impl Bench {
     }
 
     async fn download(&self) -> Result<(), (Code, String)> {
-        self.model.download(|_, _| {}).await.map_err(|failure| (failure.code, failure.message))
+        self.model
+            .download_by(&Route::default(), |_, _| {}, |_| {})
+            .await
+            .map_err(|failure| (failure.code, failure.message))
     }
 
     /// The bytes from which the weights were asked for.
@@ -59,7 +62,11 @@ async fn the_size_is_known_before_and_the_files_are_fetched_once() {
     assert_eq!(size, tiny::files().iter().map(|(_, content)| content.len() as u64).sum::<u64>());
     assert_eq!(bench.model.text_vector("red").await, Err(siglip::not_installed()));
     let mut steps = Vec::new();
-    bench.model.download(|done, total| steps.push((done, total))).await.unwrap();
+    bench
+        .model
+        .download_by(&Route::default(), |done, total| steps.push((done, total)), |_| {})
+        .await
+        .unwrap();
     assert!(steps.is_sorted() && steps[0] == (0, size) && steps.ends_with(&[(size, size)]), "{steps:?}");
     bench.assert_installed();
     bench.download().await.unwrap();
@@ -105,7 +112,7 @@ async fn one_download_runs_at_a_time_and_a_dropped_one_is_resumed() {
         while bench.model.missing_bytes() != weights_bytes() - 1000 {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        model_at(bench.hub.url(), bench.cache.path()).download(|_, _| {}).await
+        model_at(bench.hub.url(), bench.cache.path()).download_by(&Route::default(), |_, _| {}, |_| {}).await
     };
     tokio::select! {
         first = bench.download() => panic!("{first:?}"),
@@ -179,7 +186,10 @@ async fn ten_redirects_are_followed() {
 #[tokio::test]
 async fn an_endpoint_must_be_an_address() {
     let cache = TempDir::new().unwrap();
-    let failure = model_at("a mirror", cache.path()).download(|_, _| {}).await.unwrap_err();
+    let failure = model_at("a mirror", cache.path())
+        .download_by(&Route::default(), |_, _| {}, |_| {})
+        .await
+        .unwrap_err();
     assert!(failure.code == Code::Usage && failure.message.contains("HF_ENDPOINT"), "{failure}");
 }
 
@@ -217,10 +227,10 @@ async fn the_publisher_is_asked_only_for_what_the_hub_does_not_give() {
         let files =
             Files::new(&setup, "tiny", files.into(), "calotype index").with_publisher(publisher.url());
         publisher.behave(Behaviour::Wrong);
-        let message = files.download(|_, _| {}).await.unwrap_err().message;
+        let message = files.download_by(&Route::default(), |_, _| {}, |_| {}).await.unwrap_err().message;
         assert!(message.contains(bench.hub.url()) && message.contains(publisher.url()), "{message}");
         publisher.behave(Behaviour::Honest);
-        files.download(|_, _| {}).await.unwrap();
+        files.download_by(&Route::default(), |_, _| {}, |_| {}).await.unwrap();
         bench.assert_installed();
         assert!(publisher.requests().iter().all(|(name, _)| name == WEIGHTS));
     }
