@@ -16,34 +16,22 @@ pub(crate) struct FilterChoice {
 /// Each look, each filter that fits any photo with the parameters of its example, and then each style.
 pub(crate) fn filter_choices() -> &'static [FilterChoice] {
     static CHOICES: LazyLock<Vec<FilterChoice>> = LazyLock::new(|| {
+        let choice = |recipe: &str, description| FilterChoice { recipe: recipe.to_owned(), description };
         let mut choices = Vec::new();
         let mut styles = Vec::new();
         for filter in filters::catalog() {
-            if filter.name == "style" {
-                styles.extend(filter.choices().iter().map(|style| FilterChoice {
-                    recipe: format!("style:{}", style.name),
-                    description: style.looks,
-                }));
-            } else if filter.name == "look" {
-                choices.extend(filter.choices().iter().map(|look| FilterChoice {
-                    recipe: format!("look:{}", look.name),
-                    description: look.looks,
-                }));
-            } else if filter.name == "exposure" {
+            let named =
+                filter.choices().iter().map(|it| choice(&format!("{}:{}", filter.name, it.name), it.looks));
+            match filter.name {
+                "style" => styles.extend(named),
+                "look" => choices.extend(named),
                 // No value can be typed here, so both directions are offered.
-                choices.push(FilterChoice {
-                    recipe: "exposure:0.7".to_owned(),
-                    description: "makes it lighter",
-                });
-                choices.push(FilterChoice {
-                    recipe: "exposure:-0.7".to_owned(),
-                    description: "makes it darker",
-                });
-            } else if !is_placed(filter.name) && !CLIPPING.contains(&filter.name) {
-                choices.push(FilterChoice {
-                    recipe: filter.example.to_owned(),
-                    description: filter.description,
-                });
+                "exposure" => {
+                    choices.push(choice("exposure:0.7", "makes it lighter"));
+                    choices.push(choice("exposure:-0.7", "makes it darker"));
+                }
+                name if is_placed(name) || CLIPPING.contains(&name) => {}
+                _ => choices.push(choice(filter.example, filter.description)),
             }
         }
         choices.append(&mut styles);

@@ -26,6 +26,8 @@ const NEWS_LINES_MAX: usize = 100;
 const NEWS_CHARS_MAX: usize = 2000;
 /// For how many seconds the last news stays below the photos.
 const NEWS_SECONDS: u32 = 15;
+/// How many photos are asked for on each side of a page's middle when the whole list is read. The node gives no more.
+const REACH: usize = 500;
 
 /// What the caller has to do with the terminal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -214,16 +216,16 @@ impl Browser {
 
         self.page_serial += 1;
         self.awaits_page = true;
-        Some(match &self.pending_selection {
-            Some(pending) => pending.request(self.page_serial, self.list.scope.clone()),
-            None if self.selection_check.is_searching() => {
-                self.selection_check.request(self.page_serial, self.list.scope.clone())
-            }
+        let next_position = match &self.pending_selection {
+            Some(pending) => pending.next_position,
+            None if self.selection_check.is_searching() => self.selection_check.next_position,
             None => {
                 self.selection_check.page_requested();
-                self.list.request(self.page_serial, 2 * margin)
+                return Some(self.list.request(self.page_serial, 2 * margin));
             }
-        })
+        };
+        let (serial, scope) = (self.page_serial, self.list.scope.clone());
+        Some(PageRequest { serial, scope, around: None, position: next_position + REACH, reach: REACH })
     }
 
     /// Takes the answer to the request with this serial number.
@@ -257,7 +259,7 @@ impl Browser {
         let can_go_on = self.return_to_former_list();
         // These keys were meant for the list that has failed.
         self.waiting_input.clear();
-        self.message = Some(Message { text: why.to_owned(), is_error: true });
+        self.complain(why);
         can_go_on
     }
 

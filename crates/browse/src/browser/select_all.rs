@@ -7,25 +7,17 @@ use terminal::human;
 
 use super::{Browser, View};
 use crate::actions::Target;
-use crate::list::{Page, PageRequest, Scope};
+use crate::list::Page;
 use crate::photo::Photo;
 
 /// The most photos that `a` selects. A command names each of them in one request.
 pub(super) const SELECTED_MAX: usize = 10_000;
-/// How many photos are asked for on each side of a page's middle. The node gives no more.
-pub(super) const REACH: usize = 500;
 
 /// The part of the list that has been read so far.
 #[derive(Debug, Default)]
 pub(crate) struct PendingSelection {
     targets: BTreeSet<Target>,
-    next_position: usize,
-}
-
-impl PendingSelection {
-    pub(super) fn request(&self, serial: u64, scope: Scope) -> PageRequest {
-        PageRequest { serial, scope, around: None, position: self.next_position + REACH, reach: REACH }
-    }
+    pub(super) next_position: usize,
 }
 
 impl Browser {

@@ -7,9 +7,8 @@ use std::collections::BTreeSet;
 
 use terminal::human;
 
-use super::select_all::REACH;
 use super::{Browser, Mode};
-use crate::list::{Page, PageRequest, Scope};
+use crate::list::Page;
 
 #[derive(Debug, Default)]
 pub(super) struct SelectionCheck {
@@ -19,7 +18,7 @@ pub(super) struct SelectionCheck {
     is_due: bool,
     /// The hashes of the selected photos that the search has not met yet.
     missing: BTreeSet<String>,
-    next_position: usize,
+    pub next_position: usize,
     /// Whether the last selected photo has left since the last key. The next key may still be meant for the selection.
     pub has_emptied_selection: bool,
 }
@@ -40,10 +39,6 @@ impl SelectionCheck {
 
     pub(super) fn is_searching(&self) -> bool {
         !self.missing.is_empty()
-    }
-
-    pub(super) fn request(&self, serial: u64, scope: Scope) -> PageRequest {
-        PageRequest { serial, scope, around: None, position: self.next_position + REACH, reach: REACH }
     }
 
     fn note_present(&mut self, page: &Page) {
