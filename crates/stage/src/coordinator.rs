@@ -14,15 +14,6 @@ use crate::show::Refusal;
 use crate::wire::Message;
 use crate::{Action, Stage};
 
-/// What the coordinator makes of a member's act.
-pub(crate) enum Verdict {
-    /// It is an event now.
-    Counted,
-    /// It was an event before: the device sent it again.
-    CountedBefore,
-    Refused(Refusal),
-}
-
 /// The present turn or vote. Every device notes when this changes, so a new coordinator knows how long it has lasted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Phase {
@@ -45,26 +36,21 @@ impl Stage {
                 false => Action::ForgedAct { from },
             });
         };
-        if let Verdict::Refused(why) = self.judge_act(now, signed) {
+        if let Err(why) = self.judge_act(now, signed)
+            && why != Refusal::Repeated
+        {
             self.send(&Message::Refused { to: from, number: act.number, why });
         }
     }
 
-    /// Appends an act to the events, or refuses it.
-    pub(crate) fn judge_act(&mut self, now: u64, signed: SignedAct) -> Verdict {
-        let Some(act) = signed.verify(self.album) else { return Verdict::Refused(Refusal::Form) };
+    /// Appends an act to the events, or refuses it. [`Refusal::Repeated`] means that it is an event already: the device sent it again.
+    pub(crate) fn judge_act(&mut self, now: u64, signed: SignedAct) -> Result<(), Refusal> {
+        let act = signed.verify(self.album).ok_or(Refusal::Form)?;
         if self.log.is_full() && !matches!(act.act, MemberAct::Close {} | MemberAct::Open { .. }) {
-            return Verdict::Refused(Refusal::TooMany);
+            return Err(Refusal::TooMany);
         }
-        match self.log.check_act(&act) {
-            Ok(()) => {}
-            Err(Refusal::Repeated) => return Verdict::CountedBefore,
-            Err(why) => return Verdict::Refused(why),
-        }
-        match self.append_event(now, act.device, EntryKind::Act(signed)) {
-            true => Verdict::Counted,
-            false => Verdict::Refused(Refusal::Form),
-        }
+        self.log.check_act(&act)?;
+        if self.append_event(now, act.device, EntryKind::Act(signed)) { Ok(()) } else { Err(Refusal::Form) }
     }
 
     /// Appends each decision that is due: it ends turns and votes whose time is over, gives the turn to the next who waits for it,

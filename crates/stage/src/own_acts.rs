@@ -7,7 +7,6 @@
 //! 3. `finish_act` tells the caller the outcome: the act came back as an event, it was refused, or nobody answered in time.
 
 use crate::act::{MemberAct, SignedAct};
-use crate::coordinator::Verdict;
 use crate::limits::{GIVE_UP_MS, NUMBER_MAX, PENDING_MAX, RESEND_MS};
 use crate::role::Role;
 use crate::show::Refusal;
@@ -71,9 +70,9 @@ impl Stage {
                     let signed = oldest.signed.clone();
                     match self.judge_act(now, signed) {
                         // The act became an event, and `report_event` has taken it out of the queue.
-                        Verdict::Counted => {}
-                        Verdict::CountedBefore => self.finish_act(number, Ok(())),
-                        Verdict::Refused(why) => self.finish_act(number, Err(why)),
+                        Ok(()) => {}
+                        Err(Refusal::Repeated) => self.finish_act(number, Ok(())),
+                        Err(why) => self.finish_act(number, Err(why)),
                     }
                 }
                 Role::Follower if is_due => {

@@ -77,18 +77,11 @@ pub(crate) enum Message {
     Events { term: u64, phase_ms: u64, page: Page },
 }
 
-#[derive(Serialize)]
-struct OutgoingPayload<'a> {
-    v: u64,
-    kind: &'a str,
-    say: &'a Message,
-}
-
-#[derive(Deserialize)]
-struct IncomingPayload {
+#[derive(Serialize, Deserialize)]
+struct Payload<M> {
     v: u64,
     kind: String,
-    say: Message,
+    say: M,
 }
 
 /// Whether a gossip payload is about a stage. Only its first bytes are read.
@@ -98,7 +91,7 @@ pub fn is_stage(payload: &[u8]) -> bool {
 }
 
 pub(crate) fn encode(message: &Message) -> Vec<u8> {
-    let payload = OutgoingPayload { v: 1, kind: "stage", say: message };
+    let payload = Payload { v: 1, kind: "stage".to_owned(), say: message };
     serde_json::to_vec(&payload).expect("plain data has a JSON text")
 }
 
@@ -106,7 +99,7 @@ pub(crate) fn encode(message: &Message) -> Vec<u8> {
 pub(crate) fn decode(payload: &[u8]) -> Option<Message> {
     let text = std::str::from_utf8(payload).ok().filter(|text| text.len() <= MESSAGE_BYTES_MAX)?;
     crdt::text::check_depth(text, DEPTH_MAX).ok()?;
-    let IncomingPayload { v, kind, say: message } = serde_json::from_str(text).ok()?;
+    let Payload::<Message> { v, kind, say: message } = serde_json::from_str(text).ok()?;
     if v != 1 || kind != "stage" {
         return None;
     }
