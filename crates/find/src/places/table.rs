@@ -89,15 +89,6 @@ pub struct Town<'a> {
     pub position: Position,
 }
 
-impl Town<'_> {
-    /// Whether a folded text is one of its names, one of its country's, or both after each other.
-    pub fn is_called(&self, folded: &str) -> bool {
-        let is_country = |text: &str| self.country.all().any(|name| fold(name) == text);
-        let mut rests = self.names.all().filter_map(|name| folded.strip_prefix(&fold(name)));
-        rests.any(|rest| rest.is_empty() || is_country(rest)) || is_country(folded)
-    }
-}
-
 /// The names of a town, a region or a country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Names<'a>(pub(super) &'a str);
@@ -170,11 +161,7 @@ impl Towns {
         (0..).map(TownId).zip(self.rows.iter().map(|row| row.size))
     }
 
-    /// The towns of a position, on whichever side of a border; `None` far from any.
-    pub fn at(&self, position: Position) -> Option<Whereabouts> {
-        self.at_among(position, |_| true)
-    }
-
+    /// The towns of a position, among those that are possible; `None` far from any.
     pub(super) fn at_among(
         &self,
         position: Position,
@@ -293,7 +280,7 @@ mod tests {
     use super::*;
 
     fn place(towns: &Towns, latitude: f64, longitude: f64) -> Option<String> {
-        let town = towns.get(towns.at(Position::new(latitude, longitude)?)?.town);
+        let town = towns.get(towns.at_among(Position::new(latitude, longitude)?, |_| true)?.town);
         Some(format!("{}, {}", town.names.shown(), town.country.shown()))
     }
 
@@ -318,7 +305,7 @@ mod tests {
         for (latitude, longitude) in [(30.0, -40.0), (90.0, 180.0), (-90.0, -180.0), (0.001, 0.001)] {
             assert_eq!(place(&towns, latitude, longitude), None);
         }
-        let colosseum = towns.at(Position::new(41.8902, 12.4922).unwrap()).unwrap();
+        let colosseum = towns.at_among(Position::new(41.8902, 12.4922).unwrap(), |_| true).unwrap();
         assert_eq!(towns.get(colosseum.nearest).names.shown(), "Celio");
     }
 
@@ -353,9 +340,6 @@ mod tests {
         for name in ["roma", "MÜNCHEN", "Wien", "Venezia", "Москва", "東京", "Deutschland", "usa"] {
             assert!(towns.has_name(name), "{name}");
         }
-        let rome = towns.get(towns.at(Position::new(41.89, 12.49).unwrap()).unwrap().town);
-        assert!(["rome", "Roma, Italia", "ITALIEN"].iter().all(|name| rome.is_called(&fold(name))));
-        assert!(!["ro", "Romeo", "Rome, France", ""].iter().any(|name| rome.is_called(&fold(name))));
         assert!(!towns.has_name("Xyzzyville") && !towns.has_name(""));
     }
 }

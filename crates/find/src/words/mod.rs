@@ -22,4 +22,4 @@ pub use field::{Field, Fields};
 pub use fold::fold;
 pub use meaning::{Quality, Rater};
 pub use query::{Query, QueryError};
-pub use search::{Answer, Explanation, Found, Hit, Reading};
+pub use search::{Answer, Explanation, Hit, Reading};

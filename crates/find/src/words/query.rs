@@ -150,7 +150,7 @@ impl Query {
         self.has_lone_dash
     }
 
-    /// What `super::Catalog::search_with` will ask about.
+    /// What `super::Catalog::answer` will ask about.
     pub fn qualities(&self) -> BTreeSet<Quality> {
         let quality = |words| self.meaning(words)?.quality();
         self.runs(quality).into_iter().map(|(_, quality)| quality).collect()

@@ -36,24 +36,15 @@ pub struct Hit {
 
 /// What a search gives.
 #[derive(Debug)]
-pub struct Found {
+pub struct Answer {
     /// The pictures that have all words: the best first, and of equally good ones the newest.
     pub hits: Vec<Hit>,
-    /// The query without its *circumstances*, which are times, qualities and the whole names of places and members. It may say what
-    /// is to be seen.
-    pub rest: String,
     /// The pictures that have the words of the circumstances, by their numbers; `None` if the query names none.
     pub within: Option<Vec<Hit>>,
-}
-
-/// All that a search gives.
-#[derive(Debug)]
-pub struct Answer {
-    /// The hits.
-    pub found: Found,
     /// How the words were read.
     pub explanation: Explanation,
-    /// [`Found::rest`] once for each alternative: `dog on a sofa` and `cat on a sofa`.
+    /// The query without its *circumstances*, which are times, qualities and the whole names of places and members. It may say what
+    /// is to be seen. It is here once for each alternative: `dog on a sofa` and `cat on a sofa`.
     pub subjects: Vec<String>,
     /// Everything that the query leaves out, as it was typed but without the negation.
     pub unwanted: Vec<String>,
@@ -185,22 +176,7 @@ fn hits_of(scores: &[Score]) -> Vec<Hit> {
 }
 
 impl Catalog {
-    /// Searches for a query, among pictures that have no [`Quality`].
-    pub fn search(&self, query: &Query) -> Found {
-        self.search_with(query, &|_, _| false).0
-    }
-
     /// Searches for a query. `has` tells whether a picture has a quality.
-    pub(crate) fn search_with(
-        &self,
-        query: &Query,
-        has: &dyn Fn(u32, Quality) -> bool,
-    ) -> (Found, Explanation) {
-        let Answer { found, explanation, .. } = self.answer(query, has);
-        (found, explanation)
-    }
-
-    /// As `Catalog::search_with`, with what a search by content needs to follow `or` and negations too.
     pub fn answer(&self, query: &Query, has: &dyn Fn(u32, Quality) -> bool) -> Answer {
         let terms = self.terms(query);
         let clauses = clauses(query, &terms);
@@ -244,13 +220,15 @@ impl Catalog {
             self.leave_out(query, &mut totals, &mut left_out);
         }
 
-        let subjects = subjects(query, &clauses);
-        let found = Found {
+        Answer {
             hits: self.ranked(query, &totals),
-            rest: subjects.first().cloned().unwrap_or_default(),
             within: circumstances.as_deref().map(hits_of),
-        };
-        Answer { found, explanation, subjects, unwanted, unwanted_subjects, left_out: hits_of(&left_out) }
+            explanation,
+            subjects: subjects(query, &clauses),
+            unwanted,
+            unwanted_subjects,
+            left_out: hits_of(&left_out),
+        }
     }
 
     /// Takes the pictures that are left out from the totals. But the caption "A day without rain" is found by these very words.

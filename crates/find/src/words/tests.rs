@@ -13,7 +13,7 @@ const PICTURES: [(u64, &str, &str); 7] = [
     (20250101, "x.jpg", "Beaches"),
 ];
 
-fn search(text: &str) -> Found {
+fn search(text: &str) -> Answer {
     let mut texts = Texts::default();
     for ((_, name, caption), picture) in PICTURES.into_iter().zip(0..) {
         texts.add(picture, Field::Name, name);
@@ -26,7 +26,7 @@ fn search(text: &str) -> Found {
     catalog.add_label(Field::Place, ["New York City", "New York", "Big Apple"], vec![3]);
     catalog.add_label(Field::Member, ["bob"], vec![1, 2]);
     catalog.add_label(Field::Camera, ["Apple"], vec![4]);
-    catalog.search(&Query::parse(text).unwrap())
+    catalog.answer(&Query::parse(text).unwrap(), &|_, _| false)
 }
 
 fn numbers(hits: &[Hit]) -> Vec<u32> {
@@ -92,7 +92,7 @@ fn a_hit_tells_what_matched() {
 fn circumstances_are_told_from_what_is_to_be_seen() {
     let split = |text| {
         let found = search(text);
-        (found.rest, found.within.as_deref().map(numbers))
+        (found.subjects.concat(), found.within.as_deref().map(numbers))
     };
     assert_eq!(split("Cat on a sofa in Roma, July 2024"), ("Cat on a sofa".into(), Some(vec![2])));
     assert_eq!(split("new york taxi"), ("taxi".into(), Some(vec![3])));
@@ -104,7 +104,7 @@ fn circumstances_are_told_from_what_is_to_be_seen() {
 }
 
 /// Searches pictures with these days and captions. The first is a film from Sydney, and each has as many stars as its number.
-fn search_among(pictures: &[(u64, &str)], text: &str) -> (Found, Explanation) {
+fn search_among(pictures: &[(u64, &str)], text: &str) -> Answer {
     let mut texts = Texts::default();
     pictures.iter().zip(0..).for_each(|((_, caption), picture)| texts.add(picture, Field::Caption, caption));
     let mut catalog = Catalog::new(pictures.iter().map(|(day, _)| day * 1_000_000).collect(), texts);
@@ -114,7 +114,7 @@ fn search_among(pictures: &[(u64, &str)], text: &str) -> (Found, Explanation) {
         Quality::Stars(stars) => picture >= u32::from(stars),
         kind => (picture, kind) == (0, Quality::Film),
     };
-    catalog.search_with(&Query::parse(text).unwrap().asked_on(20210301), &has)
+    catalog.answer(&Query::parse(text).unwrap().asked_on(20210301), &has)
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn other_forms_and_parts_of_words_come_after_better_hits() {
         ("cães", "o cão"),
         ("собаки", "с собакой"),
     ] {
-        assert_eq!(numbers(&search_among(&[(20200101, caption), (0, text)], text).0.hits), [1, 0], "{text}");
+        assert_eq!(numbers(&search_among(&[(20200101, caption), (0, text)], text).hits), [1, 0], "{text}");
     }
     let endless = "x".repeat(200) + "geburtstag";
     for (text, caption) in [
@@ -154,7 +154,7 @@ fn other_forms_and_parts_of_words_come_after_better_hits() {
         ("حر", "سحر"),
         ("geburtstag", &endless),
     ] {
-        assert!(search_among(&[(0, caption)], text).0.hits.is_empty(), "{text}");
+        assert!(search_among(&[(0, caption)], text).hits.is_empty(), "{text}");
     }
 }
 
@@ -180,15 +180,15 @@ fn seasons_feasts_kinds_and_stars_are_understood() {
         ("3+ Sterne im Juli", &[4]),
         ("6 stars", &[]),
     ] {
-        assert_eq!(numbers(&search_among(&YEARS, text).0.hits), expected, "{text}");
+        assert_eq!(numbers(&search_among(&YEARS, text).hits), expected, "{text}");
     }
-    assert_eq!(search_among(&YEARS, "video of a christmas tree last year").0.rest, "of a christmas tree");
+    assert_eq!(search_among(&YEARS, "video of a christmas tree last year").subjects, ["of a christmas tree"]);
 }
 
 #[test]
 fn a_search_says_how_it_read_the_words_and_which_matched_nothing() {
-    let (_, Explanation { read, unmatched }) =
-        search_among(&YEARS, "dogs in sidney, unicorn summer Juli 1999");
+    let Explanation { read, unmatched } =
+        search_among(&YEARS, "dogs in sidney, unicorn summer Juli 1999").explanation;
     let read: Vec<_> = read.iter().map(|it| format!("{}: {}", it.words, it.meaning)).collect();
     let summer = "summer: taken June to August (south of the equator December to February)";
     assert_eq!(read, ["dogs: also dog", "sidney: the place Sydney", summer, "Juli 1999: taken in July 1999"]);
@@ -208,7 +208,7 @@ const HOLIDAY: [(u64, &str); 8] = [
 
 /// The hits in [`HOLIDAY`], sorted, as digits.
 fn holiday(text: &str) -> String {
-    let mut found = numbers(&search_among(&HOLIDAY, text).0.hits);
+    let mut found = numbers(&search_among(&HOLIDAY, text).hits);
     found.sort_unstable();
     found.iter().map(u32::to_string).collect()
 }
@@ -303,7 +303,7 @@ fn an_apostrophe_and_an_s_mean_the_owner() {
         ("aunt’s", &[3]),
         ("-Grandma's", &[1, 3]),
     ] {
-        let mut found = numbers(&catalog.search(&Query::parse(text).unwrap()).hits);
+        let mut found = numbers(&catalog.answer(&Query::parse(text).unwrap(), &|_, _| false).hits);
         found.sort_unstable();
         assert_eq!(found, expected, "{text}");
     }

@@ -52,10 +52,6 @@ pub fn has_model(handle: &Handle) -> bool {
     model(handle).is_installed()
 }
 
-pub(crate) fn model_name(handle: &Handle) -> &str {
-    model(handle).id()
-}
-
 /// What a download of the model would still fetch.
 pub fn download_bytes(handle: &Handle) -> u64 {
     model(handle).missing_bytes()

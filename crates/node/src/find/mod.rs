@@ -78,10 +78,7 @@ async fn pass_over<T: Send + 'static>(
     album: AlbumId,
     read: impl FnOnce(&Snapshot, &Album) -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    handle
-        .read_snapshot(move |node| Some(read(node, node.engine.album(&album)?)))
-        .await?
-        .ok_or_else(album_gone)
+    Scope::from(album).read(handle, |node, albums| read(node, albums[0])).await
 }
 
 fn album_gone() -> Failure {

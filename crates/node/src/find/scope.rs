@@ -130,9 +130,7 @@ pub fn merged_timeline(
     albums: &[&Album],
     timelines: &[Arc<Timeline>],
 ) -> Arc<Vec<DatedFile>> {
-    let marks = marks(albums, Album::entries_mark);
-    let kept = &handle.finding.caches.timeline;
-    kept.get(&marks).unwrap_or_else(|| {
+    handle.finding.caches.timeline.get_or(marks(albums, Album::entries_mark), || {
         let count = timelines.iter().map(|timeline| timeline.tops().len()).sum();
         let (mut tops, mut positions) =
             (Vec::<DatedFile>::with_capacity(count), HashMap::with_capacity(count));
@@ -152,8 +150,6 @@ pub fn merged_timeline(
             }
         }
         tops.sort_by_key(newest_first);
-        let tops = Arc::new(tops);
-        kept.set(marks, tops.clone());
         tops
     })
 }

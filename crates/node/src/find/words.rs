@@ -36,17 +36,15 @@ pub struct Hit {
     pub matched: Fields,
 }
 
-/// [`find::words::Found`], with files for its pictures.
+/// An [`Answer`], with files for its pictures.
 #[derive(Debug)]
 pub struct Found {
     /// The files that have all words, the best first.
     pub hits: Vec<Hit>,
-    /// The query without dates, places and members: `dog` of `dog in Rome 2019`. It may be empty.
-    pub rest: String,
-    /// The files of these dates, places and members, by their hashes; `None` if the query names none.
+    /// The files of the dates, places and members, by their hashes; `None` if the query names none.
     pub within: Option<Vec<Hit>>,
     pub explanation: Explanation,
-    /// `rest` once for each alternative that `or` names.
+    /// The query without dates, places and members, once for each alternative that `or` names: `dog` of `dog in Rome 2019`.
     pub subjects: Vec<String>,
     /// What the query leaves out, as it was typed but without the negation.
     pub unwanted: Vec<String>,
@@ -316,29 +314,19 @@ impl Searched<'_> {
             qualities.insert(quality, has);
         }
         let has = |picture: u32, quality| qualities.get(&quality).is_some_and(|has| has[picture as usize]);
-        let Answer { found, explanation, subjects, unwanted, unwanted_subjects, left_out } =
+        let Answer { hits, within, explanation, subjects, unwanted, unwanted_subjects, left_out } =
             catalog.answer(&query, &has);
 
         let mut left_out_by = Fields::default();
         left_out.iter().for_each(|hit| left_out_by.add(hit.matched));
         let left_out = in_stacks_of(self.pools, &with_files(&left_out));
-        let mut hits = with_files(&found.hits);
+        let mut hits = with_files(&hits);
         if !left_out.is_empty() {
             hits.retain(|hit| !left_out.contains(&hit.file));
         }
 
-        let (rest, within) = (found.rest, found.within.map(|within| with_files(&within)));
-        Found {
-            hits,
-            rest,
-            within,
-            explanation,
-            subjects,
-            unwanted,
-            unwanted_subjects,
-            left_out,
-            left_out_by,
-        }
+        let within = within.map(|within| with_files(&within));
+        Found { hits, within, explanation, subjects, unwanted, unwanted_subjects, left_out, left_out_by }
     }
 }
 

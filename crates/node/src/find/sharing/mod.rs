@@ -74,9 +74,9 @@ pub(crate) async fn pull_vectors(
     pulling::pull::<Vector>(handle, album, progress).await.unwrap_or(0)
 }
 
-/// Asks for the vectors of a few files, which a member may have computed since the last pull. Returns how many came.
-pub(crate) async fn ask_before_computing(handle: &Handle, album: AlbumId, files: &[BlobHash]) -> usize {
-    pulling::ask_some::<Vector>(handle, album, files).await.unwrap_or(0)
+/// Asks for the vectors of a few files, which a member may have computed since the last pull.
+pub(crate) async fn ask_before_computing(handle: &Handle, album: AlbumId, files: &[BlobHash]) {
+    let _ = pulling::ask_some::<Vector>(handle, album, files).await;
 }
 
 /// Puts work into an order that others are unlikely to choose, so that members who index at the same time seldom meet. It

@@ -90,22 +90,21 @@ fn is_worth_asking(bucket: u8, theirs: &Summary, here: &Survey, asked: &AskedBuc
     lacking != 0 && has_other_files && asked.get(&bucket) != Some(&(offered, lacking))
 }
 
-/// Asks a few partners for these files, first those that have given something before. Returns how many values came.
+/// Asks a few partners for these files, first those that have given something before.
 pub(super) async fn ask_some<T: Subject>(
     handle: &Handle,
     album: AlbumId,
     files: &[BlobHash],
-) -> Result<usize, Failure> {
+) -> Result<(), Failure> {
     let mut partners: Vec<Arc<Partner>> = partners::of(handle, album).await?;
     partners.shuffle(&mut rand::thread_rng());
     partners.sort_by_cached_key(|partner| !partner.has_given.load(Ordering::Relaxed));
-    let mut taken = 0;
     for partner in partners.iter().take(ASKED_IN_TURN_MAX) {
         for files in files.chunks(FILES_MAX) {
-            taken += take::<T>(handle, album, partner, files).await?.map_or(0, |outcome| outcome.taken);
+            take::<T>(handle, album, partner, files).await?;
         }
     }
-    Ok(taken)
+    Ok(())
 }
 
 #[derive(Default)]

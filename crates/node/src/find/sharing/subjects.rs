@@ -70,7 +70,7 @@ impl Subject for CameraFacts {
 
 impl Subject for Vector {
     fn name(handle: &Handle) -> &str {
-        content::model_name(handle)
+        content::model(handle).id()
     }
 
     fn table(index: &Index) -> &Table<Self> {
