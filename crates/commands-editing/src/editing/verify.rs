@@ -8,8 +8,8 @@ use crdt::fact::Version;
 use decoder::explain::ExplainedError as _;
 use lab_client::AlgorithmCall;
 use messages::{Difference, Step};
-use node::verify::verify_clip::check_clip;
-use node::verify::verify_version::{CheckResult, check_version, checkable_recipe, recipe_with_background};
+use node::verify::verify_clip::check_picture_or_clip;
+use node::verify::verify_version::{CheckResult, checkable_recipe};
 
 use crate::editing::versions::{
     VIDEO_CODER, blocking_decoder, open_clip, progress_reporter, read_image_bytes, video_kind,
@@ -141,23 +141,15 @@ async fn make_again_and_compare(
     progress_sender: &ProgressSender,
 ) -> Result<CheckResult> {
     let source_bytes = read_image_bytes(node, version.source).await?;
-    // A clip is a picture that moves, and is checked frame by frame.
-    let is_clip = versions::clip::is_clip_engine(&version.pixel_engine);
     let decode = blocking_decoder(node, progress_sender);
     let (runtime, node, sender) = (tokio::runtime::Handle::current(), node.clone(), progress_sender.clone());
     let mut report_progress = progress_reporter(progress_sender);
     let stated_version = version.clone();
     let make_again = move || {
-        // Tells whether this machine computes the same pixels as all others.
-        let self_test = codec::selftest::here();
         let stated = (&stated_version, &hash);
         let read_file = |hash: &BlobHash| node.blobs.read(&hash.0).ok();
-        if is_clip {
-            let recipe = recipe_with_background(&stated_version, &read_file, &decode)?;
-            let clip = runtime.block_on(open_clip(&node, &source_bytes, &sender));
-            return check_clip(self_test, stated, recipe, clip, &mut report_progress);
-        }
-        check_version(self_test, stated, &source_bytes, &read_file, &decode, &mut report_progress)
+        let open = |source: &[u8]| runtime.block_on(open_clip(&node, source, &sender));
+        check_picture_or_clip(stated, &source_bytes, &read_file, &decode, &open, &mut report_progress)
     };
     blocking(make_again).await.map_err(|error| error.failure())
 }

@@ -1,31 +1,40 @@
 //! Checks whether a *clip* is what its author states. A clip is an animated image that a member made from another one (its source)
-//! by a recipe of filters. The author states the hashes of its pixels and of its file; [`check_clip`] makes all frames again, and
-//! compares. Whatever may be due to a difference between the two programs gives [`CheckResult::Unknown`], not a verdict.
+//! by a recipe of filters. The author states the hashes of its pixels and of its file; all frames are made again, and
+//! compared. Whatever may be due to a difference between the two programs gives [`CheckResult::Unknown`], not a verdict.
 
-use std::ops::ControlFlow;
-
-use codec::{CodecError, SelfTest};
+use codec::CodecError;
 use crdt::fact::Version;
 use crdt::id::BlobHash;
 use decoder::DecodeError;
-use filters::{FilterError, Recipe};
+use filters::FilterError;
 use messages::Difference;
 use versions::VersionError;
-use versions::clip::{OpenedClip, make};
+use versions::clip::{OpenedClip, is_clip_engine, make};
 
-use crate::verify::verify_version::{CheckResult, Mismatch, explain_undecodable_source};
+use crate::verify::verify_version::{
+    CheckResult, Decode, ReadFile, ReportProgress, check_version, explain_undecodable_source,
+    recipe_with_background,
+};
 
-/// Makes a clip again and compares it, as [`check_version`](crate::verify::verify_version::check_version) does with a picture. `recipe` is
-/// what [`recipe_with_background`](crate::verify::verify_version::recipe_with_background) gave. `source` is `None` if it is not animated.
-/// Fails if the decoder cannot work or `report_progress` stops the check. Then nothing is known about the version.
-pub fn check_clip(
-    self_test: &SelfTest,
+/// Gives `None` for a file that is not animated.
+pub type OpenClip<'a> = dyn Fn(&[u8]) -> Result<Option<OpenedClip>, VersionError> + 'a;
+
+/// As [`check_version`], but the version may also be a clip.
+pub fn check_picture_or_clip(
     (version, hash): (&Version, &BlobHash),
-    recipe: Result<Recipe, String>,
-    source: Result<Option<OpenedClip>, VersionError>,
-    report_progress: &mut dyn FnMut(u64, u64) -> ControlFlow<()>,
+    source: &[u8],
+    read_file: &ReadFile<'_>,
+    decode: &Decode<'_>,
+    open_clip: &OpenClip<'_>,
+    report_progress: &mut ReportProgress<'_>,
 ) -> Result<CheckResult, VersionError> {
-    let recipe = match recipe {
+    // Tells whether this machine computes the same pixels as all others.
+    let self_test = codec::selftest::here();
+    if !is_clip_engine(&version.pixel_engine) {
+        return check_version(self_test, (version, hash), source, read_file, decode, report_progress);
+    }
+
+    let recipe = match recipe_with_background(version, read_file, decode)? {
         Ok(recipe) => recipe,
         Err(why) => return Ok(CheckResult::Unknown(why)),
     };
@@ -35,11 +44,9 @@ pub fn check_clip(
             version.encoder
         )));
     }
-    let mismatch = |differs, why: &str| {
-        Ok(CheckResult::NotAsStated(Mismatch { differs, step: None, why: Some(why.to_owned()) }))
-    };
+    let mismatch = |differs, why: &str| Ok(CheckResult::mismatch(differs, why));
     let as_author_read_it = |clip| steadying::clip_for_engine(clip, &version.pixel_engine);
-    let source = match source.map(|clip| clip.map(as_author_read_it)) {
+    let source = match open_clip(source).map(|clip| clip.map(as_author_read_it)) {
         Ok(Some(source)) if source.pixel_engine == version.pixel_engine => source,
         Ok(_) => return mismatch(Difference::Recipe, "its source is no such clip"),
         Err(error) => return explain_clip_error(error),
@@ -60,23 +67,15 @@ pub fn check_clip(
 /// What it means that the clip could not be made again. Fails if that says nothing about the version.
 fn explain_clip_error(error: VersionError) -> Result<CheckResult, VersionError> {
     match error {
-        VersionError::Decode(DecodeError::File(error)) => Ok(explain_undecodable_source(&error)),
-        VersionError::Decode(error @ (DecodeError::Memory | DecodeError::Time)) => {
-            Ok(CheckResult::Unknown(format!("its source: {error}")))
-        }
         VersionError::Filter(error @ FilterError::CropOutside { .. }) => {
-            Ok(CheckResult::NotAsStated(Mismatch {
-                differs: Difference::Recipe,
-                step: None,
-                why: Some(error.to_string()),
-            }))
+            Ok(CheckResult::mismatch(Difference::Recipe, error))
         }
         // The author's program may have had higher limits with the same pixel engine.
         VersionError::Filter(error @ FilterError::TooLarge { .. }) => {
             Ok(CheckResult::Unknown(error.to_string()))
         }
         VersionError::Inexact(error) => Ok(CheckResult::Unknown(error.to_string())),
-        error => Err(error),
+        error => explain_undecodable_source(error),
     }
 }
 

@@ -13,7 +13,7 @@ mod investigation;
 use std::ops::ControlFlow;
 use std::sync::LazyLock;
 
-use codec::{CodecError, SelfTest};
+use codec::SelfTest;
 use crdt::fact::Version;
 use crdt::id::BlobHash;
 use decoder::{DecodeError, Picture};
@@ -39,6 +39,13 @@ pub enum CheckResult {
     NotAsStated(Mismatch),
     /// It cannot be checked here, for this reason.
     Unknown(String),
+}
+
+impl CheckResult {
+    /// Not as stated, with no step that can be blamed.
+    pub(crate) fn mismatch(differs: Difference, why: impl ToString) -> Self {
+        CheckResult::NotAsStated(Mismatch { differs, step: None, why: Some(why.to_string()) })
+    }
 }
 
 /// What is not as the author of a version states.
@@ -128,11 +135,7 @@ pub fn check_version(
     }
     let picture = match decode_as_author(version, source, decode) {
         Ok(picture) => picture,
-        Err(VersionError::Decode(DecodeError::File(error))) => return Ok(explain_undecodable_source(&error)),
-        Err(VersionError::Decode(error @ (DecodeError::Memory | DecodeError::Time))) => {
-            return Ok(CheckResult::Unknown(format!("its source: {error}")));
-        }
-        Err(error) => return Err(error),
+        Err(error) => return explain_undecodable_source(error),
     };
     let decoded = &picture.decoded;
     let own_engine = decoded.probe.pixel_engine();
@@ -224,14 +227,19 @@ fn decode_pixels_as_author(
 }
 
 /// If the source cannot be decoded, no version was made from it, so the statement is false. A source that is too large
-/// proves nothing: another program with the same engine may have other limits.
-pub(crate) fn explain_undecodable_source(error: &CodecError) -> CheckResult {
-    match error.code() {
-        "too_large" => CheckResult::Unknown(format!("its source is too large here: {error}")),
-        _ => {
-            let why = Some(format!("its source: {error}"));
-            CheckResult::NotAsStated(Mismatch { differs: Difference::Recipe, step: None, why })
+/// proves nothing: another program with the same engine may have other limits. Any other error is passed on.
+pub(crate) fn explain_undecodable_source(error: VersionError) -> Result<CheckResult, VersionError> {
+    match error {
+        VersionError::Decode(DecodeError::File(error)) if error.code() == "too_large" => {
+            Ok(CheckResult::Unknown(format!("its source is too large here: {error}")))
         }
+        VersionError::Decode(DecodeError::File(error)) => {
+            Ok(CheckResult::mismatch(Difference::Recipe, format!("its source: {error}")))
+        }
+        VersionError::Decode(error @ (DecodeError::Memory | DecodeError::Time)) => {
+            Ok(CheckResult::Unknown(format!("its source: {error}")))
+        }
+        error => Err(error),
     }
 }
 

@@ -17,10 +17,8 @@ use versions::VersionError;
 
 use super::stoppable::{StoppableClipOpener, StoppableDecoder};
 use crate::run::activity::RunningCommands;
-use crate::verify::verify_clip::check_clip;
-use crate::verify::verify_version::{
-    CheckResult, Mismatch, check_version, decode_as_author, recipe_with_background,
-};
+use crate::verify::verify_clip::check_picture_or_clip;
+use crate::verify::verify_version::{CheckResult, Mismatch, decode_as_author, recipe_with_background};
 
 /// How often a paused task looks whether the commands have ended.
 const COMMANDS_CHECK_INTERVAL: Duration = Duration::from_millis(10);
@@ -77,16 +75,11 @@ impl AuditTools {
     }
 
     fn check(&self, task: &AuditTask, source: &[u8]) -> Result<TaskResult, VersionError> {
-        let hash = task.image.hash;
         let read_file = |hash: &BlobHash| self.blobs.read(&hash.0).ok();
-        let (self_test, stated) = (codec::selftest::here(), (&task.version, &hash));
-        let report_progress = &mut |_, _| self.go_on();
-        let checked = if versions::clip::is_clip_engine(&task.version.pixel_engine) {
-            let recipe = recipe_with_background(&task.version, &read_file, &*self.decode)?;
-            check_clip(self_test, stated, recipe, (self.open_clip)(source), report_progress)
-        } else {
-            check_version(self_test, stated, source, &read_file, &*self.decode, report_progress)
-        };
+        let (stated, report_progress) = ((&task.version, &task.image.hash), &mut |_, _| self.go_on());
+        let checked = check_picture_or_clip(
+            stated, source, &read_file, &*self.decode, &*self.open_clip, report_progress,
+        );
         Ok(match checked? {
             CheckResult::AsStated => TaskResult::AsStated,
             CheckResult::NotAsStated(mismatch) => TaskResult::NotAsStated(mismatch),
