@@ -96,10 +96,7 @@ impl StageResult {
         let recipe = load_background(node, album, recipe).await.ok()?;
         let (blobs, image) = (node.blobs.clone(), self.image);
         let file = blocking(move || blobs.read(&image.0)).await.ok()?;
-        let own_device = node
-            .with(|node| node.account.as_ref().map(|account| account.certificate.device))
-            .await
-            .ok()??;
+        let own_device = node.with(|node| node.device()).await.ok()??;
         let shared_work = SharedWork::begin_stage_result(node, album, recipe, own_device).await;
         let on_part = |part: &MadePart| {
             let rows_made = self.add_strip(part);

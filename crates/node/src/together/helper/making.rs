@@ -56,7 +56,7 @@ pub(super) async fn make_rows(
     if !is_own && service.find_stage_rows(&request).is_none() && handle.running_commands.has_any() {
         timeout(PAUSE_MAX, handle.running_commands.wait_for_pause()).await.map_err(|_| busy())?;
     }
-    let turn = service.turn.clone().acquire_owned().await.map_err(|_| busy())?;
+    let turn = service.turn.clone().lock_owned().await;
     if let Some(rows) = service.find_stage_rows(&request) {
         return Ok(rows);
     }

@@ -21,35 +21,23 @@ use crdt::id::PublicKey;
 use filters::FilterError;
 use parking_lot::Mutex;
 use rayon::ThreadPool;
-use tokio::sync::Semaphore;
 use versions::VersionError;
 
 use self::caches::LastPicture;
 
 /// What this machine does for others.
+#[derive(Default)]
 pub struct HelperService {
     /// How many parts of each device are in the queue, including the one that is being made.
     queued_parts: Mutex<BTreeMap<PublicKey, usize>>,
     /// Lets one part be made at a time.
-    turn: Arc<Semaphore>,
+    turn: Arc<tokio::sync::Mutex<()>>,
     /// Started for the first part. `None` if that failed.
     threads: OnceLock<Option<ThreadPool>>,
     /// The last picture, decoded: often other rows of it are asked for next.
     last_picture: Mutex<Option<LastPicture>>,
     /// Rows of stages' results (pictures that members have voted for), the oldest first. Every member's screen asks for them.
     stage_rows: Mutex<VecDeque<(RowsRequest, Arc<Vec<u8>>)>>,
-}
-
-impl Default for HelperService {
-    fn default() -> Self {
-        HelperService {
-            queued_parts: Mutex::default(),
-            turn: Arc::new(Semaphore::new(1)),
-            threads: OnceLock::new(),
-            last_picture: Mutex::default(),
-            stage_rows: Mutex::default(),
-        }
-    }
 }
 
 fn refusal(code: RefusalCode, message: &str) -> Refusal {
