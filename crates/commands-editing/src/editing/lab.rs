@@ -23,8 +23,7 @@ use tokio::sync::OnceCell;
 use crate::editing::lab_hints;
 use crate::editing::versions::upright::Wording;
 use crate::editing::versions::{
-    apply_recipe, read_image_bytes, read_recipe, store_version, store_version_as, version_of_algorithm,
-    version_recipe,
+    apply_recipe, read_image_bytes, read_recipe, store_version, version_of_algorithm, version_recipe,
 };
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
@@ -185,14 +184,14 @@ impl Lab {
                 version = self.request_from_algorithm(node, source, &bytes, &on_wait) => version?,
                 () = progress_sender.closed() => return Ok(None),
             };
-            return store_version_as(node, source, self.order.to_string(), version).await.map(Some);
+            return store_version(node, source, self.order.to_string(), version).await.map(Some);
         };
         if versions::clip::may_be_clip(&bytes) {
             // Of a clip (a picture that moves) an older service takes only the first frame. So this machine makes the version.
-            return match apply_recipe(node, &bytes, recipe, progress_sender).await? {
-                Some(version) => store_version(node, source, recipe, version).await.map(Some),
-                None => Ok(None),
+            let Some(version) = apply_recipe(node, &bytes, recipe, progress_sender).await? else {
+                return Ok(None);
             };
+            return store_version(node, source, recipe.to_string(), version).await.map(Some);
         }
         let version = tokio::select! {
             version = self.request_version(&bytes, &on_wait) => version?,
@@ -219,7 +218,7 @@ impl Lab {
         if !compare_once(&self.comparison, compare_with_own).await? {
             return Ok(None);
         }
-        store_version(node, source, recipe, version).await.map(Some)
+        store_version(node, source, recipe.to_string(), version).await.map(Some)
     }
 
     /// The photo's file as the album shows it, since an algorithm knows nothing of a turn. `None` if the work was stopped.

@@ -72,12 +72,9 @@ impl Command for StageRows {
     const NAME: &str = "stage-rows";
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
 
     type Reply = StageStrip;
-
-    fn only_looks(&self) -> bool {
-        true
-    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let find_strip = move |node: &mut Node| {
@@ -128,8 +125,9 @@ pub(crate) async fn store_shared_result(
         let view = node.engine.album(&id)?.images_of_blob(&source_hash).into_iter().next()?;
         Some(view.image)
     };
-    let (Some(source), Ok(recipe)) = (node.with(find_source).await?, recipe.parse()) else {
+    let (Some(source), Ok(recipe)) = (node.with(find_source).await?, recipe.parse::<filters::Recipe>())
+    else {
         return Ok(None);
     };
-    store_version(node, &source, &recipe, (*version).clone()).await.map(Some)
+    store_version(node, &source, recipe.to_string(), (*version).clone()).await.map(Some)
 }

@@ -87,5 +87,5 @@ pub(crate) async fn paint_clip(
         move || versions::clip::make(codec::selftest::here(), clip, &applied_recipe, &mut on_progress);
     let version = blocking(paint).await.map_err(|error| error.failure())?;
 
-    store_version(node, source, &recipe, version).await.map(Some)
+    store_version(node, source, recipe.to_string(), version).await.map(Some)
 }

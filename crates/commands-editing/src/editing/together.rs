@@ -28,14 +28,15 @@ pub async fn make_version(
     progress_sender: &ProgressSender,
     on_progress: impl Fn(u64, u64),
 ) -> Result<Option<Image>> {
+    let recipe = shared_work.recipe();
     let bytes = read_image_bytes(node, source.hash).await?;
     if versions::clip::may_be_clip(&bytes) {
         // Helpers make rows of single pictures; of a clip (a picture that moves) they would use only the first frame. So this
         // machine makes it alone.
-        return match apply_recipe(node, &bytes, shared_work.recipe(), progress_sender).await? {
-            Some(version) => store_version(node, source, shared_work.recipe(), version).await.map(Some),
-            None => Ok(None),
+        let Some(version) = apply_recipe(node, &bytes, recipe, progress_sender).await? else {
+            return Ok(None);
         };
+        return store_version(node, source, recipe.to_string(), version).await.map(Some);
     }
     let rows_done = AtomicU64::new(0);
     let count_rows = |part: &MadePart| {
@@ -47,7 +48,7 @@ pub async fn make_version(
         () = progress_sender.closed() => return Ok(None),
     };
     let version = version.map_err(|error| error.failure())?;
-    store_version(node, source, shared_work.recipe(), version).await.map(Some)
+    store_version(node, source, recipe.to_string(), version).await.map(Some)
 }
 
 /// A line for each helper: `bob  lake.jpg 40 %, 12.0 MP done`.

@@ -77,7 +77,7 @@ pub(super) async fn prepare_proposals(
     }
 
     // The lab refuses a workload for an algorithm that no worker offers. So a mistyped name is found before anything is made.
-    let photo = photo_of_vote(node, id).await?;
+    let photo = image_of_vote(node, id).await?.image;
     for (index, wish) in &wishes {
         if find_picture(node, id, photo.hash, wish.call().to_string()).await?.is_none() {
             let explain = |failure| suggest_quotes(failure, &typed_recipes[..*index], &typed_recipes[*index]);
@@ -213,11 +213,7 @@ fn call_behind(album: &Album, recipe: &str) -> Option<AlgorithmCall> {
 pub(super) async fn with_known_background(node: &Handle, id: AlbumId, typed: String) -> Result<String> {
     let Some(wish) = BackgroundWish::parse(&typed) else { return Ok(typed) };
 
-    let photo = photo_of_vote(node, id).await?;
+    let photo = image_of_vote(node, id).await?.image;
     let recipe = wish.known_recipe(node, id, photo.hash).await?;
     Ok(recipe.map_or(typed, |recipe| recipe.to_string()))
-}
-
-async fn photo_of_vote(node: &Handle, id: AlbumId) -> Result<Image> {
-    Ok(image_of_vote(node, id).await?.image)
 }

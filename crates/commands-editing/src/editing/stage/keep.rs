@@ -11,7 +11,7 @@ use filters::edit::has_hide;
 use lab_client::AlgorithmCall;
 use node::stage::{self, Refusal};
 
-use super::{act_on_stage, explain_refusal, image_on_stage};
+use super::{act_on_stage, explain_refusal, image_on_stage, open_show};
 use crate::editing::algorithm_picture::find_picture;
 use crate::editing::filter::winner::{self, Winner};
 use crate::editing::filter::{Filter, FilterRemarks, FilteredImage, Overruling, add_version};
@@ -33,8 +33,7 @@ pub(super) async fn keep_result(
     progress_sender: &ProgressSender,
 ) -> Result<(FilterRemarks, Option<String>)> {
     let find_source = move |node: &mut Node| {
-        let show = node.stages.of(&id).and_then(|stage| stage.show());
-        let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
+        let show = open_show(node, id)?;
         let style = show.style.clone().ok_or_else(|| explain_refusal(Refusal::NoResult))?;
         Ok::<_, Failure>((show.image, style))
     };
@@ -91,15 +90,8 @@ pub(super) async fn keep_result(
     let reply = match made {
         Some(version) => add_version(node, id, name, version, new_name).await?,
         None => {
-            let filter = Filter {
-                album: album_label,
-                name,
-                recipe,
-                new_name,
-                lab,
-                together: false,
-                wording: Wording::Final,
-            };
+            let (album, wording) = (album_label, Wording::Final);
+            let filter = Filter { album, name, recipe, new_name, lab, together: false, wording };
             filter.run(node, progress_sender).await?
         }
     };

@@ -66,11 +66,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
   /stage keep")]
 pub struct Arguments {
     #[command(subcommand)]
-    pub subcommand: Option<StageSubcommand>,
+    pub subcommand: Option<StageAct>,
 }
 
-#[derive(Debug, Subcommand)]
-pub enum StageSubcommand {
+#[derive(Debug, Clone, PartialEq, Subcommand, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StageAct {
+    #[command(skip)]
+    Look,
     /// Put an image on the stage, for all members
     Open {
         /// Name of the image
@@ -84,8 +87,8 @@ pub enum StageSubcommand {
         #[arg(required = true, value_name = "RECIPE")]
         recipes: Vec<String>,
         /// How long the vote is open
-        #[arg(long, value_name = "TIME", default_value = "30s", value_parser = parse_duration)]
-        time: Duration,
+        #[arg(id = "time", long = "time", value_name = "TIME", default_value = "30s", value_parser = parse_vote_time)]
+        vote_ms: u64,
         /// Also allow the algorithms of the job service at this address
         #[arg(long, value_name = "URL")]
         lab: Option<String>,
@@ -103,30 +106,27 @@ pub enum StageSubcommand {
         /// Have the job service at this address make it, unless it is an algorithm's picture that the album has
         #[arg(long, value_name = "URL")]
         lab: Option<String>,
+        /// Whether the user was asked about a clash with an edit that came during the vote.
+        #[arg(skip)]
+        #[serde(default)]
+        overrules: bool,
     },
     /// Close the stage, for all members
     Close,
+}
+
+fn parse_vote_time(text: &str) -> Result<u64, String> {
+    Ok(u64::try_from(parse_duration(text)?.as_millis()).unwrap_or(u64::MAX))
 }
 
 impl Typed for Arguments {
     arguments_are!([One(Image)].after_word("open"));
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let act = match self.subcommand {
-            None => StageAct::Look,
-            Some(StageSubcommand::Open { name }) => StageAct::Open { name },
-            Some(StageSubcommand::Ask) => StageAct::Ask,
-            Some(StageSubcommand::Propose { recipes, time, lab }) => {
-                let vote_ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-                StageAct::Propose { recipes, vote_ms, lab }
-            }
-            Some(StageSubcommand::Vote { recipe }) => StageAct::Vote { recipe },
-            Some(StageSubcommand::Keep { new_name, lab }) => {
-                let new_name = new_name.map(|name| check::image_name(&name)).transpose()?;
-                StageAct::Keep { new_name, lab, overrules: false }
-            }
-            Some(StageSubcommand::Close) => StageAct::Close,
-        };
+        let mut act = self.subcommand.unwrap_or(StageAct::Look);
+        if let StageAct::Keep { new_name: Some(name), .. } = &mut act {
+            *name = check::image_name(name)?;
+        }
         Ok(DoorTask::Ask(Stage { album: context.album(), act, wording: Wording::Typed }.into()))
     }
 }
@@ -137,32 +137,6 @@ pub struct Stage {
     pub act: StageAct,
     /// Who has worded the proposed recipes.
     pub wording: Wording,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum StageAct {
-    Look,
-    Open {
-        name: String,
-    },
-    Ask,
-    Propose {
-        recipes: Vec<String>,
-        vote_ms: u64,
-        lab: Option<String>,
-    },
-    Vote {
-        recipe: String,
-    },
-    Keep {
-        new_name: Option<String>,
-        lab: Option<String>,
-        /// Whether the user was asked about a clash with an edit that came during the vote.
-        #[serde(default)]
-        overrules: bool,
-    },
-    Close,
 }
 
 impl Command for Stage {
@@ -335,7 +309,7 @@ async fn open_image(
         Edits::of(album).require_boxes(&stacks, &image, "").map(|()| image)
     };
     let image = node.read_snapshot(find_image).await??;
-    let is_occupied = move |node: &mut Node| node.stages.of(&id).is_some_and(|stage| stage.show().is_some());
+    let is_occupied = move |node: &mut Node| open_show(node, id).is_ok();
     // No clip is made for a stage that will refuse it.
     if is_video(&image) && node.with(is_occupied).await? {
         return Err(explain_refusal(Refusal::Occupied));
@@ -347,10 +321,13 @@ async fn open_image(
     act_on_stage(node, id, stage::MemberAct::Open { image, name }).await
 }
 
-fn image_on_stage(node: &Node, id: AlbumId) -> Result<crdt::ImageView> {
-    let show = node.stages.of(&id).and_then(|stage| stage.show());
-    let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
+/// The running session.
+fn open_show(node: &Node, id: AlbumId) -> Result<&::stage::Show> {
+    node.stages.of(&id).and_then(|stage| stage.show()).ok_or_else(|| explain_refusal(Refusal::NoStage))
+}
 
+fn image_on_stage(node: &Node, id: AlbumId) -> Result<crdt::ImageView> {
+    let show = open_show(node, id)?;
     album_here(node, id)?.images_of_blob(&show.image).into_iter().next().ok_or_else(|| {
         let message = "the image on the stage is not in the album any more";
         Failure::new(Code::NotFound, message, "\0/restore NAME brings it back").because(Reason::ImageRemoved)
@@ -404,8 +381,7 @@ fn explain_refusal(why: Refusal) -> Failure {
 /// The member who has it is the `performer`.
 async fn take_turn(node: &Handle, id: AlbumId) -> Result<()> {
     let is_free = move |node: &mut Node| {
-        let show = node.stages.of(&id).and_then(|stage| stage.show());
-        show.is_some_and(|show| show.performer.is_none() && show.queue.is_empty())
+        open_show(node, id).is_ok_and(|show| show.performer.is_none() && show.queue.is_empty())
     };
     if !node.with(is_free).await? {
         return Ok(());
@@ -413,8 +389,7 @@ async fn take_turn(node: &Handle, id: AlbumId) -> Result<()> {
     act_on_stage(node, id, stage::MemberAct::Ask {}).await?;
     let deadline = Instant::now() + TURN_WAIT;
     let is_own_turn = move |node: &mut Node| {
-        let show = node.stages.of(&id).and_then(|stage| stage.show());
-        show.is_some_and(|show| show.performer.is_some() && show.performer == node.user())
+        open_show(node, id).is_ok_and(|show| show.performer.is_some() && show.performer == node.user())
     };
     while !node.with(is_own_turn).await? && Instant::now() < deadline {
         sleep(POLL_INTERVAL).await;
@@ -425,11 +400,7 @@ async fn take_turn(node: &Handle, id: AlbumId) -> Result<()> {
 /// Reads what somebody votes for: a recipe in its canonical text, or its number in the list. A failure quotes `own_words`,
 /// which have names where the canonical text has hashes.
 fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Result<stage::MemberAct> {
-    let show = node
-        .stages
-        .of(&id)
-        .and_then(|stage| stage.show())
-        .ok_or_else(|| explain_refusal(Refusal::NoStage))?;
+    let show = open_show(node, id)?;
     let round = show.round.as_ref().ok_or_else(|| {
         Failure::new(Code::NotFound, "nothing was proposed yet", "\0/stage propose RECIPE begins a vote")
     })?;

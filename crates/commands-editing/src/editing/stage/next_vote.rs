@@ -10,7 +10,7 @@ use crdt::note::Field;
 use node::stage::{MemberAct, Refusal};
 use stage::EventKind;
 
-use super::{act_on_stage, explain_refusal, image_on_stage, take_turn};
+use super::{act_on_stage, explain_refusal, image_on_stage, open_show, take_turn};
 use crate::editing::stage_video::is_video;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
@@ -142,8 +142,7 @@ pub(super) async fn propose(
 
 /// Fails if proposals that were read for `picture` must not be made. `next` has to come onto the stage first.
 fn check_proposal(node: &Node, id: AlbumId, picture: Option<BlobHash>, next: Option<BlobHash>) -> Result<()> {
-    let show = node.stages.of(&id).and_then(|stage| stage.show());
-    let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
+    let show = open_show(node, id)?;
 
     if Some(next.unwrap_or(show.image)) != picture {
         let message = "another image came onto the stage meanwhile, so nothing was proposed";

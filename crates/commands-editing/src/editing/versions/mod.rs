@@ -26,11 +26,9 @@ use versions::VersionError;
 
 pub(crate) use self::of_algorithm::version_of_algorithm;
 pub(crate) use self::of_video::{VIDEO_CODER, video_kind};
-pub use self::recipe::read_open_recipe;
-pub use self::recipe::read_recipe;
 pub(crate) use self::recipe::version_recipe;
+pub use self::recipe::{read_open_recipe, read_recipe};
 pub(crate) use self::storing::store_version;
-pub(crate) use self::storing::store_version_as;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
 
@@ -48,8 +46,15 @@ pub async fn make_version(
     }
 
     let bytes = read_image_bytes(node, source.hash).await?;
-    match apply_with_progress(node, &bytes, recipe.clone(), progress_sender, on_progress).await {
-        Ok(version) => store_version(node, source, &recipe, version).await.map(Some),
+    let made = apply_with_progress(node, &bytes, recipe.clone(), progress_sender, on_progress).await;
+    let Some(version) = unless_stopped(made)? else { return Ok(None) };
+    store_version(node, source, recipe.to_string(), version).await.map(Some)
+}
+
+/// `None` if the user has stopped the work.
+pub(crate) fn unless_stopped<T>(result: Result<T, VersionError>) -> Result<Option<T>> {
+    match result {
+        Ok(value) => Ok(Some(value)),
         Err(VersionError::Filter(FilterError::Cancelled)) => Ok(None),
         Err(error) => Err(error.failure()),
     }
@@ -66,11 +71,7 @@ pub(crate) async fn apply_recipe(
     let sender = progress_sender.clone();
     let stop_if_closed =
         move |_, _| if sender.is_closed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-    match apply_with_progress(node, bytes, recipe.clone(), progress_sender, stop_if_closed).await {
-        Ok(version) => Ok(Some(version)),
-        Err(VersionError::Filter(FilterError::Cancelled)) => Ok(None),
-        Err(error) => Err(error.failure()),
-    }
+    unless_stopped(apply_with_progress(node, bytes, recipe.clone(), progress_sender, stop_if_closed).await)
 }
 
 /// The bytes of an image that is here. If they turn out to be damaged, they are fetched again.

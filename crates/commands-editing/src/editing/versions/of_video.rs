@@ -10,13 +10,13 @@ use codec::UndecodedMedia;
 use crdt::fact::{Image, Preview, Shape, Version};
 use crdt::id::Digest;
 use decoder::explain::ExplainedError as _;
-use filters::{ClipFilter, FilterError, Recipe};
+use filters::{ClipFilter, Recipe};
 use store::BlobError;
-use versions::VersionError;
 use versions::clip::FilteredClip;
 use video::{FilmOrigin, SoundSource, VideoReader, VideoWriter};
 
 use super::storing::version_name;
+use super::unless_stopped;
 use commands_albums::images::files::{lend_copy, temporary_folder};
 use commands_core::prelude::*;
 
@@ -52,10 +52,8 @@ pub(super) async fn make(
         let result = folder.path().join("filtered.mp4");
         let sound = SoundSource { video, format: video::format_name(kind) };
 
-        match filter(sound, &recipe, &result, &mut on_progress)? {
-            Some(clip) => store(&blobs, &source, &recipe, &clip, &result).map(Some),
-            None => Ok(None),
-        }
+        let clip = filter(sound, &recipe, &result, &mut on_progress)?;
+        clip.map(|clip| store(&blobs, &source, &recipe, &clip, &result)).transpose()
     })
     .await
 }
@@ -75,11 +73,7 @@ fn filter(
     let mut report = |done: u64, _| on_progress(done, info.frames.max(done));
     let mut clip_filter = ClipFilter::new(recipe.clone());
 
-    match steadying::write_filtered(&mut frames, recipe, &mut clip_filter, &mut writer, &mut report) {
-        Ok(clip) => Ok(Some(clip)),
-        Err(VersionError::Filter(FilterError::Cancelled)) => Ok(None),
-        Err(error) => Err(error.failure()),
-    }
+    unless_stopped(steadying::write_filtered(&mut frames, recipe, &mut clip_filter, &mut writer, &mut report))
 }
 
 /// Stores the file and its preview, and returns the entry. The file may be too large to be read into memory.

@@ -6,7 +6,6 @@ use crdt::fact::{Image, Preview, Shape, Version};
 use crdt::id::Digest;
 use crdt::limits::IMAGE_NAME_BYTES_MAX;
 use decoder::explain::ExplainedError as _;
-use filters::Recipe;
 use lab_client::AlgorithmCall;
 
 use commands_core::outsiders::cuts::has_hide;
@@ -14,16 +13,6 @@ use commands_core::prelude::*;
 
 /// Stores a version's bytes and preview, and returns its entry for the album.
 pub(crate) async fn store_version(
-    node: &Handle,
-    source: &Image,
-    recipe: &Recipe,
-    version: versions::Version,
-) -> Result<Image> {
-    store_version_as(node, source, recipe.to_string(), version).await
-}
-
-/// As [`store_version`], with any text for the recipe.
-pub(crate) async fn store_version_as(
     node: &Handle,
     source: &Image,
     recipe_text: String,

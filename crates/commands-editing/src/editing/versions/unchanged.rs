@@ -4,11 +4,10 @@
 use std::ops::ControlFlow;
 
 use crdt::fact::Image;
-use decoder::explain::ExplainedError as _;
-use filters::{FilterError, Recipe};
+use filters::Recipe;
 use versions::VersionError;
 
-use super::{decode, make_version, open_clip, read_image_bytes, store_version};
+use super::{decode, make_version, open_clip, read_image_bytes, store_version, unless_stopped};
 use commands_core::prelude::*;
 
 pub(crate) enum Made {
@@ -30,19 +29,15 @@ pub(crate) async fn make_version_if_changed(
     let bytes = read_image_bytes(node, source.hash).await?;
 
     // The later frames of an animation may change although the first does not.
-    let is_clip = match open_clip(node, &bytes, progress_sender).await {
-        Ok(clip) => clip.is_some(),
-        Err(error) => return stopped_or_failed(error),
-    };
+    let opened = open_clip(node, &bytes, progress_sender).await.map(|clip| clip.is_some());
+    let Some(is_clip) = unless_stopped(opened)? else { return Ok(Made::Stopped) };
     if is_clip {
         let version = Box::pin(make_version(node, source, recipe, progress_sender, on_progress)).await?;
         return Ok(version.map_or(Made::Stopped, |image| Made::Version(Box::new(image))));
     }
 
-    let picture = match decode(&node.decoder, &bytes, progress_sender).await {
-        Ok(picture) => picture,
-        Err(error) => return stopped_or_failed(error),
-    };
+    let decoded = decode(&node.decoder, &bytes, progress_sender).await;
+    let Some(picture) = unless_stopped(decoded)? else { return Ok(Made::Stopped) };
     let steps = recipe.clone();
     let make = move || {
         // The whole picture moves in, since it holds the permit for its memory.
@@ -60,18 +55,7 @@ pub(crate) async fn make_version_if_changed(
         Ok::<_, VersionError>((version.pixels != pixels_before).then_some(version))
     };
 
-    match blocking(make).await {
-        Ok(Some(version)) => {
-            Ok(Made::Version(Box::new(store_version(node, source, &recipe, version).await?)))
-        }
-        Ok(None) => Ok(Made::Unchanged),
-        Err(error) => stopped_or_failed(error),
-    }
-}
-
-fn stopped_or_failed(error: VersionError) -> Result<Made> {
-    match error {
-        VersionError::Filter(FilterError::Cancelled) => Ok(Made::Stopped),
-        error => Err(error.failure()),
-    }
+    let Some(changed) = unless_stopped(blocking(make).await)? else { return Ok(Made::Stopped) };
+    let Some(version) = changed else { return Ok(Made::Unchanged) };
+    Ok(Made::Version(Box::new(store_version(node, source, recipe.to_string(), version).await?)))
 }

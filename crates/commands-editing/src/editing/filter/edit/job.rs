@@ -3,18 +3,18 @@
 use std::ops::ControlFlow;
 
 use crdt::fact::{Image, Version};
-use decoder::explain::ExplainedError as _;
-use filters::{FilterError, Recipe};
+use filters::Recipe;
 use metadata::rewrite::with_image_id;
 use node::together::load_background;
 use parking_lot::Mutex;
-use versions::VersionError;
 use versions::finishing::{LastTouches, Resolution};
 
 use super::Attention;
 use crate::editing::filter::EditKind;
 use crate::editing::versions::unchanged::{Made, make_version_if_changed};
-use crate::editing::versions::{apply_with_progress, make_version, read_image_bytes, store_version};
+use crate::editing::versions::{
+    apply_with_progress, make_version, read_image_bytes, store_version, unless_stopped,
+};
 use commands_albums::images::finished::{SourceFiles, find_source_facts};
 use commands_core::outsiders::cuts::Lineage;
 use commands_core::prelude::*;
@@ -108,12 +108,8 @@ impl Jobs {
         }
 
         let bytes = read_image_bytes(node, source.hash).await?;
-        let mut version =
-            match apply_with_progress(node, &bytes, recipe.clone(), progress_sender, on_progress).await {
-                Ok(version) => version,
-                Err(VersionError::Filter(FilterError::Cancelled)) => return Ok(None),
-                Err(error) => return Err(error.failure()),
-            };
+        let made = apply_with_progress(node, &bytes, recipe.clone(), progress_sender, on_progress).await;
+        let Some(mut version) = unless_stopped(made)? else { return Ok(None) };
 
         let original = job.lineage.as_ref().map_or(source.hash, |lineage| lineage.original);
         let files = SourceFiles { picture: source.hash, original, needs_original: false };
@@ -121,7 +117,7 @@ impl Jobs {
         let file = std::mem::take(&mut version.bytes);
         version.bytes = blocking(move || as_own_photo(file, facts.resolution)).await;
 
-        store_version(node, source, &recipe, version).await.map(Some)
+        store_version(node, source, recipe.to_string(), version).await.map(Some)
     }
 }
 
