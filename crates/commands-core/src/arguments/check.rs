@@ -8,7 +8,7 @@ use crate::command::Result;
 
 pub fn user_name(text: &str) -> Result<String> {
     name::user_name(text)
-        .map_err(|error| failure("user", text, &error, "letters, digits, - and _ are always fine"))
+        .map_err(|error| failure("a user", text, &error, "letters, digits, - and _ are always fine"))
 }
 
 /// The account of a person whose name was typed with spaces: "Anna Berg" has the account "Anna-Berg".
@@ -32,26 +32,18 @@ pub fn new_user_name(text: &str) -> Result<String> {
 
 pub fn album_name(text: &str) -> Result<String> {
     name::album_name(text)
-        .map_err(|error| failure("album", text, &error, "letters, digits, spaces, - and _ are fine"))
+        .map_err(|error| failure("an album", text, &error, "letters, digits, spaces, - and _ are fine"))
 }
 
 pub fn image_name(text: &str) -> Result<String> {
     name::image_name(text)
-        .map_err(|error| failure("image", text, &error, "use a plain file name, without a folder"))
+        .map_err(|error| failure("an image", text, &error, "use a plain file name, without a folder"))
 }
 
 fn failure(what: &str, text: &str, error: &NameError, hint: &str) -> Failure {
     let code = if matches!(error, NameError::TooLong { .. }) { Code::TooLarge } else { Code::Usage };
-    Failure::new(
-        code,
-        format!(
-            "\"{}\" cannot be the name of {} {what}: {}",
-            terminal::shorten(text, 40),
-            article(what),
-            explain(error)
-        ),
-        hint,
-    )
+    let short_text = terminal::shorten(text, 40);
+    Failure::new(code, format!("\"{short_text}\" cannot be the name of {what}: {}", explain(error)), hint)
 }
 
 /// Says what is wrong with a name. The library's text gives a character's number; here a character that can be shown is
@@ -62,10 +54,6 @@ fn explain(error: &NameError) -> String {
         NameError::Character(c) if c.is_ascii_graphic() => format!("it cannot contain \"{c}\""),
         other => other.to_string(),
     }
-}
-
-fn article(what: &str) -> &'static str {
-    if what.starts_with(['a', 'i']) { "an" } else { "a" }
 }
 
 #[cfg(test)]

@@ -19,7 +19,8 @@ pub mod lines;
 use std::path::{Path, PathBuf};
 
 use messages::{Cause, Code, Failure, MessageLine, Notice, Progress};
-use node::{self, RunningNode, Sockets};
+use node::run::Handle;
+use node::{self, ProgressSender, RunningNode, Sockets};
 use platform::local;
 use platform::private::UserId;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -193,11 +194,7 @@ impl Command for Watch {
 
     type Reply = DoneMessage;
 
-    async fn run(
-        self,
-        _node: &node::run::Handle,
-        _progress_sender: &node::ProgressSender,
-    ) -> Result<DoneMessage> {
+    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<DoneMessage> {
         Err(Failure::new(Code::Internal, "watch is a stream, not a request", ""))
     }
 }
@@ -213,11 +210,7 @@ impl Command for FollowMessages {
 
     type Reply = DoneMessage;
 
-    async fn run(
-        self,
-        node: &node::run::Handle,
-        progress_sender: &node::ProgressSender,
-    ) -> Result<DoneMessage> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<DoneMessage> {
         Watch {}.run(node, progress_sender).await
     }
 }

@@ -33,6 +33,15 @@ pub fn render_reply(reply: &Reply, paint: Paint, columns: Option<usize>) -> Page
     page
 }
 
+/// A whole line that says `what` of these names, and lists at most `names_max` of them. Empty if there are none.
+pub fn names_note(what: &str, names: &[String], names_max: usize) -> String {
+    if names.is_empty() {
+        String::new()
+    } else {
+        format!("{what}: {}\n", human::list_names(names, names_max))
+    }
+}
+
 /// Says of which files only the first frame or page was used, without a line end. `None` if there are none.
 pub fn first_frame_note(names: &[String]) -> Option<String> {
     let names = (!names.is_empty()).then(|| human::list_names(names, 5))?;

@@ -23,15 +23,7 @@ impl SelectFlags {
             let meant = Meant::by(node, album.clone()).await?;
             Box::pin(matching.look_up(node, &meant, progress_sender)).await?;
         }
-        self.look_up_place(node, album, progress_sender).await
-    }
 
-    async fn look_up_place(
-        &mut self,
-        node: &Handle,
-        album: Option<String>,
-        progress_sender: &ProgressSender,
-    ) -> Result<()> {
         let Some(PlaceChoice { name, files }) = &mut self.place else { return Ok(()) };
         let meant = Meant::by(node, album).await?;
         let (name, (atlas, _)) = (name.clone(), read_atlas(node, &meant, progress_sender).await?);

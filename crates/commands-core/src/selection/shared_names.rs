@@ -24,15 +24,6 @@ pub struct SharedNames {
     are_for_deletion: bool,
 }
 
-struct Namesake {
-    /// A name that means only this image.
-    name: String,
-    author: String,
-    /// When it was taken, or else when it was added.
-    date: String,
-    in_trash: bool,
-}
-
 impl SharedNames {
     /// What has to be checked before this request, if it changes images that it names.
     pub fn before(request: &mut Request) -> Option<SharedNames> {
@@ -71,41 +62,30 @@ impl SharedNames {
                     _ => {}
                 }
 
-                let describe = |view| Namesake::of(node, album, view);
-                (views.len() > 1).then(|| (name, views.iter().map(describe).collect::<Vec<_>>()))
+                (views.len() > 1).then(|| ambiguous(node, album, &name, &views))
             })
         };
-        let Some((name, images)) = node.read_snapshot(read_names).await? else { return Ok(()) };
-
-        let message = format!("{} images are named {name:?}, so nothing was done", images.len());
-        Err(Failure::new(Code::Ambiguous, message, format!("give one of: {}", list(&images))))
+        node.read_snapshot(read_names).await?.map_or(Ok(()), Err)
     }
 }
 
-impl Namesake {
-    fn of(node: &Snapshot, album: &Album, view: &ImageView) -> Self {
-        let date = view.image.taken.clone().unwrap_or_else(|| rfc3339(view.image.at));
-        Namesake {
-            name: unique_name(album, view),
-            author: node.name_of(&view.added_by),
-            date,
-            in_trash: album.image(&view.id).is_none(),
-        }
-    }
-
-    /// `IMG_0001.JPG~7922d7 (bob, 2026-07-14)`
-    fn text(&self) -> String {
-        let day = self.date.split('T').next().unwrap_or_default();
-        let (author, day) = (shorten(&self.author, USER_NAME_COLUMNS), clean(day));
-        let place = if self.in_trash { ", in the trash" } else { "" };
-        format!("{} ({author}, {day}{place})", clean(&quote_if_needed(&self.name)))
-    }
-}
-
-fn list(images: &[Namesake]) -> String {
-    let mut texts: Vec<String> = images.iter().take(LISTED_MAX).map(Namesake::text).collect();
+fn ambiguous(node: &Snapshot, album: &Album, name: &str, images: &[ImageView]) -> Failure {
+    let mut texts: Vec<String> =
+        images.iter().take(LISTED_MAX).map(|view| describe(node, album, view)).collect();
     if images.len() > LISTED_MAX {
         texts.push(format!("and {} more", images.len() - LISTED_MAX));
     }
-    texts.join(", ")
+
+    let message = format!("{} images are named {name:?}, so nothing was done", images.len());
+    Failure::new(Code::Ambiguous, message, format!("give one of: {}", texts.join(", ")))
+}
+
+/// `IMG_0001.JPG~7922d7 (bob, 2026-07-14)`: a name that means only this image, and when it was taken, or else added.
+fn describe(node: &Snapshot, album: &Album, view: &ImageView) -> String {
+    let name = quote_if_needed(&unique_name(album, view));
+    let author = shorten(&node.name_of(&view.added_by), USER_NAME_COLUMNS);
+    let date = view.image.taken.clone().unwrap_or_else(|| rfc3339(view.image.at));
+    let day = clean(date.split('T').next().unwrap_or_default());
+    let place = if album.image(&view.id).is_none() { ", in the trash" } else { "" };
+    format!("{} ({author}, {day}{place})", clean(&name))
 }

@@ -95,11 +95,7 @@ pub(super) fn check_dht_nodes(nodes: Vec<String>, origin: &Origin) -> Result<Vec
 
 /// Reads a time such as `7d`; the failure says where a wrong one comes from.
 pub(super) fn parse_purge_delay(value: toml::Value, origin: &Origin) -> Result<std::time::Duration> {
-    let text = match value {
-        toml::Value::String(text) => text,
-        toml::Value::Integer(number) => number.to_string(),
-        other => other.type_str().to_owned(),
-    };
+    let text = text_of(value);
     crate::arguments::period::parse(&text).map_err(|hint| {
         Failure::new(Code::Usage, format!("{text:?} is no time for purge_delay ({origin})"), hint)
     })
@@ -114,17 +110,22 @@ pub(super) fn parse_notify_url(text: String, origin: &Origin) -> Result<Option<T
 
 /// Reads a port, as a number or a text. Others do not connect to the ports of well-known services.
 pub(super) fn parse_forwarded_port(value: toml::Value, origin: &Origin) -> Result<Option<u16>> {
-    let text = match value {
-        toml::Value::String(text) => text,
-        toml::Value::Integer(number) => number.to_string(),
-        other => other.type_str().to_owned(),
-    };
+    let text = text_of(value);
     match text.parse() {
         Ok(port) if port >= net::punch::PORT_MIN => Ok(Some(port)),
         _ => {
             let message = format!("{text:?} is no port for forwarded_port ({origin})");
             Err(Failure::new(Code::Usage, message, "write a number from 1024 to 65535"))
         }
+    }
+}
+
+/// A text or a whole number as it was written. Any other value gives the name of its type, for the failure.
+pub(super) fn text_of(value: toml::Value) -> String {
+    match value {
+        toml::Value::String(text) => text,
+        toml::Value::Integer(number) => number.to_string(),
+        other => other.type_str().to_owned(),
     }
 }
 

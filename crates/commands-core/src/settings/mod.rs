@@ -113,7 +113,7 @@ impl Settings {
         let export_origin =
             export_folder.as_ref().map_or(Origin::Default, |_| Origin::File(self.file.clone()));
         let line = |key, value: String, origin: &Origin| Setting { key, value, origin: origin.to_string() };
-        let or_word = |value: Option<String>, other: &str| value.unwrap_or_else(|| other.to_owned());
+        let folder_text = |dir: &Option<PathBuf>| or_word(dir.as_ref().map(|dir| dir.display()), "none");
         let variant_name = |value: &dyn std::fmt::Debug| format!("{value:?}").to_lowercase();
         let central = match node::account_central(&self.home.value) {
             Some(address) if address != EMBEDDED && self.central.origin == Origin::Default => {
@@ -131,44 +131,24 @@ impl Settings {
             central,
             line("central_dir", self.central_dir.value.display().to_string(), &self.central_dir.origin),
             line("replication", variant_name(&self.replication.value), &self.replication.origin),
-            line(
-                "listen",
-                or_word(self.listen.value.map(|a| a.to_string()), "automatic"),
-                &self.listen.origin,
-            ),
+            line("listen", or_word(self.listen.value, "automatic"), &self.listen.origin),
             line("lan", self.lan.value.to_string(), &self.lan.origin),
             line("mdns", self.mdns.value.to_string(), &self.mdns.origin),
             line("internet", self.internet.value.to_string(), &self.internet.origin),
             line("dht", self.dht.value.join(" "), &self.dht.origin),
             line("port_mapping", self.port_mapping.value.to_string(), &self.port_mapping.origin),
-            line(
-                "forwarded_port",
-                or_word(self.forwarded_port.value.map(|port| port.to_string()), "none"),
-                &self.forwarded_port.origin,
-            ),
+            line("forwarded_port", or_word(self.forwarded_port.value, "none"), &self.forwarded_port.origin),
             line("verify", self.verify.value.to_string(), &self.verify.origin),
             line("share_work", self.share_work.value.to_string(), &self.share_work.origin),
             line("purge_delay", period::text(self.purge_delay.value), &self.purge_delay.origin),
             line("color", variant_name(&self.color.value), &self.color.origin),
             line("strip_gps", self.strip_gps.value.to_string(), &self.strip_gps.origin),
-            line(
-                "watch_folder",
-                or_word(self.watch_folder.value.as_ref().map(|dir| dir.display().to_string()), "none"),
-                &self.watch_folder.origin,
-            ),
+            line("watch_folder", folder_text(&self.watch_folder.value), &self.watch_folder.origin),
             line("device_name", self.device_name.value.clone(), &self.device_name.origin),
             line("upload_limit", rates::rate_text(self.upload_limit.value), &self.upload_limit.origin),
             line("download_limit", rates::rate_text(self.download_limit.value), &self.download_limit.origin),
-            line(
-                "notify_url",
-                or_word(self.notify_url.value.as_ref().map(ToString::to_string), "none"),
-                &self.notify_url.origin,
-            ),
-            line(
-                "export_folder",
-                or_word(export_folder.map(|dir| dir.display().to_string()), "none"),
-                &export_origin,
-            ),
+            line("notify_url", or_word(self.notify_url.value.as_ref(), "none"), &self.notify_url.origin),
+            line("export_folder", folder_text(&export_folder), &export_origin),
         ]
     }
 
@@ -218,6 +198,11 @@ impl Settings {
             watchdog: watchdog_pace(std::env::var("CALOTYPE_TEST_WATCHDOG").ok().as_deref()),
         }
     }
+}
+
+/// A value as text, or the word for a setting that has none.
+fn or_word(value: Option<impl ToString>, word: &str) -> String {
+    value.map_or_else(|| word.to_owned(), |value| value.to_string())
 }
 
 /// How often the watchdog checks the node. Tests set it as `PERIOD_MS:TICKS`.

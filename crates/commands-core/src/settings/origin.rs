@@ -31,11 +31,13 @@ impl<T> From<T> for WithOrigin<T> {
     }
 }
 
-impl<T> WithOrigin<T> {
-    /// Checks or converts the value. The check gets the origin too, to name it in a failure.
-    pub(super) fn checked<U>(self, check: impl FnOnce(T, &Origin) -> Result<U>) -> Result<WithOrigin<U>> {
-        Ok(WithOrigin { value: check(self.value, &self.origin)?, origin: self.origin })
-    }
+/// Checks or converts a value, if a source has one. The check gets the origin too, to name it in a failure.
+pub(super) fn checked<T, U>(
+    found: Option<WithOrigin<T>>,
+    check: impl FnOnce(T, &Origin) -> Result<U>,
+) -> Result<Option<WithOrigin<U>>> {
+    let Some(WithOrigin { value, origin }) = found else { return Ok(None) };
+    Ok(Some(WithOrigin { value: check(value, &origin)?, origin }))
 }
 
 impl Origin {

@@ -13,11 +13,9 @@ const RATE_MIN: f64 = 10_000.0;
 /// Bytes a second; `None` for no limit.
 pub(super) fn parse_rate(value: toml::Value, origin: &Origin) -> Result<Option<NonZeroU64>> {
     let text = match value {
-        toml::Value::String(text) => text,
-        toml::Value::Integer(number) => number.to_string(),
         toml::Value::Float(number) => number.to_string(),
         toml::Value::Boolean(false) => return Ok(None),
-        other => other.type_str().to_owned(),
+        other => super::checks::text_of(other),
     };
     bytes_per_second(&text).map_err(|why| {
         let hint = r#"for example "500kB/s", "5Mbit/s" or "none""#;

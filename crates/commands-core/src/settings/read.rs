@@ -13,6 +13,7 @@ use super::checks::{
     parse_purge_delay,
 };
 use super::file::{ConfigFile, OneOrSeveral};
+use super::origin::checked;
 use super::rates::parse_rate;
 use super::{Origin, Settings, WithOrigin};
 use crate::arguments::flags::{NodeFlags, ProcessFlags};
@@ -87,24 +88,19 @@ impl Settings {
             .attach(process.central.clone())
             .or(env.text("CALOTYPE_CENTRAL"))
             .or(in_file.attach(file.central.map(OneOrSeveral::joined)));
-        let centrals = centrals.map(|names| names.checked(parse_centrals)).transpose()?.unwrap_or_default();
-        let dht = in_file.attach(file.dht).map(|nodes| nodes.checked(check_dht_nodes)).transpose()?;
-        let forwarded_port =
-            in_file.attach(file.forwarded_port).map(|port| port.checked(parse_forwarded_port)).transpose()?;
-        let rate = |value| in_file.attach(value).map(|rate| rate.checked(parse_rate)).transpose();
-        let (upload_limit, download_limit) = (rate(file.upload_limit)?, rate(file.download_limit)?);
-        let purge_delay =
-            in_file.attach(file.purge_delay).map(|it| it.checked(parse_purge_delay)).transpose()?;
-        let notify_url =
-            in_file.attach(file.notify_url).map(|it| it.checked(parse_notify_url)).transpose()?;
+        let centrals = checked(centrals, parse_centrals)?.unwrap_or_default();
+        let dht = checked(in_file.attach(file.dht), check_dht_nodes)?;
+        let forwarded_port = checked(in_file.attach(file.forwarded_port), parse_forwarded_port)?;
+        let upload_limit = checked(in_file.attach(file.upload_limit), parse_rate)?;
+        let download_limit = checked(in_file.attach(file.download_limit), parse_rate)?;
+        let purge_delay = checked(in_file.attach(file.purge_delay), parse_purge_delay)?;
+        let notify_url = checked(in_file.attach(file.notify_url), parse_notify_url)?;
         let device_name = flag("--device-name")
             .attach(process.device_name.clone())
             .or(env.text("CALOTYPE_DEVICE_NAME"))
             .or(in_file.attach(file.device_name));
-        let device_name = match device_name {
-            Some(name) => name.checked(check_device_name)?,
-            None => default_device_name(&home.value),
-        };
+        let device_name =
+            checked(device_name, check_device_name)?.unwrap_or_else(|| default_device_name(&home.value));
 
         // The other flags. One that begins with `--no-` has the value `false` if it is given, and else none.
         let replication = flag("--replication").attach(node.replication);
