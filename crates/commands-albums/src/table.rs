@@ -42,7 +42,6 @@ pub static COMMANDS: &[Entry] = &[
     Entry::request::<images::save::SaveImages>(),
     Entry::typed::<images::export::Arguments>("export", Group::Images),
     Entry::request::<images::export::Export>(),
-    Entry::request::<images::export::ExportZip>(),
     Entry::request::<images::export_follow::ExportRound>(),
     Entry::request::<images::export_follow::AwaitChange>(),
     Entry::request::<images::export_shown::ExportShown>(),

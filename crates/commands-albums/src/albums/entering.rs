@@ -57,7 +57,7 @@ async fn ask_central_for_albums(node: &Handle) -> Result<()> {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct EnteredAlbum {
     pub album: String,
     pub album_id: String,
@@ -102,12 +102,8 @@ impl EnteredAlbum {
             members: members.count() as u64,
             images: album.image_count() as u64,
             distinct: twins::count_if_fewer(album),
-            created: false,
             deleted: album.is_deleted(),
-            let_in: None,
-            followed: Vec::new(),
-            not_followed: None,
-            heir_warning: None,
+            ..Self::default()
         })
     }
 }

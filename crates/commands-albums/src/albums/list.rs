@@ -39,7 +39,7 @@ pub struct Albums {
     pub successions: Vec<SuccessionNote>,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AlbumEntry {
     /// A label; two albums may have the same.
     pub name: String,
@@ -130,12 +130,8 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
             album_id: listed.album.hex(),
             owner: node.display_name(&listed.owner_id, listed.owner.clone()),
             role: listed.role.clone(),
-            here: false,
             current: node.current_album == Some(listed.album),
-            images: None,
-            distinct: None,
-            about: AboutAlbum::default(),
-            links: Vec::new(),
+            ..AlbumEntry::default()
         };
         (listed.album, entry)
     });
@@ -154,12 +150,7 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
             album_id: offer.next.hex(),
             owner: node.name_of(&offer.by),
             role: role.to_string(),
-            here: false,
-            current: false,
-            images: None,
-            distinct: None,
-            about: AboutAlbum::default(),
-            links: Vec::new(),
+            ..AlbumEntry::default()
         });
     }
 

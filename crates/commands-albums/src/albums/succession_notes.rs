@@ -270,9 +270,7 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
     album.keep_named(&mut files, &[]);
 
     // Nor has what came as far as a later archive. If that one still shows it, it gets a note of its own.
-    let mut later_archives = node.archives_of(album.id());
-    later_archives.retain(|id| node.engine.forerunners(*id).any(|earlier| earlier == archive.id()));
-    for later in later_archives.iter().filter_map(|id| node.engine.album(id)) {
+    for later in archives_between(node, archive, album) {
         later.keep_named(&mut files, &[]);
     }
     if files.is_empty() {
@@ -318,12 +316,14 @@ fn of_uncopied(node: &Snapshot, archive: &Album, album: &Album) -> Option<Succes
 /// What `album` still has of the photos that the user has purged in one of its archives.
 pub fn late_purges(node: &Snapshot, archive: &Album, album: &Album) -> LatePurges {
     let Some(me) = node.user() else { return LatePurges::default() };
+    album.late_purges(archive, &archives_between(node, archive, album), me)
+}
 
+/// The archives of `album` that continue `archive`.
+fn archives_between<'a>(node: &'a Snapshot, archive: &Album, album: &Album) -> Vec<&'a Album> {
     let mut later_ids = node.archives_of(album.id());
     later_ids.retain(|id| node.engine.forerunners(*id).any(|earlier| earlier == archive.id()));
-    let between: Vec<&Album> = later_ids.iter().filter_map(|id| node.engine.album(id)).collect();
-
-    album.late_purges(archive, &between, me)
+    later_ids.iter().filter_map(|id| node.engine.album(id)).collect()
 }
 
 /// The user's purges in archives that were not repeated in the successor, or that somebody else has called back there.

@@ -28,8 +28,7 @@ impl Typed for Arguments {
     arguments_are!([Many(Image)].with_destination(Thing::Album));
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let comments = self.images.whose_comments();
-        let (which, to) = self.images.into_parts("\0/copyImage sunset.jpg --to best")?;
+        let (which, to, comments) = self.images.into_parts("\0/copyImage sunset.jpg --to best")?;
         Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to, comments }.into()))
     }
 }

@@ -28,6 +28,7 @@ use commands_core::common::transfers;
 use commands_core::entrances::announcements::{Publication, audience_line};
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
+use commands_core::printing::page::names_note;
 use commands_core::selection::all_albums::library_with;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
@@ -52,20 +53,14 @@ pub struct ImagesAndAlbum {
 }
 
 impl ImagesAndAlbum {
-    fn whose_comments(&self) -> WhoseComments {
-        self.comments.unwrap_or(WhoseComments::Own)
-    }
-
-    /// Returns the images and the other album. All words after `--to` are its name, unless then no image would be chosen.
-    fn into_parts(mut self, example: &str) -> Result<(ImageChoice, String)> {
+    /// Returns the images, the other album, and whose comments go along. All words after `--to` are the album's name, unless then no
+    /// image would be chosen.
+    fn into_parts(mut self, example: &str) -> Result<(ImageChoice, String, WhoseComments)> {
         if self.names.is_empty() && !self.select.narrows() {
             self.names = self.to.split_off(1);
         }
-        Ok((
-            ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
-                .refuse_if_empty(example)?,
-            self.to.join(" "),
-        ))
+        let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
+        Ok((which.refuse_if_empty(example)?, self.to.join(" "), self.comments.unwrap_or(WhoseComments::Own)))
     }
 }
 
@@ -269,8 +264,6 @@ impl Plan {
             album,
             to,
             to_id: self.to.hex(),
-            moved: false,
-            id: None,
             copied,
             already,
             left: self.left.clone(),
@@ -431,10 +424,7 @@ impl Show for CopiedImages {
             true => format!("copied no image from {from} to {to}\n"),
             false => format!("{verb} {count} from {from} to {to}: {}\n", human::list_names(&done, 5)),
         };
-        let notes = match already.is_empty() {
-            true => String::new(),
-            false => format!("in {to} already: {}\n", human::list_names(&already, 5)),
-        };
+        let notes = names_note(&format!("in {to} already"), &already, 5);
         let other_album = format!("--album {}", quote_if_needed(&self.to));
         let next = match (self.moved, &self.id) {
             (true, _) => format!("\0/getImages {other_album}, \0/undo"),

@@ -24,8 +24,7 @@ impl Typed for Arguments {
     arguments_are!([Many(Image)].deleting().with_destination(Thing::Album));
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let comments = self.images.whose_comments();
-        let (which, to) = self.images.into_parts("\0/moveImage sunset.jpg --to family")?;
+        let (which, to, comments) = self.images.into_parts("\0/moveImage sunset.jpg --to family")?;
         Ok(DoorTask::Ask(MoveImage { album: context.album(), which, to, comments }.into()))
     }
 }

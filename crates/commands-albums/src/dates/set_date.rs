@@ -142,7 +142,7 @@ impl Command for SetDate {
                     (Some(beginning), ..) => Some(first_moment(beginning)),
                     (None, Some(shift), Some(was)) => Some(shifted(was, shift, &view.name)?),
                     (None, Some(_), None) => {
-                        plan.leave_undated(view);
+                        plan.reply.undated.push(view.name.clone());
                         continue;
                     }
                     (None, None, _) => None,

@@ -88,21 +88,10 @@ pub(crate) fn start_adding_images(
     if_known: IfKnown,
 ) -> Result<(AddOutcome, Option<Durable>)> {
     let turns = turns_of_sources(album_here(node, album_id)?, &images);
-    start_adding_with_words(node, album_id, images, if_known, turns)
+    start_adding_and_removing(node, album_id, images, if_known, turns, Vec::new())
 }
 
-/// Like [`start_adding_images`], with further facts in the same command.
-pub(crate) fn start_adding_with_words(
-    node: &mut Node,
-    album_id: AlbumId,
-    images: Vec<(String, Image)>,
-    if_known: IfKnown,
-    words: Vec<Fact>,
-) -> Result<(AddOutcome, Option<Durable>)> {
-    start_adding_and_removing(node, album_id, images, if_known, words, Vec::new())
-}
-
-/// Like `start_adding_with_words`, and the same command removes some entries.
+/// Like `start_adding_images`. The same command writes further facts, and removes some entries.
 pub fn start_adding_and_removing(
     node: &mut Node,
     album_id: AlbumId,

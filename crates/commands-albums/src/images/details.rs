@@ -5,7 +5,7 @@ use crdt::note::Field;
 use node::images::view::describe;
 use node::stacks::{self, Reach};
 
-use super::get_images::image_table;
+use super::get_images::image_table_with;
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::Shelf;
@@ -177,7 +177,7 @@ pub fn details_among(shelf: &Shelf<'_>, file: BlobHash) -> Option<ImageDetails> 
 impl Show for ImageDetails {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let images = self.source.iter().chain([&self.image]).chain(&self.versions);
-        let mut out = image_table(images, false, paint, columns);
+        let mut out = image_table_with(None, images.map(|image| (image, None)), false, None, paint, columns);
         for rating in &self.ratings {
             out.push_str(&format!("{} {}\n", rating.stars, shorten(&rating.user, USER_NAME_COLUMNS)));
         }

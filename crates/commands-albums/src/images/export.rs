@@ -4,9 +4,10 @@
 
 use std::ffi::OsString;
 
+use node::loading::{AlbumUse, OneAlbum};
 use node::stacks::Reach;
 
-use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};
+use crate::images::export_follow::{Followed, KEPT_REMARK, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};
 use crate::images::export_shown::ExportShown;
 use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
@@ -14,9 +15,9 @@ use crate::images::finished::{FileWishes, JpegWish};
 use crate::images::name_pattern::NamePattern;
 use crate::images::purpose::Purpose;
 use crate::images::watched_output::WatchedForOthers;
-use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
+use crate::images::writing::{ArchiveWriter, ImageToWrite, images_to_write, write_images};
 use commands_core::prelude::*;
-
+use commands_core::printing::page::{first_frame_note, names_note};
 use commands_core::selection::select::{SelectFlags, StackFlags};
 
 /// Export exact copies of the album's images to a folder
@@ -173,25 +174,14 @@ impl Typed for Arguments {
         }
         let wishes = self.wishes();
         let pattern = self.pattern.as_deref().map(NamePattern::new).transpose()?;
-        let (album, select) =
-            (context.album(), SelectFlags { stacks: self.stacks.are_taken(), ..self.select });
-        let layout = self.layout;
-        if let Some(zip) = self.zip {
-            let export = ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout };
-            return Ok(DoorTask::Ask(match wishes {
-                Some(wishes) => ExportShown::for_archive(export, wishes, pattern).into(),
-                None => export.into(),
-            }));
-        }
+        // A finished file stands for its whole stack.
+        let select = SelectFlags { stacks: wishes.is_some() || self.stacks.are_taken(), ..self.select };
+        let is_archive = self.zip.is_some();
+        let dir = paths::resolve_path(&self.zip.or(self.dir).unwrap_or_default(), context)?;
 
-        let export = Export {
-            album,
-            dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?,
-            select,
-            layout,
-        };
+        let export = Export { album: context.album(), dir, is_archive, select, layout: self.layout };
         Ok(match wishes {
-            Some(wishes) => DoorTask::Ask(ExportShown::for_folder(export, wishes, pattern).into()),
+            Some(wishes) => DoorTask::Ask(ExportShown { export, wishes, pattern }.into()),
             None if self.all_albums => DoorTask::Ask(ExportTree::instead_of(export)?.into()),
             None if self.follow => DoorTask::Follow(export.into()),
             None => DoorTask::Ask(export.into()),
@@ -202,19 +192,10 @@ impl Typed for Arguments {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Export {
     pub album: Option<String>,
+    /// The folder, or the archive.
     pub dir: PathBuf,
-
+    pub is_archive: bool,
     pub select: SelectFlags,
-
-    pub layout: ExportLayout,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct ExportZip {
-    pub album: Option<String>,
-    pub zip: PathBuf,
-    pub select: SelectFlags,
-
     pub layout: ExportLayout,
 }
 
@@ -260,65 +241,41 @@ impl Command for Export {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
-    needs_one_album!(ReadsFiles);
 
     type Reply = ExportReport;
+
+    fn one_album(&self) -> Option<OneAlbum> {
+        (!self.is_archive).then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::ReadsFiles })
+    }
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
+    /// If some images are missing or clash, [`write_images`] returns a failure (exit code 7) that carries the report.
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let dir = self.dir.clone();
-        let watched = WatchedForOthers::find(node, self.album.clone()).await?;
-        let open = move || watched.open_export(dir);
-        export(node, progress_sender, (self.album, self.select, self.layout), self.dir, open).await
+        let Self { album: label, dir, is_archive, select, layout } = self;
+        let watched =
+            if is_archive { None } else { Some(WatchedForOthers::find(node, label.clone()).await?) };
+
+        let find_images = move |node: &Snapshot| {
+            let album = node.album(label.as_deref())?;
+            let images = chosen_images(node, album, &select, layout)?;
+            Ok::<_, Failure>((album.name().to_owned(), images))
+        };
+        let (album, images) = node.read_snapshot(find_images).await??;
+        if images.is_empty() && is_archive {
+            return Err(nothing_to_pack(&album));
+        }
+
+        let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
+        if let Some(watched) = watched {
+            let open_folder = move || watched.open_export(dir);
+            return write_images(node, progress_sender, images, Purpose::Archive, open_folder, report).await;
+        }
+        let open_archive = move || ArchiveWriter::open(dir);
+        write_images(node, progress_sender, images, Purpose::Archive, open_archive, report).await
     }
-}
-
-impl Command for ExportZip {
-    const NAME: &str = "export-zip";
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const IS_AWAITED_AFTER_STOP: bool = true;
-    selects_by!(select);
-
-    type Reply = ExportReport;
-
-    fn typed_file(&self) -> Option<TypedFile> {
-        Some(TypedFile::Path(self.zip.clone()))
-    }
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let zip = self.zip.clone();
-        export(node, progress_sender, (self.album, self.select, self.layout), self.zip, move || {
-            ArchiveWriter::open(zip)
-        })
-        .await
-    }
-}
-
-/// Writes the selected images of an album with the writer that `open` makes. `path` is the folder or the archive. If some
-/// images are missing or clash, [`write_images`] returns a failure (exit code 7) that carries the report.
-async fn export<W: ImageWriter>(
-    node: &Handle,
-    progress_sender: &ProgressSender,
-    (label, select, layout): (Option<String>, SelectFlags, ExportLayout),
-    path: PathBuf,
-    open: impl FnOnce() -> Result<W> + Send + 'static,
-) -> Result<ExportReport> {
-    let find_images = move |node: &Snapshot| {
-        let album = node.album(label.as_deref())?;
-        let images = chosen_images(node, album, &select, layout)?;
-        Ok::<_, Failure>((album.name().to_owned(), images))
-    };
-    let (album, images) = node.read_snapshot(find_images).await??;
-    if images.is_empty() && W::IS_ARCHIVE {
-        return Err(nothing_to_pack(&album));
-    }
-
-    let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
-    write_images(node, progress_sender, images, Purpose::Archive, open, report).await
 }
 
 /// An empty archive would pass for a copy of the photos, and its name could not be used for the next try.
@@ -354,25 +311,17 @@ impl Show for ExportReport {
         let others = count(self.already, "already there")
             + &count(cleared.moved.len() as u64, "moved")
             + &count(cleared.deleted, "deleted");
-        let note = |names: &[String], reason: &str| match names.len() {
-            0 => String::new(),
-            _ => format!("{reason}: {}\n", human::list_names(names, 10)),
-        };
+        let note = |names: &[String], reason: &str| names_note(reason, names, 10);
         let mut notes = note(&self.missing, "no copy on this computer, so not written")
             + &note(&self.clashes, "another file of that name is there, so not written")
-            + &note(
-                &cleared.kept,
-                "no longer exported, but somebody changed it or put it there, so it stays",
-            )
+            + &note(&cleared.kept, KEPT_REMARK)
             + &note(&self.deleted, "deleted, as left over from an earlier export")
             + &note(&self.not_updated, "still there from an earlier export, and not updated")
             + &note(&cleared.waiting, WAITING_REMARK)
             + &note(&cleared.removed, REMOVED_REMARK)
             + &note(&cleared.recovered, RECOVERED_REMARK)
             + &crate::images::save::turned_note(self.turned);
-        notes.extend(
-            commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
-        );
+        notes.extend(first_frame_note(&self.first_frame_only).map(|note| note + "\n"));
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }
 }

@@ -18,6 +18,8 @@ use commands_core::prelude::*;
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What reports say before the names in [`Cleared`].
+pub(super) const KEPT_REMARK: &str =
+    "no longer exported, but somebody changed it or put it there, so it stays";
 pub(super) const WAITING_REMARK: &str =
     "no longer exported, but it may be the last copy, or cannot be moved now";
 pub(super) const REMOVED_REMARK: &str = "no longer exported, so moved to where you can delete it";
@@ -68,7 +70,7 @@ impl Command for ExportRound {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { export: Export { album, dir, select, layout }, run, is_first } = self;
+        let Self { export: Export { album, dir, select, layout, .. }, run, is_first } = self;
         let choose = move |node: &Snapshot| {
             // The album may have been continued since the last round.
             let album = album_here(node, node.followed(node.album(album.as_deref())?.id()))?;

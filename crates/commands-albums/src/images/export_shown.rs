@@ -6,7 +6,7 @@ use codec::UndecodedMedia;
 use futures_util::{StreamExt as _, stream};
 use node::storage::blobs::discard_if_damaged;
 
-use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
+use super::export::{Export, ExportLayout, ExportReport, nothing_to_pack};
 use super::files::write_failure;
 use super::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, no_jpeg};
 use super::name_pattern::NamePattern;
@@ -24,17 +24,13 @@ use commands_core::progress::report_progress;
 use commands_core::selection::select::SelectFlags;
 
 /// How many pictures are made at the same time. The decoder bounds their memory.
-const PICTURES_AT_ONCE: usize = 4;
+pub(super) const PICTURES_AT_ONCE: usize = 4;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ExportShown {
-    album: Option<String>,
-    path: PathBuf,
-    is_archive: bool,
-    select: SelectFlags,
-    by_date: bool,
-    wishes: FileWishes,
-    pattern: Option<NamePattern>,
+    pub export: Export,
+    pub wishes: FileWishes,
+    pub pattern: Option<NamePattern>,
 }
 
 /// What a command is going to write.
@@ -49,19 +45,22 @@ impl Command for ExportShown {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
-    selects_by!(select);
 
     type Reply = ExportReport;
 
+    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
+        self.export.selection()
+    }
+
     fn typed_file(&self) -> Option<TypedFile> {
-        Some(TypedFile::Path(self.path.clone()))
+        self.export.typed_file()
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (path, is_archive) = (self.path.clone(), self.is_archive);
+        let (path, is_archive) = (self.export.dir.clone(), self.export.is_archive);
         let pattern = self.pattern.as_ref().map(|pattern| pattern.text().to_owned());
         let list = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(self.export.album.as_deref())?;
             let listing = self.list(node, album)?;
             let photos =
                 listing.images.iter().map(|(image, _)| (image.file.name.clone(), image.named_file(album)));
@@ -85,33 +84,18 @@ impl Command for ExportShown {
         let result = Box::pin(write(node, writer, listing, progress_sender)).await;
 
         let Leftovers { deleted, not_updated } = delivery.finish(progress_sender.is_closed()).await?;
+        let with_leftovers = |report| ExportReport { deleted, not_updated, ..report };
         match result {
-            Ok(report) => Ok(ExportReport { deleted, not_updated, ..report }),
-            Err(failure) => {
-                match failure.any_reply().and_then(|reply| reply.get::<ExportReport>()).cloned() {
-                    Some(report) => Err(failure.with_reply(ExportReport { deleted, not_updated, ..report })),
-                    None => Err(failure),
-                }
-            }
+            Ok(report) => Ok(with_leftovers(report)),
+            Err(failure) => match failure.reply() {
+                Some(report) => Err(failure.with_reply(with_leftovers(report))),
+                None => Err(failure),
+            },
         }
     }
 }
 
 impl ExportShown {
-    pub(super) fn for_folder(export: Export, wishes: FileWishes, pattern: Option<NamePattern>) -> Self {
-        let Export { album, dir, select, layout } = export;
-        let select = SelectFlags { stacks: true, ..select };
-        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date, wishes, pattern }
-    }
-
-    pub(super) fn for_archive(export: ExportZip, wishes: FileWishes, pattern: Option<NamePattern>) -> Self {
-        let ExportZip { album, zip, select, layout } = export;
-        ExportShown {
-            is_archive: true,
-            ..Self::for_folder(Export { album, dir: zip, select, layout }, wishes, pattern)
-        }
-    }
-
     /// Whoever has asked for small JPEGs must not get another picture unnoticed. A film is no picture.
     fn may_go_as_stored(&self, album: &Album, file: &BlobHash) -> bool {
         let Some((wish, view)) = self.wishes.jpeg.zip(album.images_of_blob(file).pop()) else {
@@ -122,10 +106,11 @@ impl ExportShown {
     }
 
     fn list(&self, node: &Snapshot, album: &Album) -> Result<Listing> {
+        let Export { dir, select, layout, .. } = &self.export;
         let stacks = node::stacks::current(node, album);
 
-        let mut views = self.select.find(node, album)?.views;
-        if self.select.asks_for_author() {
+        let mut views = select.find(node, album)?.views;
+        if select.asks_for_author() {
             // To edit somebody's photo does not make it one's own.
             views.retain(|view| {
                 !view.image.version.as_ref().is_some_and(|it| album.was_made_to_show(&it.source, &view.image))
@@ -150,8 +135,7 @@ impl ExportShown {
 
         let mut images = finished_images(node, album, &[album], &stacks, &pictures, self.wishes);
         for (image, finishing) in &mut images {
-            let is_as_stored =
-                matches!(finishing, Ok(it) if it.as_ref().is_none_or(Finishing::only_strips_place));
+            let is_as_stored = matches!(finishing, Ok(it) if it.as_ref().is_none_or(|it| it.only_strips));
             if is_as_stored && !self.may_go_as_stored(album, &image.hash) {
                 *finishing = Err(no_jpeg());
             }
@@ -162,12 +146,12 @@ impl ExportShown {
                 image.file.name = pattern.file_name(*number, numbers.len(), &image.file.name);
                 image.file.former_name.clone_from(&image.file.name);
             }
-            image.lay_out(node, album, ExportLayout { by_date: self.by_date, ..ExportLayout::default() });
+            image.lay_out(node, album, ExportLayout { by_date: layout.by_date, ..ExportLayout::default() });
         }
 
         let report = ExportReport {
             album: album.name().to_owned(),
-            dir: self.path.display().to_string(),
+            dir: dir.display().to_string(),
             refused,
             ..ExportReport::default()
         };

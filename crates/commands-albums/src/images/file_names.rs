@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 
 use ::central::names::caseless;
+use commands_core::prelude::DIGITS_MIN;
 use crdt::id::BlobHash;
 use platform::names::Style;
 
@@ -12,8 +13,6 @@ use platform::names::Style;
 pub(crate) const FILE_NAME_BYTES_MAX: usize = 255;
 /// Longest file ending, with its dot, that is kept when a name has to be changed, in bytes.
 const ENDING_BYTES_MAX: usize = 16;
-/// Fewest digits of its hash that tell an image from others with the same name.
-const DIGITS_MIN: usize = 6;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileName {

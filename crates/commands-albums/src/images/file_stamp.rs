@@ -102,7 +102,7 @@ impl FileStamp {
     }
 }
 
-fn hash_of(path: &Path) -> Option<blake3::Hash> {
+pub(super) fn hash_of(path: &Path) -> Option<blake3::Hash> {
     // Opening a named pipe would block.
     if !path.is_file() {
         return None;

@@ -8,10 +8,8 @@ use node::storage::blobs::{discard_if_damaged, reporting_bytes};
 use platform::names::Style;
 use store::BlobError;
 
+use super::file_names::FILE_NAME_BYTES_MAX;
 use commands_core::prelude::*;
-
-/// Longest name of a file, in bytes, that the usual file systems take.
-const FILE_NAME_BYTES_MAX: usize = 255;
 
 /// An image whose bytes are on this machine.
 pub struct LocalImage {

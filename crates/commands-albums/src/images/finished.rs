@@ -52,14 +52,14 @@ pub struct Finishing {
     /// `None` if the file keeps the words that it has.
     words: Option<AlbumWords>,
     /// The creator of a picture for others whose file names none.
-    credit: Option<String>,
+    pub(super) credit: Option<String>,
     /// The same for its copyright.
     copyright: Option<String>,
     /// Whether another program has made the picture, and may have dropped the credits of its original.
     #[serde(skip)]
     loses_credits: bool,
     /// Whether the picture and its format stay as they are stored, and only metadata is removed.
-    only_strips: bool,
+    pub(super) only_strips: bool,
 }
 
 /// What the album says of a photo.
@@ -205,16 +205,6 @@ impl Finishing {
         }
     }
 
-    /// Whether the picture and its format stay as they are stored.
-    pub(crate) fn only_strips_place(&self) -> bool {
-        self.only_strips
-    }
-
-    /// The same with a creator for a picture for others, in case its file names none.
-    pub(crate) fn with_credit(self, credit: Option<String>) -> Self {
-        Finishing { credit, ..self }
-    }
-
     /// The same in another format, such as the one that a typed name promises.
     pub(crate) fn in_format(self, format: Option<Media>, picture: &Image) -> Self {
         let Some(media) = format else { return self };
@@ -335,7 +325,7 @@ impl Finishing {
 
     /// The name of `named`, with an ending that fits the finished file of `picture`.
     pub(crate) fn file_name(finishing: Option<&Self>, picture: &Image, named: &Image) -> String {
-        let finishing = finishing.filter(|finishing| !finishing.only_strips_place());
+        let finishing = finishing.filter(|finishing| !finishing.only_strips);
 
         // A name may lie: Apple's exports have JPEGs that end in `.DNG`. RAW files have too many endings to be judged so.
         let ending = named.name.rsplit_once('.').map_or(String::new(), |(_, ending)| ending.to_lowercase());

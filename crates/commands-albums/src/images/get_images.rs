@@ -201,17 +201,8 @@ impl Show for Images {
     }
 }
 
-/// A table of images with their ratings. `is_stacked`: what lies beneath a top has no line of its own.
-pub(crate) fn image_table<'a>(
-    images: impl IntoIterator<Item = &'a ImageEntry>,
-    is_stacked: bool,
-    paint: Paint,
-    columns: Option<usize>,
-) -> String {
-    image_table_with(None, images.into_iter().map(|image| (image, None)), is_stacked, None, paint, columns)
-}
-
-/// As `image_table`, with a further column before the remarks.
+/// A table of images with their ratings, and perhaps a further column before the remarks. `is_stacked`: what lies beneath a top has
+/// no line of its own.
 pub fn image_table_with<'a>(
     further_head: Option<&str>,
     images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,

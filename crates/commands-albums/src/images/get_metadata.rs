@@ -35,10 +35,7 @@ pub struct GetMetadata {
 }
 
 impl Typed for GetMetadata {
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
-        Ok(DoorTask::Ask(self.into()))
-    }
+    asks_in_album!();
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

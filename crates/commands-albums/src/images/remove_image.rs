@@ -12,6 +12,7 @@ use serde_json::json;
 use commands_core::changes::effects::RemovedEntry;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
+use commands_core::printing::page::names_note;
 use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use commands_core::selection::image_choice::{
     ImageChoice, means_one_image, removed_image_named, view_of_removed,
@@ -376,8 +377,5 @@ impl Show for RemovedImages {
 }
 
 pub(crate) fn left_note(names: &[String]) -> String {
-    match names {
-        [] => String::new(),
-        _ => format!("of other members, so not removed: {}\n", human::list_names(names, 5)),
-    }
+    names_note("of other members, so not removed", names, 5)
 }

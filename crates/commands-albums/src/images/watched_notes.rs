@@ -53,11 +53,6 @@ pub enum FileVerdict {
 }
 
 impl FileVerdict {
-    /// Judges a file by its first bytes, without any notes. It blocks.
-    pub(crate) fn without_notes(path: &Path) -> Self {
-        Self::of_found(import::judge_file(path.to_owned()).found)
-    }
-
     fn of_found(found: FoundPath) -> Self {
         match found {
             FoundPath::File(_) => FileVerdict::New,
@@ -139,7 +134,9 @@ impl Notes {
 
     /// Opens the file only if no note is about the file as it is now.
     fn judge(&mut self, path: &Path) -> FileVerdict {
-        let Some(stamp) = FileStamp::read(path) else { return FileVerdict::without_notes(path) };
+        let Some(stamp) = FileStamp::read(path) else {
+            return FileVerdict::of_found(import::judge_file(path.to_owned()).found);
+        };
 
         let key = path_hash(path).to_vec();
         if let Some(note) = self.read::<NoPicture>(NO_PICTURE_SPACE, &key)

@@ -98,7 +98,7 @@ impl Command for SetPlace {
                     None => plan.set(album, &view, place.clone()),
                 }
             }
-            plan.name_places(names);
+            plan.reply.places = names;
             Ok(())
         })
         .await

@@ -106,12 +106,11 @@ impl Command for SetTop {
             }
 
             let unchanged = skipped.iter().filter(|top| !chosen.contains_key(*top));
-            let kept_edits =
+            plan.reply.kept_edits =
                 unchanged.filter_map(|top| Some(album.images_of_blob(top).pop()?.name)).collect();
             let with_box = chosen.iter().filter(|(top, (file, _))| file != *top && edits.hides(*file));
             let covered: Vec<_> = with_box.filter_map(|(_, (file, _))| edits.lineage(*file)).collect();
-
-            plan.tell_of_cuts(kept_edits, HideWarning::of(node, album, &covered));
+            plan.reply.hide = HideWarning::of(node, album, &covered);
             Ok(())
         })
         .await

@@ -9,6 +9,7 @@ use commands_core::changes::notes::{NamedNote, Notes};
 use commands_core::common::apart;
 use commands_core::entrances::announcements::{HideWarning, Publication, replaced_edit_line};
 use commands_core::prelude::*;
+use commands_core::printing::page::names_note;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::SelectFlags;
 
@@ -42,7 +43,7 @@ pub struct NotedImages {
 
 /// The notes that a command is about to write.
 pub struct Plan {
-    reply: NotedImages,
+    pub(crate) reply: NotedImages,
     notes: Vec<Note>,
     /// For each of `notes` that [`Plan::write`] has planned: its position, and the name of its image. The reply is made of
     /// these when the views of the images are gone, so that both are not in memory at once.
@@ -130,19 +131,6 @@ impl Plan {
     /// Notes that an image is as it should be.
     pub(crate) fn leave(&mut self, view: &ImageView) {
         self.reply.unchanged.push(view.name.clone());
-    }
-
-    pub(crate) fn name_places(&mut self, places: Vec<String>) {
-        self.reply.places = places;
-    }
-
-    pub(super) fn tell_of_cuts(&mut self, kept_edits: Vec<String>, hide: HideWarning) {
-        self.reply.kept_edits = kept_edits;
-        self.reply.hide = hide;
-    }
-
-    pub(crate) fn leave_undated(&mut self, view: &ImageView) {
-        self.reply.undated.push(view.name.clone());
     }
 }
 
@@ -241,12 +229,8 @@ impl Show for NotedImages {
 
 impl NotedImages {
     fn changes_page(&self) -> Page {
-        let list = |names: &[String], why: &str| match names {
-            [] => String::new(),
-            names => format!("{why}: {}\n", human::list_names(names, 5)),
-        };
-        let mut notes = list(&self.unchanged, "so already")
-            + &list(&self.undated, "without a date to shift, which \0/setDate --to gives")
+        let mut notes = names_note("so already", &self.unchanged, 5)
+            + &names_note("without a date to shift, which \0/setDate --to gives", &self.undated, 5)
             + &replaced_edit_line(&self.replacement_seen_by);
         if self.field == Field::Listed
             && self.changed.iter().any(|it| it.value.as_deref() == Some(note::people::FORGOTTEN))
@@ -259,7 +243,7 @@ impl NotedImages {
                 self.changed.iter().partition(|note| note.value.as_deref() == Some(note::people::NO));
             let names: BTreeSet<String> = taken_off.iter().map(|note| note.key.clone()).collect();
             if !named.is_empty() {
-                notes += &list(&Vec::from_iter(names), "taken off");
+                notes += &names_note("taken off", &Vec::from_iter(names), 5);
             }
         }
         if let [_, others @ ..] = &self.places[..]

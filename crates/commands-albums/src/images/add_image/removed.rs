@@ -116,24 +116,15 @@ pub(super) async fn describe(
         let purged = commands_core::changes::purged::purged_images(album);
         let removers = Removers::new(node, album);
         let describe_file = |(path, hash): (PathBuf, BlobHash)| {
-            let Some(gone) = trash.get(&hash) else {
-                let file = purged.get(&hash)?;
-                let (path, removed_by) = (path.display().to_string(), node.name_of(&file.by));
-                return Some(RemovedFile {
-                    path,
-                    name: file.names.first()?.clone(),
-                    hash: hash.hex(),
-                    removed_by,
-                    may_restore: false,
-                });
+            let (name, removed_by, may_restore) = match trash.get(&hash) {
+                Some(gone) => (&gone.name, removers.name(gone), rights::may_restore(node, album, gone)),
+                None => {
+                    let file = purged.get(&hash)?;
+                    (file.names.first()?, node.name_of(&file.by), false)
+                }
             };
-            Some(RemovedFile {
-                path: path.display().to_string(),
-                name: gone.name.clone(),
-                hash: hash.hex(),
-                removed_by: removers.name(gone),
-                may_restore: rights::may_restore(node, album, gone),
-            })
+            let path = path.display().to_string();
+            Some(RemovedFile { path, name: name.clone(), hash: hash.hex(), removed_by, may_restore })
         };
         Ok(files.into_iter().filter_map(describe_file).collect())
     };

@@ -120,22 +120,16 @@ impl AddedImages {
                 let message = format!("{}: {}", first.path, first.message);
                 Failure::new(first.code, message, first.hint.clone())
             }
-            Some(_) if self.would_add.is_some() => {
-                let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
-                Failure::new(
-                    Code::Partial,
-                    message,
-                    "nothing was added, as this is a dry run; see each message",
-                )
-            }
             Some(_) => {
                 let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
-                let undo = if self.added.is_empty() { "" } else { "; \0/undo takes the new ones back" };
-                Failure::new(
-                    Code::Partial,
-                    message,
-                    format!("the others are in the album; see each message{undo}"),
-                )
+                let hint = if self.would_add.is_some() {
+                    "nothing was added, as this is a dry run; see each message"
+                } else if self.added.is_empty() {
+                    "the others are in the album; see each message"
+                } else {
+                    "the others are in the album; see each message; \0/undo takes the new ones back"
+                };
+                Failure::new(Code::Partial, message, hint)
             }
         };
         Err(failure.with_reply(self))

@@ -10,8 +10,8 @@ use node::health::jobs::{EXPORT_FOLDER_JOB, Job, JobHealth, JobKind};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::memory::Memory;
-use super::people::{self, PeoplesTrees};
-use super::report::AlbumReport;
+use super::people;
+use super::report::{AlbumReport, TreeReport};
 use super::root::Starter;
 use super::wanted::WantedAlbum;
 use super::write_tree;
@@ -110,16 +110,16 @@ async fn write_round(
     starter: Starter,
     progress_sender: &ProgressSender,
 ) -> Result<(Vec<AlbumReport>, Option<Failure>)> {
-    let mut reports = write_tree(node, dir.to_owned(), starter, &[], progress_sender).await?;
+    let albums = write_tree(node, dir.to_owned(), starter, &[], progress_sender).await?;
 
     if let Err(failure) = super::owner::require_household_chosen(node, config_file, dir).await {
-        return Ok((reports, Some(failure)));
+        return Ok((albums, Some(failure)));
     }
 
-    let trees = Box::pin(PeoplesTrees::write(node, dir, starter == Starter::Change, progress_sender)).await?;
-    let lacking_people = trees.failure();
-    reports.extend(trees.albums);
-    Ok((reports, lacking_people))
+    let mut tree = TreeReport { albums, ..TreeReport::default() };
+    Box::pin(tree.write_people(node, dir, starter == Starter::Change, progress_sender)).await?;
+    let lacking_people = tree.lacking_people();
+    Ok((tree.albums, lacking_people))
 }
 
 /// While this stays the same, no album of the household has changed.

@@ -30,7 +30,7 @@ use node::custody::further::FurtherCopies;
 
 use self::folders::AlbumFolders;
 use self::memory::Memory;
-use self::people::{Part, PeoplesTrees};
+use self::people::Part;
 use self::report::AlbumReport;
 pub use self::report::TreeReport;
 use self::root::{Root, Starter};
@@ -103,11 +103,7 @@ impl Command for ExportTree {
         report.albums =
             write_tree(node, self.dir.clone(), Starter::Person, &written_above, progress_sender).await?;
 
-        let trees = Box::pin(PeoplesTrees::write(node, &self.dir, false, progress_sender)).await?;
-        report.albums.extend(trees.albums);
-        report.not_entered.extend(trees.not_entered);
-        report.missing_albums.extend(trees.missing_albums);
-        report.household = trees.people;
+        Box::pin(report.write_people(node, &self.dir, false, progress_sender)).await?;
         report.into_reply(progress_sender.is_closed(), unlisted_count)
     }
 }

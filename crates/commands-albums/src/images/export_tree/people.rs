@@ -5,33 +5,24 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use node::albums::Inventory;
-use node::household::{CoveredPerson, PersonsHome};
+use node::household::PersonsHome;
 
 use super::memory::Memory;
-use super::report::AlbumReport;
 use super::wanted::WantedAlbum;
 use super::{ExportTree, TreeReport, folders};
-use commands_core::common::absent_albums::AbsentAlbum;
 use commands_core::common::covering;
 use commands_core::prelude::*;
 
-/// What the people's homes have written, and what they have left out.
-#[derive(Default)]
-pub(super) struct PeoplesTrees {
-    pub albums: Vec<AlbumReport>,
-    pub people: Vec<CoveredPerson>,
-    pub not_entered: Vec<String>,
-    pub missing_albums: Vec<AbsentAlbum>,
-}
-
-impl PeoplesTrees {
-    /// Has each person's home bring its tree up to date. The caller has made sure that the disk is there.
-    pub(crate) async fn write(
+impl TreeReport {
+    /// Has each person's home bring its tree up to date, and adds what it has written and left out.
+    /// The caller has made sure that the disk is there.
+    pub(super) async fn write_people(
+        &mut self,
         node: &Handle,
         dir: &Path,
         only_changes: bool,
         progress_sender: &ProgressSender,
-    ) -> Result<Self> {
+    ) -> Result<()> {
         // The first home's copy of an album from which its user was removed may lack what the others have added since.
         let read_ids = |node: &mut Node| {
             let current = Inventory::of(node).albums().filter(|album| node.my_role(album) > Role::None);
@@ -39,7 +30,6 @@ impl PeoplesTrees {
         };
         let written_above = node.with(read_ids).await?;
 
-        let mut trees = PeoplesTrees::default();
         for person in covering::people_of(node).await? {
             if progress_sender.is_closed() {
                 break;
@@ -49,19 +39,16 @@ impl PeoplesTrees {
             let part = Part { written_above: written_above.clone(), only_changes };
             let request = ExportTree { dir: dir.join(&folder), part: Some(part) };
 
-            let failure = match Box::pin(ask(&person, request, progress_sender)).await {
-                Ok(report) => {
-                    trees.add(&person.name, &folder, report);
-                    None
-                }
-                Err(failure) => Some(failure),
-            };
-            trees.people.push(covering::outcome(person, failure));
+            // The albums of a failure's report say themselves what is wrong with them.
+            let answer = Box::pin(covering::ask(&person, request, progress_sender)).await;
+            let report = answer.or_else(|failure| failure.reply().ok_or(failure));
+            let failure = report.map(|report| self.add_person(&person.name, &folder, report)).err();
+            self.household.push(covering::outcome(person, failure));
         }
-        Ok(trees)
+        Ok(())
     }
 
-    fn add(&mut self, name: &str, folder: &str, report: TreeReport) {
+    fn add_person(&mut self, name: &str, folder: &str, report: TreeReport) {
         for mut album in report.albums {
             album.album = format!("{name}: {}", album.album);
             album.folder = album.folder.map(|own_folder| format!("{folder}/{own_folder}"));
@@ -72,8 +59,8 @@ impl PeoplesTrees {
     }
 
     /// Why the tree lacks a person. A home that is not running may only be starting, so the code says that this may pass.
-    pub(crate) fn failure(&self) -> Option<Failure> {
-        let failure = covering::shortfall(&self.people, "the folder has nothing new of")?;
+    pub(super) fn lacking_people(&self) -> Option<Failure> {
+        let failure = covering::shortfall(&self.household, "the folder has nothing new of")?;
         Some(Failure { code: Code::Unreachable, ..failure })
     }
 }
@@ -105,18 +92,6 @@ impl Part {
             return Err(Failure::new(Code::Exists, message, ""));
         }
         Ok(true)
-    }
-}
-
-async fn ask(
-    person: &PersonsHome,
-    request: ExportTree,
-    progress_sender: &ProgressSender,
-) -> Result<TreeReport> {
-    match covering::ask(person, request, progress_sender).await {
-        Ok(report) => Ok(report),
-        // The albums of the report say themselves what is wrong with them.
-        Err(failure) => failure.reply().ok_or(failure),
     }
 }
 

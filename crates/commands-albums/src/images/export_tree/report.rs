@@ -3,7 +3,9 @@
 use node::household::CoveredPerson;
 
 use super::wanted::WantedAlbum;
-use crate::images::export_follow::{RECOVERED_REMARK, REMOVED_REMARK, RoundOutcome, WAITING_REMARK};
+use crate::images::export_follow::{
+    KEPT_REMARK, RECOVERED_REMARK, REMOVED_REMARK, RoundOutcome, WAITING_REMARK,
+};
 use commands_core::common::absent_albums::{self, AbsentAlbum};
 use commands_core::common::covering;
 use commands_core::prelude::*;
@@ -132,7 +134,7 @@ impl AlbumReport {
     fn notes(&self) -> String {
         let remarks = [
             (&self.edited, "changed by somebody, so not brought up to date"),
-            (&self.kept, "no longer exported, but somebody changed it or put it there, so it stays"),
+            (&self.kept, KEPT_REMARK),
             (&self.waiting, WAITING_REMARK),
             (&self.removed, REMOVED_REMARK),
             (&self.recovered, RECOVERED_REMARK),

@@ -12,8 +12,10 @@ use platform::disk::{self, Destination, IfExists};
 use store::{BlobError, sync_user_dir};
 use tempfile::NamedTempFile;
 
+use super::WebPage;
 use super::entry::is_file_of_an_entry;
 use super::page::{self, Heading};
+use crate::images::export::ExportReport;
 use crate::images::files::write_failure;
 use crate::images::writing::create_folder;
 use commands_core::prelude::*;
@@ -37,12 +39,6 @@ pub(super) struct WebFolder {
     deleted: BTreeSet<String>,
     /// Those of this export.
     written: Mutex<BTreeSet<String>>,
-}
-
-pub(super) struct FileCounts {
-    pub written: u64,
-    pub already: u64,
-    pub deleted: u64,
 }
 
 impl WebFolder {
@@ -104,7 +100,8 @@ impl WebFolder {
     pub(crate) fn keep(&self, temp: NamedTempFile, file: String) -> Result<()> {
         let path = self.dir.join(FILES).join(&file);
         create_folder(path.parent().unwrap_or(&self.dir))?;
-        give_name(temp, &path)?;
+        let named = disk::sync(temp.as_file()).and_then(|()| disk::persist(temp, &path));
+        named.map_err(|error| io_failure(&path, error))?;
         self.written.lock().insert(file);
         Ok(())
     }
@@ -130,10 +127,11 @@ impl WebFolder {
         Ok(())
     }
 
-    pub(crate) fn counts(&self) -> FileCounts {
+    pub(crate) fn count_files(&self, report: &mut ExportReport, web: &mut WebPage) {
         let written = self.written.lock();
-        let already = self.found.difference(&written).count() as u64;
-        FileCounts { written: written.len() as u64, already, deleted: self.deleted.len() as u64 }
+        report.written = written.len() as u64;
+        report.already = self.found.difference(&written).count() as u64;
+        web.deleted = self.deleted.len() as u64;
     }
 }
 
@@ -170,11 +168,6 @@ fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
     }
     let destination = Destination { path: path.to_owned(), if_exists: IfExists::Replace };
     destination.write(bytes).map_err(|error| io_failure(path, error))
-}
-
-fn give_name(temp: NamedTempFile, path: &Path) -> Result<()> {
-    let named = disk::sync(temp.as_file()).and_then(|()| disk::persist(temp, path));
-    named.map_err(|error| io_failure(path, error))
 }
 
 fn io_failure(path: &Path, source: io::Error) -> Failure {

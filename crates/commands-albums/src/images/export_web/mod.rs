@@ -20,15 +20,13 @@ use self::folder::WebFolder;
 use self::making::{Maker, Outcome};
 use self::page::Heading;
 use crate::images::export::ExportReport;
+use crate::images::export_shown::PICTURES_AT_ONCE;
 use commands_core::common::holders::holders_hint;
 use commands_core::outsiders::left_out::LeftOut;
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
 use commands_core::selection::select::SelectFlags;
-
-/// How many pictures are made at the same time. The decoder bounds their memory.
-const PICTURES_AT_ONCE: usize = 4;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ExportWeb {
@@ -130,9 +128,8 @@ async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSen
 
     // Also after a stop or a failure the page shows what is there.
     let finished = blocking(write_page).await;
-    let (images, counts) = (made.and(finished)?, folder.counts());
-    (report.written, report.already, web.deleted, web.images) =
-        (counts.written, counts.already, counts.deleted, images);
+    web.images = made.and(finished)?;
+    folder.count_files(&mut report, &mut web);
     report.missing.sort();
     web.left_out.sort_by(|a, b| a.name.cmp(&b.name));
     report.web = Some(Box::new(web));

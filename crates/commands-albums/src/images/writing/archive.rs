@@ -39,11 +39,7 @@ impl ArchiveWriter {
             return Ok(WriteOutcome::AlreadyThere);
         }
         let Some(size) = blobs.size(&image.hash.0) else { return Ok(WriteOutcome::NotDownloaded) };
-        // Photos are compressed already, so compressing them again would only take time.
-        let options = SimpleFileOptions::default()
-            .compression_method(CompressionMethod::Stored)
-            .large_file(size >= zip::ZIP64_BYTES_THR)
-            .last_modified_time(archive_time(&image.time));
+        let options = options_for_photo(image).large_file(size >= zip::ZIP64_BYTES_THR);
         let ArchiveWriter { path, zip, names, .. } = self;
         let zip_failure = |error: zip::result::ZipError| archive_failure(path, &error.into());
         // What is aborted stays in the archive's file unless something is written over it. So a photo is checked before.
@@ -76,6 +72,17 @@ impl ArchiveWriter {
         }
         Ok(outcome)
     }
+
+    fn add_bytes(&mut self, name: &str, options: SimpleFileOptions, bytes: &[u8]) -> Result<()> {
+        let started = self.zip.start_file(name, options).map_err(std::io::Error::from);
+        started.and_then(|()| self.zip.write_all(bytes)).map_err(|error| archive_failure(&self.path, &error))
+    }
+}
+
+/// Photos are compressed already, so compressing them again would only take time.
+fn options_for_photo(image: &ImageToWrite) -> SimpleFileOptions {
+    let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
+    options.last_modified_time(archive_time(&image.time))
 }
 
 /// The failure for an archive that cannot be written.
@@ -107,21 +114,12 @@ pub fn archive_time(time: &str) -> DateTime {
 
 impl FinishedWriter for ArchiveWriter {
     fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome> {
-        let options = SimpleFileOptions::default()
-            .compression_method(CompressionMethod::Stored)
-            .last_modified_time(archive_time(&image.time));
-
-        let started = self.zip.start_file(&image.file.name, options).map_err(std::io::Error::from);
-        started
-            .and_then(|()| self.zip.write_all(bytes))
-            .map_err(|error| archive_failure(&self.path, &error))?;
+        self.add_bytes(&image.file.name, options_for_photo(image), bytes)?;
         Ok(WriteOutcome::Written)
     }
 }
 
 impl ImageWriter for ArchiveWriter {
-    const IS_ARCHIVE: bool = true;
-
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
         images.iter().map(|image| self.add_image(blobs, image)).collect()
     }
@@ -138,9 +136,7 @@ impl ImageWriter for ArchiveWriter {
             };
             if self.names.insert(name.clone()) {
                 let options = SimpleFileOptions::default().last_modified_time(archive_time(&image.time));
-                let started = self.zip.start_file(&name, options).map_err(std::io::Error::from);
-                let written = started.and_then(|()| self.zip.write_all(text.as_bytes()));
-                written.map_err(|error| archive_failure(&self.path, &error))?;
+                self.add_bytes(&name, options, text.as_bytes())?;
                 outcomes.push((name, WriteOutcome::Written));
             }
         }

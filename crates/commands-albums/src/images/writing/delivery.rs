@@ -4,7 +4,6 @@
 //! bytes is ever replaced or deleted, and only while the photo that it was made of is kept somewhere. The notes are not in the folder,
 //! which is handed to other people. So a folder that was moved counts as somebody else's.
 
-use std::fs::File;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -16,6 +15,7 @@ use store::{Blobs, Db, Write};
 
 use super::shown::FinishedWriter;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
+use crate::images::file_stamp::hash_of;
 use commands_core::prelude::*;
 
 /// The database's space. A key is the hash of the album and the folder, and then the hash of the file's name.
@@ -200,9 +200,7 @@ impl Delivery {
 /// `None` for a link, and for whatever else is no readable file.
 fn hash_of_file(path: &Path) -> Option<BlobHash> {
     path.symlink_metadata().ok().filter(std::fs::Metadata::is_file)?;
-    let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(File::open(path).ok()?).ok()?;
-    Some(BlobHash(*hasher.finalize().as_bytes()))
+    hash_of(path).map(|hash| BlobHash(hash.into()))
 }
 
 /// Writes as a [`FolderWriter`] does, but by force where the name is taken by calotype's own file.

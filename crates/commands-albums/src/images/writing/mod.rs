@@ -78,6 +78,29 @@ pub struct ImageToWrite {
 }
 
 impl ImageToWrite {
+    /// The stored file of an entry, in no pair and without a sidecar.
+    fn new(album: &Album, view: crdt::ImageView, file: FileName) -> Self {
+        let image = view.image;
+        ImageToWrite {
+            shown_name: view.name,
+            file,
+            hash: image.hash,
+            size: image.size,
+            time: image.taken.unwrap_or_else(|| rfc3339(image.at)),
+            is_turned: album.turn(&image.hash) != 0,
+            id: view.id,
+            album: album.id(),
+            photo: None,
+            owns_stem: false,
+            words: None,
+            added: (view.added_by, image.at),
+            author: String::new(),
+            album_words: AlbumWords::default(),
+            changes: FilmChanges::default(),
+            written_hash: image.hash,
+        }
+    }
+
     /// Lets the purpose decide on its bytes. Returns the outcome if it cannot be written now. Blocks.
     fn fit_to(&mut self, purpose: Purpose, blobs: &Blobs) -> Result<Option<WriteOutcome>> {
         // The writer may find that the destination has such a file already, even if it is not here.
@@ -172,25 +195,12 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
     let owners = owners_of_stems(names.iter().map(|it| &it.name[..]).zip(ranks));
     let mut files: BTreeMap<_, _> = ids.into_iter().zip(names).collect();
     let image_to_write = |view: crdt::ImageView| {
-        let (file, is_turned) = (files.remove(&view.id)?, album.turn(&view.image.hash) != 0);
-        let time = view.image.taken.unwrap_or_else(|| rfc3339(view.image.at));
+        let file = files.remove(&view.id)?;
         Some(ImageToWrite {
-            shown_name: view.name,
             owns_stem: owners.contains(&file.name),
-            file,
-            hash: view.image.hash,
-            size: view.image.size,
-            time,
-            id: view.id,
-            album: album.id(),
             photo: stacks.photo_of_pair(&view.image.hash),
-            words: None,
             added: *first_added.get(&view.image.hash)?,
-            author: String::new(),
-            is_turned,
-            album_words: AlbumWords::default(),
-            changes: FilmChanges::default(),
-            written_hash: view.image.hash,
+            ..ImageToWrite::new(album, view, file)
         })
     };
     chosen.into_iter().filter_map(image_to_write).collect()
@@ -225,9 +235,6 @@ impl WriteOutcome {
 
 /// Writes images to one destination.
 pub(crate) trait ImageWriter: Send + Sized + 'static {
-    /// Whether it makes one new file of all images.
-    const IS_ARCHIVE: bool = false;
-
     /// Writes these images. Returns what became of each, in their order.
     /// Errors: only those that would happen to all other images as well, such as a full disk.
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>>;

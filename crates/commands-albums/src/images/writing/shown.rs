@@ -64,19 +64,15 @@ pub fn finished_images(
             // What a member has taken in for a guest is not that member's work.
             if wishes.credits
                 && album.guest_behind(&photo.image.hash, photo.image.at, photo.added_by).is_none()
+                && let Ok(Some(finishing)) = &mut finishing
             {
-                let credit = Some(node.name_of(&photo.added_by));
-                finishing = finishing.map(|finishing| finishing.map(|it| it.with_credit(credit)));
+                finishing.credit = Some(node.name_of(&photo.added_by));
             }
-            let words = AlbumWords::of(album, &photo.image, &named.image);
-            listed.push((
-                names.len(),
-                picture.image.hash,
-                picture.image.size,
-                named.clone(),
-                words,
-                finishing,
-            ));
+
+            // It is written as the entry `named`, with the bytes of the picture.
+            let mut view = named.clone();
+            (view.image.hash, view.image.size) = (picture.image.hash, picture.image.size);
+            listed.push((names.len(), view, AlbumWords::of(album, &photo.image, &named.image), finishing));
         }
         names.push((name, named.image.hash));
     };
@@ -97,25 +93,8 @@ pub fn finished_images(
 
     let files = file_names(&names, &|_| None);
     let mut images = Vec::new();
-    for (position, hash, size, named, album_words, finishing) in listed {
-        let image = ImageToWrite {
-            shown_name: named.name,
-            file: files[position].clone(),
-            hash,
-            size,
-            time: named.image.taken.unwrap_or_else(|| rfc3339(named.image.at)),
-            is_turned: album.turn(&hash) != 0,
-            id: named.id,
-            album: album.id(),
-            photo: None,
-            owns_stem: false,
-            words: None,
-            added: (named.added_by, named.image.at),
-            author: String::new(),
-            album_words,
-            changes: codec::FilmChanges::default(),
-            written_hash: hash,
-        };
+    for (position, view, album_words, finishing) in listed {
+        let image = ImageToWrite { album_words, ..ImageToWrite::new(album, view, files[position].clone()) };
         images.push((image, finishing));
     }
     images
