@@ -1,7 +1,7 @@
 //! Sample replies and news about albums that are renamed, described, quit or deleted, and about images that go to another album.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::*;
 
 pub(super) fn about() -> AboutAlbum {
     AboutAlbum {

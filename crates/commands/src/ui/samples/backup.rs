@@ -1,7 +1,7 @@
 //! Sample replies of `backup` and `restore-backup`.
 
+use super::types::{BackupReport, LackingImage, MadeBackup, Reply, RestoreReport, RestoredBackup};
 use super::{HASH, HOSTILE_TEXT};
-use crate::api::{BackupReport, LackingImage, MadeBackup, Reply, RestoreReport, RestoredBackup};
 
 /// Each with the heading that it has in the golden texts of the tests.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {

@@ -1,7 +1,7 @@
 //! Sample replies by which the gallery and `browse` show albums.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT};
-use crate::api::*;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let evil = || HOSTILE_TEXT.to_owned();

@@ -1,9 +1,9 @@
 //! Sample replies and news about codes that let people in.
 
-use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::{
+use super::types::{
     InviteCode, InviteEntry, InviteList, JoinedAlbum, Network, NewAccount, News, Reply, Session,
 };
+use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
 
 /// Each kind of reply about them.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {

@@ -1,8 +1,8 @@
 //! Sample replies about an account and its machines. The golden tests print them; after a change, `INSTA_UPDATE=always cargo test`
 //! writes the new texts.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::*;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let words = || ["legal winner thank year wave sausage worth useful"; 3].join(" ");
@@ -26,7 +26,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             label: "desk".into(),
             central: "127.0.0.1:7400".into(),
             albums: albums.iter().map(|name| (*name).to_owned()).collect(),
-            search: albums.is_empty().then(|| crate::api::AlbumSearch {
+            search: albums.is_empty().then(|| super::types::AlbumSearch {
                 until: "2026-12-21T08:30:00Z".into(),
                 local_network: true,
                 arriving: 0,

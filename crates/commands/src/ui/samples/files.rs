@@ -1,7 +1,7 @@
 //! Sample replies about the files that the gallery's server sends and receives.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT};
-use crate::api::*;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let file =

@@ -2,8 +2,8 @@
 
 use node::find::duplicates::Compared;
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH, image};
-use crate::api::*;
 
 pub(super) fn rome() -> Place {
     Place { town: "Rome".into(), country: "Italy".into() }

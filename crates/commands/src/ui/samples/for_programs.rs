@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::HASH;
-use crate::api::{FileVerdict, FileVerdicts, PageAnswer, Reply, WatchedAlbum};
+use super::types::{FileVerdict, FileVerdicts, PageAnswer, Reply, WatchedAlbum};
 use commands_upkeep::system::meanings::{NamedKind, WordMeaning, WordMeanings};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {

@@ -3,7 +3,7 @@
 use node::health::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use super::HOSTILE_TEXT;
-use crate::api::*;
+use super::types::*;
 use commands_core::common::persons_report::PersonsReport;
 use commands_core::common::safety::{SafetyCaution, SafetyCautionKind};
 

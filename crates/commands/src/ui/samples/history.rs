@@ -1,7 +1,7 @@
 //! Sample replies about what happened: the log, stories of images (`why`), the trash, what was undone.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH, image};
-use crate::api::*;
 
 const AT: &str = "2026-11-21T08:30:00Z";
 const ACTOR: &str = "q83vEjRWeJCrze8SNFZ4kA";

@@ -3,7 +3,7 @@
 use node::household::CoveredPerson;
 
 use super::HOSTILE_TEXT;
-use crate::api::{HomeContents, HouseholdList, HouseholdPerson, PersonsCode, RemovedPerson, Reply};
+use super::types::{HomeContents, HouseholdList, HouseholdPerson, PersonsCode, RemovedPerson, Reply};
 
 /// For the replies of commands that cover a household.
 pub(super) fn covered_people() -> Vec<CoveredPerson> {
@@ -45,7 +45,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
         ("household", Reply::new(HouseholdList { people: vec![person], bytes: 48_100_000 })),
         ("code of a person", Reply::new(code)),
-        ("files taken over", Reply::new(crate::api::TakenOver { files: vec!["lake.jpg".into()] })),
+        ("files taken over", Reply::new(super::types::TakenOver { files: vec!["lake.jpg".into()] })),
         ("contents of a home", Reply::new(HomeContents { originals: 12, last_copies: 3 })),
         ("person removed", Reply::new(removed)),
     ]

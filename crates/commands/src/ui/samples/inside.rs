@@ -1,7 +1,7 @@
 //! Sample replies about the inner state of a node: `get-or-set` with everything in it, `net` and `status`.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::*;
 
 const ALICE: &str = "q83vEjRWeJCrze8SNFZ4kA";
 const BOB: &str = "zzzzEjRWeJCrze8SNFZ4kA";

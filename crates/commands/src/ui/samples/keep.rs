@@ -1,7 +1,7 @@
 //! Sample replies about what this machine keeps.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::*;
 
 fn holder(user: &str, label: Option<&str>, online: bool) -> Holder {
     let (device, confirmed) = (OTHER_HASH.into(), "2026-11-21T08:30:00Z".into());
@@ -87,7 +87,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 other_bytes,
                 disk_room: 9_000_000_000,
                 albums,
-                set_aside: vec![crate::api::SetAsideFolder {
+                set_aside: vec![super::types::SetAsideFolder {
                     name: "lake".into(),
                     path: "/home/alice/calotype/set-aside/lake".into(),
                     files: vec!["moon.jpg".into(), HOSTILE_TEXT.into()],
@@ -109,7 +109,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("free-space", Reply::new(freed)),
         (
             "delete-set-aside",
-            Reply::new(crate::api::DeletedSetAside { deleted: vec!["moon.jpg".into()], bytes: 4_100_000 }),
+            Reply::new(super::types::DeletedSetAside { deleted: vec!["moon.jpg".into()], bytes: 4_100_000 }),
         ),
     ]
 }

@@ -1,7 +1,7 @@
 //! Sample replies of `preview` and `compare`.
 
 use super::HOSTILE_TEXT;
-use crate::api::{ComparedImage, ImageComparison, PreviewReport, Reply};
+use super::types::{ComparedImage, ImageComparison, PreviewReport, Reply};
 
 /// Each form that they have.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {

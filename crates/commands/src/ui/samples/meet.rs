@@ -1,7 +1,7 @@
 //! Sample replies of `doctor`, which tells why members do not reach each other, and of `central trust`.
 
 use super::HOSTILE_TEXT;
-use crate::api::{Diagnosis, DoctorReport, Finding, PassedCheck, Reply, TrustedCentral};
+use super::types::{Diagnosis, DoctorReport, Finding, PassedCheck, Reply, TrustedCentral};
 
 /// Each with the heading that it has in the golden texts of the tests.
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {

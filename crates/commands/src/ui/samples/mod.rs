@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::api::*;
+use self::types::*;
 
 mod albums;
 mod backup;
@@ -32,6 +32,7 @@ mod sharing;
 mod shut_out;
 mod stage;
 mod succession;
+mod types;
 mod vaults;
 
 pub(super) use notices::notices;

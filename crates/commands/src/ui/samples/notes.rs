@@ -2,8 +2,8 @@
 
 use crdt::note::{Field, Source};
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH, image};
-use crate::api::*;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let (evil, at) = (|| HOSTILE_TEXT.to_owned(), "2026-11-21T08:30:00Z");

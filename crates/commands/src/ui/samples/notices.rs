@@ -1,7 +1,7 @@
 //! Sample notices: one of each kind.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH, albums, codes, people};
-use crate::api::*;
 
 pub(in crate::ui) fn notices() -> Vec<Notice> {
     let s = str::to_owned;

@@ -1,6 +1,6 @@
 //! Sample replies of `online`, and of the prompt while the peer is offline.
 
-use crate::api::{AlbumExchange, ChangeList, OnlineReport, PromptFacts, Reply};
+use super::types::{AlbumExchange, ChangeList, OnlineReport, PromptFacts, Reply};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let mut entries = super::history::log().entries;

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
+use super::types::{ImageInfo, Reply, UndoReport};
 use super::{of_type, with_fields};
-use crate::api::{ImageInfo, Reply, UndoReport};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let plain: Vec<_> = super::history::replies().into_iter().chain(super::notes::replies()).collect();

@@ -1,9 +1,9 @@
 //! Sample replies and news about people: who is a member, who became one, whose role changed.
 
-use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::{
+use super::types::{
     HeldAct, HeldEntry, HeldList, LastCopyList, Member, MemberList, Membership, News, Reply, SafetyWords,
 };
+use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
 
 fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
     Reply::new(Membership {

@@ -1,7 +1,7 @@
 //! Sample replies about images that are deleted for good.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::*;
 
 const AT: &str = "2026-11-21T08:30:00Z";
 

@@ -1,7 +1,7 @@
 //! Sample replies about paired browsers and guest links.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT};
-use crate::api::*;
 use commands_core::command::{AudienceChange, Onlooker, StillShown};
 use commands_core::entrances::AlbumAudience;
 use commands_sharing::published::web_space::SendingResult;

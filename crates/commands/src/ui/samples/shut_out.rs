@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
+use super::types::*;
 use super::{HOSTILE_TEXT, of_type, with_fields};
-use crate::api::*;
 
 /// Adds keys to some of the other samples.
 pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {

@@ -1,9 +1,9 @@
 //! Sample replies of `stage`: none is open, a vote goes on, there is a result.
 
-use super::{HASH, HOSTILE_TEXT, OTHER_HASH, shares};
-use crate::api::{
+use super::types::{
     Coordinator, NamedRecipes, News, Reply, StageEvent, StageMade, StageRound, StageState, StageStrip,
 };
+use super::{HASH, HOSTILE_TEXT, OTHER_HASH, shares};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let stage = |state| Reply::new(state);

@@ -1,7 +1,7 @@
 //! Sample replies about albums that go on under another owner.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::*;
 use commands_albums::albums::succession_texts::{FollowedAlbum, SuccessionKind, SuccessionNote};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {

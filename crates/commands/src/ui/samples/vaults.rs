@@ -1,7 +1,7 @@
 //! Replies of the commands about vaults.
 
+use super::types::*;
 use super::{HASH, HOSTILE_TEXT};
-use crate::api::*;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let time = || "2026-11-21T08:30:00Z".to_owned();
