@@ -52,17 +52,12 @@ pub use commands_upkeep::system::{central, demo, fsck, up};
 pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 pub use cli::properties::{commands_asking_for_password, commands_taking_images};
 pub use cli::{Cli, ParsedLine, PromptCommand, PromptLine, ShellCommand};
+pub use commands_core::arguments::check::new_user_name;
 pub use commands_core::arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};
 pub use commands_core::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
 pub use commands_core::command::{DoorTask, LinkWish, PasswordCommand, WatchedFolder};
 pub use registry::{CommonCommand, carry_out, read_request, requests, start};
 pub use terminal::did_you_mean;
-
-/// Checks the name of a new account; returns it in normal form.
-/// Errors: `usage` or `too_large`, with what is wrong with the name.
-pub fn new_user_name(text: &str) -> api::Result<String> {
-    commands_core::arguments::check::new_user_name(text)
-}
 
 /// Whether a text has an invitation link in it, which is a secret.
 pub fn has_link(text: &str) -> bool {

@@ -80,16 +80,6 @@ pub enum Group {
     System,
 }
 
-/// What is known of a typed command by its name alone.
-#[derive(Clone, Copy)]
-pub struct TypedProperties {
-    /// In kebab-case, as the shell spells it.
-    pub name: &'static str,
-    pub album_in_hints: AlbumInHints,
-    pub may_ask_for_password: bool,
-    pub arguments: Option<Signature>,
-}
-
 /// The arguments of any typed command, as clap has read them.
 pub trait Words: std::any::Any + Debug + Send {
     fn into_task(self: Box<Self>, context: &Context<'_>) -> Result<DoorTask>;
@@ -104,7 +94,11 @@ impl<T: Typed> Words for T {
 /// How a command is typed.
 #[derive(Clone, Copy)]
 pub struct TypedEntry {
-    pub properties: TypedProperties,
+    /// In kebab-case, as the shell spells it.
+    pub name: &'static str,
+    pub album_in_hints: AlbumInHints,
+    pub may_ask_for_password: bool,
+    pub arguments: Option<Signature>,
     pub group: Group,
     /// Adds the command's help and arguments to an empty parser.
     pub define: fn(clap::Command) -> clap::Command,
@@ -135,13 +129,15 @@ impl Entry {
 
     /// Typed words that lead to other requests, or to none.
     pub const fn typed<T: Typed>(name: &'static str, group: Group) -> Self {
-        let properties = TypedProperties {
+        let typed = TypedEntry {
             name,
             album_in_hints: T::ALBUM_IN_HINTS,
             may_ask_for_password: T::MAY_ASK_FOR_PASSWORD,
             arguments: T::ARGUMENTS,
+            group,
+            define: T::augment_args,
+            parse: parse_words::<T>,
         };
-        let typed = TypedEntry { properties, group, define: T::augment_args, parse: parse_words::<T> };
 
         Entry { typed: Some(typed), request: None }
     }

@@ -48,10 +48,10 @@ where
 
     // Making a parser for each line of a script would take longer than the line's command.
     static PARSER: LazyLock<Mutex<clap::Command>> =
-        LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
+        LazyLock::new(|| Mutex::new(with_aliases(prompt_parser())));
     let typed_words = words.clone();
-    commands_core::arguments::recipe_words::refuse_dashed_filter(&words, built_prompt_parser)?;
-    commands_core::arguments::recipe_words::spell_out(&mut words, built_prompt_parser);
+    commands_core::arguments::recipe_words::refuse_dashed_filter(&words, || parser_for(Spelling::Slash))?;
+    commands_core::arguments::recipe_words::spell_out(&mut words, || parser_for(Spelling::Slash));
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock();
     let matches = parser.try_get_matches_from_mut(words)?;
@@ -64,36 +64,32 @@ pub fn shell_parser() -> clap::Command {
     parser_for(Spelling::Shell).clone()
 }
 
-/// The parser of the shell or of the prompt.
+/// The parser of the shell or of the prompt. Each is built only once, as a script may have thousands of lines.
 pub(crate) fn parser_for(spelling: Spelling) -> &'static clap::Command {
     static SHELL_PARSER: LazyLock<clap::Command> =
         LazyLock::new(|| with_spellings_and_headings(Cli::command()));
+    static PROMPT_PARSER: LazyLock<clap::Command> =
+        LazyLock::new(|| with_spellings_and_headings(PromptLine::command()));
 
     match spelling {
         Spelling::Shell => &SHELL_PARSER,
-        Spelling::Slash => built_prompt_parser(),
+        Spelling::Slash => &PROMPT_PARSER,
     }
 }
 
 /// The parser of a line at the prompt or in a script.
 pub fn prompt_parser() -> clap::Command {
-    built_prompt_parser().clone()
+    parser_for(Spelling::Slash).clone()
 }
 
 /// The prompt's commands, in the order of the help.
 pub fn prompt_commands() -> impl Iterator<Item = &'static clap::Command> {
-    built_prompt_parser().get_subcommands()
+    parser_for(Spelling::Slash).get_subcommands()
 }
 
 /// The parser of one of the prompt's commands, by either spelling of its name or by its alias.
 pub fn prompt_command(name: &str) -> Option<&'static clap::Command> {
-    built_prompt_parser().find_subcommand(names::to_kebab_case(aliases::resolve(name)))
-}
-
-/// The parser of the prompt is built only once, as a script may have thousands of lines.
-fn built_prompt_parser() -> &'static clap::Command {
-    static PARSER: std::sync::OnceLock<clap::Command> = std::sync::OnceLock::new();
-    PARSER.get_or_init(|| with_spellings_and_headings(PromptLine::command()))
+    parser_for(Spelling::Slash).find_subcommand(names::to_kebab_case(aliases::resolve(name)))
 }
 
 /// Gives each command its second spelling (`addImage` beside `add-image`).

@@ -1,6 +1,6 @@
 //! Recognises a password that was typed after the name, as in `/login alice secret`. clap's own message would repeat it.
 
-use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::error::ErrorKind;
 
 use super::names::{Spelling, to_kebab_case};
 use super::parse::parser_for;
@@ -16,8 +16,7 @@ pub(super) fn failure(error: &clap::Error, words: &[String], spelling: Spelling)
     }
 
     // A mistyped flag keeps clap's advice.
-    if matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(word)) if word.starts_with('-'))
-    {
+    if super::usage::is_about_flag(error) {
         return None;
     }
 

@@ -2,7 +2,7 @@
 
 use crate::registry::{typed_command, typed_commands};
 use commands_core::arguments::slots::Signature;
-use commands_core::command::{AlbumInHints, TypedProperties};
+use commands_core::command::{AlbumInHints, TypedEntry};
 use commands_editing::editing::apply::Apply;
 use commands_upkeep::backup;
 
@@ -13,10 +13,6 @@ const SHELL_SIGNATURES: &[(&str, Option<Signature>)] = &[
     ("restore-backup", backup::RestoreBackup::ARGUMENTS),
 ];
 
-fn all_properties() -> impl Iterator<Item = &'static TypedProperties> {
-    typed_commands().iter().map(|entry| &entry.properties)
-}
-
 /// How a hint names the album when it offers the command of this name, which is in kebab-case.
 pub(crate) fn album_in_hints(name: &str) -> AlbumInHints {
     // These are variants of `PromptCommand` itself, so the registry does not know them.
@@ -24,7 +20,7 @@ pub(crate) fn album_in_hints(name: &str) -> AlbumInHints {
         return AlbumInHints::Never;
     }
 
-    typed_command(name).map_or(AlbumInHints::Flag, |command| command.properties.album_in_hints)
+    typed_command(name).map_or(AlbumInHints::Flag, |command| command.album_in_hints)
 }
 
 /// What a command declares about its arguments. `name` is in kebab-case, and may have a subcommand, as in `stage open`.
@@ -33,7 +29,7 @@ pub(crate) fn signature(name: &str) -> Option<Signature> {
     let name = words.next()?;
 
     let signature = match typed_command(name) {
-        Some(command) => command.properties.arguments,
+        Some(command) => command.arguments,
         None => SHELL_SIGNATURES.iter().find(|(own_name, _)| *own_name == name)?.1,
     };
     signature.filter(|signature| signature.subcommand == words.next())
@@ -41,18 +37,18 @@ pub(crate) fn signature(name: &str) -> Option<Signature> {
 
 /// The commands whose arguments name images, in kebab-case and with their subcommands. Tests check that they cover all of them.
 pub fn commands_taking_images() -> Vec<String> {
-    let name_if_taking = |command: &TypedProperties| {
+    let name_if_taking = |command: &&TypedEntry| {
         let signature = command.arguments?;
         let words = std::iter::once(command.name).chain(signature.subcommand);
 
         signature.slots.iter().any(|slot| slot.thing().is_image()).then(|| Vec::from_iter(words).join(" "))
     };
-    all_properties().filter_map(name_if_taking).collect()
+    typed_commands().iter().filter_map(name_if_taking).collect()
 }
 
 /// The names of the commands that may ask for a password, in kebab-case.
 pub fn commands_asking_for_password() -> Vec<String> {
-    let asking = all_properties().filter(|command| command.may_ask_for_password);
+    let asking = typed_commands().iter().filter(|command| command.may_ask_for_password);
     asking.map(|command| command.name.to_owned()).collect()
 }
 
@@ -63,7 +59,7 @@ mod tests {
 
     #[test]
     fn each_command_is_found_by_the_name_that_people_type() {
-        for command in all_properties() {
+        for command in typed_commands() {
             assert!(prompt_command_names().contains(&command.name.to_owned()), "{}", command.name);
         }
     }

@@ -68,7 +68,7 @@ fn is_long_listing(error: &clap::Error) -> bool {
     matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if flag == "-l")
 }
 
-fn is_about_flag(error: &clap::Error) -> bool {
+pub(super) fn is_about_flag(error: &clap::Error) -> bool {
     matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(word)) if word.starts_with('-'))
 }
 

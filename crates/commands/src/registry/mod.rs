@@ -50,7 +50,7 @@ pub(crate) fn typed_commands() -> &'static [&'static TypedEntry] {
 
 /// `name` is in kebab-case.
 pub(crate) fn typed_command(name: &str) -> Option<&'static TypedEntry> {
-    typed_commands().iter().copied().find(|entry| entry.properties.name == name)
+    typed_commands().iter().copied().find(|entry| entry.name == name)
 }
 
 /// All requests that a node takes.
@@ -122,7 +122,7 @@ impl CommonCommand {
 // These two traits are what `#[derive(Subcommand)]` writes for an enum.
 impl clap::Subcommand for CommonCommand {
     fn augment_subcommands(parser: clap::Command) -> clap::Command {
-        let define = |entry: &&TypedEntry| (entry.define)(clap::Command::new(entry.properties.name));
+        let define = |entry: &&TypedEntry| (entry.define)(clap::Command::new(entry.name));
         parser.subcommands(typed_commands().iter().map(define))
     }
 
@@ -145,7 +145,7 @@ impl clap::FromArgMatches for CommonCommand {
             matches.remove_subcommand().ok_or_else(|| clap::Error::new(ErrorKind::MissingSubcommand))?;
         let entry = typed_command(&name).ok_or_else(|| clap::Error::new(ErrorKind::InvalidSubcommand))?;
 
-        Ok(CommonCommand { name: entry.properties.name, words: (entry.parse)(&mut arguments)? })
+        Ok(CommonCommand { name: entry.name, words: (entry.parse)(&mut arguments)? })
     }
 
     fn update_from_arg_matches(&mut self, matches: &clap::ArgMatches) -> Result<(), clap::Error> {
@@ -164,7 +164,7 @@ mod tests {
     fn no_two_commands_have_one_name() {
         let mut typed = BTreeSet::new();
         for entry in typed_commands() {
-            assert!(typed.insert(entry.properties.name), "{}", entry.properties.name);
+            assert!(typed.insert(entry.name), "{}", entry.name);
         }
 
         let mut sent = BTreeSet::new();
