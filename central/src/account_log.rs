@@ -5,7 +5,7 @@
 
 use std::net::IpAddr;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::bucket::{Buckets, Rate};
 
@@ -54,20 +54,16 @@ impl AccountLog {
         Self(Mutex::new(Limits::new()))
     }
 
-    fn limits(&self) -> MutexGuard<'_, Limits> {
-        self.0.lock()
-    }
-
     /// Logs a change of an account, such as "new account".
     pub(crate) fn changed(&self, what: &str, name: &str, from: IpAddr, now_ms: u64) {
-        let has_room = self.limits().admit_change(now_ms);
+        let has_room = self.0.lock().admit_change(now_ms);
         if has_room {
             tracing::info!(target: TARGET, name, %from, "{what}");
         }
     }
 
     pub(crate) fn refused(&self, attempt: &Attempt, reason: &str, now_ms: u64) {
-        let has_room = self.limits().admit_refusal(attempt, now_ms);
+        let has_room = self.0.lock().admit_refusal(attempt, now_ms);
         if has_room {
             let Attempt { action, name, from } = attempt;
             tracing::info!(target: TARGET, name = name.as_deref(), %from, reason, "{action} refused");
@@ -76,7 +72,7 @@ impl AccountLog {
 
     /// Logs how many lines were left out, unless that was done a short time ago.
     pub(crate) fn summarise(&self, now_ms: u64) {
-        let summary = self.limits().take_summary(now_ms);
+        let summary = self.0.lock().take_summary(now_ms);
         if let Some(lines) = summary {
             tracing::info!(target: TARGET, lines, "left out of this log, because there were too many");
         }

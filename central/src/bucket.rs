@@ -60,18 +60,6 @@ impl<K: Ord> Buckets<K> {
             }
         }
     }
-
-    /// The number of stored buckets. All others are full.
-    #[cfg(test)]
-    pub(crate) fn len(&self) -> usize {
-        self.full_at_ms.len()
-    }
-
-    /// Whether no bucket is stored, because all are full.
-    #[cfg(test)]
-    pub(crate) fn is_empty(&self) -> bool {
-        self.full_at_ms.is_empty()
-    }
 }
 
 #[cfg(test)]
@@ -104,9 +92,9 @@ mod tests {
             assert_eq!(buckets.take("a", 7), Ok(()));
             buckets.give_back(&"a", 7);
         }
-        assert!(buckets.is_empty());
+        assert!(buckets.full_at_ms.is_empty());
         buckets.give_back(&"b", 7);
-        assert!(buckets.is_empty());
+        assert!(buckets.full_at_ms.is_empty());
     }
 
     #[test]
@@ -119,6 +107,6 @@ mod tests {
         assert_eq!(buckets.take(3, 0), Ok(()));
         // Buckets that are full again make room.
         assert_eq!(buckets.take(4, 1_000), Ok(()));
-        assert_eq!(buckets.len(), 2);
+        assert_eq!(buckets.full_at_ms.len(), 2);
     }
 }

@@ -8,6 +8,7 @@
 //!
 //! [`EndReason`] lists the ways in which this ends.
 
+use std::mem::DropGuard;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +21,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use crate::frame;
-use crate::hub::{Hub, Outgoing, wait_until_stopped};
+use crate::hub::{Hub, Outgoing};
 use crate::limits::{
     HANDSHAKE_DEADLINE, IDLE_DEADLINE, OUTGOING_FRAMES_MAX, REQUESTS_BURST, REQUESTS_INTERVAL_MS,
     WRITE_DEADLINE,
@@ -59,27 +60,16 @@ enum EndReason {
     Relayed,
 }
 
-/// A connection that is known to the hub. Dropping this removes it there, however its task ends.
-struct HubEntry {
-    hub: Hub,
-    id: SessionId,
-}
-
-impl Drop for HubEntry {
-    fn drop(&mut self) {
-        self.hub.core.lock().remove_connection(self.id);
-    }
-}
-
 /// Serves a new connection until it ends.
 pub(crate) async fn run_connection(tcp: TcpStream, address: IpAddr, acceptor: TlsAcceptor, hub: Hub) {
     let end = Arc::new(Notify::new());
     let (outgoing, queue) = mpsc::channel(OUTGOING_FRAMES_MAX);
     let id = hub.core.lock().add_connection(address, outgoing.clone(), end.clone());
-    let hub_entry = HubEntry { hub, id };
+    // The hub has to forget the connection, however this task ends.
+    let _hub_entry = DropGuard::new(id, |id| hub.core.lock().remove_connection(id));
     let end_reason = tokio::select! {
         () = end.notified() => EndReason::EndedByHub,
-        end_reason = serve_connection(tcp, address, acceptor, &hub_entry, (outgoing, queue)) => end_reason,
+        end_reason = serve_connection(tcp, address, acceptor, &hub, id, (outgoing, queue)) => end_reason,
     };
     tracing::debug!(id, %address, reason = %end_reason, "connection ended");
 }
@@ -88,30 +78,30 @@ async fn serve_connection(
     tcp: TcpStream,
     address: IpAddr,
     acceptor: TlsAcceptor,
-    hub_entry: &HubEntry,
+    hub: &Hub,
+    id: SessionId,
     (outgoing, queue): (mpsc::Sender<Outgoing>, mpsc::Receiver<Outgoing>),
 ) -> EndReason {
-    let HubEntry { hub, id } = hub_entry;
     let nonce = Nonce(rand::random());
-    let mut run_state = hub.core.run_state.subscribe();
+
     let handshake = tokio::select! {
-        () = wait_until_stopped(&mut run_state) => return EndReason::Stopping,
+        _ = hub.core.stop.wait() => return EndReason::Stopping,
         handshake = timeout(HANDSHAKE_DEADLINE, do_handshake(tcp, acceptor, nonce, hub)) => handshake,
     };
     let (mut read, mut write) = match handshake {
         Ok(Ok(NewConnection::Guest(halves))) => halves,
         Ok(Ok(NewConnection::Relayed(relay, ticket, tcp))) => {
-            hub.core.lock().mark_as_relayed(*id);
+            hub.core.lock().mark_as_relayed(id);
             tokio::select! {
-                () = wait_until_stopped(&mut run_state) => return EndReason::Stopping,
+                _ = hub.core.stop.wait() => return EndReason::Stopping,
                 () = relay.join(ticket, tcp) => return EndReason::Relayed,
             }
         }
         Ok(Err(end_reason)) => return end_reason,
         Err(_) => return EndReason::HandshakeDeadline,
     };
-    hub.core.lock().mark_as_guest(*id);
-    let mut handler = RequestHandler::new(hub.clone(), *id, address, nonce);
+    hub.core.lock().mark_as_guest(id);
+    let mut handler = RequestHandler::new(hub.clone(), id, address, nonce);
     // If the writer ends first, or the hub ends the connection, a request is dropped where it waits. A change that it
     // has handed to the hub is still made, but not what the request would do after that.
     let end_reason = tokio::select! {
@@ -167,12 +157,11 @@ async fn answer_requests(
     hub: &Hub,
     outgoing: mpsc::Sender<Outgoing>,
 ) -> EndReason {
-    let mut run_state = hub.core.run_state.subscribe();
     let mut request_rate = RequestRate::default();
     loop {
         let frame = tokio::select! {
             biased;
-            () = wait_until_stopped(&mut run_state) => return EndReason::Stopping,
+            _ = hub.core.stop.wait() => return EndReason::Stopping,
             frame = timeout(IDLE_DEADLINE, frame::read(stream)) => frame,
         };
         let bytes = match frame {
@@ -191,7 +180,7 @@ async fn answer_requests(
         if pause_ms > 0 {
             tokio::select! {
                 biased;
-                () = wait_until_stopped(&mut run_state) => return EndReason::Stopping,
+                _ = hub.core.stop.wait() => return EndReason::Stopping,
                 () = tokio::time::sleep(Duration::from_millis(pause_ms)) => {}
             }
         }

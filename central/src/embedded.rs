@@ -14,7 +14,7 @@ use crate::client::{Client, Pin};
 use crate::folder::{Address, FolderError, read_address};
 use crate::identity::read_fingerprint;
 use crate::reach::{Reach, request_lan};
-use crate::server::{ServeError, Server, serve_embedded};
+use crate::server::{self, Listen, ServeError, Server};
 use crate::tls::Fingerprint;
 
 /// If another process holds the folder, how long to wait for its central to answer.
@@ -92,7 +92,8 @@ pub async fn join(dir: &Path) -> Result<Embedded, JoinError> {
 pub async fn join_with_reach(dir: &Path, reach: Reach) -> Result<Embedded, JoinError> {
     let deadline = Instant::now() + ANSWER_TIMEOUT;
     loop {
-        let pid = match serve_embedded(dir.to_owned(), reach).await {
+        let relay_rate = None;
+        let pid = match server::start(dir.to_owned(), Listen::BuiltIn(reach), relay_rate).await {
             Ok(server) => return Ok(Embedded::Serving(server)),
             Err(ServeError::Folder(FolderError::Held { pid, .. })) => pid,
             Err(error) => return Err(error.into()),

@@ -13,16 +13,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use platform::wakeups::Ticks;
-use tokio::sync::watch;
+use tokio::sync::{SetOnce, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_rustls::TlsAcceptor;
 
 use crate::allow::{AllowChoice, AllowList};
 use crate::connection;
 use crate::folder::{Folder, FolderError};
-use crate::hub::{
-    Core, Hub, RunState, follow_allow_list, run_mailbox_timers, stop_central, wait_until_stopped,
-};
+use crate::hub::{Core, Hub, StopReason, follow_allow_list, run_mailbox_timers};
 use crate::identity::{Identity, IdentityError};
 use crate::limits::DRAIN_DEADLINE;
 use crate::reach::{self, Listeners, Reach};
@@ -78,7 +76,7 @@ pub enum ServeError {
 pub struct Server {
     address: watch::Receiver<SocketAddr>,
     fingerprint: Fingerprint,
-    run_state: watch::Sender<RunState>,
+    stop: Arc<SetOnce<StopReason>>,
     task: JoinHandle<()>,
 }
 
@@ -107,13 +105,6 @@ pub enum Listen {
 pub async fn serve(config: Config) -> Result<Server, ServeError> {
     let relay_rate = None;
     start(config.data_dir, Listen::At(config.listen), relay_rate).await
-}
-
-/// Like [`serve`], for the embedded central that all processes of a user share. It listens for this machine, and for
-/// the local network once that was requested ([`reach::request_lan`]).
-pub(crate) async fn serve_embedded(data_dir: PathBuf, reach: Reach) -> Result<Server, ServeError> {
-    let relay_rate = None;
-    start(data_dir, Listen::BuiltIn(reach), relay_rate).await
 }
 
 /// Like [`serve`], with any way to listen. With a `relay_rate` the central also relays: it joins the connections of
@@ -160,14 +151,14 @@ pub(crate) async fn start_admitting(
             return Err(error);
         }
     };
-    let run_state = hub.core.run_state.clone();
+    let stop = hub.core.stop.clone();
     let address = listeners.address();
     tracing::info!(address = %*address.borrow(), "serving");
     let task = platform::tasks::spawn(async move {
         accept_connections(listeners, acceptor, hub, allow_list).await;
         let _ = tokio::task::spawn_blocking(close_folder).await;
     });
-    Ok(Server { address, fingerprint, run_state, task })
+    Ok(Server { address, fingerprint, stop, task })
 }
 
 /// Starts to listen, and writes the address into the folder.
@@ -225,25 +216,22 @@ impl Server {
     /// Waits for requests that are under way, for a few seconds at most. Then closes the database and releases the
     /// folder.
     pub async fn shutdown(mut self) {
-        stop_central(&self.run_state, RunState::Stopping);
+        let _ = self.stop.set(StopReason::Shutdown);
         let _ = (&mut self.task).await;
     }
 
     /// Resolves with the reason when the central has stopped because its disk failed. Otherwise never resolves.
     pub async fn broken(&self) -> String {
-        let mut run_state = self.run_state.subscribe();
-        if let Ok(RunState::Broken(reason)) =
-            run_state.wait_for(|run_state| matches!(run_state, RunState::Broken(_))).await.as_deref()
-        {
-            return reason.clone();
+        match self.stop.wait().await {
+            StopReason::Broken(reason) => reason.clone(),
+            StopReason::Shutdown => std::future::pending().await,
         }
-        std::future::pending().await
     }
 }
 
 impl Drop for Server {
     fn drop(&mut self) {
-        stop_central(&self.run_state, RunState::Stopping);
+        let _ = self.stop.set(StopReason::Shutdown);
     }
 }
 
@@ -254,7 +242,6 @@ async fn accept_connections(
     hub: Hub,
     allow_list: Option<AllowList>,
 ) {
-    let mut run_state = hub.core.run_state.subscribe();
     // The tasks of all connections, and those that work in the background.
     let mut tasks = JoinSet::new();
     tasks.spawn(run_mailbox_timers(hub.clone()));
@@ -269,7 +256,7 @@ async fn accept_connections(
     loop {
         tokio::select! {
             biased;
-            () = wait_until_stopped(&mut run_state) => break,
+            _ = hub.core.stop.wait() => break,
             Some(ended) = tasks.join_next() => {
                 if let Err(error) = ended {
                     tracing::error!(%error, "a connection's task failed");

@@ -60,13 +60,12 @@ impl Task {
         self,
         default_folder: impl FnOnce() -> Result<PathBuf, AdminError>,
     ) -> Result<Report, AdminError> {
+        let open = |named: Option<PathBuf>| DataFolder::open(named.map_or_else(default_folder, Ok)?);
         match self {
-            Self::Accounts { names, data } => accounts::list(&DataFolder::find(data, default_folder)?, names),
+            Self::Accounts { names, data } => accounts::list(&open(data)?, names),
             Self::Health { address: Some(address), .. } => health::check_address(&address).await,
-            Self::Health { address: None, data } => {
-                health::check_folder(&DataFolder::find(data, default_folder)?).await
-            }
-            Self::Backup { to, data } => backup::make(&DataFolder::find(data, default_folder)?, &to),
+            Self::Health { address: None, data } => health::check_folder(&open(data)?).await,
+            Self::Backup { to, data } => backup::make(&open(data)?, &to),
         }
     }
 }
@@ -87,13 +86,6 @@ struct DataFolder {
 }
 
 impl DataFolder {
-    fn find(
-        named: Option<PathBuf>,
-        default_folder: impl FnOnce() -> Result<PathBuf, AdminError>,
-    ) -> Result<Self, AdminError> {
-        Self::open(named.map_or_else(default_folder, Ok)?)
-    }
-
     fn open(path: PathBuf) -> Result<Self, AdminError> {
         match read_fingerprint(&path) {
             Ok(key) => Ok(Self { path, key }),

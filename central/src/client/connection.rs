@@ -11,13 +11,15 @@
 //! When one of them fails, [`Shared::close`] notes the reason, and all waiting requests fail with it.
 
 use std::collections::BTreeMap;
+use std::mem::DropGuard;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncRead, AsyncWrite, ReadHalf, WriteHalf};
-use tokio::sync::{RwLock, Semaphore, mpsc, oneshot, watch};
+use tokio::sync::{RwLock, Semaphore, SetOnce, mpsc, oneshot};
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::ClientError;
@@ -25,7 +27,7 @@ use crate::frame;
 use crate::limits::{
     CLIENT_ANSWER_DEADLINE, CLIENT_KEEPALIVE, CLIENT_PUSHES_MAX, CLIENT_REQUESTS_MAX, FRAME_BYTES_MAX,
 };
-use crate::proto::{Answer, Ask, Code, Failure, FromCentral, HelloOk, NO_HINT, Nonce, Push, Request};
+use crate::proto::{Answer, Ask, Failure, FromCentral, HelloOk, Nonce, Push, Request};
 
 /// For each request without an answer yet, by its id: where to send the answer.
 type AnswerSenders = BTreeMap<u64, oneshot::Sender<Answer>>;
@@ -52,7 +54,8 @@ pub(super) struct Inner {
     outgoing: mpsc::Sender<Vec<u8>>,
     /// The receiver of pushes, until the caller takes it.
     pub(super) pushes: Mutex<Option<mpsc::Receiver<Push>>>,
-    tasks: Vec<tokio::task::AbortHandle>,
+    /// The tasks that read and write. They end when this is dropped.
+    _tasks: JoinSet<()>,
 }
 
 /// State that is shared by the connection's tasks and the callers.
@@ -60,16 +63,8 @@ pub(super) struct Shared {
     answer_senders: Mutex<AnswerSenders>,
     /// Number of pushes that were dropped because their channel was full.
     pub(super) pushes_missed: AtomicU64,
-    /// Why the connection was lost. `None` while it is open.
-    pub(super) close_reason: watch::Sender<Option<String>>,
-}
-
-impl Drop for Inner {
-    fn drop(&mut self) {
-        for task in &self.tasks {
-            task.abort();
-        }
-    }
+    /// Why the connection was lost. It is not set while the connection is open.
+    pub(super) close_reason: SetOnce<String>,
 }
 
 impl Inner {
@@ -81,12 +76,11 @@ impl Inner {
         let shared = Arc::new(Shared {
             answer_senders: Mutex::default(),
             pushes_missed: AtomicU64::new(0),
-            close_reason: watch::Sender::new(None),
+            close_reason: SetOnce::new(),
         });
-        let tasks = vec![
-            platform::tasks::spawn(read_messages(read, shared.clone(), push_sender)).abort_handle(),
-            platform::tasks::spawn(write_requests(write, shared.clone(), encoded_requests)).abort_handle(),
-        ];
+        let mut tasks = JoinSet::new();
+        tasks.spawn(read_messages(read, shared.clone(), push_sender));
+        tasks.spawn(write_requests(write, shared.clone(), encoded_requests));
         Self {
             address: address.to_owned(),
             server: String::new(),
@@ -99,7 +93,7 @@ impl Inner {
             shared,
             outgoing,
             pushes: Mutex::new(Some(pushes)),
-            tasks,
+            _tasks: tasks,
         }
     }
 
@@ -132,15 +126,15 @@ impl Inner {
         let bytes = Request { id, ask }.encode();
         if bytes.len() > FRAME_BYTES_MAX {
             let message = format!("a request of {} bytes is too long for the central", bytes.len());
-            return Err(Failure::new(Code::Usage, message, NO_HINT).into());
+            return Err(Failure::usage(message).into());
         }
         let (sender, receiver) = oneshot::channel();
         self.shared.answer_senders.lock().insert(id, sender);
         // Removes the entry however this ends: by an answer, a lost connection, the deadline, or because the caller
         // dropped the future.
-        let _remove_sender = RemoveAnswerSender { shared: &self.shared, id };
+        let _remove_sender = DropGuard::new(id, |id| drop(self.shared.answer_senders.lock().remove(&id)));
         // Checked after the insert: if the connection is lost later, `Shared::close` finds the sender and drops it.
-        if self.shared.close_reason.borrow().is_some() {
+        if self.shared.close_reason.initialized() {
             return Err(self.connection_lost());
         }
         self.outgoing.send(bytes).await.map_err(|_| self.connection_lost())?;
@@ -148,7 +142,7 @@ impl Inner {
     }
 
     fn connection_lost(&self) -> ClientError {
-        let reason = self.shared.close_reason.borrow().clone();
+        let reason = self.shared.close_reason.get().cloned();
         let reason = reason.unwrap_or_else(|| "the connection was lost".to_owned());
         ClientError::Unreachable { address: self.address.clone(), reason }
     }
@@ -158,28 +152,10 @@ impl Inner {
     }
 }
 
-/// Forgets a request when dropped.
-struct RemoveAnswerSender<'a> {
-    shared: &'a Shared,
-    id: u64,
-}
-
-impl Drop for RemoveAnswerSender<'_> {
-    fn drop(&mut self) {
-        self.shared.answer_senders.lock().remove(&self.id);
-    }
-}
-
 impl Shared {
     /// Notes that the connection is lost, and ends all waiting requests. Only the first reason is kept.
     fn close(&self, reason: String) {
-        self.close_reason.send_if_modified(|current| {
-            let was_open = current.is_none();
-            if was_open {
-                *current = Some(reason);
-            }
-            was_open
-        });
+        let _ = self.close_reason.set(reason);
         self.answer_senders.lock().clear();
     }
 }
@@ -233,7 +209,7 @@ pub(super) async fn keep_alive(inner: std::sync::Weak<Inner>) {
         if let Err(error) = inner.send_request::<HelloOk>(Ask::own_hello()).await {
             inner.shared.close(error.to_string());
         }
-        if inner.shared.close_reason.borrow().is_some() {
+        if inner.shared.close_reason.initialized() {
             return;
         }
     }

@@ -27,25 +27,12 @@ impl Client {
         boxes: Vec<SealedBox>,
         ttl_ms: u64,
     ) -> Result<u32, ClientError> {
-        let any_number = None;
-        self.mailbox_open_at(any_number, kind, album, boxes, ttl_ms).await
-    }
-
-    /// Like [`Client::mailbox_open`], with the number that the mailbox should have. It gets another number if that one
-    /// is taken.
-    pub async fn mailbox_open_at(
-        &self,
-        number: Option<u32>,
-        kind: MailboxKind,
-        album: Option<AlbumId>,
-        boxes: Vec<SealedBox>,
-        ttl_ms: u64,
-    ) -> Result<u32, ClientError> {
-        let ask = Ask::MailboxOpen { kind, album, boxes, ttl_ms, uses: 1, number };
+        let ask = Ask::MailboxOpen { kind, album, boxes, ttl_ms, uses: 1, number: None };
         Ok(self.0.send_request::<MailboxOpenOk>(ask).await?.number)
     }
 
-    /// Like [`Client::mailbox_open_at`], for a code that invites several people to an album.
+    /// Like [`Client::mailbox_open`], for a code that invites `uses` people to an album. The mailbox gets another number than
+    /// `number` if that one is taken.
     pub async fn mailbox_open_for_at(
         &self,
         number: Option<u32>,

@@ -135,16 +135,12 @@ impl Client {
 
     /// Resolves when the connection is lost, with the reason.
     pub async fn closed(&self) -> String {
-        let mut close_reason = self.0.shared.close_reason.subscribe();
-        match close_reason.wait_for(Option::is_some).await {
-            Ok(reason) => reason.clone().unwrap_or_default(),
-            Err(_) => "the client has ended".to_owned(),
-        }
+        self.0.shared.close_reason.wait().await.clone()
     }
 
     /// Whether the connection is lost.
     pub fn is_closed(&self) -> bool {
-        self.0.shared.close_reason.borrow().is_some()
+        self.0.shared.close_reason.initialized()
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::{Hub, wait_until_stopped};
+use super::Hub;
 use crate::account_log::TARGET;
 use crate::allow::{AllowError, AllowList, read_bytes};
 
@@ -19,10 +19,8 @@ type Reading = Result<Vec<u8>, AllowError>;
 
 /// Applies each change of the list's file, until the central stops. `list` is the one in force.
 pub(crate) async fn follow_allow_list(hub: Hub, list: AllowList) {
-    let mut run_state = hub.core.run_state.subscribe();
-
     tokio::select! {
-        () = wait_until_stopped(&mut run_state) => {}
+        _ = hub.core.stop.wait() => {}
         _ = apply_changes(&hub, list.path(), Ok(list.bytes().to_vec())) => {}
     }
 }

@@ -6,7 +6,7 @@
 //! - `writer`: the thread that writes the database, by [`Hub::make_change`].
 //!
 //! `timers` has what the central does by the clock, such as the deadlines of *mailboxes*, through which somebody with an invitation
-//! code reaches the inviter. `admission` follows the changes of the allow list. [`RunState`] tells all tasks when to stop.
+//! code reaches the inviter. `admission` follows the changes of the allow list. [`Core::stop`] tells all tasks when to stop.
 
 mod admission;
 mod outgoing;
@@ -17,7 +17,7 @@ mod writer;
 use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{SetOnce, mpsc};
 use tokio::time::Instant;
 
 use self::state::State;
@@ -49,7 +49,8 @@ pub(crate) struct Core {
     state: Mutex<State>,
     started_at: Instant,
     pub(crate) account_log: AccountLog,
-    pub(crate) run_state: watch::Sender<RunState>,
+    /// Setting this stops the central. Only the first reason is kept.
+    pub(crate) stop: Arc<SetOnce<StopReason>>,
 }
 
 impl Core {
@@ -58,7 +59,7 @@ impl Core {
             state: Mutex::new(State::new(registry)),
             started_at: Instant::now(),
             account_log: AccountLog::new(),
-            run_state: watch::Sender::new(RunState::Running),
+            stop: Arc::default(),
         })
     }
 
@@ -72,28 +73,10 @@ impl Core {
     }
 }
 
-/// Whether the central runs, or why it stops.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum RunState {
-    Running,
-    Stopping,
-    /// It stops because its disk failed, for this reason.
+/// Why the central stops.
+#[derive(Debug, Clone)]
+pub(crate) enum StopReason {
+    Shutdown,
+    /// Its disk failed, for this reason.
     Broken(String),
-}
-
-/// Stops the central. Only the first reason is kept.
-pub(crate) fn stop_central(run_state: &watch::Sender<RunState>, reason: RunState) {
-    run_state.send_if_modified(|run_state| {
-        let was_running = *run_state == RunState::Running;
-        if was_running {
-            *run_state = reason;
-        }
-        was_running
-    });
-}
-
-/// Resolves when the central stops.
-pub(crate) async fn wait_until_stopped(run_state: &mut watch::Receiver<RunState>) {
-    // An error means that the sender is gone, and then the central has stopped too.
-    let _ = run_state.wait_for(|run_state| *run_state != RunState::Running).await;
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{Hub, wait_until_stopped};
+use super::Hub;
 use crate::proto::End;
 use crate::registry::{NOBODY, Registry};
 
@@ -18,14 +18,13 @@ const TIMER_SLEEP_MAX: Duration = Duration::from_secs(3_600);
 
 /// Runs the timers of the mailboxes until the central stops.
 pub(crate) async fn run_mailbox_timers(hub: Hub) {
-    let mut run_state = hub.core.run_state.subscribe();
     let timers_changed = hub.core.lock().timers_changed.clone();
     loop {
         let due_ms = hub.core.lock().registry.next_timer();
         let due_at = due_ms.map(|due_ms| hub.core.started_at + Duration::from_millis(due_ms));
         tokio::select! {
             biased;
-            () = wait_until_stopped(&mut run_state) => return,
+            _ = hub.core.stop.wait() => return,
             () = timers_changed.notified() => continue,
             () = tokio::time::sleep_until(due_at.unwrap_or_else(|| Instant::now() + TIMER_SLEEP_MAX)) => {}
         }

@@ -10,9 +10,9 @@
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, oneshot};
 
-use super::{Core, Hub, RunState, stop_central};
+use super::{Core, Hub, StopReason};
 use crate::limits::CHANGES_WAITING_MAX;
 use crate::password::Setup;
 use crate::proto::{Code, Failure};
@@ -58,10 +58,9 @@ impl Hub {
     ) -> Result<usize, Failure> {
         let (reply, reply_receiver) = oneshot::channel();
         let planned_change = PlannedChange { by, plan: Box::new(plan), reply };
-        self.planned_changes.try_send(planned_change).map_err(|_| Failure {
-            retry_after_ms: Some(1_000),
-            ..Failure::new(Code::Busy, "too many changes wait for the disk", "try again in 1 s")
-        })?;
+        self.planned_changes
+            .try_send(planned_change)
+            .map_err(|_| Failure::busy("too many changes wait for the disk", "try again in 1 s", 1_000))?;
         reply_receiver
             .await
             .map_err(|_| Failure::new(Code::Internal, "the central stops", "try again later"))?
@@ -74,7 +73,7 @@ fn write_changes(core: &Core, mut store: Store, mut queue: mpsc::Receiver<Planne
         let result = write_change(core, &mut store, by, plan);
         // The caller may be gone.
         let _ = reply.send(result);
-        if matches!(*core.run_state.borrow(), RunState::Broken(_)) {
+        if matches!(core.stop.get(), Some(StopReason::Broken(_))) {
             return;
         }
     }
@@ -85,7 +84,7 @@ fn write_change(core: &Core, store: &mut Store, by: SessionId, plan: Plan) -> Re
     let planned = plan(&core.lock().registry)?;
     let Some(change) = planned else { return Ok(0) };
 
-    store.commit(&change).map_err(|error| write_failure(&core.run_state, &error))?;
+    store.commit(&change).map_err(|error| write_failure(core, &error))?;
 
     let mut state = core.lock();
     let deliveries = state.registry.apply(change, by, core.now_ms());
@@ -94,17 +93,14 @@ fn write_change(core: &Core, store: &mut Store, by: SessionId, plan: Plan) -> Re
 
 /// The answer to a change that could not be written. If it is unknown whether a part of it was written, the central
 /// stops.
-fn write_failure(run_state: &watch::Sender<RunState>, error: &StoreError) -> Failure {
+fn write_failure(core: &Core, error: &StoreError) -> Failure {
     tracing::error!(%error, "a change was not written");
     if let StoreError::Busy { .. } = error {
         let message = "another program works on the central's database";
-        return Failure {
-            retry_after_ms: Some(BUSY_RETRY_MS),
-            ..Failure::new(Code::Busy, message, "nothing was changed: try again in 5 s")
-        };
+        return Failure::busy(message, "nothing was changed: try again in 5 s", BUSY_RETRY_MS);
     }
     if !matches!(error, StoreError::Full { .. }) {
-        stop_central(run_state, RunState::Broken(error.to_string()));
+        let _ = core.stop.set(StopReason::Broken(error.to_string()));
     }
     Failure::new(Code::Internal, "the central cannot write", "tell the person who runs this central server")
 }
@@ -114,7 +110,6 @@ mod tests {
     use crdt::keys::{Certificate, KeyPair};
 
     use super::*;
-    use crate::hub::wait_until_stopped;
 
     fn account(n: u8) -> Change {
         let (root, device) = (KeyPair::from_seed(&[n; 32]), KeyPair::from_seed(&[n + 100; 32]));
@@ -145,7 +140,7 @@ mod tests {
         };
         assert_eq!((failure.code, &*failure.message), (Code::Internal, "the central cannot write"));
         assert!(fitted > 0);
-        assert_eq!(*hub.core.run_state.borrow(), RunState::Running);
+        assert!(!hub.core.stop.initialized());
         let known = |n: u8| hub.core.lock().registry.lookup(&format!("u{n}")).is_ok();
         assert!((0..fitted).all(known) && !known(fitted));
         // Makes room.
@@ -175,7 +170,7 @@ mod tests {
                 "{failure}"
             );
         }
-        assert_eq!(*hub.core.run_state.borrow(), RunState::Running);
+        assert!(!hub.core.stop.initialized());
         assert!(hub.core.lock().registry.lookup("u1").is_ok());
         // A central that starts meanwhile can read the database.
         assert_eq!(Store::open(&path).unwrap().2.accounts.len(), 1);
@@ -196,9 +191,7 @@ mod tests {
         rusqlite::Connection::open(&path).unwrap().execute("DROP TABLE device", []).unwrap();
         let failed = hub.make_change(1, |_| Ok(Some(account(1)))).await.map(drop);
         assert_eq!(failed.unwrap_err().message, "the central cannot write");
-        let mut run_state = hub.core.run_state.subscribe();
-        wait_until_stopped(&mut run_state).await;
-        let RunState::Broken(reason) = run_state.borrow().clone() else { panic!() };
+        let StopReason::Broken(reason) = hub.core.stop.wait().await.clone() else { panic!() };
         assert!(reason.contains("central.db could not be written"), "{reason}");
         writer.join().unwrap();
         let after = hub.make_change(1, |_| Ok(Some(account(2)))).await.map(drop);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use mdns_sd::ServiceDaemon;
 use platform::wakeups::Changes;
-use tokio::task::JoinHandle;
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// Seconds between two readings of the addresses while the network is changing.
@@ -14,21 +14,14 @@ const STEADY_INTERVAL_S: u32 = 60;
 /// The network counts as steady after this long without a change. The daemon has read the addresses by then.
 const SETTLING_TIME: Duration = Duration::from_secs(3);
 
-/// Adjusts the daemon's interval until it is dropped.
-pub(super) struct AddressWatch(JoinHandle<()>);
-
-impl AddressWatch {
-    /// `None` outside a runtime. The daemon then keeps its own interval, as it does on systems that report no changes.
-    pub(super) fn start(daemon: &ServiceDaemon) -> Option<Self> {
-        tokio::runtime::Handle::try_current().ok()?;
-        Some(Self(platform::tasks::spawn(follow_changes(daemon.clone()))))
+/// Adjusts the daemon's interval until the result is dropped. Outside a runtime the daemon keeps its own interval, as it does on
+/// systems that report no changes.
+pub(super) fn start(daemon: &ServiceDaemon) -> JoinSet<()> {
+    let mut task = JoinSet::new();
+    if tokio::runtime::Handle::try_current().is_ok() {
+        task.spawn(follow_changes(daemon.clone()));
     }
-}
-
-impl Drop for AddressWatch {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
+    task
 }
 
 async fn follow_changes(daemon: ServiceDaemon) {

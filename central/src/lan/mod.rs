@@ -1,7 +1,7 @@
 //! Finds *centrals* (the servers that introduce peers to each other) and peers in the local network, so that two people in one
 //! room need not type an address. They announce themselves by multicast DNS (RFC 6762 and 6763); `announcement` has the format.
 //!
-//! A [`Lan`] announces this machine, listens for others, or both. [`centrals`] is a search that listens for a fixed time.
+//! A [`Lan`] announces this machine, listens for others, or both.
 //!
 //! The crate `mdns-sd` sends and receives the packets, on a thread of its own that it calls the *daemon*.
 //!
@@ -13,13 +13,10 @@ mod address_watch;
 mod announcement;
 mod flood_guard;
 
-use std::time::Duration;
-
 use mdns_sd::{IfKind, Receiver, ServiceDaemon, ServiceEvent, ServiceInfo};
 use platform::wakeups::Ticks;
-use tokio::time::{Instant, timeout_at};
+use tokio::task::JoinSet;
 
-use self::address_watch::AddressWatch;
 use self::announcement::{ReceivedAnnouncement, parse_announcement};
 use self::flood_guard::{FloodGuard, QUIET_INTERVAL};
 
@@ -50,14 +47,14 @@ pub struct Lan {
     daemon: ServiceDaemon,
     events: Option<Receiver<ServiceEvent>>,
     flood_guard: FloodGuard,
-    _address_watch: Option<AddressWatch>,
+    _address_watch: JoinSet<()>,
 }
 
 impl Lan {
     /// Announces, or listens for services of a type, or both. Sends packets from now on.
     pub fn start(announcement: Option<&Announcement>, listen_for: Option<&str>) -> Result<Self, LanError> {
         let daemon = ServiceDaemon::new()?;
-        let _address_watch = AddressWatch::start(&daemon);
+        let _address_watch = address_watch::start(&daemon);
         let mut lan = Self { daemon, events: None, flood_guard: FloodGuard::new(), _address_watch };
         // A server that listens at 0.0.0.0 cannot be reached by IPv6.
         lan.daemon.disable_interface(vec![IfKind::IPv6, IfKind::LoopbackV4])?;
@@ -130,21 +127,4 @@ impl Drop for Lan {
             tracing::debug!(%error, "multicast dns");
         }
     }
-}
-
-/// Listens for `wait`, and returns the centrals that announced themselves, with an entry for each of their addresses.
-pub async fn centrals(wait: Duration) -> Result<Vec<FoundCentral>, LanError> {
-    let announcement = None;
-    let mut lan = Lan::start(announcement, Some(CENTRALS))?;
-    let deadline = Instant::now() + wait;
-    let mut found: Vec<FoundCentral> = Vec::new();
-    while let Ok(Some(heard)) = timeout_at(deadline, lan.next()).await {
-        let Heard::Central(centrals) = heard else { continue };
-        for central in centrals {
-            if !found.contains(&central) && found.len() < CENTRALS_MAX {
-                found.push(central);
-            }
-        }
-    }
-    Ok(found)
 }

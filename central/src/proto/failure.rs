@@ -57,4 +57,14 @@ impl Failure {
     pub fn new(code: Code, message: impl Into<String>, hint: impl Into<String>) -> Self {
         Self { code, message: message.into(), hint: hint.into(), retry_after_ms: None, revocation: None }
     }
+
+    /// The refusal of a request that only a faulty program sends, so that no hint would help.
+    pub(crate) fn usage(message: impl Into<String>) -> Self {
+        Self::new(Code::Usage, message, NO_HINT)
+    }
+
+    /// A refusal that asks the client to try again after this time.
+    pub(crate) fn busy(message: &str, hint: &str, retry_after_ms: u64) -> Self {
+        Self { retry_after_ms: Some(retry_after_ms), ..Self::new(Code::Busy, message, hint) }
+    }
 }

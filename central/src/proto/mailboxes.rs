@@ -123,11 +123,12 @@ pub struct KnockOk {
 }
 
 /// The default of `uses`, which is left out of the JSON.
-pub(super) fn one_person() -> u32 {
+pub fn one_person() -> u32 {
     1
 }
 
+/// Whether `uses` has its default.
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
-pub(super) fn is_one_person(uses: &u32) -> bool {
+pub fn is_one_person(uses: &u32) -> bool {
     *uses == 1
 }

@@ -33,7 +33,7 @@ pub(crate) use failure::NO_HINT;
 pub use failure::{Code, Failure, SIMILAR_NAME_HINT};
 pub use mailboxes::{
     End, KnockOk, MailboxEntry, MailboxKind, MailboxLookOk, MailboxOpenOk, MailboxState, MailboxesOk, Places,
-    SealedBox,
+    SealedBox, is_one_person, one_person,
 };
 pub use member_ops::MemberOpsSummary;
 pub(crate) use member_ops::{MemberOpsPage, MemberOpsPutOk, count_fitting};

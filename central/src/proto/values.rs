@@ -10,8 +10,8 @@ use crate::limits::{MAIL_BYTES_MAX, OPAQUE_BYTES_MAX};
 
 /// 32 random bytes that the central chooses for each connection. A device signs them to log in, so its signature
 /// is worthless on another connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Nonce(pub [u8; 32]);
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Nonce(#[serde(with = "like_public_key")] pub [u8; 32]);
 
 /// Names one *exchange*, the conversation between somebody with an invitation code and the device that answers:
 /// 16 random bytes, chosen by the central.
@@ -19,24 +19,24 @@ pub struct Nonce(pub [u8; 32]);
 pub struct ExchangeId(pub [u8; 16]);
 
 /// The ticket that two devices show to the central, so that it joins their connections: 32 random bytes, chosen by the central.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Ticket(pub [u8; 32]);
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ticket(#[serde(with = "like_public_key")] pub [u8; 32]);
 
 /// Bytes of any length up to [`OPAQUE_BYTES_MAX`], such as the messages that prove a password. The messages of an exchange may
 /// have up to [`MAIL_BYTES_MAX`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bytes(pub Vec<u8>);
 
-impl Serialize for Nonce {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // In JSON a nonce looks like a public key, which has 32 bytes too.
-        PublicKey(self.0).serialize(serializer)
-    }
-}
+/// In JSON a nonce or a ticket looks like a public key, which has 32 bytes too.
+mod like_public_key {
+    use super::{Deserialize, Deserializer, PublicKey, Serialize, Serializer};
 
-impl<'de> Deserialize<'de> for Nonce {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(Self(PublicKey::deserialize(deserializer)?.0))
+    pub(super) fn serialize<S: Serializer>(bytes: &[u8; 32], serializer: S) -> Result<S::Ok, S::Error> {
+        PublicKey(*bytes).serialize(serializer)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<[u8; 32], D::Error> {
+        Ok(PublicKey::deserialize(deserializer)?.0)
     }
 }
 
@@ -44,18 +44,6 @@ impl<'de> Deserialize<'de> for Nonce {
 impl std::fmt::Debug for Ticket {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Ticket")
-    }
-}
-
-impl Serialize for Ticket {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Nonce(self.0).serialize(serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for Ticket {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(Self(Nonce::deserialize(deserializer)?.0))
     }
 }
 

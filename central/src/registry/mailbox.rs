@@ -14,7 +14,7 @@ use crdt::id::{AlbumId, PublicKey, UserId};
 
 use super::Result;
 use crate::limits::MAILBOX_USES_MAX;
-use crate::proto::{Code, End, Failure, MailboxKind, MailboxState, NO_HINT, Places, SealedBox};
+use crate::proto::{End, Failure, MailboxKind, MailboxState, Places, SealedBox};
 
 /// One mailbox as stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -81,7 +81,7 @@ impl MailboxRow {
         let uses_max = if self.kind == MailboxKind::Album { MAILBOX_USES_MAX } else { 1 };
         if uses == 0 || uses > uses_max {
             let message = format!("such a code is for 1 to {uses_max} people");
-            return Err(Failure::new(Code::Usage, message, NO_HINT));
+            return Err(Failure::usage(message));
         }
         self.uses = uses;
         Ok(())

@@ -40,7 +40,7 @@ use crate::limits::{
     ATTEMPTS_BURST, ATTEMPTS_INTERVAL_MS, ATTEMPTS_KEYS_MAX, REGISTRATIONS_BURST, REGISTRATIONS_INTERVAL_MS,
 };
 use crate::names;
-use crate::proto::{Code, Failure, Push};
+use crate::proto::{Failure, Push};
 
 pub(crate) use self::albums::{ListPlan, VerifiedList};
 pub use self::change::{AccountRow, Change, DeviceRow, Rows};
@@ -240,10 +240,7 @@ fn remove_from<K: Ord, V: Ord>(sets: &mut BTreeMap<K, BTreeSet<V>>, key: &K, val
 /// A refusal that asks the client to try again after this time.
 fn busy(message: &str, retry_after_ms: u64) -> Failure {
     let seconds = retry_after_ms.div_ceil(1_000);
-    Failure {
-        retry_after_ms: Some(retry_after_ms),
-        ..Failure::new(Code::Busy, message, format!("try again in {seconds} s"))
-    }
+    Failure::busy(message, &format!("try again in {seconds} s"), retry_after_ms)
 }
 
 #[cfg(test)]

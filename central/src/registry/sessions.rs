@@ -124,10 +124,4 @@ impl Registry {
     pub(super) fn device_of(&self, session: SessionId) -> Option<PublicKey> {
         self.sessions.get(&session).map(|session| session.cert.device)
     }
-
-    /// The number of sessions.
-    #[cfg(test)]
-    pub(crate) fn sessions_len(&self) -> usize {
-        self.sessions.len()
-    }
 }

@@ -9,7 +9,7 @@ use crate::limits::{
     LIST_BYTES_MAX, LISTS_BYTES_MAX, PAGE_BYTES_MAX, PRESENCE_MS, PUSHES_PER_REQUEST_MAX, SESSIONS_MAX,
     SESSIONS_PER_DEVICE_MAX,
 };
-use crate::proto::{AlbumList, Member, Role};
+use crate::proto::{AlbumList, Code, Member, Role};
 
 pub(super) const LOOPBACK: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
 
@@ -156,7 +156,7 @@ fn a_device_with_too_many_sessions_loses_the_oldest() {
     assert_eq!(registry.begin(99, alice.cert.clone()), Ok(vec![]));
     registry.end(99);
     registry.end(99);
-    assert_eq!(registry.sessions_len(), SESSIONS_PER_DEVICE_MAX - 1);
+    assert_eq!(registry.sessions.len(), SESSIONS_PER_DEVICE_MAX - 1);
 }
 
 #[test]
@@ -350,7 +350,7 @@ fn members_get_pushes_only_about_changes() {
         pushes,
         [Delivery { to: vec![2], push: album_push(true) }, Delivery { to: vec![3], push: read_lists }]
     );
-    assert_eq!(registry.albums(2, None).unwrap().albums, []);
+    assert_eq!(registry.albums_page(2, None).unwrap().lists.albums, []);
     assert_eq!(error_code(registry.album_peers(2, &album, None, 0)), Code::NotFound);
     assert_eq!(registry.announce(2, vec![], 9).unwrap(), []);
 
@@ -492,7 +492,7 @@ fn pages_hold_everything_once_and_fit_a_frame() {
     }
     let (mut after, mut seen, mut pages) = (None, Vec::new(), 0);
     loop {
-        let page = registry.albums(1, after).unwrap();
+        let page = registry.albums_page(1, after).unwrap().lists;
         let bytes = crate::proto::Answer::new(u64::MAX, Ok(&page)).encode().len();
         assert!(bytes <= crate::limits::FRAME_BYTES_MAX, "{bytes} bytes");
         pages += 1;
@@ -557,13 +557,13 @@ fn a_registry_loaded_from_its_rows_is_the_same() {
             .map(|cert| DeviceRow { cert, label: None })
             .to_vec(),
         revoked: vec![],
-        albums: before.albums(1, None).unwrap().albums,
+        albums: before.albums_page(1, None).unwrap().lists.albums,
         mailboxes: vec![],
     };
     let (mut after, left_out) = Registry::load(rows);
     assert_eq!(left_out, 1, "a device without an account");
     after.begin(2, bob.cert.clone()).unwrap();
-    assert_eq!(after.albums(2, None), before.albums(2, None));
+    assert_eq!(after.albums_page(2, None), before.albums_page(2, None));
     assert_eq!(after.lists_bytes, before.lists_bytes);
     let newer = list(1, 2, &[(&alice, Role::Owner), (&bob, Role::Curator)]);
     store_list(&mut after, 2, signed_list(&newer, &bob, None), 0).unwrap();

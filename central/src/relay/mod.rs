@@ -11,10 +11,11 @@ mod copy;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::mem::DropGuard;
 use std::sync::Arc;
 
 use crdt::id::PublicKey;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, oneshot};
@@ -24,7 +25,7 @@ use self::copy::{RateLimit, relay_direction};
 use crate::limits::{
     RELAY_BYTES_PER_S, RELAY_GONE_MS, RELAY_PAIRS_MAX, RELAY_PAIRS_PER_DEVICE_MAX, RELAY_WAIT,
 };
-use crate::proto::{Code, Failure, Ticket};
+use crate::proto::{Failure, Ticket};
 
 /// The first bytes of a connection for the relay; other connections begin with TLS. The ticket follows.
 pub const GREETING: &[u8; 17] = b"calotype relay 1\n";
@@ -78,15 +79,11 @@ impl Relay {
         Self { meetings: Mutex::default(), total_limit: RateLimit::new(bytes_per_s), bytes_per_s }
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<(PublicKey, PublicKey), Meeting>> {
-        self.meetings.lock()
-    }
-
     /// Opens a meeting of two devices, and returns its ticket. An earlier meeting that `from` asked for with `to` ends,
     /// because the device would not ask again if that still worked.
     pub(crate) fn open(&self, from: PublicKey, to: PublicKey) -> Result<Ticket, Failure> {
         let now = Instant::now();
-        let mut meetings = self.lock();
+        let mut meetings = self.meetings.lock();
         meetings.retain(|_, meeting| {
             let is_joined = matches!(meeting.state, MeetingState::Joined);
             is_joined || now - meeting.opened_at < RELAY_WAIT
@@ -94,10 +91,8 @@ impl Relay {
         if let Some(old) = meetings.remove(&(from, to)) {
             old.end.notify_one();
         }
-        let busy = |message: &str| Failure {
-            retry_after_ms: Some(RELAY_WAIT.as_millis() as u64),
-            ..Failure::new(Code::Busy, message, "try again later, or use another relay")
-        };
+        let retry_after_ms = RELAY_WAIT.as_millis() as u64;
+        let busy = |message| Failure::busy(message, "try again later, or use another relay", retry_after_ms);
         if meetings.len() >= RELAY_PAIRS_MAX {
             return Err(busy("this relay carries all the pairs that it can"));
         }
@@ -112,7 +107,7 @@ impl Relay {
 
     /// Ends every meeting in which one of these devices takes part. Its ticket is no longer valid.
     pub(crate) fn end_meetings_of(&self, devices: &BTreeSet<PublicKey>) {
-        self.lock().retain(|(from, to), meeting| {
+        self.meetings.lock().retain(|(from, to), meeting| {
             let must_end = devices.contains(from) || devices.contains(to);
             if must_end {
                 meeting.end.notify_one();
@@ -126,7 +121,7 @@ impl Relay {
     /// to no meeting. Who shows the ticket is not checked here: the devices check each other, by TLS.
     pub(crate) async fn join(&self, ticket: Ticket, tcp: TcpStream) {
         let (other_receiver, end) = {
-            let mut meetings = self.lock();
+            let mut meetings = self.meetings.lock();
             let Some(meeting) = meetings.values_mut().find(|meeting| meeting.ticket == ticket) else {
                 return;
             };
@@ -144,7 +139,10 @@ impl Relay {
                 MeetingState::Joined => return,
             }
         };
-        let _remove_meeting = RemoveMeeting { relay: self, ticket };
+        // The meeting is removed, however it ends.
+        let _remove_meeting = DropGuard::new(ticket, |ticket| {
+            self.meetings.lock().retain(|_, meeting| meeting.ticket != ticket)
+        });
         let copy_bytes = async {
             if let Ok(Ok(other)) = timeout(RELAY_WAIT, other_receiver).await {
                 let result = self.copy_both_directions(tcp, other).await;
@@ -172,18 +170,6 @@ impl Relay {
             relay_direction(from_other, to_one, limits)
         )
         .map(drop)
-    }
-}
-
-/// Removes a meeting when dropped, however the meeting ended.
-struct RemoveMeeting<'a> {
-    relay: &'a Relay,
-    ticket: Ticket,
-}
-
-impl Drop for RemoveMeeting<'_> {
-    fn drop(&mut self) {
-        self.relay.lock().retain(|_, meeting| meeting.ticket != self.ticket);
     }
 }
 

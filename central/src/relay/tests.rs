@@ -7,6 +7,7 @@ use tokio::net::TcpListener;
 
 use super::*;
 use crate::limits::{RELAY_BUFFER_BYTES, RELAY_IDLE};
+use crate::proto::Code;
 use crate::relay::copy::copy_direction;
 
 fn key(n: usize) -> PublicKey {
@@ -65,7 +66,7 @@ async fn exactly_two_connections_with_a_ticket_are_joined() {
     drop(one);
     assert!(is_dropped(&mut other).await);
     drop(other);
-    while !relay.lock().is_empty() {
+    while !relay.meetings.lock().is_empty() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -82,7 +83,7 @@ async fn asking_again_ends_the_earlier_meeting() {
     let second_ticket = relay.open(key(1), key(2)).unwrap();
     assert!(is_dropped(&mut one).await && is_dropped(&mut other).await);
     assert!(ticket != second_ticket && ticket_of_other_side != second_ticket);
-    assert_eq!(relay.lock().len(), 2);
+    assert_eq!(relay.meetings.lock().len(), 2);
 }
 
 #[tokio::test(start_paused = true)]
@@ -103,7 +104,7 @@ async fn pairs_are_limited_in_all_and_for_each_device() {
     assert!(relay.open(key(20_000), key(0)).is_err());
     tokio::time::advance(Duration::from_millis(1)).await;
     assert!(relay.open(key(20_000), key(0)).is_ok());
-    assert_eq!(relay.lock().len(), 1);
+    assert_eq!(relay.meetings.lock().len(), 1);
 }
 
 /// Sends without end through a relayed pair with these rate limits. Returns the number of bytes that have arrived.

@@ -20,21 +20,18 @@ use crate::registry::{Change, Registry};
 
 /// A request of two parts whose first part is done.
 pub(super) enum HalfDoneRequest {
-    Register { name: String },
-    Login(Box<HalfDoneLogin>),
-    Password { name: String, root: Certificate },
-}
-
-pub(super) struct HalfDoneLogin {
-    challenge: Challenge,
-    /// Whether the attempt was counted as failed. That must be taken back if the password is right.
-    is_counted: bool,
-}
-
-impl HalfDoneLogin {
-    pub(super) fn name(&self) -> &str {
-        self.challenge.name()
-    }
+    Register {
+        name: String,
+    },
+    /// `is_counted` says whether the attempt was counted as failed. That must be taken back if the password is right.
+    Login {
+        challenge: Box<Challenge>,
+        is_counted: bool,
+    },
+    Password {
+        name: String,
+        root: Certificate,
+    },
 }
 
 impl RequestHandler {
@@ -119,7 +116,7 @@ impl RequestHandler {
         };
         let (challenge, response) =
             self.hub.setup.challenge(&name, self.nonce, record.as_deref(), &request.0).map_err(malformed)?;
-        self.half_done = Some(HalfDoneRequest::Login(Box::new(HalfDoneLogin { challenge, is_counted })));
+        self.half_done = Some(HalfDoneRequest::Login { challenge: Box::new(challenge), is_counted });
         ok(&StartOk { response: Bytes(response) })
     }
 
@@ -142,8 +139,10 @@ impl RequestHandler {
         half_done: Option<HalfDoneRequest>,
         finalization: &Bytes,
     ) -> Result<String, Failure> {
-        let Some(HalfDoneRequest::Login(login)) = half_done else { return Err(out_of_turn("login-start")) };
-        let HalfDoneLogin { challenge, is_counted } = *login;
+        let Some(HalfDoneRequest::Login { challenge, is_counted }) = half_done else {
+            return Err(out_of_turn("login-start"));
+        };
+
         let name = challenge.name().to_owned();
         self.check_allowed(&name)?;
         challenge.finish(&finalization.0).map_err(|error| match error {
@@ -297,10 +296,10 @@ fn check_name(name: &str) -> Result<(), Failure> {
 }
 
 fn malformed(error: PasswordError) -> Failure {
-    Failure::new(Code::Usage, error.to_string(), NO_HINT)
+    Failure::usage(error.to_string())
 }
 
 /// The refusal of a second part that did not come right after its first part.
 fn out_of_turn(first_part: &str) -> Failure {
-    Failure::new(Code::Usage, format!("this comes right after {first_part}"), NO_HINT)
+    Failure::usage(format!("this comes right after {first_part}"))
 }

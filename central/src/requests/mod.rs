@@ -160,13 +160,12 @@ impl RequestHandler {
 }
 
 fn decode_request(bytes: &[u8]) -> Result<Request, (Option<u64>, Failure)> {
-    let usage = |message: String| Failure::new(Code::Usage, message, NO_HINT);
-    let request = Request::decode(bytes).map_err(|(id, error)| (id, usage(error.to_string())))?;
+    let request = Request::decode(bytes).map_err(|(id, error)| (id, Failure::usage(error.to_string())))?;
     // serde accepts more than the rule for messages allows (docs/internals/protocol.md §1), so that is checked as well.
     let text = std::str::from_utf8(bytes).map_err(|error| error.to_string());
     match text.and_then(|text| crdt::text::check(text).map_err(|error| error.to_string())) {
         Ok(()) => Ok(request),
-        Err(error) => Err((Some(request.id), usage(error))),
+        Err(error) => Err((Some(request.id), Failure::usage(error))),
     }
 }
 

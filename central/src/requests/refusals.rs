@@ -47,7 +47,7 @@ impl RequestHandler {
 
     fn started_login(&self) -> Option<LoggedRequest> {
         match &self.half_done {
-            Some(HalfDoneRequest::Login(login)) => Some(self.login_request(login.name())),
+            Some(HalfDoneRequest::Login { challenge, .. }) => Some(self.login_request(challenge.name())),
             _ => None,
         }
     }

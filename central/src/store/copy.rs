@@ -63,7 +63,7 @@ impl Generation {
     }
 }
 
-fn log_path(database: &Path) -> PathBuf {
+pub(super) fn log_path(database: &Path) -> PathBuf {
     let mut path = database.as_os_str().to_owned();
     path.push("-wal");
     path.into()

@@ -105,12 +105,6 @@ impl Store {
         Ok((Self { path: path.to_owned(), connection, is_impatient: false }, setup, rows))
     }
 
-    /// Limits the database to this many pages, as if the disk were full then.
-    #[cfg(test)]
-    pub(crate) fn limit_to(&self, pages: u32) {
-        self.connection.pragma_update(None, "max_page_count", pages).expect("a limit above what is there");
-    }
-
     /// Makes one change durable.
     pub fn commit(&mut self, change: &Change) -> Result<(), StoreError> {
         let written = write_change(&mut self.connection, change).map_err(|error| {
@@ -137,9 +131,8 @@ impl Store {
 /// silently start a new one.
 fn refuse_lost_database(path: &Path) -> Result<(), StoreError> {
     let length = |path: &Path| std::fs::metadata(path).map_or(0, |meta| meta.len());
-    let mut log_path = path.as_os_str().to_owned();
-    log_path.push("-wal");
-    match (length(path), length(Path::new(&log_path))) {
+
+    match (length(path), length(&copy::log_path(path))) {
         (0, 1..) => Err(unusable(path, "it is empty beside a write-ahead log: restore it".to_owned())),
         _ => Ok(()),
     }

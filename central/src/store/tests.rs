@@ -9,6 +9,13 @@ use super::*;
 use crate::proto::{AlbumEntry, Bytes, End, MailboxKind, SealedBox};
 use crate::registry::{AccountRow, DeviceRow, Guess, GuessId, MailboxRow, Taken};
 
+impl Store {
+    /// Limits the database to this many pages, as if the disk were full then.
+    pub(crate) fn limit_to(&self, pages: u32) {
+        self.connection.pragma_update(None, "max_page_count", pages).expect("a limit above what is there");
+    }
+}
+
 fn new_account(seed: u8) -> Change {
     let (root, device) = (KeyPair::from_seed(&[seed; 32]), KeyPair::from_seed(&[seed + 1; 32]));
     let cert = Certificate::issue(&root, &device.public());

@@ -70,14 +70,14 @@ impl VerifiedList {
         cert: Certificate,
         genesis: Option<&Genesis>,
     ) -> Result<Self> {
-        let list = crate::lists::verify(&text, &sig, &cert)
-            .map_err(|error| Failure::new(Code::Usage, error.to_string(), NO_HINT))?;
+        let list =
+            crate::lists::verify(&text, &sig, &cert).map_err(|error| Failure::usage(error.to_string()))?;
         let genesis = genesis
             .map(|genesis| crdt::op::check_genesis(&genesis.header, &genesis.sig))
             .transpose()
-            .map_err(|error| Failure::new(Code::Usage, format!("the genesis is wrong: {error}"), NO_HINT))?;
+            .map_err(|error| Failure::usage(format!("the genesis is wrong: {error}")))?;
         if genesis.as_ref().is_some_and(|genesis| genesis.album != list.album) {
-            return Err(Failure::new(Code::Usage, "the genesis is another album's", NO_HINT));
+            return Err(Failure::usage("the genesis is another album's"));
         }
         Ok(Self { list, text, sig, cert, genesis })
     }
@@ -109,11 +109,7 @@ impl Registry {
             return Err(denied("only the album's owner and curators may change its list"));
         }
         if !list.members.iter().any(|member| member.user == owner && member.role == Role::Owner) {
-            return Err(Failure::new(
-                Code::Usage,
-                "the list does not name the album's owner as owner",
-                NO_HINT,
-            ));
+            return Err(Failure::usage("the list does not name the album's owner as owner"));
         }
         if let Some(stored) = stored {
             match rank(&list, &text).cmp(&stored.rank) {
@@ -139,7 +135,7 @@ impl Registry {
         }
         // Each stored list must fit into an answer.
         if wire_bytes(entry) > PAGE_BYTES_MAX {
-            return Err(Failure::new(Code::Usage, "the album list is too long once it is escaped", NO_HINT));
+            return Err(Failure::usage("the album list is too long once it is escaped"));
         }
         Ok(())
     }

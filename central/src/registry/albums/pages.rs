@@ -20,12 +20,7 @@ const REVOCATION_BYTES: usize = 205;
 const SUMMARY_BYTES: usize = 120;
 
 impl Registry {
-    /// A page of the lists that name the session's user.
-    pub fn albums(&self, session: SessionId, after: Option<AlbumId>) -> Result<AlbumsOk> {
-        Ok(self.albums_page(session, after)?.lists)
-    }
-
-    /// As [`Registry::albums`], with the revocations of the users whom those lists name.
+    /// A page of the lists that name the session's user, with the revocations of the users whom those lists name.
     pub(crate) fn albums_page(&self, session: SessionId, after: Option<AlbumId>) -> Result<AlbumsPage> {
         let user = self.session_user(session)?;
         let mut lists = AlbumsOk { albums: Vec::new(), more: false };

@@ -67,7 +67,7 @@ impl Exchange {
     /// Checks a message of the joiner, and returns the session that gets it.
     pub(super) fn check_joiner_message(&self, end: Option<End>) -> Result<SessionId> {
         if end.is_some() {
-            return Err(Failure::new(Code::Usage, "who answers says how an exchange ends", NO_HINT));
+            return Err(Failure::usage("who answers says how an exchange ends"));
         }
         self.responder.ok_or_else(exchange_over)
     }

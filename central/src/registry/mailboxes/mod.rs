@@ -30,8 +30,8 @@ use crate::limits::{
     MAILBOXES_MAX, MAILBOXES_PER_ALBUM_MAX, MAILBOXES_PER_USER_MAX,
 };
 use crate::proto::{
-    Bytes, Code, End, ExchangeId, Failure, MailboxEntry, MailboxKind, MailboxState, MailboxesOk, NO_HINT,
-    Push, Role, SealedBox,
+    Bytes, Code, End, ExchangeId, Failure, MailboxEntry, MailboxKind, MailboxState, MailboxesOk, Push, Role,
+    SealedBox,
 };
 
 pub use self::exchanges::Letter;
@@ -123,14 +123,14 @@ impl Registry {
     ) -> Result<Change> {
         let opener = self.session_user(session)?;
         if ttl_ms == 0 || ttl_ms > MAILBOX_TTL_MS_MAX {
-            return Err(usage(format!("a code is good for 1 to {MAILBOX_TTL_MS_MAX} ms")));
+            return Err(Failure::usage(format!("a code is good for 1 to {MAILBOX_TTL_MS_MAX} ms")));
         }
         let devices = check_boxes(&boxes)?;
         match (kind, album) {
             (MailboxKind::Album, Some(album)) => self.check_may_invite(opener, &album)?,
             // Only the device that asks may approve a machine, so it must have the only box.
             (MailboxKind::Device, None) if self.device_of(session).iter().eq(&devices) => {}
-            _ => return Err(usage("these boxes do not fit this kind of code".to_owned())),
+            _ => return Err(Failure::usage("these boxes do not fit this kind of code")),
         }
         self.check_mailbox_limits(opener, album, &boxes, now_ms)?;
         let number = self.mailboxes.lowest_free_number();
@@ -305,20 +305,16 @@ impl Registry {
 /// Checks the number and the lengths of a new mailbox's boxes. Returns their devices.
 fn check_boxes(boxes: &[SealedBox]) -> Result<BTreeSet<PublicKey>> {
     if boxes.is_empty() || boxes.len() > BOXES_MAX {
-        return Err(usage(format!("{} boxes, not 1 to {BOXES_MAX}", boxes.len())));
+        return Err(Failure::usage(format!("{} boxes, not 1 to {BOXES_MAX}", boxes.len())));
     }
     if boxes.iter().any(|sealed| sealed.sealed.0.len() > BOX_BYTES_MAX) {
-        return Err(usage(format!("a box is longer than {BOX_BYTES_MAX} bytes")));
+        return Err(Failure::usage(format!("a box is longer than {BOX_BYTES_MAX} bytes")));
     }
     let devices: BTreeSet<PublicKey> = boxes.iter().map(|sealed| sealed.device).collect();
     if devices.len() != boxes.len() {
-        return Err(usage("two boxes are for one device".to_owned()));
+        return Err(Failure::usage("two boxes are for one device"));
     }
     Ok(devices)
-}
-
-fn usage(message: String) -> Failure {
-    Failure::new(Code::Usage, message, NO_HINT)
 }
 
 /// The same answer for a code that never existed, is used, burnt, closed, expired, or somebody else's. So a guesser
@@ -334,13 +330,10 @@ fn no_code(number: u32) -> Failure {
 /// Checks the length of a message of an exchange. Only the answering device may send up to `MAIL_BYTES_MAX`. Anybody can
 /// knock, so that side gets only `OPAQUE_BYTES_MAX`.
 fn check_mail(body: &Bytes, bytes_max: usize) -> Result<()> {
-    match body.0.len() <= bytes_max {
-        true => Ok(()),
-        false => {
-            let message = format!("a message longer than {bytes_max} bytes");
-            Err(Failure::new(Code::Usage, message, NO_HINT))
-        }
+    if body.0.len() > bytes_max {
+        return Err(Failure::usage(format!("a message longer than {bytes_max} bytes")));
     }
+    Ok(())
 }
 
 #[cfg(test)]
