@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 use engine::Access;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 /// Largest number of devices to expect for albums that have not arrived, since a central that lies could name them
 /// without end.
@@ -37,8 +37,6 @@ struct Rules {
     expected: BTreeMap<PublicKey, ExpectedDevice>,
     /// See [`engine::Engine::carriers`].
     carriers: BTreeSet<UserId>,
-    /// Devices that a caller of [`Gate::revoke`] has shut out. The node's own revocations are part of `access`.
-    revoked: BTreeSet<PublicKey>,
     /// Users whose devices may not connect, also those that they add later.
     blocked_users: BTreeSet<UserId>,
     /// Whether nobody may connect, because the node is offline.
@@ -55,33 +53,23 @@ struct ExpectedDevice {
 }
 
 impl Gate {
-    fn rules(&self) -> MutexGuard<'_, Rules> {
-        self.0.lock()
-    }
-
     /// Replaces the albums' rules. The caller then makes the guard check its connections again.
     pub(crate) fn set_access(&self, access: Access) {
-        self.rules().access = access;
+        self.0.lock().access = access;
     }
 
     pub(crate) fn set_carriers(&self, users: BTreeSet<UserId>) {
-        self.rules().carriers = users;
+        self.0.lock().carriers = users;
     }
 
     pub(crate) fn set_own_user(&self, user: Option<UserId>) {
-        self.rules().own_user = user;
-    }
-
-    /// From now on this device may not connect, whatever the albums say. The caller then makes the guard check its
-    /// connections again.
-    pub fn revoke(&self, device: PublicKey) {
-        self.rules().revoked.insert(device);
+        self.0.lock().own_user = user;
     }
 
     /// From now on no device of this user may connect, or all may again that the albums let in. The caller then makes the
     /// guard check its connections again.
     pub fn set_user_blocked(&self, user: UserId, is_blocked: bool) {
-        let blocked_users = &mut self.rules().blocked_users;
+        let blocked_users = &mut self.0.lock().blocked_users;
         match is_blocked {
             true => blocked_users.insert(user),
             false => blocked_users.remove(&user),
@@ -89,11 +77,11 @@ impl Gate {
     }
 
     pub(crate) fn set_closed(&self, is_closed: bool) {
-        self.rules().is_closed = is_closed;
+        self.0.lock().is_closed = is_closed;
     }
 
     pub fn is_user_blocked(&self, user: &UserId) -> bool {
-        self.rules().blocked_users.contains(user)
+        self.0.lock().blocked_users.contains(user)
     }
 
     /// From now on this device may connect, because it might have this album, until the album says that its user was
@@ -104,7 +92,7 @@ impl Gate {
     }
 
     fn expect_device_at(&self, device: PublicKey, album: AlbumId, now: Instant) -> bool {
-        let expected = &mut self.rules().expected;
+        let expected = &mut self.0.lock().expected;
         if expected.len() >= EXPECTED_MAX && !expected.contains_key(&device) {
             expected.retain(|_, known| now.duration_since(known.named_at) < EXPECTED_FOR);
             if expected.len() >= EXPECTED_MAX {
@@ -120,7 +108,7 @@ impl Gate {
 
     /// Takes [`Gate::expect_device`] back. The caller then makes the guard check its connections again.
     pub(crate) fn stop_expecting(&self, device: &PublicKey, album: &AlbumId) {
-        let expected = &mut self.rules().expected;
+        let expected = &mut self.0.lock().expected;
         if let Some(expected_device) = expected.get_mut(device) {
             expected_device.albums.remove(album);
             if expected_device.albums.is_empty() {
@@ -131,7 +119,7 @@ impl Gate {
 
     /// The devices that are expected to send this album.
     pub fn expected_devices(&self, album: &AlbumId) -> Vec<PublicKey> {
-        let rules = self.rules();
+        let rules = self.0.lock();
         let expected = rules.expected.iter().filter(|(_, expected)| expected.albums.contains(album));
         expected.map(|(device, _)| *device).collect()
     }
@@ -139,21 +127,20 @@ impl Gate {
     /// Whether the albums here let a device with this certificate in. Unlike `may_link`, it leaves out the expected devices,
     /// so the answer does not depend on what a central says.
     pub fn admits(&self, certificate: &Certificate) -> bool {
-        let rules = self.rules();
-        !rules.revoked.contains(&certificate.device) && rules.access.may_link(certificate)
+        self.0.lock().access.may_link(certificate)
     }
 
     /// As [`Gate::admits`], and also for the device of a carrier. Signed ops name both, so their addresses are worth keeping.
     pub(crate) fn admits_or_awaits(&self, certificate: &Certificate) -> bool {
         self.admits(certificate) || {
-            let rules = self.rules();
+            let rules = self.0.lock();
             rules.carriers.contains(&certificate.user()) && !rules.access.is_revoked(certificate)
         }
     }
 
     /// Whether this device was revoked or its user removed from an album, and may be told so. A blocked user is told nothing.
     pub(crate) fn has_shut_out(&self, certificate: &Certificate) -> bool {
-        let rules = self.rules();
+        let rules = self.0.lock();
         let user = certificate.user();
         let was_removed = rules.access.former.values().any(|users| users.contains(&user));
 
@@ -165,8 +152,8 @@ impl Gate {
 
 impl net::Policy for Gate {
     fn may_link(&self, device: &PublicKey, certificate: &Certificate) -> bool {
-        let mut rules = self.rules();
-        let is_revoked = rules.revoked.contains(device) || rules.access.is_revoked(certificate);
+        let mut rules = self.0.lock();
+        let is_revoked = rules.access.is_revoked(certificate);
         let is_blocked = rules.is_closed || rules.blocked_users.contains(&certificate.user());
         let mut expected_albums =
             rules.expected.get(device).into_iter().flat_map(|expected| &expected.albums);
@@ -185,9 +172,8 @@ impl net::Policy for Gate {
     }
 
     fn may_read(&self, device: &PublicKey, topic: &AlbumId) -> bool {
-        let rules = self.rules();
-        let certificate = rules.certificates.get(device).filter(|_| !rules.revoked.contains(device));
-        certificate.is_some_and(|certificate| rules.access.may_read(topic, certificate))
+        let rules = self.0.lock();
+        rules.certificates.get(device).is_some_and(|certificate| rules.access.may_read(topic, certificate))
     }
 }
 
@@ -208,10 +194,11 @@ mod tests {
         let mut access = Access::default();
         access.readers.insert(album, [certificate.user()].into());
         let gate = Gate::default();
-        gate.set_access(access);
+        gate.set_access(access.clone());
         gate.expect_device(device, album);
         assert!(gate.may_link(&device, &certificate) && gate.may_read(&device, &album));
-        gate.revoke(device);
+        access.revoked.insert((certificate.user(), device));
+        gate.set_access(access);
         assert!(!gate.may_read(&device, &album));
         assert!(!gate.may_link(&device, &certificate) && !gate.admits(&certificate));
     }

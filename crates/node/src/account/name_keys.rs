@@ -41,8 +41,7 @@ impl Snapshot {
 
 impl Node {
     pub fn name_binding(&self, name: &str) -> Option<NameBinding> {
-        let value = self.db().get(BINDINGS, name.as_bytes()).ok().flatten()?;
-        serde_json::from_slice(&value).ok()
+        self.get_json(BINDINGS, name.as_bytes())
     }
 
     pub fn bind_name(&self, name: &str, user: UserId, is_verified: bool) -> Durable {

@@ -39,7 +39,7 @@ pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
 
         // This begins before the network layer listens.
         node.begin_holding_back();
-        Some((configs, GateWithFarewells::of(node), node.net_events()))
+        Some((configs, GateWithFarewells::of(node), node.net_events.clone()))
     });
     // There is no account, or the network layer runs already.
     let Some((configs, gate, events)) = network_parts.await? else {

@@ -47,8 +47,7 @@ pub(crate) fn forget(node: &Node, device: &PublicKey) {
 }
 
 fn refused_at(node: &Snapshot, device: &PublicKey) -> Option<u64> {
-    let json = node.db().get(SPACE, &device.0).ok()??;
-    serde_json::from_slice(&json).ok()
+    node.get_json(SPACE, &device.0)
 }
 
 impl Snapshot {

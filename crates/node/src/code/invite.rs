@@ -5,6 +5,7 @@
 //! Device keys are public, so anybody can seal a box. Only the signature inside and the album decide.
 
 use central::limits::MAILBOX_USES_MAX;
+use central::proto::{is_one_person, one_person};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, InviteId, PublicKey, Signature, UserId};
@@ -38,16 +39,6 @@ pub struct Invite {
     /// How many people it is for.
     #[serde(default = "one_person", skip_serializing_if = "is_one_person")]
     pub uses: u32,
-}
-
-/// The default number of people that a code is for.
-pub(crate) fn one_person() -> u32 {
-    1
-}
-
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
-pub(crate) fn is_one_person(uses: &u32) -> bool {
-    *uses == 1
 }
 
 /// The contents of a box: an invite's text with the signature of the inviting device.

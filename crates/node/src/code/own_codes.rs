@@ -12,7 +12,7 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, InviteId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::invite::one_person;
+use super::invite::Invite;
 use super::invite_words::SpokenCode;
 use super::seats;
 use crate::news;
@@ -41,7 +41,7 @@ pub struct OwnCode {
     #[serde(rename = "told")]
     pub is_end_reported: bool,
     /// How many people it is for.
-    #[serde(default = "one_person")]
+    #[serde(default = "central::proto::one_person")]
     pub uses: u32,
     /// The users who joined by a code for several people, and about whom this home's user was told.
     #[serde(default, rename = "met")]
@@ -60,6 +60,11 @@ pub struct OwnCode {
 impl OwnCode {
     pub fn code(&self) -> SpokenCode {
         SpokenCode::new(self.number, &self.words)
+    }
+
+    /// What a device needs to answer for it.
+    pub fn invite(&self) -> Invite {
+        Invite::new(self.id, (self.album, self.role), self.words.clone(), self.until).for_people(self.uses)
     }
 
     /// Whether somebody can join with it now.

@@ -70,34 +70,21 @@ pub async fn find_code_host(
     let found_in_dht = CancellationToken::new();
     let near_search = nearby::find_central_or_host(handle, number, central, central_wait, &found_in_dht);
 
-    let as_host = |host| CodeHost::Internet(Box::new(host));
-    with_internet_search(handle, number, is_named, near_search, found_in_dht.clone(), as_host).await
-}
-
-/// Runs `central_search`, and falls back on the internet unless the user has named a central. Cancels `found_in_dht` as soon as
-/// the DHT has the code.
-async fn with_internet_search<Host>(
-    handle: &Handle,
-    number: u32,
-    is_named: bool,
-    central_search: impl Future<Output = Result<Option<Host>, Failure>>,
-    found_in_dht: CancellationToken,
-    as_host: fn(InviterHost) -> Host,
-) -> Result<Option<Host>, Failure> {
+    // The internet is searched too, unless the user has named a central.
     if is_named || !INTERNET_NUMBERS.contains(&number) {
-        return central_search.await;
+        return near_search.await;
     }
     let began = Instant::now();
     // Both searches take seconds, so they run at the same time.
     let internet_search = platform::tasks::spawn({
-        let handle = handle.clone();
+        let (handle, found_in_dht) = (handle.clone(), found_in_dht.clone());
         async move {
             let host = search_internet(&handle, number, began + SEARCH_WAIT).await?;
             found_in_dht.cancel();
             Some(host)
         }
     });
-    match central_search.await {
+    match near_search.await {
         Ok(found) => {
             internet_search.abort();
             Ok(found)
@@ -105,7 +92,7 @@ async fn with_internet_search<Host>(
         Err(failure) if matches!(failure.code, Code::NotFound | Code::Unreachable) => {
             let is_on = handle.with(|node| node.internet.is_on()).await?;
             match internet_search.await {
-                Ok(Some(host)) => Ok(Some(as_host(host))),
+                Ok(Some(host)) => Ok(Some(CodeHost::Internet(Box::new(host)))),
                 _ if is_on => Err(code_not_found_failure(handle, number, began).await),
                 _ => Err(failure),
             }

@@ -28,7 +28,7 @@ use tokio_util::task::task_tracker::TaskTrackerToken;
 use crate::health::traffic_counters::MessageWatcher;
 use crate::loading::Need;
 use crate::run::Handle;
-use crate::run::rest::{Busy, Lookout};
+use crate::run::rest::{Lookout, stay_busy};
 use sockets::Listener;
 pub(crate) use sockets::NewListeners;
 
@@ -214,7 +214,7 @@ async fn carry_out<R: Requests>(
     reader: &mut BufReader<local::ReadHalf>,
 ) {
     let _running_command = request.is_work().then(|| handle.running_commands.begin_command());
-    let _busy = request.is_work().then(Busy::begin);
+    let _busy = request.is_work().then(stay_busy);
     let (progress_sender, mut progress_receiver) = mpsc::channel::<Progress>(PROGRESS_QUEUE);
     let work = request.carry_out(handle, progress_sender);
     tokio::pin!(work);
@@ -254,22 +254,19 @@ async fn send_notices(
 ) {
     let mut next_byte = [0; 1];
     loop {
-        tokio::select! {
-            notice = notices.recv() => match notice {
-                Ok(notice) => {
-                    if send_answer(write_half, &Answer::Notice(notice)).await.is_err() {
-                        return;
-                    }
-                }
-                Err(broadcast::error::RecvError::Lagged(missed)) => {
-                    let notice = crate::news::notice_of(None, News::MoreChanges { count: missed, by: String::new() });
-                    if send_answer(write_half, &Answer::Notice(notice)).await.is_err() {
-                        return;
-                    }
-                }
-                Err(broadcast::error::RecvError::Closed) => return,
-            },
+        let received = tokio::select! {
+            received = notices.recv() => received,
             _ = reader.read(&mut next_byte) => return,
+        };
+        let notice = match received {
+            Ok(notice) => notice,
+            Err(broadcast::error::RecvError::Lagged(count)) => {
+                crate::news::notice_of(None, News::MoreChanges { count, by: String::new() })
+            }
+            Err(broadcast::error::RecvError::Closed) => return,
+        };
+        if send_answer(write_half, &Answer::Notice(notice)).await.is_err() {
+            return;
         }
     }
 }

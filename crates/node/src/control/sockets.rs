@@ -10,7 +10,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use platform::local;
 use platform::wakeups::Changes;
 use tokio::sync::mpsc;
@@ -36,7 +36,7 @@ impl Sockets {
     /// Makes sockets anew that are gone, and notes in the home where they are.
     /// Fails with the system's error if there is no socket at all now.
     pub fn recreate_missing(&self) -> io::Result<()> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let SocketsState { home, sockets, new_listeners } = &mut *state;
         let Some(new_listeners) = new_listeners else { return Ok(()) };
         sockets.retain(ControlSocket::exists);
@@ -73,7 +73,7 @@ impl Sockets {
 
     /// Watches the sockets and the home's record of them. Fails if there is no socket.
     pub(super) fn watch(&self) -> io::Result<Changes> {
-        let state = self.state();
+        let state = self.0.lock();
         if state.sockets.is_empty() {
             return Err(ErrorKind::NotFound.into());
         }
@@ -85,14 +85,14 @@ impl Sockets {
 
     /// The folder of the first socket.
     pub(crate) fn folder(&self) -> PathBuf {
-        let state = self.state();
+        let state = self.0.lock();
         let first = state.sockets.first();
         first.map_or_else(|| socket_folders::default_folder(&state.home), |socket| socket.folder.clone())
     }
 
     /// Removes the sockets' files, so that nobody finds the node from now on.
     pub(crate) fn close(&self) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         state.new_listeners = None;
         for socket in &state.sockets {
             let _ = platform::scratch::remove_file(socket_folders::control_socket_in(&socket.folder));
@@ -103,15 +103,11 @@ impl Sockets {
     /// node makes its own there.
     pub(crate) fn remove(&self) {
         self.close();
-        let mut state = self.state();
+        let mut state = self.0.lock();
         for socket in std::mem::take(&mut state.sockets) {
             let _ = platform::scratch::remove_folder(socket.folder);
         }
         let _ = socket_folders::write_record(&state.home, &[]);
-    }
-
-    fn state(&self) -> MutexGuard<'_, SocketsState> {
-        self.0.lock()
     }
 }
 

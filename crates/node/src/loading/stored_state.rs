@@ -17,7 +17,8 @@ impl Node {
         let (db, now) = (self.db().clone(), self.now());
         self.readable.keep.load(&db, &self.readable.handle.blobs, &mut self.readable.engine, now)?;
         self.read_receipts_of(&[])?;
-        self.load_entered_albums()?;
+        // The albums that the user has entered, even if nothing of them has arrived yet.
+        self.entered_albums = self.read_ids("entered")?.map(AlbumId).collect();
         self.load_blocked()?;
         self.follow_offline_switch();
         self.load_seen_op_counts()?;
@@ -41,24 +42,11 @@ impl Node {
         Ok(())
     }
 
-    /// The albums that the user has entered, even if nothing of them has arrived yet.
-    fn load_entered_albums(&mut self) -> Result<(), Failure> {
-        for (key, _) in self.read_space("entered")? {
-            if let Ok(id) = key.try_into().map(AlbumId) {
-                self.entered_albums.insert(id);
-            }
-        }
-        Ok(())
-    }
-
     /// The devices and users that this user has blocked.
     fn load_blocked(&mut self) -> Result<(), Failure> {
-        let blocked = self.read_space("blocked")?.into_iter();
-        self.blocked_devices = blocked.filter_map(|(key, _)| key.try_into().ok().map(PublicKey)).collect();
-        for (key, _) in self.read_space("blocked-users")? {
-            if let Ok(user) = key.try_into().map(UserId) {
-                self.gate.set_user_blocked(user, true);
-            }
+        self.blocked_devices = self.read_ids("blocked")?.map(PublicKey).collect();
+        for user in self.read_ids("blocked-users")? {
+            self.gate.set_user_blocked(UserId(user), true);
         }
         Ok(())
     }
@@ -131,6 +119,11 @@ impl Node {
             crate::albums::has_stored_quit(db, id)
         });
         Ok(())
+    }
+
+    /// The keys of a space, as far as they have the length of an id.
+    fn read_ids(&self, space: &'static str) -> Result<impl Iterator<Item = [u8; 32]> + use<>, Failure> {
+        Ok(self.read_space(space)?.into_iter().filter_map(|(key, _)| key.try_into().ok()))
     }
 
     fn read_space(&self, space: &'static str) -> Result<Vec<store::KeyValue>, Failure> {

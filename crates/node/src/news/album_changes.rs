@@ -178,7 +178,7 @@ fn news_of_batch(
                 if Some(*user) == node.user() {
                     own_membership.news_of(change)
                 } else {
-                    Some(change.news_of_other_member())
+                    Some(change.into_news(false))
                 }
             }
             Change::Held { .. } | Change::Valid { .. } | Change::Renamed { .. } => None,

@@ -18,14 +18,13 @@ pub(super) struct RoleChange {
 }
 
 impl RoleChange {
-    pub(super) fn news_of_other_member(self) -> News {
+    /// `mine` says whether it is the user's own role.
+    pub(super) fn into_news(self, mine: bool) -> News {
         let RoleChange { user, before, after, by } = self;
         match (before, after) {
             (Role::None, _) => News::MemberAdded { user, role: after.to_string(), by },
             (_, Role::None) => News::MemberRemoved { user, by },
-            _ => {
-                News::RoleChanged { user, role: after.to_string(), was: before.to_string(), by, mine: false }
-            }
+            _ => News::RoleChanged { user, role: after.to_string(), was: before.to_string(), by, mine },
         }
     }
 }
@@ -41,30 +40,23 @@ pub(super) struct OwnMembership {
 
 impl OwnMembership {
     pub(super) fn news_of(&mut self, change: RoleChange) -> Option<News> {
-        let RoleChange { user, before, after, by } = change;
-        match (before, after) {
+        match (change.before, change.after) {
             (_, Role::None) if self.central_is_ahead => None,
             (_, Role::None) => {
                 self.told = Some(ToldMembership::Removed);
-                Some(News::Uninvited { by })
+                Some(News::Uninvited { by: change.by })
             }
             // To become a member is news here only after a removal, or for a guest who has waited for it.
             (Role::None, _) => {
                 let was_told_of_removal = self.told == Some(ToldMembership::Removed);
                 self.told = Some(ToldMembership::Nothing);
                 if was_told_of_removal {
-                    Some(News::Invited { owner: by.clone(), by })
+                    Some(News::Invited { owner: change.by.clone(), by: change.by })
                 } else {
-                    self.came_by_link.then(|| News::MemberAdded { user, role: after.to_string(), by })
+                    self.came_by_link.then(|| change.into_news(true))
                 }
             }
-            _ => Some(News::RoleChanged {
-                user,
-                role: after.to_string(),
-                was: before.to_string(),
-                by,
-                mine: true,
-            }),
+            _ => Some(change.into_news(true)),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Tracks running commands, so that background work can wait for them.
 
+use std::mem::DropGuard;
 use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
@@ -13,13 +14,11 @@ const WAIT_FOR_PAUSE_MAX: Duration = Duration::from_secs(1);
 #[derive(Clone, Default)]
 pub struct RunningCommands(watch::Sender<usize>);
 
-/// Counts as a running command until it is dropped.
-pub struct RunningCommand(watch::Sender<usize>);
-
 impl RunningCommands {
-    pub(crate) fn begin_command(&self) -> RunningCommand {
+    /// The result counts as a running command until it is dropped.
+    pub(crate) fn begin_command(&self) -> impl Drop + use<> {
         self.0.send_modify(|count| *count += 1);
-        RunningCommand(self.0.clone())
+        DropGuard::new(self.0.clone(), |count| count.send_modify(|count| *count -= 1))
     }
 
     pub fn has_any(&self) -> bool {
@@ -42,11 +41,5 @@ impl RunningCommands {
                 return;
             }
         }
-    }
-}
-
-impl Drop for RunningCommand {
-    fn drop(&mut self) {
-        self.0.send_modify(|count| *count -= 1);
     }
 }

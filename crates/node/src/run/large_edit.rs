@@ -15,7 +15,7 @@ use crdt::id::{AlbumId, BlobHash, HeaderHash, Incarnation};
 use crdt::op::Op;
 use crdt::{Album, Author, AuthorError, Draft, Revision};
 use messages::{Code, Failure, News};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use store::Write;
 use tokio::sync::OwnedMutexGuard;
 
@@ -74,16 +74,12 @@ impl EditTurns {
 
     /// Whether the disk may have ops of an album that it has not received yet.
     pub(crate) fn is_writing(&self, album: AlbumId) -> bool {
-        self.under_way().as_ref().is_some_and(|(id, _)| *id == album)
+        self.under_way.lock().as_ref().is_some_and(|(id, _)| *id == album)
     }
 
     /// Whether these ops need a file, so that it must not be deleted.
     pub(crate) fn needs(&self, file: &BlobHash) -> bool {
-        self.under_way().as_ref().is_some_and(|(_, files)| files.contains(file))
-    }
-
-    fn under_way(&self) -> MutexGuard<'_, Option<(AlbumId, BTreeSet<BlobHash>)>> {
-        self.under_way.lock()
+        self.under_way.lock().as_ref().is_some_and(|(_, files)| files.contains(file))
     }
 }
 
@@ -157,7 +153,7 @@ impl LargeEdit {
             let result = self.store_and_receive(&handle, files, check).await;
             // Behind all parts, or never if the node ends.
             handle.enqueue(move |node| {
-                node.handle.edit_turns.under_way().take();
+                node.handle.edit_turns.under_way.lock().take();
                 node.checkpoint_if_due(album);
                 drop(turn);
             });
@@ -179,7 +175,7 @@ impl LargeEdit {
                 let message = "an earlier change of this album could not be stored; nothing was changed";
                 return Err(Failure::new(Code::Busy, message, "type the command again"));
             }
-            *node.handle.edit_turns.under_way() = Some((album, files));
+            *node.handle.edit_turns.under_way.lock() = Some((album, files));
             let (token, handle) = (node.engine.begin_write(album), node.handle.clone());
             let durable = node.durable(token);
             let done = move |result| handle.enqueue(move |node| node.on_persisted(token, album, result));

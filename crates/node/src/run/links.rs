@@ -228,9 +228,4 @@ impl Node {
         }
         self.net.take()
     }
-
-    /// The channel to which `net` sends its events.
-    pub(crate) fn net_events(&self) -> mpsc::Sender<net::Event> {
-        self.net_events.clone()
-    }
 }

@@ -139,7 +139,8 @@ impl Node {
         self.end().await;
         self.write_checkpoints();
         self.write_stubs();
-        self.finish_writes().await;
+        // Dropping the database would wait too, but a background task may still hold it when the process exits.
+        let _ = self.queued_writes().await;
         Ok(())
     }
 

@@ -13,10 +13,11 @@
 //! The state belongs to the process, since the gallery's server shares it with the node. A process without a node never rests.
 
 use std::io;
+use std::mem::DropGuard;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use platform::wakeups::{Changes, Ticks};
 use tokio::sync::Notify;
 
@@ -41,48 +42,36 @@ static WOKEN: Notify = Notify::const_new();
 struct State {
     /// `None` until a node has started.
     last_activity: Option<Instant>,
-    /// How many [`Busy`] exist.
+    /// How many results of [`stay_busy`] exist.
     busy_count: usize,
-}
-
-fn state() -> MutexGuard<'static, State> {
-    STATE.lock()
 }
 
 /// Called when a node starts.
 pub(super) fn allow() {
-    state().last_activity = Some(Instant::now());
+    STATE.lock().last_activity = Some(Instant::now());
 }
 
 pub fn is_resting() -> bool {
-    let state = state();
+    let state = STATE.lock();
     state.busy_count == 0 && state.last_activity.is_some_and(|at| at.elapsed() >= TEST_QUIET.unwrap_or(QUIET))
 }
 
 /// Says that something has happened from which background work may follow.
 pub fn wake() {
-    if let Some(last_activity) = &mut state().last_activity {
+    if let Some(last_activity) = &mut STATE.lock().last_activity {
         *last_activity = Instant::now();
     }
     WOKEN.notify_waiters();
 }
 
-/// Keeps the process from resting until it is dropped.
-pub(crate) struct Busy(());
-
-impl Busy {
-    pub(crate) fn begin() -> Self {
-        state().busy_count += 1;
+/// Keeps the process from resting until the result is dropped.
+pub(crate) fn stay_busy() -> impl Drop {
+    STATE.lock().busy_count += 1;
+    wake();
+    DropGuard::new((), |()| {
         wake();
-        Busy(())
-    }
-}
-
-impl Drop for Busy {
-    fn drop(&mut self) {
-        wake();
-        state().busy_count -= 1;
-    }
+        STATE.lock().busy_count -= 1;
+    })
 }
 
 /// Sleeps for about `pause`, or for as long as the process rests.

@@ -14,6 +14,11 @@ impl Snapshot {
     pub fn db(&self) -> &Arc<Db> {
         &self.db
     }
+
+    /// A value that is stored as JSON. `None` also if it cannot be read.
+    pub fn get_json<T: serde::de::DeserializeOwned>(&self, space: &'static str, key: &[u8]) -> Option<T> {
+        serde_json::from_slice(&self.db.get(space, key).ok()??).ok()
+    }
 }
 
 impl Node {
@@ -29,12 +34,6 @@ impl Node {
 
     pub fn delete(&self, space: &'static str, key: &[u8]) {
         self.write_later("drop a setting", vec![Write::Delete { space, key: key.to_vec() }]);
-    }
-
-    /// Waits until the database has stored or refused what is queued. Dropping the database would wait too, but a background
-    /// task may still hold it when the process exits.
-    pub(super) async fn finish_writes(&mut self) {
-        let _ = self.queued_writes().await;
     }
 
     /// Completes when the database has stored or refused what is queued now.

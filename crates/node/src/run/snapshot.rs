@@ -48,11 +48,8 @@ impl Handle {
 
     /// A function of its own, because `read_snapshot` is compiled anew for each closure.
     async fn call_with_snapshot(&self, read: Reader) -> Result<AnyResult, Failure> {
-        Ok(self.take_snapshot().await?.call(read).await)
-    }
-
-    async fn take_snapshot(&self) -> Result<Box<Snapshot>, Failure> {
-        self.with(|node| Box::new(node.snapshot())).await
+        let snapshot = self.with(|node| Box::new(node.snapshot())).await?;
+        Ok(snapshot.call(read).await)
     }
 }
 

@@ -177,7 +177,7 @@ pub struct Node {
     /// Takes the live messages that are to be sent to an album's members.
     pub(super) publisher: Option<mpsc::Sender<(AlbumId, Vec<u8>)>>,
     /// Takes the events of `net`, such as a new link.
-    pub(super) net_events: mpsc::Sender<net::Event>,
+    pub(crate) net_events: mpsc::Sender<net::Event>,
     /// Takes what peers send. Unlike the queue of `handle`, it has a limit.
     pub(crate) peer_inputs: mpsc::Sender<Input>,
     /// Who waits to hear that a write of the engine's is on the disk.
@@ -295,17 +295,7 @@ impl Node {
             shut_out: ShutOut::default(),
         };
 
-        let node = Self::with_idle_loop(readable, net_events_sender, peer_inputs_sender);
-        (node, InputQueues { inputs, peer_inputs, net_events })
-    }
-
-    /// A node in which the fields that only the loop uses are empty.
-    fn with_idle_loop(
-        readable: Snapshot,
-        net_events: mpsc::Sender<net::Event>,
-        peer_inputs: mpsc::Sender<Input>,
-    ) -> Self {
-        Self {
+        let node = Self {
             readable,
             is_incarnation_on_disk: true,
             current_change: None,
@@ -335,8 +325,8 @@ impl Node {
             helper_service: Arc::default(),
             counter_baseline: CounterBaseline::default(),
             publisher: None,
-            net_events,
-            peer_inputs,
+            net_events: net_events_sender,
+            peer_inputs: peer_inputs_sender,
             pending_writes: BTreeMap::new(),
             small_blobs: SmallBlobs::default(),
             pending_calls: BTreeMap::new(),
@@ -344,7 +334,8 @@ impl Node {
             subscribed_albums: BTreeSet::new(),
             sockets: Sockets::default(),
             fatal_failure: None,
-        }
+        };
+        (node, InputQueues { inputs, peer_inputs, net_events })
     }
 
     /// Copies what another thread may read. Large tables are shared, not copied.

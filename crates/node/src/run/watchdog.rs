@@ -6,8 +6,8 @@
 //! runtime hangs.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::thread::Thread;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 /// Exit code of a process that hung (`EX_SOFTWARE` in sysexits.h).
@@ -76,8 +76,8 @@ impl Silence {
 /// A running watchdog. It ends when this is dropped.
 #[derive(Debug)]
 pub(crate) struct Watchdog {
-    must_end: Arc<AtomicBool>,
-    thread: Thread,
+    /// Nothing is sent here. The thread ends when the channel closes.
+    _running: mpsc::Sender<()>,
 }
 
 impl Watchdog {
@@ -88,18 +88,12 @@ impl Watchdog {
         watched: Vec<(&'static str, Heartbeat)>,
         on_hang: impl FnOnce(&'static str) + Send + 'static,
     ) -> std::io::Result<Self> {
-        let must_end = Arc::new(AtomicBool::new(false));
-        let thread_must_end = must_end.clone();
+        let (running, end) = mpsc::channel();
         let watch = move || {
             let mut silences: Vec<Silence> = watched.iter().map(|_| Silence::default()).collect();
             let mut last_tick = Instant::now();
-            while !thread_must_end.load(Ordering::Relaxed) {
-                // It may wake up too early; then this is no tick yet.
-                std::thread::park_timeout(pace.period.saturating_sub(last_tick.elapsed()));
+            while end.recv_timeout(pace.period) == Err(RecvTimeoutError::Timeout) {
                 let since_last = last_tick.elapsed();
-                if since_last < pace.period {
-                    continue;
-                }
                 last_tick = Instant::now();
                 for (silence, (name, heartbeat)) in silences.iter_mut().zip(&watched) {
                     if silence.tick(pace, since_last, heartbeat.0.load(Ordering::Relaxed)) {
@@ -108,21 +102,14 @@ impl Watchdog {
                 }
             }
         };
-        let thread = std::thread::Builder::new().name("watchdog".into()).spawn(watch)?;
-        Ok(Self { must_end, thread: thread.thread().clone() })
-    }
-}
-
-impl Drop for Watchdog {
-    fn drop(&mut self) {
-        self.must_end.store(true, Ordering::Relaxed);
-        self.thread.unpark();
+        std::thread::Builder::new().name("watchdog".into()).spawn(watch)?;
+        Ok(Self { _running: running })
     }
 }
 
 /// Says what hung and ends the process, whatever else is going on.
 pub(crate) fn end_process(name: &'static str) {
-    let (written_sender, written) = std::sync::mpsc::channel();
+    let (written_sender, written) = mpsc::channel();
     let write_message = move || {
         tracing::error!("{name} hangs; this process ends");
         terminal::write_last_message(&format!(

@@ -79,10 +79,8 @@ pub async fn open_to_guests(handle: &Handle, code_lifetime: Duration) -> Result<
     if !settings.central.is_on_this_machine() {
         return Ok(GuestAccess { chosen_central, network: None });
     }
-    let network = match open_to_lan(handle, &settings, code_lifetime).await {
-        Ok(network) => network,
-        Err(why) => Network { closed: Some(why), ..Network::default() },
-    };
+    let opened = open_to_lan(handle, &settings, code_lifetime).await;
+    let network = opened.unwrap_or_else(|why| Network { closed: Some(why), ..Network::default() });
     Ok(GuestAccess { chosen_central, network: Some(network) })
 }
 
@@ -136,10 +134,8 @@ async fn open_to_lan(
         addresses: own_addresses.iter().map(ToString::to_string).collect(),
         ports: vec![central.address.port(), node.address.port()],
         opened: !node.was_open || !central.was_open,
-        closed: None,
-        // The command `invite` sets these later, once it has asked the DHT.
-        internet: false,
-        internet_problem: None,
+        // The command `invite` adds what concerns the internet, once it has asked the DHT.
+        ..Network::default()
     })
 }
 

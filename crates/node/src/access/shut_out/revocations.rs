@@ -141,10 +141,11 @@ impl Node {
                 Arc::make_mut(&mut self.shut_out.own_times).insert(device, since_ms);
                 self.put_json(OWN_TIMES_SPACE, &device.0, &since_ms);
                 self.put_json(OWN_SPACE, &device.0, &revocation);
+                self.revocations.insert(device, revocation.clone());
             } else {
                 self.put_json(OTHERS_SPACE, &[user.0, device.0].concat(), &revocation);
             }
-            self.add_to_revocations(revocation.clone());
+            Arc::make_mut(&mut self.shut_out.revocations).insert(revocation.clone());
             kept.push(revocation);
         }
 
@@ -157,14 +158,6 @@ impl Node {
     /// When this computer first knew that the user has revoked a device, in ms since 1970. Earlier releases did not note that.
     pub(crate) fn revoked_since(&self, device: &PublicKey) -> Option<u64> {
         self.shut_out.own_times.get(device).copied()
-    }
-
-    /// Adds a revocation in memory only.
-    pub(crate) fn add_to_revocations(&mut self, revocation: Revocation) {
-        if Some(revocation.user()) == self.user() {
-            self.revocations.insert(revocation.device, revocation.clone());
-        }
-        Arc::make_mut(&mut self.shut_out.revocations).insert(revocation);
     }
 
     /// Fills [`crate::run::Snapshot::revocations`] from the stored set.

@@ -68,8 +68,7 @@ pub async fn fetch_from_own_device(handle: &Handle) -> Option<()> {
 }
 
 pub(crate) fn is_searching(node: &Node) -> bool {
-    let stored = node.db().get("node", SEARCH_END_KEY).ok().flatten();
-    stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok()).is_some_and(|end| clock_ms() < end)
+    node.get_json::<u64>("node", SEARCH_END_KEY).is_some_and(|end| clock_ms() < end)
 }
 
 /// Whether a device has been asked for albums, and they have not all arrived.

@@ -36,9 +36,17 @@ pub use state::{AnsweredExchange, Codes, Mail};
 /// Handles a push from the central if it is about codes; returns any other.
 pub(crate) async fn handle_code_push(handle: &Handle, client: &Client, push: Push) -> Option<Push> {
     match push {
+        // A joiner's first message. `number` begins the code, and `exchange` names the four messages with this joiner.
         Push::Knock { exchange, number, kind, sealed, body, .. } => {
-            let knock = Knock { exchange, number, kind, sealed_invite: sealed, first_message: body };
-            platform::tasks::spawn(answer_knock(handle.clone(), client.clone(), knock));
+            let (handle, client, knock) = (handle.clone(), client.clone(), (exchange, number));
+            match kind {
+                MailboxKind::Album => {
+                    platform::tasks::spawn(answer_knock(handle, client, knock, sealed, body))
+                }
+                MailboxKind::Device => {
+                    platform::tasks::spawn(device::answer_knock(handle, client, knock, body))
+                }
+            };
         }
         // A later message: a joiner's claim, or an answer to a command of this node that joins.
         Push::Mail { exchange, body, end } => {
@@ -59,24 +67,14 @@ pub(crate) async fn handle_code_push(handle: &Handle, client: &Client, push: Pus
     None
 }
 
-/// A joiner's first message, as the central passes it on.
-struct Knock {
-    /// Names the four messages between this joiner and this node.
-    exchange: ExchangeId,
-    /// The number at the beginning of the code.
-    number: u32,
-    /// Whether the code is for an album, or for a second machine of this account (`device.rs`).
-    kind: MailboxKind,
+/// Answers a knock. If this node may not answer, it stays silent, and the central asks the next device.
+async fn answer_knock(
+    handle: Handle,
+    client: Client,
+    (exchange, number): (ExchangeId, u32),
     sealed_invite: Bytes,
     first_message: Bytes,
-}
-
-/// Answers a knock. If this node may not answer, it stays silent, and the central asks the next device.
-async fn answer_knock(handle: Handle, client: Client, knock: Knock) {
-    let Knock { exchange, number, kind, sealed_invite, first_message } = knock;
-    if kind == MailboxKind::Device {
-        return device::answer_knock(handle, client, (exchange, number), first_message).await;
-    }
+) {
     let answer = answer_first_message(&handle, number, &sealed_invite, &first_message).await;
     let Some(KnockAnswer { seat, exchange: answered }) = answer else { return };
     let Ok((answered_exchange, second_message)) = answered else {
@@ -202,14 +200,10 @@ async fn answer_claim(handle: Handle, client: Client, exchange: ExchangeId, thir
         Err(_) => return,
     };
     let AnsweredExchange { responder, invite, seat: id, inviter, central } = answered_exchange;
-    let read_note = handle.with(move |node| {
-        let stored = node.db().get(SPACE, &id.0).ok().flatten()?;
-        serde_json::from_slice::<SeatNote>(&stored).ok()
-    });
+    let read_note = handle.with(move |node| node.get_json::<SeatNote>(SPACE, &id.0));
     let Ok(Some(note)) = read_note.await else { return };
-    let claim = match responder.read_claim(&third_message.0) {
-        Ok(claim) => claim,
-        Err(_) => return burn_seat(&handle, &client, exchange, TakenSeat { id, note }).await,
+    let Ok(claim) = responder.read_claim(&third_message.0) else {
+        return burn_seat(&handle, &client, exchange, TakenSeat { id, note }).await;
     };
     let (answer, end) = match let_in(&handle, &client, invite, inviter, central, claim).await {
         Ok(addresses) => (Answer::granted(addresses), End::Used),

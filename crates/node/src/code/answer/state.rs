@@ -5,7 +5,6 @@
 //! `device.rs`, and its commands `join` and `link` are joiners.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
 
 use central::proto::{End, ExchangeId};
 use crdt::id::{Digest, InviteId};
@@ -17,7 +16,6 @@ use crate::code::device::{ApprovalOutcome, DeviceApproval};
 use crate::code::exchange::Responder;
 use crate::code::invite::Invite;
 use crate::code::nearby::CodeHost;
-use crate::code::visiting::InviterHost;
 
 /// Largest number of exchanges that one node answers at the same time; a new one replaces the oldest.
 const EXCHANGES_MAX: usize = 64;
@@ -26,10 +24,8 @@ const MAIL_KEPT: usize = 64;
 
 /// What the node remembers of codes: as the side that answers, and as the side that joins.
 pub struct Codes {
-    /// The exchanges that this node answers.
-    exchanges: BTreeMap<ExchangeId, AnsweredExchange>,
-    /// The ids of `exchanges`, the oldest first.
-    exchange_order: Vec<ExchangeId>,
+    /// The exchanges that this node answers, the oldest first.
+    exchanges: Vec<(ExchangeId, AnsweredExchange)>,
     /// Passes messages to the commands that join.
     pub mail: broadcast::Sender<Mail>,
     /// Notes on guesses at a code that have just come, until they are on disk.
@@ -38,12 +34,8 @@ pub struct Codes {
     pub reported_doubles: BTreeSet<InviteId>,
     /// The invite at which somebody last knocked after it had expired.
     late_invite: Option<InviteId>,
-    /// The number of a code that was just found open at the central in use.
-    pub located_number: Option<u32>,
-    /// Where that code was found across the internet.
-    pub located_host: Option<InviterHost>,
-    /// Where it was found in the local network.
-    located_nearby: Option<SocketAddr>,
+    /// The number of a code that was just found, and its host. Without a host it is open at the central in use.
+    located: Option<(u32, Option<CodeHost>)>,
     /// The number of a code for which an account was just made, and the central that the home used before.
     pub(crate) central_before_account: Option<(u32, crate::CentralChoice)>,
     /// The code by which another machine becomes a device of this account.
@@ -55,15 +47,12 @@ pub struct Codes {
 impl Default for Codes {
     fn default() -> Self {
         Self {
-            exchanges: BTreeMap::new(),
-            exchange_order: Vec::new(),
+            exchanges: Vec::new(),
             mail: broadcast::channel(MAIL_KEPT).0,
             unsaved_notes: BTreeMap::new(),
             reported_doubles: BTreeSet::new(),
             late_invite: None,
-            located_number: None,
-            located_host: None,
-            located_nearby: None,
+            located: None,
             central_before_account: None,
             device_approval: None,
             approval_outcome: None,
@@ -74,18 +63,13 @@ impl Default for Codes {
 impl Codes {
     /// Notes where a code was found, for the join that follows. `None` means at the central in use.
     pub fn note_located(&mut self, number: u32, host: Option<CodeHost>) {
-        self.located_number = Some(number);
-        (self.located_host, self.located_nearby) = match host {
-            Some(CodeHost::Internet(host)) => (Some(*host), None),
-            Some(CodeHost::Nearby(address)) => (None, Some(address)),
-            None => (None, None),
-        };
+        self.located = Some((number, host));
     }
 
     /// Takes what [`Codes::note_located`] was given last.
     pub fn take_located(&mut self) -> (Option<u32>, Option<CodeHost>) {
-        let across_internet = self.located_host.take().map(|host| CodeHost::Internet(Box::new(host)));
-        (self.located_number.take(), self.located_nearby.take().map(CodeHost::Nearby).or(across_internet))
+        let (number, host) = self.located.take().unzip();
+        (number, host.flatten())
     }
 
     /// Opens the code for another machine. Its outcome waits for [`Codes::take_approval_outcome`].
@@ -109,22 +93,21 @@ impl Codes {
     }
 
     pub(super) fn add_exchange(&mut self, id: ExchangeId, exchange: AnsweredExchange) {
-        self.exchange_order.retain(|other| *other != id);
-        if self.exchange_order.len() >= EXCHANGES_MAX {
-            self.exchanges.remove(&self.exchange_order.remove(0));
+        self.take_exchange(&id);
+        if self.exchanges.len() >= EXCHANGES_MAX {
+            self.exchanges.remove(0);
         }
-        self.exchange_order.push(id);
-        self.exchanges.insert(id, exchange);
+        self.exchanges.push((id, exchange));
     }
 
     pub fn take_exchange(&mut self, id: &ExchangeId) -> Option<AnsweredExchange> {
-        self.exchange_order.retain(|other| other != id);
-        self.exchanges.remove(id)
+        let index = self.exchanges.iter().position(|(other, _)| other == id)?;
+        Some(self.exchanges.remove(index).1)
     }
 
     /// Whether this node answers in an exchange.
     pub fn is_answering(&self, id: &ExchangeId) -> bool {
-        self.exchanges.contains_key(id)
+        self.exchanges.iter().any(|(other, _)| other == id)
             || self.device_approval.as_ref().is_some_and(|approval| approval.is_answering(id))
     }
 

@@ -180,8 +180,8 @@ fn find_code(node: &mut Node, tag: &CodeTag, address: SocketAddr) -> Option<OwnC
 /// for itself, so that the same function can answer.
 fn seal_for_this_device(node: &Node, code: &OwnCode) -> Option<Bytes> {
     let identity = node.identity()?;
-    let invite = Invite::new(code.id, (code.album, code.role), code.words.clone(), code.until);
-    let signed = invite.for_people(code.uses).sign(&identity.device, &identity.certificate);
+
+    let signed = code.invite().sign(&identity.device, &identity.certificate);
     signed.seal(&identity.device.public()).map(Bytes)
 }
 

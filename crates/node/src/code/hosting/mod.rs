@@ -9,7 +9,6 @@
 mod guest_exchange;
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use net::Linker;
@@ -22,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use super::own_codes;
 use super::own_codes::OwnCode;
 use crate::common::blocking;
-use crate::discovery::internet::meeting_points::{CodeMeetingPoints, Whereabouts};
+use crate::discovery::internet::meeting_points::{CodeMeetingPoints, LastStored, Whereabouts};
 use crate::discovery::internet::{Internet, addresses_for_others, with_open_address};
 use crate::run::{Handle, Node, clock_ms};
 
@@ -143,7 +142,7 @@ async fn host_code(handle: Handle, internet: Internet, code: OwnCode, end: Cance
     internet.hosted_codes().insert(points.tag, code.id);
     if let Ok(punch) = Punch::open() {
         tokio::select! {
-            () = wait_for_guests(&handle, &linker, dht, &points, punch) => {}
+            () = wait_for_guests(&handle, &internet, &linker, dht, &points, punch) => {}
             () = end.cancelled() => {}
         }
         // From now on, a search for the code finds no addresses.
@@ -158,13 +157,14 @@ async fn host_code(handle: Handle, internet: Internet, code: OwnCode, end: Cance
 /// layer, which passes a guest on to [`answer_guests`].
 async fn wait_for_guests(
     handle: &Handle,
+    internet: &Internet,
     linker: &Linker,
     dht: &dht::Dht,
     points: &CodeMeetingPoints,
     mut punch: Punch,
 ) {
     let began = Instant::now();
-    let mut stored = StoredAddresses { addresses: None, at: began };
+    let mut stored = LastStored::default();
     // When the guest wrote the newest addresses that were read, by the guest's own clock. It starts at 0, as that clock
     // may be behind.
     let mut newest_read_ms = 0;
@@ -175,7 +175,13 @@ async fn wait_for_guests(
     }
     loop {
         // This comes first, as a guest may be looking already.
-        stored.renew_if_needed(handle, dht, points, punch.port()).await;
+        // A guest speaks first on each connection, so the open port is just one more address.
+        let addresses =
+            with_open_address(internet.open_address(handle).await, addresses_for_others(dht, punch.port()));
+        let own = Whereabouts { addresses, ..Whereabouts::default() };
+        if stored.renew(dht, &points.host, own, STORE_AGAIN_AFTER).await {
+            handle.enqueue(|node| node.keep_dht_nodes());
+        }
         let whereabouts = points.guest.read(dht).await;
         if let Some(guest) = whereabouts.filter(|guest| guest.written_ms > newest_read_ms) {
             newest_read_ms = guest.written_ms;
@@ -194,38 +200,6 @@ async fn wait_for_guests(
         if Instant::now() >= knock_until {
             // An empty list stops the knocking.
             punch.knock(&[]);
-        }
-    }
-}
-
-/// What this node has last stored in the DHT for the guests of a code.
-struct StoredAddresses {
-    /// `None` until a DHT node has accepted some.
-    addresses: Option<Vec<SocketAddr>>,
-    at: Instant,
-}
-
-impl StoredAddresses {
-    /// Stores this machine's addresses with `port`, if they have changed or were stored long ago.
-    async fn renew_if_needed(
-        &mut self,
-        handle: &Handle,
-        dht: &dht::Dht,
-        points: &CodeMeetingPoints,
-        port: u16,
-    ) {
-        // A guest speaks first on each connection, so the open port is just one more address.
-        let Ok(internet) = handle.with(|node| node.internet.clone()).await else { return };
-        let addresses =
-            with_open_address(internet.open_address(handle).await, addresses_for_others(dht, port));
-        if self.addresses.as_ref() == Some(&addresses) && self.at.elapsed() < STORE_AGAIN_AFTER {
-            return;
-        }
-        let whereabouts =
-            Whereabouts { written_ms: clock_ms(), addresses: addresses.clone(), ..Whereabouts::default() };
-        if points.host.write(dht, &whereabouts).await {
-            *self = StoredAddresses { addresses: Some(addresses), at: Instant::now() };
-            handle.enqueue(|node| node.keep_dht_nodes());
         }
     }
 }

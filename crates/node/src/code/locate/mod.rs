@@ -55,13 +55,8 @@ pub(super) async fn find_central_beside_dht(
         Some(host) => use_central(handle, host).await?,
         None => None,
     };
-    let mut result = match search(handle, number, is_named, wanted, central_wait, found_in_dht).await {
-        Ok(former_of_search) => {
-            former = former.or(former_of_search);
-            Ok(())
-        }
-        Err(failure) => Err(failure),
-    };
+    let searched = search(handle, number, is_named, wanted, central_wait, found_in_dht).await;
+    let mut result = searched.map(|former_of_search| former = former.take().or(former_of_search));
     let Some(former) = former else { return result };
     if result.is_ok() {
         result = register_account(handle, central_wait).await;
@@ -72,12 +67,14 @@ pub(super) async fn find_central_beside_dht(
     result
 }
 
-/// Does `work` at the central `host`, for a home without an account. If that fails, the home keeps its former central.
+/// Does `work` at the central `host`, or else at the one in use, for a home without an account. If that fails, the home keeps its
+/// former central.
 pub async fn try_central<T>(
     handle: &Handle,
-    host: String,
+    host: Option<String>,
     work: impl Future<Output = Result<T, Failure>>,
 ) -> Result<T, Failure> {
+    let Some(host) = host else { return work.await };
     let former = use_central(handle, host).await?;
     let result = work.await;
     if let Some(former) = former.filter(|_| result.is_err()) {

@@ -19,7 +19,7 @@ use net::{Linker, ReachFuture, Way};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::meeting_points::{MeetingPoint, Whereabouts, allowed_relays, days_at};
+use super::meeting_points::{LastStored, MeetingPoint, Whereabouts, allowed_relays, days_at};
 use super::{Internet, addresses_for_others};
 use crate::run::{Handle, clock_ms};
 
@@ -75,29 +75,12 @@ impl Way for DeviceSearch {
     }
 }
 
-/// What this device leaves for the other, but without the time.
-#[derive(PartialEq)]
-struct OwnAddresses {
-    addresses: Vec<SocketAddr>,
-    /// Servers that pass data on to this device, for the case that knocking fails.
-    relays: Vec<String>,
-    open: Option<SocketAddr>,
-    day: u64,
-}
-
-/// What this device has last left for the other, and when.
-struct StoredAddresses {
-    /// `None` until a DHT node has accepted something.
-    own: Option<OwnAddresses>,
-    at: Instant,
-}
-
 impl DeviceSearch {
     /// Searches until the future is dropped because there is a link, or until the search's time is over.
     async fn search(&self, linker: &Linker, peer: PublicKey, dht: &Dht, mut punch: Punch) {
         let own_key = self.device.public();
         let search_began = Instant::now();
-        let mut stored = StoredAddresses { own: None, at: search_began };
+        let mut stored = LastStored::default();
         // When the other device wrote the newest addresses that were read, by its own clock.
         let mut newest_read_ms = 0;
         let mut knock_until = None;
@@ -150,21 +133,15 @@ impl DeviceSearch {
         dht: &Dht,
         port: u16,
         day: u64,
-        stored: &mut StoredAddresses,
+        stored: &mut LastStored,
     ) {
         let relays = self.handle.with(|node| node.central.relays.addresses()).await.unwrap_or_default();
         let open = self.internet.open_address(&self.handle).await;
         let addresses = addresses_for_others(dht, port);
-        let own = OwnAddresses { addresses, relays: allowed_relays(relays), open, day };
-        if stored.own.as_ref() == Some(&own) && stored.at.elapsed() < STORE_AGAIN_AFTER {
-            return;
-        }
+        let own = Whereabouts { addresses, relays: allowed_relays(relays), open, ..Whereabouts::default() };
         let writer = self.device.public();
         let Some(point) = MeetingPoint::of_pair(&self.device, &peer, &writer, day) else { return };
-        let (addresses, relays) = (own.addresses.clone(), own.relays.clone());
-        if point.write(dht, &Whereabouts { written_ms: clock_ms(), addresses, relays, open }).await {
-            *stored = StoredAddresses { own: Some(own), at: Instant::now() };
-        }
+        stored.renew(dht, &point, own, STORE_AGAIN_AFTER).await;
     }
 }
 

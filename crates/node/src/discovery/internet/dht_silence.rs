@@ -1,6 +1,6 @@
 //! Finds out why no DHT node answers, as far as this machine can tell.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use dht::Dht;
@@ -9,7 +9,6 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
-use super::is_global;
 use crate::access::reach;
 
 /// An address that no machine has (RFC 5737). Networks that first show everybody a web page answer for it too.
@@ -52,10 +51,7 @@ pub(crate) async fn find_cause() -> SilenceCause {
         let shows_page = timeout(PAGE_WAIT, has_web_page((UNUSED_ADDRESS, 80).into())).await;
         return if shows_page.unwrap_or(false) { SilenceCause::WebPage } else { SilenceCause::Unknown };
     }
-    let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
-    let is_global_ipv6 = |ip| matches!(ip, IpAddr::V6(ip) if is_global(&ip));
-    let has_ipv6 = interfaces.iter().any(|interface| is_global_ipv6(interface.ip()));
-    if has_ipv6 { SilenceCause::OnlyIpv6 } else { SilenceCause::Unknown }
+    if super::global_addresses().is_empty() { SilenceCause::Unknown } else { SilenceCause::OnlyIpv6 }
 }
 
 /// Whether a web page, or a redirect to one, comes from this address.

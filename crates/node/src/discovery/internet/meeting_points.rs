@@ -4,15 +4,19 @@
 //! value came.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use chacha20poly1305::aead::{Aead as _, KeyInit as _};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use crdt::id::PublicKey;
 use crdt::keys::KeyPair;
-use dht::{Dht, Item, SigningKey};
+use dht::{Dht, Item, SigningKey, VerifyingKey};
+
 use net::punch::PORT_MIN;
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
+use crate::run::clock_ms;
 use crate::{access::reach, random_bytes};
 
 pub use crate::common::CodeTag;
@@ -115,6 +119,33 @@ impl MeetingPoint {
         whereabouts.addresses.truncate(ADDRESSES_MAX);
         whereabouts.relays = allowed_relays(whereabouts.relays);
         Some(whereabouts)
+    }
+}
+
+/// What this device has last left in the DHT, at which meeting point, and when. It is empty until a DHT node has accepted something.
+#[derive(Default)]
+pub(crate) struct LastStored(Option<(VerifyingKey, Whereabouts, Instant)>);
+
+impl LastStored {
+    /// Stores `own` with the present time, unless the same was stored at `point` less than `age_max` ago. Returns whether a DHT
+    /// node has accepted it now.
+    pub(crate) async fn renew(
+        &mut self,
+        dht: &Dht,
+        point: &MeetingPoint,
+        own: Whereabouts,
+        age_max: Duration,
+    ) -> bool {
+        let key = point.key.verifying_key();
+        let is_current = self
+            .0
+            .as_ref()
+            .is_some_and(|(last_key, last, at)| *last_key == key && *last == own && at.elapsed() < age_max);
+        if is_current || !point.write(dht, &Whereabouts { written_ms: clock_ms(), ..own.clone() }).await {
+            return false;
+        }
+        self.0 = Some((key, own, Instant::now()));
+        true
     }
 }
 

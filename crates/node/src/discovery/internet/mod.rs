@@ -113,15 +113,11 @@ impl Internet {
             return None;
         }
         let open = async || {
-            let stored =
-                handle.with(|node| node.db().get("node", NODES_KEY).ok().flatten()).await.ok().flatten();
-            let remembered_nodes: Vec<SocketAddrV4> =
-                stored.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
-
-            let stored =
-                handle.with(|node| node.db().get("node", IPV6_NODES_KEY).ok().flatten()).await.ok().flatten();
-            let ipv6_nodes: Vec<String> =
-                stored.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+            let read_nodes = |node: &mut Node| -> (Vec<SocketAddrV4>, Vec<String>) {
+                let ipv6_nodes = node.get_json("node", IPV6_NODES_KEY).unwrap_or_default();
+                (node.get_json("node", NODES_KEY).unwrap_or_default(), ipv6_nodes)
+            };
+            let (remembered_nodes, ipv6_nodes) = handle.with(read_nodes).await.unwrap_or_default();
             let entry_nodes = [self.0.first_nodes.clone(), ipv6_nodes].concat();
 
             let dht = Dht::start(entry_nodes, remembered_nodes).await?;

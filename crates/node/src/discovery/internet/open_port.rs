@@ -1,12 +1,13 @@
 //! The *open port*: the port at the home router that leads to this node's listener. The router's owner has forwarded it, or the
 //! router has *mapped* it at our request (docs/troubleshooting/connections.md). With it, others get in even if the router changes ports.
 //!
-//! Whoever waits for somebody holds a `Need`. One task, `keep_mapping`, has a mapping while there is a need. It only ever asks
+//! Whoever waits for somebody holds a *need* (`OpenPort::need`). One task, `keep_mapping`, has a mapping while there is a need. It only ever asks
 //! for the port of the listener for members, and only after `OpenPort::configure` has allowed it.
 //!
 //! A node that has only joined listens on loopback. It opens a listener for other machines only once a router has shown that it
 //! maps ports.
 
+use std::mem::DropGuard;
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
 use std::time::Duration;
@@ -82,15 +83,6 @@ pub(crate) struct OpenPort {
     report: watch::Sender<Report>,
 }
 
-/// A reason to have a mapping, until it is dropped.
-pub(crate) struct Need(watch::Sender<Wishes>);
-
-impl Drop for Need {
-    fn drop(&mut self) {
-        self.0.send_modify(|wishes| wishes.needs -= 1);
-    }
-}
-
 impl OpenPort {
     pub(crate) fn configure(&self, settings: RouterSettings) {
         self.wishes.send_modify(|wishes| wishes.settings = settings);
@@ -104,9 +96,10 @@ impl OpenPort {
         self.report.borrow().state.clone()
     }
 
-    pub(crate) fn need(&self) -> Need {
+    /// The result is a reason to have a mapping, until it is dropped.
+    pub(crate) fn need(&self) -> impl Drop + use<> {
         self.wishes.send_modify(|wishes| wishes.needs += 1);
-        Need(self.wishes.clone())
+        DropGuard::new(self.wishes.clone(), |wishes| wishes.send_modify(|wishes| wishes.needs -= 1))
     }
 
     /// Has the router asked at once if there is a need, because it may have restarted or may be another one.

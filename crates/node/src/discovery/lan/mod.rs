@@ -26,7 +26,6 @@ use crate::run::rest::{sleep_or_rest, sleep_or_rest_if};
 use crate::run::{Handle, Node};
 use crate::without_duplicates;
 
-pub use central::lan::centrals;
 pub(crate) use central_search::{CentralSearch, wait_until_found};
 
 /// Interval between two checks for something to announce.
@@ -153,9 +152,7 @@ impl Node {
             self.dial_known_devices();
         }
     }
-}
 
-impl Node {
     /// Whether the settings let this node send anything to the local network.
     pub(crate) fn may_use_mdns(&self) -> bool {
         self.config.mdns && self.lan_address_if_allowed().is_some()
