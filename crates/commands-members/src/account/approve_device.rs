@@ -14,7 +14,7 @@ use crdt::id::Digest;
 use node::access::reach::{self, Network};
 use node::code::device::{self, ApprovalOutcome};
 use node::code::invite_words::{self, SpokenCode};
-use rand::RngCore as _;
+use rand::Rng as _;
 use tokio::sync::oneshot;
 
 use crate::account::client_with_session;
@@ -107,8 +107,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<DeviceCode> {
     let root = unlock_account(node, &account, &password).await?;
     let client = client_with_session(node, &account).await.map_err(offer_other_server)?;
     let access = reach::open_to_guests(node, CODE_TTL).await?;
-    let mut random = [0; invite_words::RANDOM_BYTES];
-    rand::rngs::OsRng.fill_bytes(&mut random);
+
     // The mailbox has a box for each device that may answer. Only this one does, and it needs no invite for that, so its
     // box is empty.
     let boxes = vec![SealedBox { device: account.certificate.device, sealed: Bytes(Vec::new()) }];
@@ -116,7 +115,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<DeviceCode> {
     let no_album = None;
     let opened = client.mailbox_open(MailboxKind::Device, no_album, boxes, ttl_ms).await;
     let number = opened.map_err(central::client_failure)?;
-    let code = SpokenCode::new(number, &invite_words::make_words(&random));
+    let code = SpokenCode::new(number, &invite_words::make_words(&rand::rngs::OsRng.r#gen()));
     let (outcome_sender, outcome) = oneshot::channel();
     let (own_code, sealed_root) = (code.clone(), account.sealed_root());
     let store_code = move |node: &mut Node| {

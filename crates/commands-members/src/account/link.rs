@@ -86,8 +86,10 @@ impl Command for Link {
         let exchange = opening.exchange;
 
         let (body, end) = next_answer(&mut mail, exchange).await?;
-        let offer = match check_offer(node, &joiner, &body).await? {
-            Ok(offer) => offer,
+        let (central_key, device_name) =
+            node.with(|node| (node.central.key.map(Digest), node.config.device_name.clone())).await?;
+        let (offer, owner) = match check_offer(&joiner, &body, central_key) {
+            Ok(checked) => checked,
             Err(fault) => {
                 // The other machine is told, unless its message has ended the exchange already.
                 if end.is_none() {
@@ -101,11 +103,11 @@ impl Command for Link {
         // Somebody may have registered an account here meanwhile.
         refuse_if_has_account(node).await?;
         let (no_certificate, no_end) = (None, None);
-        let claim = offer.opened.make_claim(offer.central_key, &offer.device_name, &device, no_certificate);
+        let claim = offer.make_claim(offer.central, &device_name, &device, no_certificate);
         client.mail(exchange, claim, no_end).await.map_err(central::client_failure)?;
 
         let (body, _) = next_answer(&mut mail, exchange).await?;
-        let account = account_from_answer(&offer, &body, &device)?;
+        let account = account_from_answer(&offer, &owner, &body, &device)?;
 
         let mut reply = log_in(node, &client, account).await?;
         Box::pin(super::returning::add_unlisted_albums(node, &mut reply)).await?;
@@ -113,44 +115,29 @@ impl Command for Link {
     }
 }
 
-/// An offer that was found to be right, and what the claim needs.
-struct CheckedOffer {
-    opened: OpenedOffer,
-    /// Whose account it is.
-    owner: Person,
-    /// The key of the central, which both machines see.
-    central_key: Digest,
-    /// This machine's name.
-    device_name: String,
-}
-
-/// Opens and checks the offer. The inner error says what is wrong with it; the outer one means that the node has ended.
-async fn check_offer(
-    node: &Handle,
+/// Opens and checks the offer, and also returns whose account it is. `central_key` is that of the central which this machine sees.
+fn check_offer(
     joiner: &Joiner,
     body: &[u8],
-) -> Result<std::result::Result<CheckedOffer, MessageError>> {
-    let opened = match joiner.read_offer(MailboxKind::Device, body) {
-        Ok(opened) => opened,
-        Err(fault) => return Ok(Err(fault)),
-    };
-    let CodeTarget::Account(owner) = opened.target.clone() else {
-        return Ok(Err(MessageError::WrongKind));
-    };
-    let (central_key, device_name) =
-        node.with(|node| (node.central.key.map(Digest), node.config.device_name.clone())).await?;
+    central_key: Option<Digest>,
+) -> Result<(OpenedOffer, Person), MessageError> {
+    let offer = joiner.read_offer(MailboxKind::Device, body)?;
+    let CodeTarget::Account(owner) = offer.target.clone() else { return Err(MessageError::WrongKind) };
     // Both machines have to see the same central, and the machine that answers has to be the account's.
-    Ok(match central_key {
-        Some(central_key) if central_key == opened.central && opened.cert.root == owner.root => {
-            Ok(CheckedOffer { opened, owner, central_key, device_name })
-        }
-        _ => Err(MessageError::BadSignature),
-    })
+    if central_key != Some(offer.central) || offer.cert.root != owner.root {
+        return Err(MessageError::BadSignature);
+    }
+    Ok((offer, owner))
 }
 
 /// Reads the answer to the claim, and makes the account from what it gives. `device` is this machine's new key.
-fn account_from_answer(offer: &CheckedOffer, body: &[u8], device: &KeyPair) -> Result<Account> {
-    let answer = offer.opened.read_answer(body).map_err(fault_failure)?;
+fn account_from_answer(
+    offer: &OpenedOffer,
+    owner: &Person,
+    body: &[u8],
+    device: &KeyPair,
+) -> Result<Account> {
+    let answer = offer.read_answer(body).map_err(fault_failure)?;
     if let Some(refused) = answer.refused {
         let message = shorten(&refused.message, REASON_COLUMNS);
         return Err(Failure::new(Code::Auth, message, "make a new code: \0/approveDevice"));
@@ -158,10 +145,10 @@ fn account_from_answer(offer: &CheckedOffer, body: &[u8], device: &KeyPair) -> R
     let (Some(certificate), Some(sealed)) = (answer.cert, answer.sealed_root) else {
         return Err(fault_failure(MessageError::Malformed));
     };
-    if certificate.root != offer.owner.root {
+    if certificate.root != owner.root {
         return Err(fault_failure(MessageError::BadSignature));
     }
-    Account::from_approval(&offer.owner.name, device, certificate, &sealed.0)
+    Account::from_approval(&owner.name, device, certificate, &sealed.0)
 }
 
 /// Logs in at the central, and stores the account on this machine unless the central refuses it.

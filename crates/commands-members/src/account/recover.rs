@@ -157,10 +157,8 @@ impl NamesPlace for Recover {
                         _ => Ok(()),
                     }
                 });
-                match found.account.central().filter(|_| may_choose_central(node)) {
-                    Some(host) => node::code::locate::try_central(node, host, tell).await?,
-                    None => tell.await?,
-                }
+                let host = found.account.central().filter(|_| may_choose_central(node));
+                node::code::locate::try_central(node, host, tell).await?;
                 node.with(move |node| node.keep_account(account)).await??;
                 node::sign_in(node).await?;
             }
@@ -178,10 +176,7 @@ impl NamesPlace for Recover {
         }
         let account = make_account.await?;
         let tell = Box::pin(tell_central(node, &account, &password, &root, anew));
-        match host {
-            Some(host) => node::code::locate::try_central(node, host, tell).await?,
-            None => tell.await?,
-        }
+        node::code::locate::try_central(node, host, tell).await?;
         let mut reply = adopt_account(node, account).await?;
         note_confirmed(node).await?;
         join_household(node, user.clone()).await?;

@@ -74,8 +74,7 @@ fn is_in_some_album(node: &Snapshot, name: &str) -> bool {
 
 /// The people whom the revocation of this device has left out, and who have not revoked anything since. Blocks.
 pub fn people_still_to_revoke(node: &Snapshot, device: &PublicKey) -> Vec<UnrevokedPerson> {
-    let stored = node.db().get(LEFT_SPACE, &device.0).ok().flatten().unwrap_or_default();
-    let mut accounts: Vec<LeftAccount> = serde_json::from_slice(&stored).unwrap_or_default();
+    let mut accounts: Vec<LeftAccount> = node.get_json(LEFT_SPACE, &device.0).unwrap_or_default();
 
     accounts.retain(|account| revoked_count_of(node, &account.person.name) <= account.revoked_count);
     accounts.retain(|account| !account.has_to_leave || is_in_some_album(node, &account.person.name));

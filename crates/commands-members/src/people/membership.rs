@@ -1,6 +1,6 @@
 //! Changes who may do what: the shared part of `add-user`, `set-role` and `remove-user`.
 //!
-//! `RoleChange::write` writes the new role into the album, as an element (a fact) like any other. `RoleChange::announce`
+//! `RoleChange::write_over` writes the new role into the album, as an element (a fact) like any other. `RoleChange::announce`
 //! waits for the disk, and tells the central server, which keeps a list of each album's members.
 
 use std::cmp::Ordering;
@@ -39,7 +39,7 @@ impl From<GivenRole> for Role {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Membership {
     pub album: String,
     pub user: String,
@@ -82,19 +82,6 @@ pub(crate) struct RoleChange {
 }
 
 impl RoleChange {
-    /// Gives a user a role, or takes it away (`Role::None`), if this user may do that. `name` is the user's name from
-    /// then on, if they are let in or get a higher role.
-    pub(crate) fn write(
-        node: &mut Node,
-        album_id: AlbumId,
-        user: UserId,
-        name: String,
-        role: Role,
-    ) -> Result<Self> {
-        let was = album_here(node, album_id)?.role_of(&user);
-        Self::write_over(node, album_id, user, name, (was, role), clock_ms())
-    }
-
     /// Lets a user in who is no member, or about whom there is news that the album here lacks. The owner's grant overrules that.
     pub(super) fn admit(
         node: &mut Node,
@@ -106,7 +93,8 @@ impl RoleChange {
         Self::write_over(node, album_id, user, name, (Role::None, role), clock_ms())
     }
 
-    /// As [`RoleChange::write`], for a user who counts as having the role `was`. `at` is the time that the change states.
+    /// Gives a user who counts as having the role `was` another one, or takes it away (`Role::None`), if this user may do that. `name`
+    /// is the user's name from then on, if they are let in or get a higher role. `at` is the time that the change states.
     pub(super) fn write_over(
         node: &mut Node,
         album_id: AlbumId,
@@ -163,11 +151,7 @@ impl RoleChange {
                 .flat_map(node::vaults::shared_vaults)
                 .map(|(_, it)| it.name)
                 .collect(),
-            unread_vaults: Vec::new(),
-            shut_out: None,
-            void_removal: None,
-            other_albums: None,
-            still_paused: false,
+            ..Membership::default()
         };
         node.with(build_reply).await
     }
@@ -211,7 +195,8 @@ pub(super) async fn change_role_of(
 
     let write_change = move |node: &mut Node| {
         let name = album_here(node, id)?.name_of(&user).unwrap_or_else(|| node.name_of(&user));
-        RoleChange::write(node, id, user, name, role)
+        let was = album_here(node, id)?.role_of(&user);
+        RoleChange::write_over(node, id, user, name, (was, role), clock_ms())
     };
     let change = node.with(write_change).await??;
     let is_lowered = change.role < change.was;

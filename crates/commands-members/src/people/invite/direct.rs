@@ -92,7 +92,7 @@ fn find_member(node: &Snapshot, name: &str) -> Result<(UserId, Vec<String>)> {
 }
 
 /// A code for one person with new words. It has no number yet, and leads into no album.
-fn new_code() -> OwnCode {
+pub(super) fn new_code() -> OwnCode {
     OwnCode {
         number: 0,
         id: InviteId(rand::rngs::OsRng.r#gen()),
@@ -125,16 +125,6 @@ async fn open(node: &Handle, mut own_code: OwnCode, album: String) -> Result<Res
     // A long number also without the internet: no central hands the numbers out, so chance has to keep them apart.
     own_code.number = internet_number.unwrap_or_else(|| rand::thread_rng().gen_range(INTERNET_NUMBERS));
     own_codes::store(node, &own_code).await?;
-    Ok(Ok(InviteCode {
-        code: own_code.code().to_string(),
-        number: own_code.number,
-        album,
-        role: own_code.role.to_string(),
-        expires: rfc3339(own_code.until),
-        central: None,
-        network: Some(network),
-        uses: own_code.uses,
-        central_away: None,
-        back: None,
-    }))
+    let access = reach::GuestAccess { chosen_central: None, network: Some(network) };
+    Ok(Ok(InviteCode::new(&own_code, album, access)))
 }

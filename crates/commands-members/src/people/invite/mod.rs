@@ -9,15 +9,12 @@
 
 mod direct;
 
-use ::central::client::Client;
-use ::central::proto::{Bytes, MailboxKind, MailboxState, SealedBox};
-use crdt::id::InviteId;
+use ::central::proto::{Bytes, MailboxState, SealedBox};
 use crdt::keys::Certificate;
-use node::access::reach::{self, Network};
-use node::code::invite::{Invite as InviteText, role_needed_to_give};
+use node::access::reach::{self, GuestAccess, Network};
+use node::code::hosting;
+use node::code::invite::role_needed_to_give;
 use node::code::own_codes::{self, OwnCode};
-use node::code::{hosting, invite_words};
-use rand::RngCore as _;
 
 use crate::account::CENTRAL_WAIT;
 use commands_core::common::codes;
@@ -171,53 +168,16 @@ impl Command for Invite {
         let devices = devices.into_iter().map(|peer| peer.cert).collect();
         let seal = move |node: &mut Node| seal_invite(node, album, role, self.uses, devices);
         let SealedInvite { boxes, mut own_code, album_name } = node.with(seal).await??;
-        own_code.number = match self.uses {
-            1 => open_code(&client, internet_number, album, boxes).await?,
-            uses => open_code_for_several(&client, internet_number, uses, album, boxes).await?,
-        };
+        let opening = client.mailbox_open_for_at(internet_number, self.uses, album, boxes, CODE_TTL_MS);
+        own_code.number = opening.await.map_err(central::client_failure)?.number;
         if let Some(network) = &mut access.network {
             let internet = node::discovery::internet::check_since(node, dht_asked_at).await;
             network.note_internet(&internet, internet_number == Some(own_code.number));
         }
         // Kept before it is shown, so that this node can later report what became of the code.
         own_codes::store(node, &own_code).await?;
-        Ok(InviteCode {
-            code: own_code.code().to_string(),
-            number: own_code.number,
-            album: album_name,
-            role: role.to_string(),
-            expires: rfc3339(own_code.until),
-            central: access.chosen_central,
-            network: access.network,
-            uses: self.uses,
-            central_away: None,
-            back: None,
-        })
+        Ok(InviteCode::new(&own_code, album_name, access))
     }
-}
-
-/// Opens a code for one person at the central, if possible with this number. Returns the number that it got.
-async fn open_code(
-    client: &Client,
-    number: Option<u32>,
-    album: AlbumId,
-    boxes: Vec<SealedBox>,
-) -> Result<u32> {
-    let opened = client.mailbox_open_at(number, MailboxKind::Album, Some(album), boxes, CODE_TTL_MS).await;
-    opened.map_err(central::client_failure)
-}
-
-/// As [`open_code`], for several people.
-async fn open_code_for_several(
-    client: &Client,
-    number: Option<u32>,
-    uses: u32,
-    album: AlbumId,
-    boxes: Vec<SealedBox>,
-) -> Result<u32> {
-    let opened = client.mailbox_open_for_at(number, uses, album, boxes, CODE_TTL_MS).await;
-    let opened = opened.map_err(central::client_failure)?;
-    Ok(opened.number)
 }
 
 /// Finds the album, and checks that this user may give somebody this role there.
@@ -260,13 +220,9 @@ fn seal_invite(
 ) -> Result<SealedInvite> {
     let identity = node.identity().ok_or_else(|| edit_failure(EditError::NoUser))?;
     let album = album_here(node, album_id)?;
-    let (mut id, mut random) = ([0; 16], [0; invite_words::RANDOM_BYTES]);
-    rand::rngs::OsRng.fill_bytes(&mut id);
-    rand::rngs::OsRng.fill_bytes(&mut random);
-    let words = invite_words::make_words(&random);
-    let expiry = clock_ms() + CODE_TTL_MS;
-    let invite = InviteText::new(InviteId(id), (album.id(), role), words.clone(), expiry).for_people(uses);
-    let signed = invite.sign(&identity.device, &identity.certificate);
+    // The central gives the number when the code is opened.
+    let own_code = OwnCode { album: album.id(), role, uses, is_direct: false, ..direct::new_code() };
+    let signed = own_code.invite().sign(&identity.device, &identity.certificate);
     let known_devices = node.known_devices.values().map(|known| known.certificate.clone());
     let other_devices = listed_devices.into_iter().chain(known_devices);
     let other_devices = other_devices.filter(|certificate| !node.is_shut_out(album_id, certificate));
@@ -275,22 +231,7 @@ fn seal_invite(
         let sealed = Bytes(signed.seal(&device)?);
         Some(SealedBox { device, sealed })
     });
-    let own_code = OwnCode {
-        // The central gives the number when the code is opened.
-        number: 0,
-        id: invite.id,
-        album: invite.album,
-        role,
-        words,
-        until: expiry,
-        state: MailboxState::Open,
-        is_end_reported: false,
-        uses,
-        reported_users: Vec::new(),
-        reported_wrong_guesses: 0,
-        is_direct: false,
-        returning_member: None,
-    };
+
     Ok(SealedInvite { boxes: boxes.collect(), own_code, album_name: album.name().to_owned() })
 }
 
@@ -352,6 +293,21 @@ impl Command for CancelInvite {
 }
 
 impl InviteCode {
+    fn new(own_code: &OwnCode, album: String, access: GuestAccess) -> Self {
+        InviteCode {
+            code: own_code.code().to_string(),
+            number: own_code.number,
+            album,
+            role: own_code.role.to_string(),
+            expires: rfc3339(own_code.until),
+            central: access.chosen_central,
+            network: access.network,
+            uses: own_code.uses,
+            central_away: None,
+            back: None,
+        }
+    }
+
     /// Where the guest has to be, as the end of a sentence. `doctor` has the causes, except where the settings are the cause.
     fn reach_text(&self) -> String {
         let Some(network) = &self.network else { return String::new() };

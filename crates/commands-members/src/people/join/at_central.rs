@@ -112,14 +112,6 @@ struct Guest<'a> {
     progress_sender: &'a ProgressSender,
 }
 
-/// How far the exchange of messages with the device that answers has come.
-enum ExchangeStep {
-    /// The knock was sent.
-    Knocked,
-    /// This offer was read, and the claim was sent.
-    Claimed(Box<OpenedOffer>),
-}
-
 impl Guest<'_> {
     /// Knocks, and handles messages until this user is let in. Returns the album, or `None` if the connection was lost.
     async fn knock_and_wait(&mut self, client: &Client) -> Result<Option<AlbumOffer>> {
@@ -134,7 +126,9 @@ impl Guest<'_> {
             0 => "waiting for a member who can let you in: none is online",
             _ => "waiting for a member to let you in",
         };
-        let (mut step, earlier_offer) = (ExchangeStep::Knocked, self.join_try.offer.clone());
+        let earlier_offer = self.join_try.offer.clone();
+        // The offer for which the claim was sent; `None` while only the knock was.
+        let mut claimed: Option<Box<OpenedOffer>> = None;
         while !client.is_closed() {
             if Instant::now() >= deadline {
                 return Err(nobody_answered(opening.online));
@@ -151,7 +145,7 @@ impl Guest<'_> {
                 continue;
             };
             // After the claim, the message should be the answer.
-            if let ExchangeStep::Claimed(opened_offer) = &step
+            if let Some(opened_offer) = &claimed
                 && let Ok(answer) = opened_offer.read_answer(&body)
             {
                 let CodeTarget::Album(offer) = opened_offer.target.clone() else {
@@ -161,8 +155,12 @@ impl Guest<'_> {
                 return read_answer(node, offer, answering_device, answer).await.map(Some);
             }
             // This is the first offer, or that of another device after the first one went away.
-            if let Some(opened_offer) = self.read_offer(client, opening.exchange, &step, &body, end).await? {
-                step = send_claim(node, client, opening.exchange, code, self.join_try, opened_offer).await?;
+            if let Some(opened_offer) =
+                self.read_offer(client, opening.exchange, claimed.is_some(), &body, end).await?
+            {
+                let opened_offer = Box::new(opened_offer);
+                send_claim(node, client, opening.exchange, code, self.join_try, &opened_offer).await?;
+                claimed = Some(opened_offer);
             }
         }
         Ok(None)
@@ -173,7 +171,7 @@ impl Guest<'_> {
         &mut self,
         client: &Client,
         exchange: ExchangeId,
-        step: &ExchangeStep,
+        has_claimed: bool,
         body: &[u8],
         end: Option<End>,
     ) -> Result<Option<OpenedOffer>> {
@@ -187,7 +185,7 @@ impl Guest<'_> {
             }
             // `Burnt`: the exchange has ended, and nobody got in.
             Err(_) if end == Some(End::Burnt) => Err(wrong_words(self.code)),
-            Err(fault) if matches!(step, ExchangeStep::Knocked) => {
+            Err(fault) if !has_claimed => {
                 codes::send_mismatch(client, exchange).await;
                 Err(match fault {
                     MessageError::BadSignature | MessageError::WrongKind => different_centrals(),
@@ -207,8 +205,8 @@ async fn send_claim(
     exchange: ExchangeId,
     code: &SpokenCode,
     join_try: &mut JoinTry,
-    opened_offer: OpenedOffer,
-) -> Result<ExchangeStep> {
+    opened_offer: &OpenedOffer,
+) -> Result<()> {
     let CodeTarget::Album(offer) = &opened_offer.target else { return Err(wrong_words(code)) };
     let me = node.with(|node| Some((node.identity()?, node.central.key?)));
     let (identity, key) = me.await?.ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -237,7 +235,7 @@ async fn send_claim(
         // The connection was lost. The caller notices that, and knocks again.
         Err(error) => tracing::debug!("join: {error}"),
     }
-    Ok(ExchangeStep::Claimed(Box::new(opened_offer)))
+    Ok(())
 }
 
 /// Reads the answer to the claim. Returns the album if this user was let in.
@@ -250,27 +248,20 @@ async fn read_answer(
     if let Some(refused) = answer.refused {
         return Err(refusal(&refused.code, &refused.message));
     }
-    expect_device(node, offer.id, answering_device, answer.addresses.unwrap_or_default()).await?;
-    Ok(offer)
-}
 
-/// Makes sure that this node connects first with the device that let this user in.
-async fn expect_device(
-    node: &Handle,
-    album: AlbumId,
-    certificate: Certificate,
-    addresses: Vec<String>,
-) -> Result<()> {
+    // This node connects first with the device that has let the user in.
+    let (album, addresses) = (offer.id, answer.addresses.unwrap_or_default());
     let addresses = addresses.iter().take(::central::limits::ADDRESSES_MAX);
     let addresses: Vec<_> = addresses.filter_map(|address| address.parse().ok()).collect();
     node.with(move |node| {
-        let device = certificate.device;
+        let device = answering_device.device;
         // The gate decides who may connect. Until the album is here, it cannot know that the other device is a member's.
         node.gate.expect_device(device, album);
-        node.learn_device(device, certificate, None, addresses);
+        node.learn_device(device, answering_device, None, addresses);
         node.dial_known_devices();
     })
-    .await
+    .await?;
+    Ok(offer)
 }
 
 /// Repeats a request that needs a session (a login at the central) until there is one:

@@ -103,17 +103,12 @@ pub(super) async fn resume_or_begin(node: &Handle, code: &SpokenCode) -> Result<
 }
 
 pub(super) async fn store_try(node: &Handle, code: &SpokenCode, join_try: &JoinTry) -> Result<()> {
-    let value = serde_json::to_vec(join_try).expect("plain data has a JSON text");
-    commit(node, Write::Put { space: TRIES_SPACE, key: code.to_string().into_bytes(), value }).await
+    node.keep_json(TRIES_SPACE, code.to_string().as_bytes(), join_try).await
 }
 
+/// Waits until that is on disk, so that the next read sees it.
 pub(super) async fn delete_try(node: &Handle, code: &SpokenCode) -> Result<()> {
-    commit(node, Write::Delete { space: TRIES_SPACE, key: code.to_string().into_bytes() }).await
-}
-
-/// Waits until the write is on disk, so that the next read sees it.
-async fn commit(node: &Handle, write: Write) -> Result<()> {
+    let write = Write::Delete { space: TRIES_SPACE, key: code.to_string().into_bytes() };
     let db = node.with(|node| node.db().clone()).await?;
-    let written = blocking(move || db.commit_wait(vec![write])).await;
-    written.map_err(|error| error.failure())
+    blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())
 }
