@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::DialError;
 use crate::limits::Times;
-use crate::link::{self, EstablishedLink, HelloError};
+use crate::link::{self, HelloError};
 use crate::peers::DialAdvice;
 use crate::state::Shared;
 use crate::{relay, transport, ways};
@@ -46,10 +46,11 @@ async fn dial_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
                 schedule.update(shared, &peer, revision, now);
                 if schedule.next_attempt <= now {
                     // If `Net::forget` cancels the task here, it removes the flag together with the entry of the peer.
-                    shared.peers.set_trying(&peer, true);
+                    shared.peers.update_dial(&peer, |dial| dial.is_trying = true);
                     dial_all(shared, peer, addresses).await;
-                    shared.peers.set_trying(&peer, false);
-                    shared.peers.set_tried(&peer, revision);
+                    shared
+                        .peers
+                        .update_dial(&peer, |dial| (dial.is_trying, dial.tried_revision) = (false, revision));
                     schedule.next_attempt = Instant::now() + schedule.backoff.next_wait();
                     continue;
                 }
@@ -122,11 +123,16 @@ pub(crate) async fn dial_address(
     peer: PublicKey,
     address: SocketAddr,
 ) -> Result<(), DialError> {
-    let established = connect_and_greet(shared, peer, address).await.inspect_err(|_| {
-        shared.counters.add("dial_failed");
-    })?;
-    shared.tasks.spawn(link::run_link(shared.clone(), established));
-    Ok(())
+    let deadline = Instant::now() + shared.times.handshake;
+    let attempt = async {
+        shared.peers.update_dial(&peer, |dial| dial.is_answering = false);
+        let tcp = connect_until(deadline, shared, address).await?;
+        shared.peers.update_dial(&peer, |dial| dial.is_answering = true);
+        let linked = start_link(deadline, shared, tcp, peer, address.into()).await;
+        shared.peers.update_dial(&peer, |dial| dial.is_answering = linked.is_ok());
+        linked
+    };
+    attempt.await.inspect_err(|_| shared.counters.add("dial_failed"))
 }
 
 /// Makes a link over a connection that a `Way` has made. If it leads to the peer, the link runs in its own task.
@@ -139,37 +145,21 @@ pub(crate) async fn link_over_connection(
 ) -> Result<(), DialError> {
     transport::tune(&tcp, shared.times.tcp_user).map_err(connect_error)?;
     let deadline = Instant::now() + shared.times.handshake;
-    let established = greet_until(deadline, shared, tcp, peer, address).await?;
-    shared.tasks.spawn(link::run_link(shared.clone(), established));
-    Ok(())
+    start_link(deadline, shared, tcp, peer, address.into()).await
 }
 
-/// Connects to one address and exchanges hellos there.
-async fn connect_and_greet(
-    shared: &Shared,
-    peer: PublicKey,
-    address: SocketAddr,
-) -> Result<EstablishedLink, DialError> {
-    let deadline = Instant::now() + shared.times.handshake;
-    shared.peers.set_answering(&peer, false);
-    let tcp = connect_until(deadline, shared, address).await?;
-
-    shared.peers.set_answering(&peer, true);
-    let greeted = greet_until(deadline, shared, tcp, peer, address).await;
-    shared.peers.set_answering(&peer, greeted.is_ok());
-    greeted
-}
-
-/// Exchanges hellos on a connection that this side has made.
-async fn greet_until(
+/// Exchanges hellos on a connection that this side has made, and runs the link in its own task.
+pub(crate) async fn start_link(
     deadline: Instant,
-    shared: &Shared,
+    shared: &Arc<Shared>,
     tcp: TcpStream,
     peer: PublicKey,
-    address: SocketAddr,
-) -> Result<EstablishedLink, DialError> {
-    let greeting = timeout_at(deadline, link::greet_peer(shared, tcp, peer, address)).await;
-    greeting.map_err(|_| DialError::Stuck)?.map_err(hello_error)
+    route: relay::Route,
+) -> Result<(), DialError> {
+    let greeting = timeout_at(deadline, link::greet_peer(shared, tcp, peer, route)).await;
+    let established = greeting.map_err(|_| DialError::Stuck)?.map_err(hello_error)?;
+    shared.tasks.spawn(link::run_link(shared.clone(), established));
+    Ok(())
 }
 
 /// Checks that our own *guard*, which accepts connections (`guard.rs`), can be reached at an address. This stops after the
@@ -201,7 +191,7 @@ pub(crate) fn connect_error(error: std::io::Error) -> DialError {
 }
 
 /// What it means that a connection did not become a link.
-pub(crate) fn hello_error(error: HelloError) -> DialError {
+fn hello_error(error: HelloError) -> DialError {
     match error {
         // Whatever listens there has not proved the peer's key.
         HelloError::Transport(error) => DialError::Another(error.to_string()),

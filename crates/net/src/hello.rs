@@ -75,10 +75,7 @@ pub(crate) fn goodbye(reason: &str) -> ControlMessage {
 /// A reason without control characters, so that a log can show it, and cut to [`limits::BYE_REASON_BYTES_MAX`]. Both sides do
 /// this, since a peer may run another program.
 pub(crate) fn clean_reason(text: &str) -> String {
-    let mut end = text.len().min(limits::BYE_REASON_BYTES_MAX);
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
+    let end = text.floor_char_boundary(limits::BYE_REASON_BYTES_MAX);
     text[..end].chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
 

@@ -19,7 +19,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
-use crate::dial::{Backoff, connect_error, hello_error, sleep_until_some};
+use crate::dial::{Backoff, connect_error, sleep_until_some, start_link};
 use crate::state::Shared;
 use crate::{DialError, Net, link, transport};
 
@@ -150,10 +150,7 @@ async fn call_peer(shared: &Arc<Shared>, peer: PublicKey) -> Result<(), DialErro
     let meeting = meeting.ok_or_else(|| DialError::NoWay("no relay has the peer".to_owned()))?;
     let deadline = Instant::now() + shared.times.handshake;
     let (tcp, route) = connect_to_relay(shared, &meeting, deadline).await?;
-    let greeting = timeout_at(deadline, link::greet_peer(shared, tcp, peer, route)).await;
-    let established = greeting.map_err(|_| DialError::Stuck)?.map_err(hello_error)?;
-    shared.tasks.spawn(link::run_link(shared.clone(), established));
-    Ok(())
+    start_link(deadline, shared, tcp, peer, route).await
 }
 
 /// Connects to a relay and shows the ticket. The relay itself answers nothing: the next bytes are the peer's.

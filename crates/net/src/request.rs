@@ -193,14 +193,14 @@ pub(crate) async fn send_request(
     }
     let permits = link.request_permits.clone();
     let permit = permits.acquire_owned().await.map_err(|_| RequestError::NotLinked)?;
-    let stream = timeout(progress, link.opener().open()).await.map_err(|_| RequestError::Stalled)?;
+    let stream = timeout(progress, link.details.opener.open()).await.map_err(|_| RequestError::Stalled)?;
     let mut stream = stream.ok_or(RequestError::NotLinked)?;
     frame::write_all(&mut stream, &[STREAM_REQUEST], progress).await?;
     frame::write(&mut stream, body, progress).await?;
     Ok(Replies {
         stream: Some((stream, permit)),
         progress,
-        meter: link.meter().clone(),
+        meter: link.details.meter.clone(),
         throttle,
         paid_at: None,
         spare: Vec::new(),

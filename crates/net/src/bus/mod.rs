@@ -34,7 +34,7 @@ use tokio_util::sync::CancellationToken;
 use zeromq::{Socket as _, SubSocket};
 
 use self::connector::{Connection, Connector, bind};
-use self::publisher::{Command, PublisherSetup, start_publisher};
+use self::publisher::{Command, start_publisher};
 use self::socket_files::prepare_folder;
 use self::subscriber::receive_gossip;
 use crate::pace::Pace;
@@ -83,15 +83,10 @@ impl Bus {
         let (pub_connector, pub_setup) = Connector::open(folder, SocketKind::Pub)?;
         let pace = Arc::new(Pace::default());
         let (commands, queue) = mpsc::channel(limits::PUBLISH_QUEUE_MAX);
-        let setup = PublisherSetup {
-            socket: pub_setup,
-            queue,
-            key: publisher_key,
-            pace: pace.clone(),
-            pace_timeout,
-            stop: stop.clone(),
-        };
-        let publisher_thread = start_publisher(setup).await?;
+
+        let publisher_thread =
+            start_publisher(pub_setup, queue, publisher_key, pace.clone(), pace_timeout, stop.clone())
+                .await?;
         let publisher_ended = publisher_thread.ended;
         let tasks = vec![
             platform::tasks::spawn(async move { drop(publisher_ended.await) }),
@@ -128,16 +123,6 @@ impl Bus {
         let queue_bytes = queue_bytes.map_err(|_| PublishError::Closed)?;
         let command = Command::Publish { topic, payload, _queue_bytes: queue_bytes };
         self.commands.send(command).await.map_err(|_| PublishError::Closed)
-    }
-
-    /// Where the two sockets are now.
-    #[cfg(test)]
-    pub(crate) async fn folders(&self) -> [std::path::PathBuf; 2] {
-        let folder = async |connector: &Connector| match connector {
-            Connector::File(file) => file.path.lock().await.parent().unwrap().to_owned(),
-            Connector::Gate(_) => panic!("a gate has no folder"),
-        };
-        [folder(&self.pub_connector).await, folder(&self.sub_connector).await]
     }
 
     /// Asks the PUB's task to publish a *probe*, an empty message on a reserved topic, by which a link tests its

@@ -34,22 +34,17 @@ pub(super) enum Command {
     Probe(u64),
 }
 
-/// What the PUB's task needs.
-pub(super) struct PublisherSetup {
-    pub(super) socket: SocketSetup,
-    pub(super) queue: mpsc::Receiver<Command>,
-    /// Our device's key, which each message names as its publisher.
-    pub(super) key: PublicKey,
-    pub(super) pace: Arc<Pace>,
-    /// How long to wait for a link that does not keep up.
-    pub(super) pace_timeout: Duration,
-    pub(super) stop: CancellationToken,
-}
-
 /// Starts the PUB's task on its own thread, and waits until the PUB listens.
-pub(super) async fn start_publisher(setup: PublisherSetup) -> Result<OwnThread, StartError> {
-    let PublisherSetup { socket, queue, key, pace, pace_timeout, stop } = setup;
-    let SocketSetup { options, listener, mut orders } = socket;
+/// `key` is our device's, which each message names as its publisher. `pace_timeout` is how long to wait for a link that does not
+/// keep up.
+pub(super) async fn start_publisher(
+    SocketSetup { options, listener, mut orders }: SocketSetup,
+    queue: mpsc::Receiver<Command>,
+    key: PublicKey,
+    pace: Arc<Pace>,
+    pace_timeout: Duration,
+    stop: CancellationToken,
+) -> Result<OwnThread, StartError> {
     let (bind_result_sender, bind_result) = oneshot::channel();
     let thread = run_on_own_thread(async move {
         // The socket is made on this thread, so that its own tasks run here too.

@@ -10,6 +10,17 @@ use super::*;
 use crate::pace::PACE_PROBE;
 use crate::zmtp::probe_topic;
 
+impl Bus {
+    /// Where the two sockets are now.
+    pub(crate) async fn folders(&self) -> [std::path::PathBuf; 2] {
+        let folder = async |connector: &Connector| match connector {
+            Connector::File(file) => file.path.lock().await.parent().unwrap().to_owned(),
+            Connector::Gate(_) => panic!("a gate has no folder"),
+        };
+        [folder(&self.pub_connector).await, folder(&self.sub_connector).await]
+    }
+}
+
 const LIMIT: Duration = Duration::from_secs(1);
 
 /// A bus without its PUB task, and what would go to it.

@@ -46,7 +46,20 @@ pub(crate) async fn follow(
     let (mut peer_read, mut peer_write) = tokio::io::split(stream);
     let (mut sub_buffer, mut peer_buffer) = (vec![0; READ_BUFFER_BYTES], vec![0; READ_BUFFER_BYTES]);
     let mut rights_changes = shared.rights_changes.subscribe();
-    let mut follower = Follower::new(shared, peer, topics_max, gossip_active);
+    let mut follower = Follower {
+        shared,
+        peer,
+        sub_handshake: Handshake::new(SocketKind::Sub),
+        downstream: Downstream::new(peer.0),
+        message_rate: MessageRate::new(),
+        to_peer: Outbox::new(limits::UPSTREAM_WAITING_BYTES_MAX),
+        to_sub: Outbox::new(usize::MAX),
+        subscriptions: BTreeSet::new(),
+        topics_max,
+        has_subscribed: false,
+        own_probe: shared.peers.new_number(),
+        gossip_active,
+    };
 
     loop {
         let stall_time = follower.to_peer.last_progress + shared.times.progress;
@@ -101,29 +114,7 @@ struct Follower<'a> {
     gossip_active: &'a watch::Sender<bool>,
 }
 
-impl<'a> Follower<'a> {
-    fn new(
-        shared: &'a Shared,
-        peer: PublicKey,
-        topics_max: usize,
-        gossip_active: &'a watch::Sender<bool>,
-    ) -> Self {
-        Self {
-            shared,
-            peer,
-            sub_handshake: Handshake::new(SocketKind::Sub),
-            downstream: Downstream::new(peer.0),
-            message_rate: MessageRate::new(),
-            to_peer: Outbox::new(limits::UPSTREAM_WAITING_BYTES_MAX),
-            to_sub: Outbox::new(usize::MAX),
-            subscriptions: BTreeSet::new(),
-            topics_max,
-            has_subscribed: false,
-            own_probe: shared.peers.new_number(),
-            gossip_active,
-        }
-    }
-
+impl Follower<'_> {
     /// Passes the handshake of our SUB on. After that, our SUB only says that it wants everything, which is dropped.
     fn on_sub_bytes(&mut self, mut bytes: &[u8]) -> Result<(), GossipEnd> {
         self.sub_handshake.push(&mut bytes, self.to_peer.buffer()).map_err(local_error)

@@ -16,18 +16,18 @@ use super::{Peers, Table};
 use crate::{Net, limits};
 
 /// A peer that is being dialled.
-pub(super) struct DialState {
+pub(crate) struct DialState {
     addresses: Vec<SocketAddr>,
     /// Changes when the addresses change, or have to be tried again at once.
     pub(super) revision: u64,
     /// Whether a link came up since [`Peers::take_link_came_up`] was last called.
     link_came_up: bool,
     /// Whether one of the addresses is being tried right now.
-    is_trying: bool,
+    pub(crate) is_trying: bool,
     /// The revision of the last list of addresses that was tried to its end.
-    tried_revision: u64,
+    pub(crate) tried_revision: u64,
     /// Whether the last attempt got a connection, and has not failed since.
-    is_answering: bool,
+    pub(crate) is_answering: bool,
     /// Ends the task that dials this peer.
     cancel: CancellationToken,
 }
@@ -113,9 +113,7 @@ impl Peers {
 
     /// Notes that a link to a peer came up, for [`Peers::take_link_came_up`].
     pub(crate) fn on_link_up(&self, peer: &PublicKey) {
-        if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
-            dial.link_came_up = true;
-        }
+        self.update_dial(peer, |dial| dial.link_came_up = true);
     }
 
     /// Whether a link to a dialled peer came up since this was last called.
@@ -123,24 +121,10 @@ impl Peers {
         self.0.table.lock().dials.get_mut(peer).is_some_and(|dial| std::mem::take(&mut dial.link_came_up))
     }
 
-    /// Notes whether a dialling task is trying addresses now.
-    pub(crate) fn set_trying(&self, peer: &PublicKey, is_trying: bool) {
+    /// Notes how dialling a peer goes, if it is dialled. Unlike a change of the table, this wakes no task.
+    pub(crate) fn update_dial(&self, peer: &PublicKey, update: impl FnOnce(&mut DialState)) {
         if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
-            dial.is_trying = is_trying;
-        }
-    }
-
-    /// Notes that all addresses of this revision were tried.
-    pub(crate) fn set_tried(&self, peer: &PublicKey, revision: u64) {
-        if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
-            dial.tried_revision = revision;
-        }
-    }
-
-    /// Notes whether something has accepted the connection at the peer's address, for [`Net::is_answering`].
-    pub(crate) fn set_answering(&self, peer: &PublicKey, is_answering: bool) {
-        if let Some(dial) = self.0.table.lock().dials.get_mut(peer) {
-            dial.is_answering = is_answering;
+            update(dial);
         }
     }
 

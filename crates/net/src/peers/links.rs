@@ -42,7 +42,7 @@ pub(crate) struct LinkDetails {
 #[derive(Clone)]
 pub(crate) struct LinkHandle {
     id: u64,
-    pub(super) details: LinkDetails,
+    pub(crate) details: LinkDetails,
     since: SystemTime,
     /// Asks the link's task to close it, for this reason.
     close_reason: Arc<watch::Sender<Option<String>>>,
@@ -53,14 +53,6 @@ pub(crate) struct LinkHandle {
 }
 
 impl LinkHandle {
-    pub(crate) fn opener(&self) -> &Opener {
-        &self.details.opener
-    }
-
-    pub(crate) fn meter(&self) -> &Arc<Meter> {
-        &self.details.meter
-    }
-
     pub(super) fn close(&self, reason: &str) {
         self.close_reason.send_replace(Some(reason.to_owned()));
     }

@@ -16,7 +16,7 @@ use crdt::id::PublicKey;
 use tokio::io::{AsyncRead, AsyncWrite, BufWriter, ReadBuf};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio_util::compat::{Compat, FuturesAsyncReadCompatExt as _, TokioAsyncReadCompatExt as _};
-use tokio_util::sync::CancellationToken;
+use tokio_util::sync::{CancellationToken, DropGuard};
 use yamux::{Connection, Mode};
 
 use super::meter::{Meter, Metered};
@@ -35,13 +35,6 @@ const FRAME_BODY_BYTES_MAX: usize = WRITE_BUFFER_BYTES - 16;
 const OPEN_QUEUE_MAX: usize = 16;
 /// How long a closing link may take to flush.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// Which side of the connection this is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Role {
-    Dialling,
-    Answering,
-}
 
 /// How many streams all links together may have. Each stream has a receive window, for up to [`limits::WINDOW_BYTES`] unread
 /// bytes, and all windows together may have [`limits::WINDOWS_BYTES_MAX`].
@@ -102,16 +95,10 @@ pub(crate) struct Link {
     /// Streams opened by the peer; `None` once the link is gone.
     pub(crate) incoming: mpsc::Receiver<Stream>,
     pub(crate) meter: Arc<Meter>,
-    /// Asks the link's task to close the connection.
-    close_request: CancellationToken,
+    /// When dropped, it asks the link's task to close the connection.
+    close_request: DropGuard,
     /// Cancelled when the link's task has ended.
     ended: CancellationToken,
-}
-
-impl Drop for Link {
-    fn drop(&mut self) {
-        self.close_request.cancel();
-    }
 }
 
 /// Opens streams on a link. It may be used after the link has ended.
@@ -143,12 +130,12 @@ impl Link {
         remote: PublicKey,
         window_budget: &WindowBudget,
     ) -> Self {
-        Self::new(io, Role::Answering, remote, window_budget)
+        Self::new(io, Mode::Server, remote, window_budget)
     }
 
     pub(super) fn new(
         io: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-        role: Role,
+        mode: Mode,
         remote: PublicKey,
         window_budget: &WindowBudget,
     ) -> Self {
@@ -160,10 +147,7 @@ impl Link {
         config.set_split_send_size(FRAME_BODY_BYTES_MAX);
         config.set_max_num_streams(limits::STREAMS_MAX);
         config.set_max_connection_receive_window(Some(limits::STREAMS_MAX * limits::WINDOW_BYTES));
-        let mode = match role {
-            Role::Dialling => Mode::Client,
-            Role::Answering => Mode::Server,
-        };
+
         let (requests, request_queue) = mpsc::channel(OPEN_QUEUE_MAX);
         let (incoming_sender, incoming) = mpsc::channel(limits::STREAMS_INCOMING_MAX);
         let (close_request, ended) = (CancellationToken::new(), CancellationToken::new());
@@ -175,12 +159,19 @@ impl Link {
             meter: meter.clone(),
         };
         platform::tasks::spawn(driver.run(incoming_sender, close_request.clone(), ended.clone()));
-        Self { remote, opener: Opener(requests), incoming, meter, close_request, ended }
+        Self {
+            remote,
+            opener: Opener(requests),
+            incoming,
+            meter,
+            close_request: close_request.drop_guard(),
+            ended,
+        }
     }
 
     /// Sends what streams have queued, tells the peer that the connection ends, and ends it (500 ms at most).
     pub(crate) async fn close(self) {
-        self.close_request.cancel();
+        drop(self.close_request);
         self.ended.cancelled().await;
     }
 }

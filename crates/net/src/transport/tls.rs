@@ -19,7 +19,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::TransportError;
-use super::mux::{Link, Role, WindowBudget};
+use super::mux::{Link, WindowBudget};
 
 /// The name of the protocol inside TLS, and its version. Both sides must name the same.
 const ALPN: &[u8] = b"calotype/1";
@@ -79,7 +79,7 @@ impl TlsEndpoint {
         peer: PublicKey,
         window_budget: &WindowBudget,
     ) -> Result<Link, TransportError> {
-        Ok(Link::new(self.dial_tls(tcp, peer).await?, Role::Dialling, peer, window_budget))
+        Ok(Link::new(self.dial_tls(tcp, peer).await?, yamux::Mode::Client, peer, window_budget))
     }
 
     /// Like [`TlsEndpoint::dial`], but without yamux.
