@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
 use candidates::StorageNode;
@@ -63,16 +63,8 @@ pub struct Dht {
     /// The DHT of IPv6; `None` if the system has no such sockets.
     inner_v6: Option<Arc<Inner>>,
     uses_ipv6: Arc<AtomicBool>,
-    _reader_tasks: Arc<Vec<ReaderTask>>,
-}
-
-/// The task that reads the socket. It ends when this is dropped.
-struct ReaderTask(AbortHandle);
-
-impl Drop for ReaderTask {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
+    /// They end with the last clone.
+    _reader_tasks: Arc<JoinSet<()>>,
 }
 
 impl Dht {
@@ -84,9 +76,7 @@ impl Dht {
         let inner = Arc::new(Inner::bind(Ipv4Addr::UNSPECIFIED.into(), all_entry_nodes).await?);
         let inner_v6 = Inner::bind(Ipv6Addr::UNSPECIFIED.into(), entry_nodes).await.ok().map(Arc::new);
 
-        let start_reader =
-            |inner: &Arc<Inner>| ReaderTask(tokio::spawn(read_packets(inner.clone())).abort_handle());
-        let reader_tasks = std::iter::once(&inner).chain(&inner_v6).map(start_reader).collect();
+        let reader_tasks = std::iter::once(&inner).chain(&inner_v6).cloned().map(read_packets).collect();
         Ok(Self { inner, inner_v6, uses_ipv6: Arc::default(), _reader_tasks: Arc::new(reader_tasks) })
     }
 

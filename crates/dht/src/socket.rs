@@ -4,6 +4,7 @@
 //! [`read_packets`], reads all that comes in. If a packet repeats a pending transaction and comes from the node that was asked,
 //! the task hands it to the waiting `ask`. All other packets are dropped.
 
+use std::mem::DropGuard;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -105,7 +106,8 @@ impl Inner {
         let transaction = rand::random();
         let (answer_sender, answer_receiver) = oneshot::channel();
         self.state().pending_queries.insert(transaction, PendingQuery { node, answer_sender });
-        let _remove_query = RemovePendingQuery { inner: self, transaction };
+        // The query is forgotten however this ends, also if the caller drops the future.
+        let _remove_query = DropGuard::new(transaction, |id| drop(self.state().pending_queries.remove(&id)));
         self.socket.send_to(&query(transaction), node).await.ok()?;
         let packet = timeout(ANSWER_TIMEOUT, answer_receiver).await.ok()?.ok()?;
         let mut answer = packet::read_answer(&packet, key);
@@ -136,18 +138,6 @@ pub(crate) async fn read_packets(inner: Arc<Inner>) {
                 tokio::time::sleep(SOCKET_PAUSE).await;
             }
         }
-    }
-}
-
-/// Removes a query from the pending ones when it is answered or given up.
-struct RemovePendingQuery<'a> {
-    inner: &'a Inner,
-    transaction: [u8; 4],
-}
-
-impl Drop for RemovePendingQuery<'_> {
-    fn drop(&mut self) {
-        self.inner.state().pending_queries.remove(&self.transaction);
     }
 }
 

@@ -19,17 +19,17 @@ use crate::state::{
 mod dht_nodes;
 
 /// Starts a DHT of `nodes` nodes, each at its own loopback address. It ends when the returned guard is dropped.
-async fn network(nodes: u8) -> (Vec<String>, ReaderTask) {
+async fn network(nodes: u8) -> (Vec<String>, JoinSet<()>) {
     network_with_silent_nodes(nodes, 0).await
 }
 
-async fn network_with_silent_nodes(nodes: u8, silent_percent: usize) -> (Vec<String>, ReaderTask) {
+async fn network_with_silent_nodes(nodes: u8, silent_percent: usize) -> (Vec<String>, JoinSet<()>) {
     let mut sockets = Vec::new();
     for n in 1..=nodes {
         sockets.push(UdpSocket::bind((Ipv4Addr::new(127, 0, 1, n), 0)).await.unwrap());
     }
     let addresses = sockets.iter().map(|socket| socket.local_addr().unwrap().to_string()).collect();
-    (addresses, ReaderTask(tokio::spawn(dht_nodes::serve(sockets, silent_percent)).abort_handle()))
+    (addresses, JoinSet::from_iter([async move { _ = dht_nodes::serve(sockets, silent_percent).await }]))
 }
 
 async fn client(entries: &[String]) -> Dht {
