@@ -110,11 +110,6 @@ pub struct Mapping {
 }
 
 impl Request {
-    /// Asks for the mapping. With a router that never answers this takes about three seconds.
-    pub async fn send(self) -> Result<Mapping, Error> {
-        self.send_at(Pace::Quick, &Unanswered::default()).await
-    }
-
     /// Asks for the mapping. The caller gives back what is `unanswered` together with the mapping, or instead of it.
     pub async fn send_at(self, pace: Pace, unanswered: &Unanswered) -> Result<Mapping, Error> {
         // A patient request begins with the protocol whose silence is known soonest.
@@ -186,7 +181,7 @@ impl Mapping {
         self.grant
     }
 
-    /// How long to wait before [`Mapping::renew`].
+    /// How long to wait before [`Mapping::keep`].
     pub fn renew_after(&self) -> Duration {
         // RFC 6887, section 11.2.1, tries again when half of the remaining lease has passed.
         if self.is_renewal_lost {
@@ -195,12 +190,8 @@ impl Mapping {
         self.grant.lease.map_or(RENEWAL_MAX, |lease| (lease / 2).clamp(RENEWAL_MIN, RENEWAL_MAX))
     }
 
-    /// Extends the lease. After an error the caller gives the mapping back, and sends a new [`Request`].
-    pub async fn renew(&mut self) -> Result<(), Error> {
-        self.send_renewal(&Unanswered::default()).await
-    }
-
-    /// Like [`Mapping::renew`], but a missing answer is no error while the lease lasts. [`Mapping::renew_after`] is shorter then.
+    /// Extends the lease. After an error the caller gives the mapping back, and sends a new [`Request`]. A missing answer is no error
+    /// while the lease lasts. [`Mapping::renew_after`] is shorter then.
     pub async fn keep(&mut self, unanswered: &Unanswered) -> Result<(), Error> {
         let Err(error) = self.send_renewal(unanswered).await else { return Ok(()) };
 

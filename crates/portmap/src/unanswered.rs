@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::{Protocol, Request, datagrams, upnp};
 
@@ -24,12 +24,8 @@ pub(crate) struct Asked {
 pub struct Unanswered(Mutex<Vec<Asked>>);
 
 impl Unanswered {
-    fn list(&self) -> MutexGuard<'_, Vec<Asked>> {
-        self.0.lock()
-    }
-
     pub(crate) fn note(&self, asked: &Asked) {
-        let mut list = self.list();
+        let mut list = self.0.lock();
         list.retain(|other| other != asked);
         if list.len() == REQUESTS_MAX {
             list.remove(0);
@@ -38,27 +34,27 @@ impl Unanswered {
     }
 
     pub(crate) fn settle(&self, asked: &Asked) {
-        self.list().retain(|other| other != asked);
+        self.0.lock().retain(|other| other != asked);
     }
 
     pub(crate) fn contains(&self, asked: &Asked) -> bool {
-        self.list().contains(asked)
+        self.0.lock().contains(asked)
     }
 
     /// Whether every request has had its answer.
     pub fn is_empty(&self) -> bool {
-        self.list().is_empty()
+        self.0.lock().is_empty()
     }
 
     /// Whether an answer by UPnP is missing. It is worth waiting for: a removal could overtake the request, and the mapping may
     /// have no lease.
     pub fn has_upnp(&self) -> bool {
-        self.list().iter().any(|asked| asked.upnp.is_some())
+        self.0.lock().iter().any(|asked| asked.upnp.is_some())
     }
 
     /// Asks the router at `gateway` to remove all that it may have mapped. The requests to other routers are forgotten.
     pub async fn give_back(&self, gateway: Option<Ipv4Addr>) {
-        let mut list = std::mem::take(&mut *self.list());
+        let mut list = std::mem::take(&mut *self.0.lock());
         list.retain(|asked| Some(asked.request.gateway) == gateway);
 
         // They go side by side, so that a protocol which the router ignores delays no other.

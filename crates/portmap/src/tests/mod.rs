@@ -17,6 +17,20 @@ use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use super::*;
 use crate::upnp::{ANSWER_BYTES_MAX, SEARCH_PORT};
 
+impl Request {
+    /// Asks for the mapping. With a router that never answers this takes about three seconds.
+    async fn send(self) -> Result<Mapping, Error> {
+        self.send_at(Pace::Quick, &Unanswered::default()).await
+    }
+}
+
+impl Mapping {
+    /// Extends the lease. After an error the caller gives the mapping back, and sends a new [`Request`].
+    async fn renew(&mut self) -> Result<(), Error> {
+        self.send_renewal(&Unanswered::default()).await
+    }
+}
+
 const PORT: u16 = 40_000;
 
 /// How a router differs from one that speaks only UPnP, and that well.
