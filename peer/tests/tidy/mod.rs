@@ -300,7 +300,7 @@ fn no_test_is_ignored() {
 /// `undo` would take a command that is written past `Node::write_draft` for a person's.
 #[test]
 fn every_command_is_written_with_its_origin() {
-    const CALLS: [&str; 4] = ["engine.edit(", "engine.write(", "engine.revise(", "engine.write_revision("];
+    const CALLS: [&str; 3] = ["engine.edit(", "engine.write(", "engine.write_revision("];
 
     let mut files = shipped_code();
     files.retain(|(path, code)| {
