@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { expect, newFolder, test } from "./harness/index.js";
 import { photoAt } from "./harness/viewer.js";
+import { inWorld } from "./harness/world.js";
 
 const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
 const toastOf = (page) => page.locator(".toast:not(.news) p");
@@ -51,6 +52,33 @@ test("a phone adds to an album with an open invitation only after a yes @desktop
 
   expect((await alice.run("connections")).connections.map(({ is_held: isHeld }) => Boolean(isHeld))).toEqual([false]);
   await alice.run("connections", "--end", "all");
+});
+
+test("another computer asks before it shares the album of a phone @desktop", async ({ page, open, newHome }) => {
+  const [desktop, laptop] = [await newHome(), await newHome()];
+  const password = ["--password-file", inWorld("password")];
+  const { recovery_words: words } = await desktop.run("register", desktop.name, ...password);
+  await desktop.start();
+  await desktop.run("--no-lan", "connect", "phone");
+
+  const wordsFile = inWorld(`${laptop.name}.words`);
+  writeFileSync(wordsFile, words);
+  await laptop.run("recover", desktop.name, "--words-file", wordsFile, ...password);
+  await laptop.start();
+  await laptop.run("enter-album", "camera");
+  await expect.poll(async () => (await laptop.run("log")).entries).toHaveLength(2);
+  await desktop.stop();
+
+  await open(laptop, "#/albums");
+  await page.getByRole("link", { name: /^camera/ }).first().click();
+  await page.getByRole("button", { name: "Share" }).click();
+  await press(page.getByRole("dialog"), "Invite");
+  await press(page, "Make a code");
+  const question = page.getByRole("dialog", { name: "Share future photos too?" });
+  await expect(question).toContainText("Phones may add to this album through another of your computers.");
+  await press(question, "Cancel");
+  await expect(page.getByRole("alert").filter({ hasText: "Nothing was shared." })).toBeVisible();
+  expect((await laptop.run("invites")).invites).toEqual([]);
 });
 
 test("a phone that was stored without consent waits for a yes @desktop", async ({ page, open, alice, newAlbum }) => {

@@ -13,6 +13,7 @@ use crate::fact::{Fact, Role};
 use crate::graph::{FactPosition, OpNumber};
 use crate::id::{BlobHash, PublicKey, UserId};
 use crate::limits::HISTORY_NAMES_MAX;
+use crate::note::table::THE_ALBUM;
 use crate::note::{Field, Note};
 use crate::packed::Class;
 
@@ -187,8 +188,10 @@ impl Album {
                 tally.note_added(self, fact);
             }
         }
-        // They only tell more of the command's dates and places.
-        tally.notes.retain(|(_, field), _| *field != Field::Source);
+        // Source notes only tell more of the command's dates and places, unless they are about phones.
+        tally.notes.retain(|(_, field), (notes, _)| {
+            *field != Field::Source || notes.iter().all(|note| note.image == Some(THE_ALBUM))
+        });
         tally
     }
 

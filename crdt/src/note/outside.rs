@@ -1,4 +1,4 @@
-//! What an album says of people outside it: where it is published, and what came from guests.
+//! What an album says of people outside it: where it is published, what came from guests, and whether phones add to it.
 //!
 //! A guest has no key, so the link's maker writes the image or comment. A source note says whose it is: it has the same author and
 //! file, and the fact's time in its key. Older programs keep such a note, and show the fact as the maker's.
@@ -50,7 +50,20 @@ impl Guest<'_> {
     }
 }
 
+impl Note {
+    /// A note that a user's computers read before they share an album which phones add to. It is a source note about no real file,
+    /// since programs that do not know its key ignore such a note.
+    pub fn about_phones(key: &str, at: u64) -> Note {
+        Note { key: key.to_owned(), ..Note::of_file(THE_ALBUM, Field::Source, Some("phones".to_owned()), at) }
+    }
+}
+
 impl Album {
+    /// The notes of [`Note::about_phones`]. None hides another.
+    pub fn notes_about_phones(&self) -> Vec<NoteView> {
+        self.live_notes(&THE_ALBUM, Field::Source)
+    }
+
     /// The guest for whom `author` wrote the image or comment of this file and time.
     pub fn guest_behind(&self, file: &BlobHash, at: u64, author: UserId) -> Option<Guest<'_>> {
         let key = key_for(at);

@@ -31,6 +31,8 @@ pub struct NamedNote {
 impl From<Note> for NamedNote {
     fn from(Note { image, field, key, value, .. }: Note) -> Self {
         let cover = value.clone().filter(|_| field == Field::Cover);
+        // The only source notes that are told are those about phones, which name no real file.
+        let image = image.filter(|_| field != Field::Source);
         NamedNote {
             name: String::new(),
             hash: image.map(|file| file.hex()).or(cover).unwrap_or_default(),
@@ -156,7 +158,7 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
             format!("set the place of {image} to {}", degrees.replace(',', ", "))
         }
         (Field::Place, None) => format!("gave {image} the place of the file again"),
-        (Field::Source, _) => format!("noted where the date or place of {image} came from"),
+        (Field::Source, _) => "noted that phones add to the album".to_owned(),
         (Field::Turn, Some(degrees)) => format!("turned {image} to {degrees}°"),
         (Field::Turn, None) => format!("turned {image} back"),
         (Field::Top, Some(_)) => format!("chose a version to show for {image}"),

@@ -4,7 +4,12 @@
 use node::vaults::open_seats;
 
 use super::audience::{AlbumAudience, other_members};
+use super::phone_notes::{has_invitation_elsewhere, may_be_shared_unasked};
 use crate::prelude::*;
+
+/// These stand for people of whom only another of the user's computers knows so far.
+const SHARED_ELSEWHERE: &str = "shared elsewhere";
+const INVITED_ELSEWHERE: &str = "invited elsewhere";
 
 /// Who may see what a connection sends, by the ids of members, of links and TVs, and of the seats of invitations.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,8 +22,15 @@ impl Agreement {
         let members = other_members(album, node.user()).map(|user| user.hex());
         let links = AlbumAudience::of_new_photos(node, album).links.into_iter().map(|link| link.id);
         let seats = open_seats(node, album).into_iter().map(|seat| seat.hex());
+        let mut everybody: BTreeSet<String> = members.chain(links).chain(seats).collect();
 
-        Agreement(members.chain(links).chain(seats).collect())
+        if may_be_shared_unasked(node, album) {
+            everybody.insert(SHARED_ELSEWHERE.to_owned());
+        }
+        if has_invitation_elsewhere(node, album) {
+            everybody.insert(INVITED_ELSEWHERE.to_owned());
+        }
+        Agreement(everybody)
     }
 
     pub fn is_empty(&self) -> bool {

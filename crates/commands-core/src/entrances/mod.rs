@@ -18,6 +18,7 @@ mod folder;
 pub mod guest_keeper;
 mod household_tv;
 pub mod moving;
+pub mod phone_notes;
 mod ports;
 mod record;
 pub mod shared_album;

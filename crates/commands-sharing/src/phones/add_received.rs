@@ -14,6 +14,7 @@ use commands_albums::images::add_image::stated::Stated;
 use commands_albums::images::add_image::{AddImage, AddedImages, FoundBy};
 use commands_albums::images::watch_folder::is_fault_of_file;
 use commands_core::entrances::Agreement;
+use commands_core::entrances::phone_notes::{may_be_shared_unasked, set_up_for_phones};
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::prelude::*;
 use commands_core::selection::camera_facts;
@@ -189,9 +190,14 @@ impl Command for AddReceived {
             if !agreement.covers(node, album) {
                 return Err(Failure::new(Code::Usage, NOT_AGREED, ""));
             }
-            Ok(album.id())
+            Ok((album.id(), may_be_shared_unasked(node, album)))
         };
-        let id = node.with(find_album).await??;
+        let (id, is_unsure) = node.with(find_album).await??;
+
+        // The album may have been connected by 0.1.3, or may continue another one. An unsure album gets its note only with a yes.
+        if !is_unsure {
+            set_up_for_phones(node, id.hex()).await?;
+        }
 
         let folder = self.folder.clone();
         let files = self.files.clone();

@@ -6,7 +6,9 @@ use dav::nextcloud;
 use rand::Rng as _;
 
 use super::connections::{ConnectionEntry, entries};
+use super::feeders::everybody_in;
 use commands_albums::albums::create_album::CreateAlbum;
+use commands_core::entrances::phone_notes::set_up_for_phones;
 use commands_core::entrances::shared_album::{require_right, shared_album};
 use commands_core::entrances::{
     Agreement, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
@@ -153,7 +155,7 @@ fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Resul
 }
 
 /// The id of the last of the `earlier` albums that is still private, whatever it is called now. Else that of `camera`, which is
-/// made if need be. If others see an album of that name, it is `camera 2`, and so on.
+/// made if need be. If others may see an album of that name, it is `camera 2`, and so on.
 async fn private_album(
     node: &Handle,
     maker: String,
@@ -210,21 +212,24 @@ impl Command for Connect {
             let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
             let album = album.map(|label| node.album(Some(&label))).transpose()?;
             album.map(|album| require_right(node, album)).transpose()?;
-            Ok::<_, Failure>((
-                album.map(|album| album.id().hex()),
-                album.map(|album| Agreement::to_everybody_in(node, album)).unwrap_or_default(),
-                user.hex(),
-                node.lan_address,
-                node.config.mdns,
-            ))
+            let album = album.map(|album| album.id().hex());
+            Ok::<_, Failure>((album, user.hex(), node.lan_address, node.config.mdns))
         };
-        let (mut album, agreement, maker, lan, has_name) = node.with(look).await??;
+        let (mut album, maker, lan, has_name) = node.with(look).await??;
         let mut former_albums = Vec::new();
-        if is_phone && album.is_none() && !is_renewed {
+        let mut agreement = Agreement::default();
+        if let Some(album) = &album {
+            // A yes to what other computers may have done ends with this note, so it is written first.
+            if is_phone {
+                set_up_for_phones(node, album.clone()).await?;
+            }
+            agreement = everybody_in(node, album.clone()).await?;
+        } else if is_phone && !is_renewed {
             let folder = folder_of(node).await?;
             let record = blocking(move || folder.read()).await?;
             former_albums = albums_of_phones(&record);
             let chosen = private_album(node, maker.clone(), former_albums.clone(), progress_sender).await?;
+            set_up_for_phones(node, chosen.clone()).await?;
 
             // An album that takes the place of earlier ones keeps out what was removed there, for its later phones too.
             former_albums.retain(|id| *id != chosen);

@@ -6,6 +6,7 @@ use node::custody::Custody;
 use node::health::jobs::JobKind;
 
 use super::received::warnings::{Condition, Intake};
+use commands_core::entrances::phone_notes::set_up_for_phones;
 use commands_core::entrances::{
     Agreement, AlbumAudience, ConnectionKind, Ending, GalleryFolder, Record, URL_COLUMNS, change_record,
     folder_of, time_text, unserved_note,
@@ -54,6 +55,9 @@ pub struct ConnectionList {
     pub connections: Vec<ConnectionEntry>,
     /// Ids of those that this command has ended.
     pub ended: Vec<String>,
+    /// In the reply to `Feeders`: the album's name, if anything may add to it, here or on another computer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fed_album: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -133,13 +137,15 @@ pub async fn warnings(node: &Handle) -> Result<Vec<String>> {
     Ok(warnings)
 }
 
-/// All who would get the next file of the connection with this id.
-async fn everybody_who_sees(node: &Handle, id: String) -> Result<Agreement> {
+/// Sets up the album of the connection with this id, and returns all who would get its next file.
+async fn agree_to_everybody(node: &Handle, id: String) -> Result<Agreement> {
     let connection = read_record(node).await?.connections.into_iter().find(|connection| connection.id == id);
-    match connection.and_then(|connection| connection.album) {
-        Some(album) => super::feeders::everybody_in(node, album).await,
-        None => Ok(Agreement::default()),
-    }
+    let Some(album) = connection.and_then(|connection| connection.album) else {
+        return Ok(Agreement::default());
+    };
+
+    set_up_for_phones(node, album.clone()).await?;
+    super::feeders::everybody_in(node, album).await
 }
 
 /// An entry for each connection of a record.
@@ -281,7 +287,7 @@ impl Command for Connections {
         let is_agreeing = self.agree.is_some();
         let which = self.end.or(self.agree).map(|which| which.to_lowercase());
         let agreement = match which.clone().filter(|_| is_agreeing) {
-            Some(id) => everybody_who_sees(node, id).await?,
+            Some(id) => agree_to_everybody(node, id).await?,
             None => Agreement::default(),
         };
 
@@ -312,7 +318,7 @@ impl Command for Connections {
             Ok((listed, ended))
         })
         .await?;
-        Ok(ConnectionList { connections: entries(node, record).await?, ended })
+        Ok(ConnectionList { connections: entries(node, record).await?, ended, fed_album: None })
     }
 }
 

@@ -1,10 +1,12 @@
 //! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
 //! connections, and one that connects a phone first names the album's audience. Such a request says so itself (`Command::REVEALS`).
-//! An album may also be shared from another computer, where nobody is asked. The files of a phone then wait (`add_received.rs`).
+//! The user's other computers ask too, because the album tells them of the phone (`phone_notes.rs`).
+//! If the album gets an audience there or from a member, the files of a phone also wait until the user agrees here (`add_received.rs`).
 //!
 //! Effects of `Feeders`: none.
 
 use super::connections::{ConnectionList, entries};
+use commands_core::entrances::phone_notes::{may_be_fed_elsewhere, may_be_shared_unasked, note_invitations};
 use commands_core::entrances::{Agreement, AlbumAudience, ConnectionKind, Record, change_record, folder_of};
 use commands_core::prelude::*;
 use commands_core::reveals::Revealed;
@@ -14,8 +16,8 @@ const NAMED_MAX: usize = 5;
 
 /// That a request lets others see what phones send.
 pub struct PhoneWarning {
-    /// What the user has to know.
-    pub text: String,
+    /// What the user has to know; `None` if no phone adds to the album now.
+    pub text: Option<String>,
     pub prompt: &'static str,
     /// `None` for a new phone, which notes the yes itself.
     pub sharing: Option<FedAlbum>,
@@ -34,12 +36,11 @@ pub(super) async fn everybody_in(node: &Handle, album: String) -> Result<Agreeme
 
 impl PhoneWarning {
     /// `None` also for a wrong album or id, which the command itself reports.
-    pub async fn by(request: &Request, node: &Handle, progress_sender: &ProgressSender) -> Option<Self> {
+    pub async fn by(request: &Request, node: &Handle) -> Option<Self> {
         if let Some(feeders) = Feeders::before(request) {
-            let list = feeders.run(node, progress_sender).await.ok()?;
-            let text = Feeders::warning(&list)?;
+            let (album, list) = feeders.find(node).await.ok()?;
+            let text = Feeders::warning(&list);
 
-            let album = list.connections.first()?.album_id.clone()?;
             let audience_before = everybody_in(node, album.clone()).await.ok()?;
             let connections = list.connections.into_iter().map(|entry| entry.id).collect();
             let sharing = Some(FedAlbum { album, connections, audience_before });
@@ -50,14 +51,19 @@ impl PhoneWarning {
         let describe = move |node: &mut Node| {
             let album = node.album(Some(&album)).ok()?;
             let audience = AlbumAudience::of_new_photos(node, album);
-            let who =
-                if audience.is_empty() { "whoever has an invitation".to_owned() } else { audience.text() };
+            let who = if !audience.is_empty() {
+                audience.text()
+            } else if may_be_shared_unasked(node, album) {
+                "anybody whom another of your computers may have let in".to_owned()
+            } else {
+                "whoever has an invitation".to_owned()
+            };
 
             let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
             let text = format!("all that the phone sends to {name} is seen by {who}\n");
             (!Agreement::to_everybody_in(node, album).is_empty()).then_some(text)
         };
-        let text = node.with(describe).await.ok()??;
+        let text = node.with(describe).await.ok()?;
         Some(PhoneWarning { text, prompt: "Connect it?", sharing: None })
     }
 }
@@ -65,6 +71,11 @@ impl PhoneWarning {
 impl FedAlbum {
     /// Notes the user's yes for those whom the request has let in. Their ids are known only when it has run.
     pub async fn note_agreement(self, node: &Handle) -> Result<()> {
+        note_invitations(node, self.album.clone()).await?;
+        if self.connections.is_empty() {
+            return Ok(());
+        }
+
         let audience_now = everybody_in(node, self.album).await?;
         change_record(node, move |_, record| {
             for connection in record.connections.iter_mut().filter(|it| self.connections.contains(&it.id)) {
@@ -98,19 +109,43 @@ impl Feeders {
 
     /// What a person has to know before they share the album; `None` if nothing feeds it.
     pub fn warning(feeders: &ConnectionList) -> Option<String> {
-        let album = shorten(feeders.connections.first()?.album.as_deref()?, IMAGE_NAME_COLUMNS);
+        let album = shorten(feeders.fed_album.as_deref()?, IMAGE_NAME_COLUMNS);
         let mut names = Vec::new();
         for entry in &feeders.connections {
             let kind = if entry.kind == ConnectionKind::Phone { "phone" } else { "folder" };
             names.push(format!("the {kind} {}", entry.label.as_ref().unwrap_or(&entry.id)));
         }
 
-        let names = human::list_names(&names, NAMED_MAX);
-        let names = clean(&names);
+        let source = if names.is_empty() {
+            "is set up for phones, which may add to it through another of your computers".to_owned()
+        } else {
+            format!("gets all that comes from {}", clean(&human::list_names(&names, NAMED_MAX)))
+        };
         Some(format!(
-            "{album} gets all that comes from {names}: whoever you share it with also sees what is sent later\n\
+            "{album} {source}: whoever you share it with also sees what is sent later\n\
              to share only some photos, \0/copyImage them to another album\n"
         ))
+    }
+
+    /// The album's id, and what adds to it.
+    async fn find(self, node: &Handle) -> Result<(String, ConnectionList)> {
+        let label = match &self.link {
+            Some(link) => Some(crate::published::album_of_link(node, link).await?),
+            None => self.album,
+        };
+        let describe = move |node: &mut Node| {
+            let album = node.album(label.as_deref())?;
+            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), may_be_fed_elsewhere(node, album)))
+        };
+        let (id, name, is_fed_elsewhere) = node.with(describe).await??;
+
+        let folder = folder_of(node).await?;
+        let mut record: Record = blocking(move || folder.read()).await?;
+        record.connections.retain(|it| it.ended.is_none() && it.album.as_ref() == Some(&id));
+
+        let fed_album = (is_fed_elsewhere || !record.connections.is_empty()).then_some(name);
+        let connections = entries(node, record).await?;
+        Ok((id, ConnectionList { connections, ended: Vec::new(), fed_album }))
     }
 }
 
@@ -123,16 +158,7 @@ impl Command for Feeders {
     type Reply = ConnectionList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let find_album =
-            move |node: &mut Node| node.album(self.album.as_deref()).map(|album| album.id().hex());
-        let album = match &self.link {
-            Some(link) => Some(crate::published::album_of_link(node, link).await?),
-            None => Some(node.with(find_album).await??),
-        };
-
-        let folder = folder_of(node).await?;
-        let mut record: Record = blocking(move || folder.read()).await?;
-        record.connections.retain(|connection| connection.ended.is_none() && connection.album == album);
-        Ok(ConnectionList { connections: entries(node, record).await?, ended: Vec::new() })
+        let (_, list) = self.find(node).await?;
+        Ok(list)
     }
 }

@@ -41,7 +41,11 @@ pub(super) fn undoable_by_user<'a>(
     let [may_rate, may_edit] = [Role::Viewer, Role::Contributor]
         .map(|role| rights::require_role_even_if_deleted(node, album, role).is_ok());
     let is_allowed = move |effect: &Effect| match effect {
-        Effect::Noted(notes) | Effect::Unnoted(notes) if notes.field == Field::Published => false,
+        Effect::Noted(notes) | Effect::Unnoted(notes)
+            if matches!(notes.field, Field::Published | Field::Source) =>
+        {
+            false
+        }
         Effect::Noted(notes) if notes.field == Field::Deleted => may_edit,
         _ if album.is_deleted() => false,
         Effect::Rated { .. } => may_rate,

@@ -1,7 +1,6 @@
 //! Refuses a request that reveals something (`Command::REVEALS`), unless it carries the consent to just that. The refusal has the
 //! question, with the request to send after a yes. The same goes for a selection that may be mistyped.
 
-use node::ProgressSender;
 use node::run::{Handle, Snapshot};
 
 use commands_core::command::{Consent, Otherwise, Question, Request, Result};
@@ -37,14 +36,11 @@ pub(super) fn require_for_doubts(request: &Request, doubts: &[String]) -> Result
 }
 
 /// Whoever sees an album also sees all that its phones send later. Returns the album for whose phones the user has agreed.
-pub(super) async fn require_for_sharing(
-    request: &Request,
-    node: &Handle,
-    progress_sender: &ProgressSender,
-) -> Result<Option<FedAlbum>> {
-    let Some(warning) = PhoneWarning::by(request, node, progress_sender).await else { return Ok(None) };
+pub(super) async fn require_for_sharing(request: &Request, node: &Handle) -> Result<Option<FedAlbum>> {
+    let Some(warning) = PhoneWarning::by(request, node).await else { return Ok(None) };
+    let Some(text) = warning.text else { return Ok(warning.sharing) };
 
-    let needed = Consent::to(&warning.text);
+    let needed = Consent::to(&text);
     if request.agreed.sharing.covers(&needed) {
         return Ok(warning.sharing);
     }
@@ -52,5 +48,5 @@ pub(super) async fn require_for_sharing(
     let mut confirmed = request.clone();
     confirmed.agreed.sharing = needed;
     let otherwise = Otherwise::Stop("nothing was shared".to_owned());
-    Err(Question::new(warning.text, warning.prompt, confirmed, otherwise).into())
+    Err(Question::new(text, warning.prompt, confirmed, otherwise).into())
 }

@@ -165,7 +165,7 @@ async fn check_and_run(
         Box::pin(names.refuse(node)).await?;
     }
     consent::require_for_doubts(&request, &match_doubts)?;
-    let fed_album = Box::pin(consent::require_for_sharing(&request, node, progress_sender)).await?;
+    let fed_album = Box::pin(consent::require_for_sharing(&request, node)).await?;
     let guard = Box::pin(consent::require_for_uncovering(&request, node)).await?;
 
     // 3. Note what the warnings will be compared with.

@@ -193,7 +193,7 @@ export class Api {
     const { agreed, uncovered } = reply ?? {};
     if (!agreed) return reply;
 
-    const { confirmSharing = async () => confirmFeeders((await this.run("feeders")).connections) } = options;
+    const { confirmSharing = async () => confirmFeeders(await this.run("feeders")) } = options;
     const isYes = uncovered.length ? await confirmUncovering(uncovered) : await confirmSharing();
     if (!isYes) throw new ApiError({ code: "stopped", message: uncovered.length ? t("Nothing was changed.") : t("Nothing was shared.") });
     return this.#post(path, Object.assign({}, json, { agreed }), options);

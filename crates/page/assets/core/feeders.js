@@ -5,12 +5,14 @@ import { t } from "./language.js";
 
 /**
  * Resolves to whether the album may be shared.
- * @param {import("../../replies.js").ConnectionEntry[]} feeders
+ * @param {import("../../replies.js").ConnectionList} feeders
  */
-export async function confirmFeeders(feeders) {
-  if (!feeders.length) return true;
+export async function confirmFeeders({ connections, fed_album: fedAlbum }) {
+  if (!fedAlbum) return true;
 
-  const names = feeders.map(({ id, kind, label }) => label ?? `${kind === "phone" ? t("Phone") : t("Folder")} ${id}`).join(", ");
-  const text = t("This album gets all that comes from {names}. Whoever you share it with also sees what is sent later.", { names });
+  const names = connections.map(({ id, kind, label }) => label ?? `${kind === "phone" ? t("Phone") : t("Folder")} ${id}`).join(", ");
+  const text = names
+    ? t("This album gets all that comes from {names}. Whoever you share it with also sees what is sent later.", { names })
+    : t("Phones may add to this album through another of your computers. Whoever you share it with also sees what is sent later.");
   return confirm({ title: t("Share future photos too?"), text, yes: t("Share anyway"), danger: true });
 }

@@ -32,8 +32,8 @@ async function confirmAudience(albumId) {
   const album = (await home.get("api/home")).albums.find(({ id }) => id === albumId);
   if (!album) return false;
 
-  // The node asks about an album without an audience only while an invitation to it is open.
-  const who = isPrivate(album.audience) ? t("Whoever has an invitation") : seenByText(album);
+  // The node asks about an album without an audience only if an invitation to it is open, or another computer may have shared it.
+  const who = isPrivate(album.audience) ? t("Whoever has an invitation, or was let in by another of your computers") : seenByText(album);
   const text = [h("p", null, t("Others see all that the phone sends to {album}:", { album: album.name })), h("p", null, who)];
   return confirm({ title: t("Share future photos too?"), text, yes: t("Share anyway"), danger: true });
 }

@@ -3,6 +3,7 @@
 
 use node::health::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
+use commands_core::entrances::phone_notes::may_be_shared_unasked;
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::entrances::{ConnectionKind, DavConnection, Ending, GalleryFolder, Record, folder_of};
 use commands_core::prelude::*;
@@ -40,6 +41,8 @@ pub(in crate::phones) enum Intake {
     Open,
     /// They wait, because others would see them and the user has not agreed to that.
     Held,
+    /// They wait, because it is not known here whether another of the user's computers has shared the album.
+    Unsure,
     /// The album was deleted or quit, or takes nothing from the connection's maker any more.
     Closed,
 }
@@ -47,7 +50,9 @@ pub(in crate::phones) enum Intake {
 impl Intake {
     fn of(node: &Node, connection: &DavConnection) -> Self {
         match connection.album.as_ref().map(|album| shared_album(node, album, &connection.maker)) {
-            Some(Ok(album)) if !connection.agreement.covers(node, album) => Intake::Held,
+            Some(Ok(album)) if !connection.agreement.covers(node, album) => {
+                if may_be_shared_unasked(node, album) { Intake::Unsure } else { Intake::Held }
+            }
             Some(Err(error)) if error.code == Code::Denied => Intake::Closed,
             _ => Intake::Open,
         }
@@ -103,7 +108,7 @@ impl Condition {
     /// One that has ended is held only while it has files that wait.
     pub(crate) fn is_held(&self) -> bool {
         let has_work = self.connection.ended.is_none() || self.file_count > self.summary.kept;
-        self.intake == Intake::Held && has_work
+        matches!(self.intake, Intake::Held | Intake::Unsure) && has_work
     }
 
     /// The worst first.
@@ -132,7 +137,11 @@ impl Condition {
         }
         if self.is_held() {
             let way_on = format!("\0/connections --agree {} lets them in", connection.id);
-            let message = format!("its new files wait, as others would see them; {way_on}");
+            let why = match self.intake {
+                Intake::Unsure => "another computer may have shared its album",
+                _ => "others would see them",
+            };
+            let message = format!("its new files wait, as {why}; {way_on}");
             warn(Topic::Album, Code::Denied, message, &way_on, None);
         }
         if let Some(obstacle) = summary.obstacle.as_ref().filter(|_| is_live) {

@@ -221,7 +221,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("connected", Reply::new(connected)),
         (
             "connections",
-            Reply::new(ConnectionList { connections: vec![connection], ended: vec!["2c26b46b".into()] }),
+            Reply::new(ConnectionList {
+                connections: vec![connection],
+                ended: vec!["2c26b46b".into()],
+                fed_album: None,
+            }),
         ),
         (
             "fates",

@@ -4,7 +4,7 @@ use super::super::acts::alone;
 use super::super::curl::text;
 use super::{Phone, camera};
 use crate::readers::are_installed;
-use crate::world::{Home, World, bmp, wait_for};
+use crate::world::{Home, Up, World, bmp, wait_for};
 
 /// Waits until Alice's server has tried in vain to add the phone's files.
 fn wait_for_attempt(world: &World, phone: &Phone) {
@@ -17,6 +17,105 @@ fn wait_for_attempt(world: &World, phone: &Phone) {
 
 fn is_held(home: &Home<'_>) -> bool {
     home.json(&["connections"])["connections"][0]["is_held"] == true
+}
+
+/// Alice's second computer, once it has all of her album `camera`.
+fn laptop_with_camera(world: &World) -> (Home<'_>, Up) {
+    let (alice, laptop) = (world.home("alice"), world.home("laptop"));
+    let words = alice.json(&["recovery-words", "--password-file", "pw"]);
+    std::fs::write(world.path("words"), text(&words, "recovery_words")).unwrap();
+    laptop.ok(&["recover", "alice", "--words-file", "words", "--password-file", "pw"]);
+
+    let up = laptop.up(&[]);
+    laptop.ok(&["enter-album", "camera"]);
+    wait_for_same_log(world);
+    (laptop, up)
+}
+
+/// The ids of the commands in `camera`, the newest first.
+fn camera_log(home: &Home<'_>) -> Option<Vec<String>> {
+    let log = home.run(&["log", "--album", "camera", "--json"], "");
+    let log: serde_json::Value = serde_json::from_str(&log.out).ok()?;
+    Some(log["entries"].as_array()?.iter().map(|entry| text(entry, "id").to_owned()).collect())
+}
+
+fn wait_for_same_log(world: &World) {
+    wait_for("the sync", || {
+        (camera_log(&world.home("alice"))? == camera_log(&world.home("laptop"))?).then_some(())
+    });
+}
+
+#[test]
+fn another_computer_asks_before_it_shares_the_album_of_a_phone() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    alice.ok(&["connect", "phone"]);
+    let (laptop, _laptop_up) = laptop_with_camera(&world);
+    assert!(laptop.ok(&["log", "--album", "camera"]).contains("noted that phones add to the album"));
+    assert!(!is_held(&alice));
+
+    // The phone's computer would hear of none of these in time.
+    alice.ok(&["offline"]);
+    let log = camera_log(&laptop);
+    for line in ["invite", "add-user bob", "guest-link", "publish web --url http://127.0.0.1:0/"] {
+        let words: Vec<&str> = line.split(' ').chain(["--album", "camera"]).collect();
+        let unasked = laptop.run(&words, "");
+        assert!(unasked.code == 2 && unasked.err.contains("camera is set up for phones"), "{unasked:?}");
+    }
+    assert_eq!(camera_log(&laptop), log);
+
+    // Nobody has joined, and the code is known only to the laptop.
+    laptop.ok(&["invite", "--album", "camera", "--yes"]);
+    alice.ok(&["online"]);
+    wait_for("the hold", || is_held(&alice).then_some(()));
+    let unnamed = alice.run(&["connect", "phone"], "");
+    assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
+}
+
+#[test]
+fn an_album_that_another_computer_may_have_shared_is_not_private() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    alice.ok(&["create-album", "camera"]);
+    let (laptop, _laptop_up) = laptop_with_camera(&world);
+
+    // No phone is connected, so the laptop has nothing to ask.
+    alice.ok(&["offline"]);
+    laptop.ok(&["add-user", "bob", "--album", "camera"]);
+
+    let unasked = alice.run(&["connect", "phone", "--album", "camera"], "");
+    assert!(unasked.code == 2 && unasked.err.contains("another of your computers"), "{unasked:?}");
+    let unnamed = alice.run(&["connect", "phone"], "");
+    assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
+
+    // That album stays the one for phones.
+    alice.ok(&["connections", "--end", "all"]);
+    let next = alice.run(&["connect", "phone"], "");
+    assert!(next.err.contains("adds to camera 2 (only you)"), "{next:?}");
+}
+
+#[test]
+fn files_wait_while_the_other_computers_cannot_know_of_the_phone() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice"]), world.home("alice"));
+    let phone = Phone::connect(&world, &alice, &[]);
+    let (laptop, _laptop_up) = laptop_with_camera(&world);
+
+    // This leaves the album as 0.1.3 has written it, without the note.
+    alice.ok(&["undo", &camera_log(&alice).unwrap()[0], "--album", "camera"]);
+    phone.ask(201, "PUT F/a.bmp", &bmp(1));
+    wait_for_attempt(&world, &phone);
+    assert!(camera(&alice).is_empty());
+    assert!(alice.ok(&["connections"]).contains("another computer may have shared its album"));
+
+    alice.ok(&["connections", "--agree", phone.told("id")]);
+    phone.settled(&alice, 1);
+    assert!(camera(&alice).contains_key("a.bmp"));
+    wait_for_same_log(&world);
+    assert_eq!(laptop.run(&["guest-link", "--album", "camera"], "").code, 2);
 }
 
 #[test]
@@ -47,13 +146,8 @@ fn files_wait_after_the_album_was_shared_from_another_computer() {
     let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
     let phone = Phone::connect(&world, &alice, &[]);
 
-    let words = alice.json(&["recovery-words", "--password-file", "pw"]);
-    std::fs::write(world.path("words"), text(&words, "recovery_words")).unwrap();
-    let laptop = world.home("laptop");
-    laptop.ok(&["recover", "alice", "--words-file", "words", "--password-file", "pw"]);
-    let _laptop_up = laptop.up(&[]);
-    laptop.ok(&["enter-album", "camera"]);
-    wait_for("the link", || laptop.run(&["guest-link", "--album", "camera"], "").code.eq(&0).then_some(()));
+    let (laptop, _laptop_up) = laptop_with_camera(&world);
+    laptop.ok(&["guest-link", "--album", "camera", "--yes"]);
     wait_for("the news of the link", || alice.ok(&["connections"]).contains("guest link").then_some(()));
 
     phone.ask(201, "PUT F/a.bmp", &bmp(1));
@@ -72,7 +166,7 @@ fn files_wait_after_the_album_was_shared_from_another_computer() {
 
     // The yes was for that link alone.
     for line in [["guest-link", "--album", "camera"].as_slice(), &["add-user", "bob", "--album", "camera"]] {
-        laptop.ok(line);
+        laptop.ok(&[line, &["--yes"]].concat());
         wait_for("the hold", || is_held(&alice).then_some(()));
         alice.ok(&["connections", "--agree", id]);
         assert!(!is_held(&alice));
