@@ -169,7 +169,12 @@ impl Aside {
         if self.0.read_in_pieces(&hash, &mut |_| Ok(())).is_ok() {
             return Ok(true);
         }
-        Ok(self.0.import_file(&file.path).map_err(io::Error::other)?.hash == hash)
+
+        // `import_file` would refuse a large video.
+        let mut source = fs::File::open(&file.path)?;
+        let size = source.metadata()?.len();
+        let staged = self.0.stage(&mut source, &file.path, size).map_err(io::Error::other)?;
+        Ok(self.0.store_staged(staged).map_err(io::Error::other)?.hash == hash)
     }
 
     fn make_folder(&self, folder: &str) -> io::Result<PathBuf> {

@@ -48,3 +48,15 @@ fn a_file_is_kept_once_and_does_not_pass_for_the_blob_after_an_edit() {
     std::fs::write(&file.path, "edited").unwrap();
     assert!(!aside.copy_to_store(file).unwrap());
 }
+
+#[test]
+fn a_large_video_goes_back_into_the_store() {
+    let folder = tempfile::tempdir().unwrap();
+    let blobs = open(&folder);
+    let path = folder.path().join("a.mp4");
+    std::fs::File::create(&path).unwrap().set_len(store::BLOB_BYTES_MAX + 1).unwrap();
+    let hash = store::Aside::hash_of(&path).unwrap();
+
+    assert!(blobs.aside().copy_to_store(&store::AsideFile { path, hash }).unwrap());
+    assert_eq!(blobs.size(&hash), Some(store::BLOB_BYTES_MAX + 1));
+}
