@@ -10,8 +10,8 @@ use commands_core::selection::image_choice::ImageChoice;
 /// Copy images to another album
 ///
 /// The copies keep their authors, names, captions, tags, dates and rotation. They also keep the ratings of people who are
-/// members of both albums, and your own comments. At the interactive prompt, other people's comments stay in their album.
-/// In scripts and single commands they are copied as quotations. --comments chooses between the two.
+/// members of both albums, and your own comments. Other people's comments stay in their album, unless `--comments all` copies
+/// them as quotations.
 ///
 /// The copies use no additional disk space. If an original is not on this computer, it is downloaded first. To revert the
 /// copy, use /undo in the other album.
