@@ -12,7 +12,7 @@ use super::json_body::read_json;
 use super::progress::{Reporter, answer_with_progress};
 use super::responses::{Answer, Outcome};
 use super::{Gallery, GalleryState};
-use commands::api::{Agreed, PageAnswer, PageCommand, PageFields, PageImage, PageUploads, Result};
+use commands::api::{Agreed, PageAnswer, PageCommand, PageFields, PageImage, Result};
 use commands::sharing::Browser;
 
 #[derive(Deserialize)]
@@ -21,8 +21,6 @@ struct SentCommand {
     command: String,
     fields: Option<PageFields>,
     images: Option<Vec<PageImage>>,
-    /// Files that were sent to `api/upload` before, by their numbers.
-    uploads: Option<Vec<u64>>,
     #[serde(default)]
     agreed: Agreed,
 }
@@ -52,22 +50,16 @@ impl SentCommand {
         album: Option<String>,
         reporter: &Reporter,
     ) -> Result<PageAnswer> {
-        let SentCommand { command, fields, images, uploads, agreed } = self;
+        let SentCommand { command, fields, images, agreed } = self;
         if browser.is_away && !PageCommand::works_away(&command) {
             return Err(only_at_home());
         }
-        // Dropping them deletes them, so they are held until the node has answered.
-        let files = uploads.map(|numbers| gallery.uploads.take(&numbers)).transpose()?;
-        let uploads = files
-            .as_ref()
-            .map(|files| PageUploads { paths: files.iter().map(|file| file.path.clone()).collect() });
         let sender = browser.access();
         let command = PageCommand {
             album,
             command,
             fields: fields.unwrap_or_default(),
             images,
-            uploads,
             sender: sender.into(),
             agreed,
         };

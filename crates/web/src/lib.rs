@@ -21,7 +21,7 @@ use entrances::Records;
 use guard::Guard;
 use node_connection::NodeConnection;
 use pictures::Pictures;
-use uploads::Uploads;
+use uploads::Inbox;
 
 pub use entrances::Server;
 pub use from_launcher::open_from_launcher;
@@ -78,7 +78,7 @@ struct Gallery {
     news_permits: Arc<Semaphore>,
     /// One permit for each change that is being made.
     change_permits: Arc<Semaphore>,
-    uploads: Uploads,
+    inbox: Inbox,
     downloads: Downloads,
     audience: Audience,
 }
@@ -103,7 +103,7 @@ impl Gallery {
             film_copies: films::Copies::default(),
             news_permits: Arc::new(Semaphore::new(limits::NEWS_STREAMS_MAX)),
             change_permits: Arc::new(Semaphore::new(limits::CHANGES_MAX)),
-            uploads: Uploads::new(&uploads_within, limits::UPLOADS_BYTES_MAX),
+            inbox: Inbox::open(&uploads_within),
             downloads: Downloads::default(),
             audience,
         })

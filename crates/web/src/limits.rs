@@ -71,14 +71,6 @@ pub(crate) const CHANGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub(crate) const CHANGE_WAIT: Duration = Duration::from_secs(30);
 /// Number of changes made at once. Further ones are answered with 503.
 pub(crate) const CHANGES_MAX: usize = 8;
-/// Number of files received at once. Further ones are answered with 503.
-pub(crate) const UPLOADS_AT_ONCE_MAX: usize = 4;
-/// Number of received files that are not added to the album yet. Further ones are answered with 503.
-pub(crate) const UPLOADS_MAX: usize = 256;
-/// Bytes of all files that were received and not added yet. More are answered with 503.
-pub(crate) const UPLOADS_BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
-/// How long a received file is kept if the page does not add it to the album.
-pub(crate) const UPLOAD_KEEP_TIME: Duration = Duration::from_secs(15 * 60);
 /// How long the browser may pause while it sends a file.
 pub(crate) const UPLOAD_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Most bytes of a file that one request of an upload in pieces brings.

@@ -104,15 +104,14 @@ pub(crate) async fn show_home(
         asks_for_words: bool,
         /// `None` unless this is the home of a person in a household.
         person: Option<PersonAtHome>,
-        /// These two are as in `api/me`.
+        /// As in `api/me`.
         word: &'a str,
-        largest: u64,
     }
     let cards = gallery.node.ask(HomeAlbums {}).await?;
     // The user may have quit it since.
     let start_album = start_album.ok().map(|InAlbum(id)| id);
     let start_album = start_album.filter(|id| cards.albums.iter().any(|album| album.id == *id));
-    let (word, largest) = (&gallery.guard.word, gallery.uploads.file_bytes_max);
+    let word = &gallery.guard.word;
     let local = browser.access() >= Access::Local;
     let person = PersonAtHome::of(gallery.node.settings(), &browser);
     let asks_for_words =
@@ -125,7 +124,6 @@ pub(crate) async fn show_home(
         asks_for_words,
         person,
         word,
-        largest,
     };
     Ok(object_response(&answer))
 }
@@ -138,9 +136,6 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
         standing: MyStanding,
         /// A secret that the page must send with every change, to prove that no other website sent it.
         word: &'a str,
-        /// Size of the largest file that can be uploaded, in bytes. The page checks it before it sends a file, because a browser
-        /// whose upload is refused halfway does not read the reason.
-        largest: u64,
         /// The id of the album that this home uses instead. The page goes on there.
         #[serde(skip_serializing_if = "Option::is_none")]
         followed: Option<String>,
@@ -153,9 +148,9 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
     let followed = successions.ok().and_then(|mut known| known.followed.remove(&album));
 
     let standing = gallery.node.ask(Standing { album: Some(album) }).await?;
-    let (word, largest) = (&gallery.guard.word, gallery.uploads.file_bytes_max);
+    let word = &gallery.guard.word;
     let (guests_get, visitors_get) = (GUESTS_GET.to_vec(), VISITORS_GET.to_vec());
-    let answer = StandingAnswer { standing, word, largest, followed, guests_get, visitors_get };
+    let answer = StandingAnswer { standing, word, followed, guests_get, visitors_get };
     Ok(object_response(&answer))
 }
 

@@ -1,15 +1,14 @@
-//! The page's commands that add, rate, remove, restore and filter images. Each makes the request of the typed command, and replies
+//! The page's commands that rate, remove, restore and filter images. Each makes the request of the typed command, and replies
 //! with a [`ChangeReport`].
 
 use crdt::ImageView;
 
+use super::Runner;
 use super::input::Input;
 use super::rule::Work;
 use super::uncovering::by_editor;
-use super::{PageUploads, Runner};
 use crate::web::change_report::{ChangeReport, FailedImage};
 use crate::web::page_entries::{entries_with_hashes, removed_entries};
-use commands_albums::images::add_image::{AddImage, FoundBy};
 use commands_albums::images::rate_image::{RateImage, Stars};
 use commands_albums::images::remove_image::RemoveImage;
 use commands_core::arguments::recipe_words::open_form;
@@ -96,18 +95,6 @@ impl Chosen {
 
         Work::Change(Box::new(Change { request, album, report, filter_wish: None }))
     }
-}
-
-pub(super) fn add(page: &mut Input<'_>) -> Result<Work> {
-    let PageUploads { paths } = page.uploads()?;
-    // Of a folder that was dropped on the page, removed images are left out.
-    let found_by = if page.get("from_folder")? { FoundBy::FolderSearch } else { FoundBy::User };
-
-    let album = page.album_itself()?.id();
-    let request =
-        AddImage { album: Some(album.hex()), paths, found_by: Some(found_by), ..AddImage::default() };
-    let change = Change { request: request.into(), album, report: Default::default(), filter_wish: None };
-    Ok(Work::Change(Box::new(change)))
 }
 
 /// `stars: None` takes the user's rating back.

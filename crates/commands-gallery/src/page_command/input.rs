@@ -6,7 +6,6 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::PageUploads;
 use crate::web::page_entries::{entries_with_hashes, removed_entries};
 use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::prelude::*;
@@ -38,7 +37,6 @@ pub(super) struct Input<'a> {
     album: Option<String>,
     fields: PageFields,
     images: Option<Vec<PageImage>>,
-    uploads: Option<PageUploads>,
     pub sender: Access,
 }
 
@@ -64,9 +62,8 @@ impl<'a> Input<'a> {
         album: Option<String>,
         fields: PageFields,
         images: Option<Vec<PageImage>>,
-        uploads: Option<PageUploads>,
     ) -> Self {
-        Self { node, album, fields, images, uploads, sender: Access::Guest }
+        Self { node, album, fields, images, sender: Access::Guest }
     }
 
     pub(crate) fn sent_by(self, sender: Access) -> Self {
@@ -101,7 +98,6 @@ impl<'a> Input<'a> {
         match self.fields.0.keys().next() {
             Some(name) => Err(refusal(format!("a page cannot set the field {:?}", shorten(name, 40)))),
             None if self.images.is_some() => Err(refusal("this command takes no images".to_owned())),
-            None if self.uploads.is_some() => Err(refusal("this command takes no files".to_owned())),
             None => Ok(()),
         }
     }
@@ -136,7 +132,7 @@ impl<'a> Input<'a> {
 
     /// The fields within a field.
     pub(crate) fn within(&mut self, name: &str) -> Result<Self> {
-        Ok(Self::new(self.node, None, self.get(name)?, None, None).sent_by(self.sender))
+        Ok(Self::new(self.node, None, self.get(name)?, None).sent_by(self.sender))
     }
 
     pub(crate) fn limit(&mut self, default: usize) -> Result<Option<usize>> {
@@ -283,10 +279,6 @@ impl<'a> Input<'a> {
 
     pub(crate) fn has(&self, name: &str) -> bool {
         self.fields.0.get(name).is_some_and(|value| !value.is_null())
-    }
-
-    pub(crate) fn uploads(&mut self) -> Result<PageUploads> {
-        self.uploads.take().ok_or_else(|| refusal("this command needs files".to_owned()))
     }
 
     /// The images as the page names them, for a request that reports those which are gone.

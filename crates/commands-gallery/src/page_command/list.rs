@@ -111,7 +111,6 @@ const TILES_MAX: usize = 500;
 pub(super) fn rule_for(command: &str) -> Option<Rule> {
     Some(match command {
         // Images.
-        "add" => anywhere(change::add),
         "rate" => anywhere(|page| change::rate(page.album_itself()?, page.images()?, page.get("stars")?)),
         "take-heart-back" => anywhere(library::take_heart_back),
         "remove" => at_home(change::remove),

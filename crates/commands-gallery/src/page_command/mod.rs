@@ -45,16 +45,9 @@ pub struct PageCommand {
     pub command: String,
     pub fields: PageFields,
     pub images: Option<Vec<PageImage>>,
-    pub uploads: Option<PageUploads>,
     pub sender: PageSender,
     /// What the page's user has agreed to reveal. The page has it from the node's question.
     pub agreed: Agreed,
-}
-
-/// Files that the gallery's server has received. The server fills this in, never the page.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct PageUploads {
-    pub paths: Vec<PathBuf>,
 }
 
 /// The kinds of [`Access`] that a page with commands can have.
@@ -175,20 +168,14 @@ impl PageCommand {
     /// Errors: `usage` for what is not in the list, and `denied` if the sender is not trusted enough.
     fn read_work(self, node: &Snapshot) -> Result<Work> {
         let sender = self.access();
-        let Self { album, command, fields, images, uploads, .. } = self;
+        let Self { album, command, fields, images, .. } = self;
         let Some(rule) = rule_for(&command) else {
             let why = format!("a page cannot give the command {:?}", shorten(&command, 40));
             return Err(input::refusal(why));
         };
 
-        // Files that were on their way while the album was continued belong in its successor.
-        let album = match album.as_deref().and_then(AlbumId::from_hex) {
-            Some(id) if uploads.is_some() => Some(node.followed(id).hex()),
-            _ => album,
-        };
-
         let reach = Reach::of(&command).filter(|_| album.as_deref() == Some(ALL_ALBUMS));
-        let mut page = Input::new(node, album, fields, images, uploads).sent_by(sender);
+        let mut page = Input::new(node, album, fields, images).sent_by(sender);
         let work = match reach {
             Some(reach) => PhotoChange::read(&mut page, &command, reach)?,
             None => rule.read_work(&mut page)?,

@@ -27,8 +27,8 @@ impl Work {
         match self {
             Work::Request(request) => request.access(),
             Work::Photos(change) => change.access(),
-            // Some of their requests are for the terminal, since they take any path or any command. Here they take only images and
-            // uploads, and `Undoing` checks each command.
+            // Some of their requests are for the terminal, since they take any path or any command. Here they take only images,
+            // and `Undoing` checks each command.
             Work::Change(_) | Work::Undo(_) => Access::Visitor,
         }
     }

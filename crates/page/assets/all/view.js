@@ -12,11 +12,11 @@ import { takeWish } from "./adding.js";
 /** @import { Home, Me, ViewContext } from "../core/types.js" */
 
 /** @param {HTMLElement} root @param {Omit<ViewContext, "me"> & {me: Home}} context */
-export async function show(root, { me: { account, user, word, largest, albums }, name, parts, signal }) {
+export async function show(root, { me: { account, user, word, albums }, name, parts, signal }) {
   if (!account) return go("#/welcome", { replace: true });
   const favourites = name === "favourites";
   /** @type {Me} */
-  const me = { album: favourites ? t("Favourites") : t("All photos"), user, word, largest, cards: albums };
+  const me = { album: favourites ? t("Favourites") : t("All photos"), user, word, cards: albums };
   document.title = `${me.album} · calotype`;
   // In place, since the viewer has copies of `me`.
   const loadAlbums = async () => albums.splice(0, Infinity, ...(await home.get("api/home", {}, signal)).albums);

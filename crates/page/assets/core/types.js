@@ -81,7 +81,7 @@
  *   "delete-set-aside": Rust.DeletedSetAside,
  *   "log": Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[], may_undo: boolean})[]},
  * }
- * & Record<"add" | "rate" | "take-heart-back" | "remove" | "restore" | "undo", Rust.ChangeReport>
+ * & Record<"rate" | "take-heart-back" | "remove" | "restore" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
  * & Record<`${"name" | "unname" | "rename" | "split" | "hide" | "forget"}-person` | "merge-people" | "forbid-faces", Rust.NotedImages>
  * & Record<"people" | "people-in", Rust.PeopleList>
@@ -173,7 +173,7 @@
 /**
  * The answer of `api/me`. The router keeps it current while a view is shown. A guest has no user and no role.
  * Among all photos there is no role either, and `cards` has all albums.
- * @typedef {Pick<Rust.StandingAnswer, "album" | "word" | "largest"> & Partial<Rust.StandingAnswer>
+ * @typedef {Pick<Rust.StandingAnswer, "album" | "word"> & Partial<Rust.StandingAnswer>
  *   & {cards?: Album[], guest?: boolean, published?: boolean, may_add?: boolean, may_send?: boolean, may_comment?: boolean, may_download?: boolean}} Me
  */
 

@@ -80,7 +80,6 @@ async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Gue
         "may_comment": guest.comments_left.is_some(),
         "until": rfc3339(guest.until),
         "word": word_of(&guest),
-        "largest": guest.bytes_left.unwrap_or(0),
     });
     Ok(object_response(&me))
 }

@@ -23,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::fingerprint::{SAMPLED_BYTES_MIN, fingerprint};
 use super::inbox::Inbox;
-use super::{busy_failure, check_name, write_failure};
+use super::{busy_failure, check_name, next_data, write_failure};
 use crate::away::PageRoutes;
 use crate::away::Works::Anywhere;
 use crate::in_album::InAlbum;
@@ -192,7 +192,7 @@ impl Offer {
 }
 
 async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
-    let (mut offers, inbox) = (read_offers(body).await?, gallery.uploads.inbox.clone());
+    let (mut offers, inbox) = (read_offers(body).await?, gallery.inbox.clone());
     let (folders, offers) = (offers.take_folders(&inbox, &album), offers.files);
     let (ids, reader): (Vec<String>, _) = (offers.iter().map(Offer::id).collect(), inbox.clone());
     let added = run_blocking(move || reader.added_hashes(&ids)).await?;
@@ -227,14 +227,14 @@ async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, m
     else {
         return Err(usage_failure("a piece has name, size, fingerprint, sampled and offset").into());
     };
-    let inbox = gallery.uploads.inbox.clone();
+    let inbox = gallery.inbox.clone();
     let path = offer.path(&inbox, &album)?;
     let permit = inbox.piece_permits.clone().try_acquire_owned();
     let permit = permit.map_err(|_| busy_failure("too many files come at once"))?;
     let bytes_max = offer.size.saturating_sub(offset).min(UPLOAD_PIECE_BYTES_MAX as u64) as usize;
     let mut piece = Vec::new();
     // If the body breaks off, what has come of it counts.
-    while let Ok(Some(data)) = gallery.uploads.next_data(&mut body).await {
+    while let Some(data) = next_data(&mut body).await {
         if piece.len() + data.len() > bytes_max {
             return Err(Failure::new(Code::TooLarge, "this piece is too long", QUERY_HINT).into());
         }
@@ -263,7 +263,7 @@ async fn add(
     let permit = permit.map_err(|_| busy_failure("too much is being done already"))?;
     // A task, so that the files are added and noted even if the connection breaks meanwhile.
     let work = platform::tasks::spawn(async move {
-        let (_permit, _turn) = (permit, gallery.uploads.inbox.adding.lock().await);
+        let (_permit, _turn) = (permit, gallery.inbox.adding.lock().await);
         add_files(&gallery, album, guest.map(|it| it.0), offers).await
     });
     let broke_off = |_| Failure::new(Code::Internal, "it was not done", "please report this");
@@ -277,7 +277,7 @@ async fn add_files(
     guest: Option<Guest>,
     mut offers: Offers,
 ) -> Result<AddAnswer> {
-    let inbox = gallery.uploads.inbox.clone();
+    let inbox = gallery.inbox.clone();
     let mut folders = offers.take_folders(&inbox, &album);
     let Offers { files, from_folder, .. } = offers;
     let paths = files.iter().map(|offer| offer.path(&inbox, &album)).collect::<Result<Vec<_>>>()?;
@@ -354,8 +354,8 @@ fn verify(offer: &Offer, path: &Path) -> Result<()> {
 }
 
 async fn give_up(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
-    let (offers, inbox) = (read_offers(body).await?.files, gallery.uploads.inbox.clone());
-    let _turn = gallery.uploads.inbox.adding.lock().await;
+    let (offers, inbox) = (read_offers(body).await?.files, gallery.inbox.clone());
+    let _turn = gallery.inbox.adding.lock().await;
     let delete =
         move || offers.iter().flat_map(|it| it.path(&inbox, &album)).for_each(|path| Inbox::delete(&path));
     run_blocking(delete).await?;

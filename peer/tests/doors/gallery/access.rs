@@ -7,7 +7,7 @@ use super::curl::{Curl, text};
 use super::pairing::link_of;
 use super::tv::Tv;
 use crate::readers::are_installed;
-use crate::world::{Home, World};
+use crate::world::{Home, World, bmp};
 
 /// Each may do all that those before it may. `guest+` may add and download, `away` is a paired browser that comes
 /// through the proxy, and `visitor` was paired with `--for`.
@@ -49,12 +49,11 @@ away    api/filters
 away    api/recipe
 visitor api/qr
 visitor api/browsers
-away    api/upload?name=b.bmp {}
 away    api/download {"images":[]}
 away    download/{number}
 visitor filtered/{hash}?recipe=invert
 visitor made/{hash}/{first}
-away    api/command {"command":"add","uploads":[7]}
+away    api/command {"command":"undo","fields":{"commands":[""]}}
 phone   api/browsers/pair {}
 phone   api/browsers/away {}
 phone   api/browsers/end {"id":"none"}
@@ -273,8 +272,8 @@ fn the_table_has_every_command_and_route() {
     let routes = routers.iter().flat_map(|code| code.split(".route(").skip(1));
     let routes = routes.map(|rest| rest.split('"').nth(1).unwrap().trim_start_matches('/'));
     let without_row: Vec<&str> = commands.chain(routes).filter(|name| !has_row(name)).collect();
-    // `add` is in the row of `api/command`. The news has no end, and only guests have the talk; `guests.rs` asks for both.
-    assert_eq!(without_row, ["add", "api/events", "api/talk/{hash}"]);
+    // The news has no end, and only guests have the talk; `guests.rs` asks for both.
+    assert_eq!(without_row, ["api/events", "api/talk/{hash}"]);
 }
 
 #[test]
@@ -342,10 +341,7 @@ fn a_visitor_undoes_only_what_it_could_do() {
     };
     let undo = |ids: &Value| json!({"command": "undo", "fields": {"commands": ids}}).to_string();
 
-    world.image("a.bmp", 1);
-    let sent = post(&visitor, "api/upload?name=a.bmp", &format!("@{}", world.path("a.bmp").display()));
-    let added =
-        post(&visitor, "api/command", &json!({"command": "add", "uploads": [sent["upload"]]}).to_string());
+    let added = super::guests::add(&world, &visitor.0, &visitor.1, "a.bmp", &bmp(1));
     let undone = post(&visitor, "api/command", &undo(&added["commands"]));
     assert!(alice.names().is_empty(), "{undone}");
     post(&visitor, "api/command", &undo(&undone["commands"]));

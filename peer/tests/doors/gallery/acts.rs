@@ -2,15 +2,13 @@
 
 use std::io::{Cursor, Read as _, Write as _};
 
+use super::uploads::{offer, piece_path};
 use super::{Answer, Browser, Gallery, heard, sealed};
 use crate::world::{self, Home, World, wait_for};
 use serde_json::{Value, json};
 
 /// As in `crates/web/src/limits.rs`.
-const UPLOADS_MAX: u64 = 256;
 const CHANGE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// The largest file that an import takes.
-const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
 
 pub(super) const JSON: &str = "Content-Type: application/json";
 pub(super) const BYTES: &str = "Content-Type: application/octet-stream";
@@ -44,14 +42,20 @@ impl Browser<'_> {
         serde_json::from_str(answer.text().lines().last().unwrap()).unwrap()
     }
 
+    /// Sends each file in one piece, and returns how the page names them.
+    fn upload(&self, files: &[(&str, &[u8])]) -> Vec<Value> {
+        let send = |(name, bytes): &(&str, &[u8])| {
+            let file = offer(name, bytes, false);
+            let answer = self.post(&piece_path(&file, 0), BYTES, bytes);
+            assert_eq!(answer.status, 200, "{}", answer.text());
+            file
+        };
+        files.iter().map(send).collect()
+    }
+
     /// Sends files and has them added.
     fn add(&self, files: &[(&str, &[u8])]) -> Value {
-        let sent = files.iter().map(|(name, bytes)| {
-            let answer = self.post(&format!("api/upload?name={name}"), BYTES, bytes);
-            assert_eq!(answer.status, 200, "{}", answer.text());
-            answer.json()["upload"].clone()
-        });
-        self.act(&json!({"command": "add", "uploads": sent.collect::<Vec<_>>()}))
+        self.post("api/uploads/add", JSON, json!({"files": self.upload(files)}).to_string().as_bytes()).json()
     }
 }
 
@@ -115,7 +119,7 @@ fn only_the_page_itself_changes_anything() {
     ] {
         assert_eq!(sent(&heads), 403, "{heads:?}");
     }
-    for path in ["api/upload?name=b.bmp", "api/download"] {
+    for path in ["api/uploads/send?name=b.bmp", "api/download"] {
         let answer = browser.send(path, &[cookie, &origin, BYTES], &world::bmp(2));
         assert_eq!(answer.status, 403, "{path}");
     }
@@ -140,15 +144,12 @@ fn what_the_page_may_ask_for_is_a_closed_list() {
     let gallery = Gallery::start(&alice, &[]);
     let browser = gallery.enter();
     let path = world.path("a.bmp");
-    let upload = browser.post("api/upload?name=b.bmp", BYTES, &world::bmp(2)).json()["upload"].clone();
     for wish in [
         json!({"command": "shutdown"}),
         json!("shutdown"),
         json!({"shutdown": null}),
         json!({"command": "add", "fields": {"paths": [path]}}),
-        json!({"command": "add", "uploads": [upload], "fields": {"paths": [path]}}),
         json!({"command": "export", "fields": {"dir": "/tmp"}}),
-        json!({"command": "add", "uploads": [], "paths": [path]}),
         json!({"command": "add-image", "fields": {"paths": [path]}}),
         json!({"command": "remove", "images": these(&alice, &["a.bmp"]), "fields": {"album": "other"}}),
         json!({"command": "remove", "images": ["a.bmp"]}),
@@ -161,10 +162,11 @@ fn what_the_page_may_ask_for_is_a_closed_list() {
         assert_eq!((answer.status, &answer.json()["error"]["code"]), (400, &"usage".into()), "{wish}");
     }
     // An upload that is none, and a name that leads elsewhere.
-    let none = browser.act(&json!({"command": "add", "uploads": [7]}));
-    assert_eq!(none["error"]["code"], "not_found");
-    for name in ["..", "%2Fetc%2Fpasswd", "a%2Fb.bmp", ""] {
-        let answer = browser.post(&format!("api/upload?name={name}"), BYTES, &world::bmp(2));
+    let never_sent = json!({"files": [offer("b.bmp", &world::bmp(2), false)]}).to_string();
+    assert_eq!(browser.post("api/uploads/add", JSON, never_sent.as_bytes()).status, 404);
+    for name in ["..", "/etc/passwd", "a/b.bmp", ""] {
+        let piece = piece_path(&offer(name, &world::bmp(2), false), 0);
+        let answer = browser.post(&piece, BYTES, &world::bmp(2));
         assert_eq!(answer.status, 400, "{name}");
     }
     assert_eq!(alice.names(), ["a.bmp"]);
@@ -181,8 +183,8 @@ fn what_the_page_does_is_what_the_commands_do() {
     let mut news = browser.news().unwrap();
 
     let (one, two) = (world::bmp(1), world::bmp(2));
-    let added = browser.add(&[("1.bmp", &one), ("%3Cb%3E%20%E5%86%99.bmp", &two), ("no.jpg", b"no image")]);
-    assert_eq!((&added["done"], &added["failed"][0]["name"]), (&2.into(), &"no.jpg".into()), "{added}");
+    let added = browser.add(&[("1.bmp", &one), ("<b> 写.bmp", &two), ("no.jpg", b"no image")]);
+    assert_eq!((&added["added"], &added["failed"][0]["name"]), (&2.into(), &"no.jpg".into()), "{added}");
     assert_eq!(heard(&mut news, "image-added")["author"], "alice");
     assert_eq!(alice.names(), ["1.bmp", "<b> 写.bmp"]);
     let twice = browser.add(&[("again.bmp", &one)]);
@@ -404,44 +406,13 @@ fn a_filter_is_seen_before_it_is_made() {
     assert_eq!(filters, alice.json(&["filters"]));
 }
 
-/// What may be sent has an end: bytes of a file, files that wait, bytes of a wish. What is refused leaves nothing behind.
+/// A command has a limit on its bytes. `uploads.rs` tests those of files.
 #[test]
 fn there_is_an_end_to_what_may_be_sent() {
     let world = World::new();
     let alice = alone(&world);
     let gallery = Gallery::start(&alice, &[]);
     let browser = gallery.enter();
-    let word = format!("Calotype-Word: {}", browser.me()["word"].as_str().unwrap());
-    let folders = || std::fs::read_dir(world.path("alice").join("tmp")).unwrap().count();
-    assert_eq!(folders(), 0);
-
-    // Refused by its announced size, before a byte of it came.
-    let announced = |bytes: u64| {
-        let (place, host, cookie) = (&browser.place, &gallery.host, &browser.cookie);
-        let mut stream = gallery.connect();
-        let request = format!(
-            "POST {place}api/upload?name=a.mp4 HTTP/1.1\r\nHost: {host}\r\nOrigin: http://{host}\r\n{cookie}\r\n{word}\r\n\
-             {BYTES}\r\nContent-Length: {bytes}\r\nConnection: close\r\n\r\n"
-        );
-        stream.write_all(request.as_bytes()).unwrap();
-        stream
-    };
-    let mut answer = String::new();
-    announced(FILE_BYTES_MAX + 1).read_to_string(&mut answer).unwrap();
-    assert!(answer.starts_with("HTTP/1.1 422 ") && answer.contains("too_large"), "{answer}");
-    // One that may be so large is waited for; when its browser goes, so does what came of it.
-    let mut coming = announced(FILE_BYTES_MAX);
-    coming.write_all(&[0; 1000]).unwrap();
-    wait_for("the file", || (folders() == 1).then_some(()));
-    drop(coming);
-    wait_for("its end", || (folders() == 0).then_some(()));
-
-    let upload = || browser.post("api/upload?name=a.bmp", BYTES, &world::bmp(1));
-    let sent: Vec<Value> = (0..UPLOADS_MAX).map(|_| upload().json()["upload"].clone()).collect();
-    let refused = upload();
-    assert_eq!((refused.status, &refused.json()["error"]["code"]), (503, &"busy".into()));
-    assert_eq!(browser.act(&json!({"command": "add", "uploads": sent[..1]}))["done"], 1);
-    assert_eq!(upload().status, 200);
 
     let wish = |bytes: usize| {
         let mut wish = json!({"command": "undo", "fields": {"commands": [""]}}).to_string();
@@ -477,11 +448,10 @@ fn the_page_restores_only_what_its_user_may() {
     assert_eq!((&image["author"], &image["restored_by"]), (&"bob".into(), &"alice".into()));
 
     // Nor does it come back with a dropped folder; a file by itself is added.
-    let upload = browser.post("api/upload?name=a.bmp", BYTES, &world::bmp(1)).json()["upload"].clone();
-    let folder =
-        browser.act(&json!({"command": "add", "uploads": [upload], "fields": {"from_folder": true}}));
-    assert_eq!((&folder["done"], &folder["failed"][0]["name"]), (&0.into(), &"a.bmp".into()), "{folder}");
-    assert_eq!(browser.add(&[("a.bmp", &world::bmp(1))])["done"], 1);
+    let wish = json!({"files": browser.upload(&[("a.bmp", &world::bmp(1))]), "from_folder": true});
+    let folder = browser.post("api/uploads/add", JSON, wish.to_string().as_bytes()).json();
+    assert_eq!((&folder["added"], &folder["failed"][0]["name"]), (&0.into(), &"a.bmp".into()), "{folder}");
+    assert_eq!(browser.add(&[("a.bmp", &world::bmp(1))])["added"], 1);
 }
 
 #[test]

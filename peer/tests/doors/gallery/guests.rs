@@ -36,7 +36,7 @@ fn hash_of(bytes: &[u8]) -> String {
 }
 
 /// Sends a file in one piece and has it added. Returns the first refusal, or the answer.
-fn add(world: &World, guest: &Curl, page: &str, name: &str, bytes: &[u8]) -> Value {
+pub(super) fn add(world: &World, guest: &Curl, page: &str, name: &str, bytes: &[u8]) -> Value {
     std::fs::write(world.path("piece"), bytes).unwrap();
     let file = offer(name, bytes, false);
     let sent = guest.post(page, &piece_path(&file, 0), &format!("@{}", world.path("piece").display()));
@@ -115,7 +115,7 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
     assert_eq!(get("api/tiles?favourites=true").status, 403);
     assert!(!get(&format!("api/tiles?album={other}")).text().contains(&private));
     let removal = json!({"command": "remove", "images": these(&alice, &["1.bmp"])}).to_string();
-    for route in ["api/command", "api/download", "api/upload?name=a.bmp", "api/guest-links/make"] {
+    for route in ["api/command", "api/download", "api/guest-links/make"] {
         assert_eq!(guest.post(&page, route, &removal).status, 404, "{route}");
     }
     // The user's port knows no guests, and the guests' port no other name.

@@ -31,6 +31,7 @@ pub(super) fn offer(name: &str, bytes: &[u8], sampled: bool) -> Value {
 
 pub(super) fn piece_path(file: &Value, offset: usize) -> String {
     let [name, fingerprint] = ["name", "fingerprint"].map(|key| file[key].as_str().unwrap());
+    let name: String = name.bytes().map(|byte| format!("%{byte:02X}")).collect();
     let (size, sampled) = (&file["size"], &file["sampled"]);
     format!(
         "api/uploads/send?name={name}&size={size}&fingerprint={fingerprint}&sampled={sampled}&offset={offset}"

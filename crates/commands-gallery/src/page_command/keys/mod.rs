@@ -24,10 +24,10 @@ pub enum Detail {
 
 /// The page's commands whose replies come with their details.
 const COMMANDS_WITH_DETAILS: &[&str] = &[
-    "add", "answers", "change-link", "copy-image", "filter", "find", "health", "holders", "info",
-    "keep-best", "log", "move-image", "only-here", "published", "purge", "purges", "rate", "recover",
-    "remove", "remove-user", "restore", "revoke-device", "set-top", "stage", "take-heart-back", "test-place",
-    "tiles", "undo", "web-space",
+    "answers", "change-link", "copy-image", "filter", "find", "health", "holders", "info", "keep-best",
+    "log", "move-image", "only-here", "published", "purge", "purges", "rate", "recover", "remove",
+    "remove-user", "restore", "revoke-device", "set-top", "stage", "take-heart-back", "test-place", "tiles",
+    "undo", "web-space",
 ];
 
 /// The keys of [`Warnings`], with the least detail that includes each.

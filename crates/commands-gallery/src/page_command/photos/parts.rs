@@ -346,7 +346,7 @@ impl Wish<'_> {
         images: Option<Vec<PageImage>>,
     ) -> Result<Work> {
         let rule = rule_for(command).ok_or_else(|| refusal(format!("{command} is no command")))?;
-        let mut input = Input::new(self.node, Some(album.id().hex()), fields, images, None);
+        let mut input = Input::new(self.node, Some(album.id().hex()), fields, images);
 
         let work = rule.read_work(&mut input)?;
         input.finish().map(|()| work)

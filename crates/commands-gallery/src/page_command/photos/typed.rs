@@ -77,7 +77,6 @@ impl InAllAlbums {
             command: self.command,
             fields,
             images: Some(photos),
-            uploads: None,
             sender: PageSender::Local,
             agreed,
         };
