@@ -5,6 +5,7 @@ use crdt::note::{Field, Note, YES};
 use crdt::{FactId, ImageView};
 
 use super::deed::name_of;
+use crate::arguments::offered_line::offered_line;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -107,11 +108,5 @@ impl RivalValue {
 }
 
 fn line(command: &str, arguments: &[&str]) -> String {
-    let mut words = vec![command.to_owned()];
-    if arguments.iter().any(|argument| argument.starts_with('-')) {
-        words.push("--".to_owned());
-    }
-
-    words.extend(arguments.iter().map(|argument| quote_if_needed(argument)));
-    words.join(" ")
+    offered_line(command, arguments, &[])
 }
