@@ -71,6 +71,8 @@ pub(crate) fn gains(max: u32, curve: impl Fn(u32) -> u32) -> Vec<u32> {
 /// curve for each channel would turn faces gray where it is flat.
 #[inline(always)]
 pub(crate) fn apply_gains<T: Sample>(channels: Channels, gains: &[u32], source: &[T], out: &mut [T]) {
+    // With a known length no index can be out of bounds. Only then does the compiler vectorise the loop.
+    let gains = &gains[..=T::MAX as usize];
     let scaled = |[r, g, b]: [T; 3]| {
         let gain = gains[r.signed().max(g.signed()).max(b.signed()) as usize];
         let scale = |sample: T| T::clamp(((sample.signed() as u32 * gain + 32768) >> 16) as i32);
