@@ -10,7 +10,7 @@ use platform::disk;
 use tempfile::NamedTempFile;
 
 use super::{BackupError, blob_path, error_at, make_folder};
-use crate::blobs::sync_all;
+use crate::blobs::{sync_all, sync_each};
 use crate::files::disk_space;
 use crate::{CHUNK_BYTES, Hash, sync_user_dir};
 
@@ -178,9 +178,10 @@ impl Group<'_> {
     fn finish(&mut self) -> io::Result<()> {
         self.name_files()?;
         let blobs = self.root.join("blobs");
-        for entry in std::fs::read_dir(&blobs)? {
-            sync_user_dir(&entry?.path())?;
-        }
+        let folders = std::fs::read_dir(&blobs)?.map(|entry| Ok(entry?.path()));
+        let folders: Vec<PathBuf> = folders.collect::<io::Result<_>>()?;
+
+        sync_each(&folders, |folder| sync_user_dir(folder)).into_iter().collect::<io::Result<()>>()?;
         sync_user_dir(&blobs)
     }
 }

@@ -45,7 +45,7 @@ pub use error::{BlobError, ListError, PartError};
 pub use list::{chunk_count, chunk_list_of, verify_list};
 pub use part::{NewList, Part, Progress};
 pub use parts::PartInfo;
-pub(crate) use paths::sync_all;
+pub(crate) use paths::{sync_all, sync_each};
 pub use room::Room;
 pub use siblings::Siblings;
 pub use stream::StagedBlob;

@@ -175,7 +175,8 @@ pub(crate) fn sync_all(files: &[&File]) -> Vec<io::Result<()>> {
     sync_each(files, |file| disk::sync(file))
 }
 
-fn sync_each<T: Sync>(files: &[T], sync: fn(&T) -> io::Result<()>) -> Vec<io::Result<()>> {
+/// Calls `sync` for many files or folders on several threads. Returns one result for each, in order.
+pub(crate) fn sync_each<T: Sync>(files: &[T], sync: fn(&T) -> io::Result<()>) -> Vec<io::Result<()>> {
     if let [only_file] = files {
         return vec![sync(only_file)];
     }
